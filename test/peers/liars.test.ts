@@ -1,9 +1,11 @@
 /** What a replica does when another one lies to it. Mallory is a member, with a key of her own. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   decodeMessage, decodePeerMessage, decodeUpdate, encodeMessage, encodePeerMessage, encodeUpdate,
-  isPeerFrame, isSignedUpdate, spaceTag, type Message, type SignedUpdates, type Update,
+  isPeerFrame, isSignedUpdate, limits, spaceTag, type Message, type SignedUpdates as UpdatesMessage,
+  type Update,
 } from '../../packages/sdk/src/protocol/index.js';
+import { SignedUpdates } from '../../packages/sdk/src/peers/space/signed-updates.js';
 import { spaceOf } from '../../packages/server/src/node/testing/test-server.js';
 import { World, type Member } from './world.js';
 
@@ -14,7 +16,7 @@ const retelling = (change: (message: Message) => Message) => (frame: string): st
   (isPeerFrame(frame) ? frame : encodeMessage(change(decodeMessage(frame))));
 
 /** Changes the signed updates that leave, after they were signed. */
-const resigning = (change: (message: SignedUpdates) => SignedUpdates) => (frame: string): string => {
+const resigning = (change: (message: UpdatesMessage) => UpdatesMessage) => (frame: string): string => {
   const message = isPeerFrame(frame) ? decodePeerMessage(frame) : undefined;
   return message?.kind === 'signed-updates' ? encodePeerMessage(change(message)) : frame;
 };
@@ -128,13 +130,109 @@ describe('a peer that lies', () => {
     world.connect(other, bob);
     ann.add(1);
     bob.add(2);
+    expect([ann.total(), bob.total()]).toEqual([101, 202]);
     world.connect(ann, bob);
+    expect([ann.total(), bob.total()]).toEqual([3, 3]);
     for (const member of [ann, bob]) member.leavePeers();
     for (const member of [bob, ann]) member.online();
     world.pass(60);
     expect(ann.total('committed')).toBe(bob.total('committed'));
     for (const user of ['ann', 'bob']) expect(world.commits.filter((by) => by === user)).toHaveLength(1);
     expect([ann, bob].map((member) => member.open('team').pending())).toEqual([[], []]);
+  });
+
+  it('has its updates hidden from the first of two under one number, also for those who meet only one', () => {
+    const world = new World();
+    const [ann, bob, cleo, dan] = [world.member('ann'), world.member('bob'), world.member('cleo'), world.member('dan')];
+    const mallory = world.member('mallory');
+    for (let i = 0; i < 40; i++) mallory.add(1);
+    world.connect(mallory, ann);
+    world.connect(ann, cleo);
+    // Only the 27th update differs, so the newest ones do not show it.
+    mallory.lie = signedAnew(mallory, (update) =>
+      (update.id.seq === 27 ? { ...update, args: { id: 'c', by: 1_000 } } : update));
+    ann.leavePeers();
+    world.connect(mallory, bob);
+    mallory.leavePeers();
+    expect([ann, bob, cleo].map((member) => member.total())).toEqual([40, 1_039, 40]);
+    for (const [a, b] of [[ann, bob], [ann, cleo], [cleo, dan]] as const) world.connect(a, b);
+    expect([ann, bob, cleo, dan].map((member) => member.total())).toEqual([26, 26, 26, 26]);
+    // The hidden updates still count as held, so others can build on them.
+    dan.add(100);
+    world.settle();
+    expect(bob.total()).toBe(126);
+    cleo.online();
+    world.pass(10);
+    expect([ann, bob, cleo, dan].map((member) => member.total('committed'))).toEqual([140, 140, 140, 140]);
+    expect([ann, bob, cleo, dan].flatMap((member) => member.open('team').pending())).toEqual([]);
+  });
+
+  it('cannot stop honest updates by a rival with a high counter', () => {
+    const { world, ann, mallory } = two();
+    const bob = world.member('bob');
+    mallory.add(1);
+    mallory.lie = signedAnew(mallory, (update) => ({ ...update, lamport: 500 }));
+    world.connect(mallory, ann);
+    mallory.leavePeers();
+    mallory.lie = (frame) => frame;
+    mallory.add(1);
+    world.connect(mallory, bob);
+    bob.add(100);
+    world.connect(ann, bob);
+    expect([ann.total(), bob.total()]).toEqual([100, 100]);
+  });
+
+  it('cannot keep updates from a replica that has another link', () => {
+    const { world, ann, mallory } = two();
+    const [bob, cleo] = [world.member('bob'), world.member('cleo')];
+    mallory.lie = resigning((message) => ({ ...message, updates: [] }));
+    world.connect(ann, mallory);
+    world.connect(mallory, bob);
+    ann.add(1);
+    world.pass(30);
+    expect([mallory.total(), bob.total()]).toEqual([1, 0]);
+    world.connect(ann, cleo);
+    world.connect(cleo, bob);
+    expect(bob.total()).toBe(1);
+  });
+
+  it('cannot block those who have built on an update that the server cannot settle', () => {
+    const { world, ann, mallory } = two();
+    mallory.lie = signedAnew(mallory, (update) => ({ ...update, version: 99 }));
+    mallory.add(1);
+    world.connect(mallory, ann);
+    mallory.leavePeers();
+    ann.add(10);
+    ann.online();
+    world.pass(10);
+    expect([ann.total('committed'), ...world.commits]).toEqual([10, 'ann']);
+    expect(ann.open('team').pending()).toEqual([]);
+    expect(ann.reports.map(({ code }) => code)).toEqual(['carried-refused']);
+  });
+
+  it('cannot end the link between others by giving its key to two users', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    const [mallory, eve] = [world.member('mallory'), world.member('eve', undefined, 0, undefined, 'mallory')];
+    for (const [liar, member] of [[mallory, ann], [eve, bob]] as const) {
+      world.connect(liar, member);
+      member.add(1);
+      liar.add(100);
+    }
+    eve.add(100);
+    world.settle();
+    world.connect(ann, bob);
+    expect([...ann.cuts, ...bob.cuts]).toEqual([]);
+    expect([ann.total() % 100, bob.total() % 100]).toEqual([2, 2]);
+  });
+
+  it('cannot sit between two replicas by changing the descriptions of their connection', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    ann.add(1);
+    world.connect(ann, bob, true);
+    expect([ann.linkCount, bob.linkCount, ann.framesOf('certificate'), bob.total()]).toEqual([0, 0, 0, 0]);
+    expect([...ann.cuts, ...bob.cuts]).toContain('forged');
   });
 
   it('cannot have an update done twice', () => {
@@ -208,6 +306,23 @@ describe('a peer that lies', () => {
     expect(ann.total()).toBe(101);
   });
 
+  it('cannot fill the disks of others with long updates', () => {
+    const { world, ann, mallory } = two();
+    const bob = world.member('bob');
+    world.connect(ann, mallory);
+    world.connect(ann, bob);
+    mallory.add(1);
+    world.settle();
+    // As if the first update had taken half of the room.
+    const charsOf = vi.spyOn(SignedUpdates.prototype, 'charsOf').mockImplementation((replica) =>
+      (replica === mallory.machine.replica ? limits.foreignCharsMax / 2 : 0));
+    onTestFinished(() => charsOf.mockRestore());
+    mallory.add(10);
+    bob.add(100);
+    world.settle();
+    expect(ann.total()).toBe(101);
+  });
+
   it('cannot leave out a signature', () => {
     const { world, ann, mallory } = two();
     mallory.lie = resigning((message) => ({
@@ -252,7 +367,13 @@ describe('a peer that lies', () => {
     mallory.add(1);
     world.settle();
     expect(ann.total()).toBe(0);
-    expect(ann.cuts).toEqual(['lamport-jump']);
+    expect(ann.reports.map(({ code }) => code)).toEqual(['lamport-jump']);
+    const bob = world.member('bob');
+    world.connect(ann, bob);
+    ann.add(10);
+    bob.add(100);
+    world.settle();
+    expect([ann.total(), bob.total()]).toEqual([110, 110]);
   });
 
   it('cannot pass as a replica by sending its own words back', () => {

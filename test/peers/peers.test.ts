@@ -142,6 +142,39 @@ describe('replicas without a server', () => {
     expect([ann, bob].map((member) => member.open('team').pending())).toEqual([[], []]);
   });
 
+  it('run the updates of others under their authors, before any commit has named these', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    ann.add(1);
+    world.connect(ann, bob);
+    expect(bob.open('team').insides.state.ground.log.entries.map(({ user }) => user)).toEqual(['ann']);
+  });
+
+  it('send nothing to a replica whose certificate has ended, take its updates, and say why', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    bob.clockAheadMs = 30 * 86_400_000;
+    ann.add(1);
+    bob.add(10);
+    world.connect(ann, bob);
+    expect([ann.total(), bob.total()]).toEqual([1, 11]);
+    expect([ann, bob].map(({ peers }) => peers.list[0]?.why)).toEqual(['certificate-ended', 'certificate-ended']);
+  });
+
+  it('take the updates of a replica that is too far behind, and say why it gets none', () => {
+    const world = new World();
+    const [ann, cleo] = [world.member('ann'), world.member('cleo')];
+    ann.add(1);
+    cleo.online();
+    for (let i = 0; i < 2_100; i++) cleo.add(0);
+    world.pass(5);
+    // Bob gets all rows at once, so he has no commits to pass on.
+    const bob = world.member('bob');
+    world.connect(ann, bob);
+    expect([ann.open('team').csn, bob.total()]).toEqual([0, 1]);
+    expect([ann, bob].map(({ peers }) => peers.list[0]?.why)).toEqual(['too-far-behind', 'too-far-behind']);
+  });
+
   it('pass on commits to those who cannot reach the server', () => {
     const world = new World();
     const [ann, bob] = [world.member('ann'), world.member('bob')];

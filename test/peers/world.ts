@@ -64,6 +64,8 @@ export class Member extends Device {
   readonly #tasks: (() => void)[] = [];
   /** Changes the frames that leave towards other replicas. A liar uses it. */
   lie: (frame: string) => string = (frame) => frame;
+  /** By how much the clock is ahead with which this replica judges certificates. */
+  clockAheadMs = 0;
   readonly #sent: string[] = [];
   /** Why links between replicas ended here. */
   readonly cuts: string[] = [];
@@ -79,11 +81,11 @@ export class Member extends Device {
   }
 
   /** Signs another update with its own key in place of the signed one. */
-  resigned({ history }: SignedUpdate, update: Update): SignedUpdate {
+  resigned({ history, afterAt }: SignedUpdate, update: Update): SignedUpdate {
     const text = encodeUpdate(update);
-    const place = { app: this.machine.app.name, space: spaceOf('team'), history };
+    const place = { app: this.machine.app.name, space: spaceOf('team'), history, afterAt };
     const key = this.#keys.of(this.machine.replica);
-    return { text, signature: key?.sign(signableUpdate(place, this.user, text)) ?? '', history };
+    return { text, signature: key?.sign(signableUpdate(place, this.user, text)) ?? '', history, afterAt };
   }
 
   /** How many messages of this kind have left towards other replicas. */
@@ -171,7 +173,7 @@ export class Member extends Device {
         this.peers.signed(token, key === undefined ? [] : texts.map((text) => key.sign(text)), server.now);
       }),
       check: (checks, token) => this.#tasks.push(() => {
-        this.peers.checked(token, checks.map(isSigned), server.now, server.now);
+        this.peers.checked(token, checks.map(isSigned), server.now + this.clockAheadMs, server.now);
       }),
       send: (link, frame) => {
         const end = this.#ends.get(link);
@@ -200,8 +202,9 @@ export class World {
   /** A replica that has met the server and left it again, with the space 'team' open. */
   member(
     user: string, spaces: Claims['spaces'] = { '*': 'rw' }, oldIds = 0, address?: string,
+    keysOf = user,
   ): Member {
-    const member = this.newcomer(user, oldIds, address);
+    const member = this.newcomer(user, oldIds, address, keysOf);
     this.server.tokens.set(user, { user, spaces });
     member.open('team');
     member.online();
@@ -212,9 +215,12 @@ export class World {
     return member;
   }
 
-  /** A replica that has never met the server, and has no space open. */
-  newcomer(user: string, oldIds = 0, address?: string): Member {
-    const keys = new Keys(user);
+  /**
+   * A replica that has never met the server, and has no space open. Replicas with the same `keysOf`
+   * have the same keys.
+   */
+  newcomer(user: string, oldIds = 0, address?: string, keysOf = user): Member {
+    const keys = new Keys(keysOf);
     keys.oldIds = oldIds;
     const member = new Member(this, user, keys, address);
     member.isAway = true;
@@ -243,20 +249,21 @@ export class World {
   }
 
   /** Connects two replicas, and lets them exchange everything. */
-  connect(a: Member, b: Member): void {
+  connect(a: Member, b: Member, isRelayed = false): void {
     if (a === b) return;
-    this.#open(a, b);
+    this.#open(a, b, isRelayed);
     this.settle();
   }
 
-  #open(a: Member, b: Member): void {
+  /** `isRelayed`: somebody sits in between, so each side sees the fingerprint of that one. */
+  #open(a: Member, b: Member, isRelayed = false): void {
     const [here, there] = [`link ${++this.#links}`, `link ${++this.#links}`];
     const { now } = this.server;
     const [aLink, bLink] = [a.machine.nextNumber(), b.machine.nextNumber()];
     a.link(aLink, { far: b, farLink: bLink });
     b.link(bLink, { far: a, farLink: aLink });
-    a.peers.linkOpened(aLink, { here, there }, now);
-    b.peers.linkOpened(bLink, { here: there, there: here }, now);
+    a.peers.linkOpened(aLink, { here, there: isRelayed ? 'relay' : there }, now);
+    b.peers.linkOpened(bLink, { here: there, there: isRelayed ? 'relay' : here }, now);
   }
 
   settle(): void {

@@ -9,8 +9,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as sdk from '@oxbow/sdk/node';
+import { peers } from '@oxbow/sdk/peers';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { restoreData } from '../../packages/server/src/drivers/backup/backup-data.js';
+import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { app } from './app.js';
 import { Author } from './author.js';
 import { contentsOf, rowsOf } from './contents.js';
@@ -179,6 +181,34 @@ describe.each(builds)('the data that build %s stored:', (build) => {
       .filter((entry) => entry.isFile()).map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8'));
     expect(files.join(''), 'that build does not know this record').toContain('page-ends');
 
+    // reason: the module has the SDK of that build, and the app.
+    const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
+    const replica = await released.openReplica({
+      app: released.app, storage: released.file(join(folder, 'replica')),
+      sync: [released.server(urls, { token: 'dev:cem' })],
+    });
+    started.push(replica);
+    await sent(replica, 'cem');
+    expect(await rowsAt(urls, 'team')).toHaveLength(committedRows(['ann', 'bob'], ['cem']).length + 1);
+  });
+
+  test('a store goes on with peers(), and a client of that build goes on with it afterwards', async () => {
+    unpackFolder(stored('node.gz'), join(folder, 'node'));
+    const file = join(folder, 'peers.json');
+    addPeersKey(file);
+    const { urls } = await running(startNode(join(folder, 'node'), {}, { file }));
+    const today = await sdk.openReplica({
+      app, storage: fileStore(), onReport: (error) => reports.push(error),
+      sync: [sdk.server(urls, { token: 'dev:cem' }), peers({ keys: sdk.keysFile(join(folder, 'keys')) })],
+    });
+    started.push(today);
+    await sent(today, 'cem');
+    await expect.poll(() => today.peers.isCertified, WAIT).toBe(true);
+    today.goOffline();
+    await (await Author.open('cem', today)).book(await today.open('team'), { id: 'cem-7', hour: 20 }).until('saved');
+    await today.close();
+
+    // The store has an id that was made from a key now, and that build cannot prove it.
     // reason: the module has the SDK of that build, and the app.
     const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
     const replica = await released.openReplica({

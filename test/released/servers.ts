@@ -14,8 +14,9 @@ export interface Servers {
   close(): Promise<void>;
 }
 
-export const startNode = (data: string, limits: ServerOptions['limits'] = {}): Promise<Servers> =>
-  started([createServer({ ...START, data, limits })]);
+export const startNode = (
+  data: string, limits: ServerOptions['limits'] = {}, peers?: ServerOptions['peers'],
+): Promise<Servers> => started([createServer({ ...START, data, limits, ...(peers && { peers }) })]);
 
 /**
  * Starts the nodes of a cluster. `folder` has the data directory of each node, under the node's

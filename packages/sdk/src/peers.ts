@@ -8,7 +8,9 @@ import type { Peers } from './host/peers/peers.js';
 import { OxbowError } from './protocol/index.js';
 
 export type { KeyStore } from './drivers/peers/replica-keys.js';
-export type { ConnectedPeers, Peers, PeerStatus, WhyAlone } from './host/peers/peers.js';
+export type {
+  ConnectedPeers, HandOverStage, Peers, PeerStatus, VouchRequest, WhyAlone, WhyWithheld,
+} from './host/peers/peers.js';
 
 /** The same as `RTCIceServer` in browsers. */
 export interface IceServer {
@@ -37,8 +39,8 @@ export interface PeersOptions {
 
 /**
  * Lets this replica sync with other replicas directly. It connects to nobody by itself: call
- * `replica.peers.invite()`. Each replica must have met the server once, and the server must run
- * with `--peers`.
+ * `replica.peers.invite()`. The server must run with `--peers`. A replica that has never met it can
+ * only hand over its updates.
  *
  * @example
  * const replica = await openReplica({

@@ -4,8 +4,9 @@
  */
 import type { FixedAddress, ReplicaId, SpaceId } from '../protocol/index.js';
 import * as limits from '../protocol/limits.js';
-import { fixedAddressesKey, sealed, unsealed, type Records } from '../replica/disk/store-keys.js';
+import { fixedAddressesKey, type Records } from '../replica/disk/store-keys.js';
 import type { OpenSpace } from '../replica/space/open-space.js';
+import { putRecord, recordsOf, saveLater } from './records.js';
 
 export class Addresses {
   /** The newest address comes last. */
@@ -22,19 +23,13 @@ export class Addresses {
       .filter(([id, address]) => id !== replica && address !== text);
     const all = [...others, [replica, text] as const].slice(-limits.fixedAddressesMax);
     this.#bySpace.set(space, new Map(all));
-    const value = sealed(JSON.stringify(all));
-    open?.save({
-      ops: [{ kind: 'put', collection: 'meta', key: fixedAddressesKey(space), value }],
-      saved: undefined,
-    });
+    saveLater(open, [putRecord(fixedAddressesKey(space), all)]);
   }
 
   /** `meta`: the stored records of the space. */
   read(space: SpaceId, meta: Records): void {
-    const [, record] = meta.find(([key]) => key === fixedAddressesKey(space)) ?? [];
-    const text = unsealed(record);
-    if (text === undefined) return;
-    // reason: `keep` has written the record, and its checksum is right.
-    this.#bySpace.set(space, new Map(JSON.parse(text) as [ReplicaId, string][]));
+    for (const [, all] of recordsOf<[ReplicaId, string][]>(meta, fixedAddressesKey(space))) {
+      this.#bySpace.set(space, new Map(all));
+    }
   }
 }

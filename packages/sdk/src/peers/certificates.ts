@@ -5,19 +5,17 @@
  */
 import {
   decodeCertificate, decodeRevocations, isRevokedBy, OxbowError, profileOf,
-  type Certificate, type ReplicaId, type Revocations, type Signed, type SignatureCheck,
-  type SpaceId,
+  type Certificate, type ReplicaId, type Revocations, type Signed, type SpaceId,
 } from '../protocol/index.js';
 import * as limits from '../protocol/limits.js';
-import {
-  certificateKey, certificatePrefix, sealed, unsealed, type Records,
-} from '../replica/disk/store-keys.js';
+import { certificateKey, certificatePrefix, type Records } from '../replica/disk/store-keys.js';
 import type { PersistOp } from '../replica/outputs.js';
 import type { OpenSpace } from '../replica/space/open-space.js';
+import { putRecord, recordsOf, saveLater } from './records.js';
 
 export interface Certified {
   readonly certificate: Certificate;
-  /** As the server has signed it, to be passed on. */
+  /** As the server or a voucher has signed it, to be passed on. */
   readonly signed: Signed;
 }
 
@@ -40,9 +38,22 @@ export class Certificates {
   #revoked: { readonly list: Revocations; readonly signed: Signed } | undefined;
 
   /**
+   * False if the replica is known under another user, so that we could not tell whose its updates
+   * are. Also false if a voucher has made more certificates than any honest one does.
+   */
+  fits({ space, replica, user, vouched }: Certificate): boolean {
+    const replicas = this.#bySpace.get(space) ?? new Map<ReplicaId, Known>();
+    const known = replicas.get(replica)?.newest.certificate;
+    if (known !== undefined || vouched === undefined) return (known?.user ?? user) === user;
+    const others = [...replicas.values()]
+      .filter(({ newest }) => newest.certificate.vouched?.by.user === vouched.by.user);
+    return others.length < limits.vouchedPerUserMax;
+  }
+
+  /**
    * The signature must have been checked. Returns false if a certificate is known that is as new.
    */
-  add(known: Certified): boolean {
+  #add(known: Certified): boolean {
     const { space, replica, issuedAt } = known.certificate;
     this.#signedMs = Math.max(this.#signedMs, issuedAt);
     const replicas = this.#bySpace.get(space) ?? new Map<ReplicaId, Known>();
@@ -58,17 +69,24 @@ export class Certificates {
     return true;
   }
 
-  /** Adds the certificate, and stores it with its space. */
+  /** Adds a checked certificate, and stores it with its space. */
   keep(known: Certified, open: Pick<OpenSpace, 'save'> | undefined): void {
-    const { space, replica, right } = known.certificate;
-    const put = (of: string, value: unknown): PersistOp => ({
-      kind: 'put', collection: 'meta', key: certificateKey(space, of), value: sealed(JSON.stringify(value)),
-    });
-    const ops = [put(SERVER, this.serverKeys)];
-    // If the right to write was taken away, both certificates are needed (`authorOf`).
-    if (this.add(known)) ops.push(put(mayWrite(known) ? replica : `${replica} ${right}`, known.signed));
-    if (this.#revoked !== undefined) ops.push(put(REVOKED, this.#revoked.signed));
-    open?.save({ ops, saved: undefined });
+    const ops = this.#commonRecords(known.certificate.space);
+    if (this.#add(known)) ops.push(recordOf(known));
+    saveLater(open, ops);
+  }
+
+  /** The store was replaced by an empty one. */
+  saveAll(open: OpenSpace): void {
+    const all = [...this.#bySpace.get(open.space)?.values() ?? []]
+      .flatMap(({ newest, author = newest }) => [recordOf(author), recordOf(newest)]);
+    saveLater(open, [...this.#commonRecords(open.space), ...all]);
+  }
+
+  #commonRecords(space: SpaceId): PersistOp[] {
+    const ops = [putRecord(certificateKey(space, SERVER), this.serverKeys)];
+    if (this.#revoked) ops.push(putRecord(certificateKey(space, REVOKED), this.#revoked.signed));
+    return ops;
   }
 
   /** The server's list of revoked certificates, to be passed on. */
@@ -93,19 +111,14 @@ export class Certificates {
 
   /** `meta`: the stored records of the space. */
   read(space: SpaceId, meta: Records): void {
-    for (const [key, record] of meta) {
-      const text = key.startsWith(certificatePrefix(space)) ? unsealed(record) : undefined;
-      if (text === undefined) continue;
-      if (key === certificateKey(space, SERVER)) {
-        // reason: `keep` has written the record, and its checksum is right.
-        if (this.serverKeys.length === 0) this.serverKeys = JSON.parse(text) as string[];
+    for (const [key, value] of recordsOf<Signed | string[]>(meta, certificatePrefix(space))) {
+      if (Array.isArray(value)) {
+        if (this.serverKeys.length === 0) this.serverKeys = value;
         continue;
       }
-      // reason: as above.
-      const signed = JSON.parse(text) as Signed;
       try {
-        if (key === certificateKey(space, REVOKED)) this.revoke(signed);
-        else this.add({ certificate: decodeCertificate(signed.text), signed });
+        if (key === certificateKey(space, REVOKED)) this.revoke(value);
+        else this.#add({ certificate: decodeCertificate(value.text), signed: value });
       } catch (error) {
         // A newer build has written it. The server will send another one.
         if (!(error instanceof OxbowError)) throw error;
@@ -127,38 +140,39 @@ export class Certificates {
     return this.#bySpace.get(space)?.get(profileOf(replica))?.author;
   }
 
-  /** Our own certificate for the space. */
+  /** Our own certificate for the space, from the server. */
   ownOf({ space, replica: { profile } }: OpenSpace): Certified | undefined {
-    return this.of(space, profile);
+    const own = this.of(space, profile);
+    return own?.certificate.vouched === undefined ? own : undefined;
+  }
+
+  /** Whether the replica may be sent data now. A voucher cannot give that right. */
+  mayRead(certificate: Certificate, wallMs: number): boolean {
+    return certificate.right !== 'w' && certificate.vouched === undefined
+      && !this.isRevoked(certificate) && !this.hasEnded(certificate, wallMs);
   }
 
   /**
-   * Whether the replica may be sent data now. `wallMs`: the time by our own clock, which may be
-   * wrong by a day. A clock that was set back does not make a certificate valid again.
+   * `wallMs`: the time by our own clock, which may be wrong by a day. A clock that was set back
+   * does not make a certificate valid again.
    */
-  mayRead(certificate: Certificate, wallMs: number): boolean {
-    const { right, endsAt } = certificate;
-    return right !== 'w' && !this.isRevoked(certificate)
-      && Math.max(wallMs, this.#signedMs) <= endsAt + limits.clockErrorMs;
-  }
-
-  /** What to check if one of the server's keys must have signed each of these texts. */
-  checksOf(texts: readonly Signed[]): readonly SignatureCheck[] {
-    return texts.flatMap((text) => this.serverKeys.map((key) => ({ ...text, key })));
-  }
-
-  /** `results`: those of `checksOf`. */
-  areByServer(texts: readonly Signed[], results: readonly boolean[]): boolean {
-    const keys = results.length / texts.length;
-    return texts.every((_, i) => results.slice(i * keys, (i + 1) * keys).includes(true));
+  hasEnded({ endsAt }: Certificate, wallMs: number): boolean {
+    return Math.max(wallMs, this.#signedMs) > endsAt + limits.clockErrorMs;
   }
 }
 
 /** With `w` alone, a user writes only through mutations that they call in another space. */
 export const mayWrite = ({ certificate: { right } }: Certified): boolean => right === 'rw';
 
-function newer(former: Certified | undefined, next: Certified): Certified {
-  const isFormer = former !== undefined
-    && former.certificate.issuedAt >= next.certificate.issuedAt;
-  return isFormer ? former : next;
+/** If the right to write was taken away, both certificates are needed (`authorOf`). */
+function recordOf(known: Certified): PersistOp {
+  const { space, replica, right } = known.certificate;
+  return putRecord(certificateKey(space, mayWrite(known) ? replica : `${replica} ${right}`), known.signed);
 }
+
+/** Of two certificates for one replica, the higher one counts. The server's beats a voucher's. */
+export const rankOf = ({ issuedAt, vouched }: Certificate): number =>
+  (vouched === undefined ? issuedAt : issuedAt - limits.atMax - 1);
+
+const newer = (former: Certified | undefined, next: Certified): Certified =>
+  (former !== undefined && rankOf(former.certificate) >= rankOf(next.certificate) ? former : next);

@@ -10,7 +10,7 @@ import * as limits from '../protocol/limits.js';
 import type { Guest } from '../replica/links/guest.js';
 import type { Peer } from '../replica/links/peer.js';
 import type { LinkId } from '../replica/outputs.js';
-import type { Certified } from './certificates.js';
+import { rankOf, type Certified } from './certificates.js';
 
 export class PeerEnd {
   readonly guest: Guest;
@@ -30,8 +30,6 @@ export class PeerEnd {
   /** The other side has lost the server. */
   isAlone = false;
   readonly signals = new SignalBudget();
-  /** What was said last about the spaces that both sides have, to say it only when it changes. */
-  readonly said = new Map<SpaceId, string>();
   /** Frames in the order of their arrival. */
   readonly #inbox: string[] = [];
   #inboxChars = 0;
@@ -39,7 +37,7 @@ export class PeerEnd {
   #tags: ReadonlySet<string> = new Set();
   /** The certificates of the other side itself. */
   readonly #members = new Map<SpaceId, Certificate>();
-  /** The newest certificate of each replica that the other side was sent, for each right. */
+  /** For each replica and right, the rank of the best certificate that the other side was sent. */
   readonly #shown = new Map<string, number>();
   readonly #send: (link: LinkId, frame: string) => void;
 
@@ -95,9 +93,10 @@ export class PeerEnd {
 
   /** Returns true if the certificate is that of the other side itself, and its newest one. */
   noteCertificate(certificate: Certificate): boolean {
-    const { replica, key, space, issuedAt } = certificate;
+    const { replica, key, space } = certificate;
     if (!this.isLiveAs(replica) || key !== this.key) return false;
-    if ((this.memberOf(space)?.issuedAt ?? -1) >= issuedAt) return false;
+    const known = this.memberOf(space);
+    if (known !== undefined && rankOf(known) >= rankOf(certificate)) return false;
     this.#members.set(space, certificate);
     return true;
   }
@@ -121,10 +120,10 @@ export class PeerEnd {
   }
 
   /** Sends a certificate, unless the other side has it. */
-  show({ certificate: { space, replica, right, issuedAt }, signed }: Certified): void {
-    const key = `${space} ${replica} ${right}`;
-    if ((this.#shown.get(key) ?? -1) >= issuedAt) return;
-    this.#shown.set(key, issuedAt);
+  show({ certificate, signed }: Certified): void {
+    const key = `${certificate.space} ${certificate.replica} ${certificate.right}`;
+    if ((this.#shown.get(key) ?? -Infinity) >= rankOf(certificate)) return;
+    this.#shown.set(key, rankOf(certificate));
     this.say({ kind: 'certificate', ...signed });
   }
 }

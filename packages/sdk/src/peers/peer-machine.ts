@@ -10,37 +10,43 @@
  * 2. Each end names its spaces in a way that only other members recognize.
  * 3. For the spaces that both have, they show each other the server's certificates.
  * 4. They exchange these spaces. Each update comes with the signature of its author, and each
- *    commit with that of the server. What is not signed ends the link.
+ *    commit with that of the server. What is not signed ends the link (talk.ts).
+ * 5. They compare the updates that both had already, because a liar may have given them different
+ *    ones (space/rivals.ts).
  *
- * When a server is there again, this replica brings it the updates of others, too.
+ * A replica without a certificate can only hand over its updates (hand-over.ts). When a server is
+ * there again, this replica brings it the updates of others, too (server-links.ts).
  */
 import type { AppDefinition } from '../model/index.js';
 import {
-  byReplica, decodeCertificate, decodeEntry, decodePeerMessage, decodeUpdate, encodeMessage,
-  encodePeerMessage, invariant, isPeerFrame, isSignedUpdate, OxbowError, profileOf,
-  protocolVersions, signableCertificate, signableCommit, signableLink, signableRevocations,
-  signableUpdate, spaceTag,
-  type Ack, type CertificateMessage, type LinkBinding, type Message, type PeerMessage,
-  type ReplicaId, type Signal, type SignatureCheck, type Signed, type SignedCommits,
-  type SignedUpdate, type SignedUpdates, type SpaceId, type SpaceMessage, type Update, type Welcome,
+  decodeCertificate, decodePeerMessage, encodeMessage, invariant, isPeerFrame, OxbowError,
+  profileOf, proofOf, protocolVersions, signableLink, signableRevocations, signableUpdate, spaceTag,
+  type Ack, type Certificate, type CertificateMessage, type LinkBinding, type Message,
+  type PeerMessage, type ReplicaId, type Signal, type Signed, type SpaceId, type SpaceMessage,
+  type Welcome, type WhyWithheld,
 } from '../protocol/index.js';
 import { CommitSender } from '../protocol/commit-sender.js';
 import * as limits from '../protocol/limits.js';
 import type { StoredRecords } from '../replica/disk/store-keys.js';
 import { Guest } from '../replica/links/guest.js';
-import { Peer, type PeerConfig, type Role } from '../replica/links/peer.js';
+import { Peer, type PeerConfig } from '../replica/links/peer.js';
 import type { Session } from '../replica/links/session.js';
 import type { Extension, ReplicaMachine } from '../replica/machine.js';
 import type { LinkId, Token } from '../replica/outputs.js';
 import { Addresses } from './addresses.js';
-import { Certificates, mayWrite } from './certificates.js';
+import { Certificates, mayWrite, type Certified } from './certificates.js';
+import { HandingOver, type HandOverStage, type VouchRequest } from './hand-over.js';
+import { Intake, unsigned } from './intake.js';
 import { Meetings } from './meetings.js';
 import type { PeerOutputs } from './outputs.js';
 import { PeerEnd } from './peer-end.js';
 import { ServerLinks } from './server-links.js';
-import { Signatures } from './signatures.js';
-import { SignedSpace, type SignedOne } from './signed-space.js';
-import { peerView } from './views.js';
+import { Signatures, type Proof } from './signatures.js';
+import {
+  readSigned, writeSigned, type FileParts, type OwnInFile, type SignedPart,
+} from './signed-file.js';
+import { SignedSpace, type SpaceNotes } from './space/signed-space.js';
+import { Talk, type TalkParts } from './talk.js';
 
 export interface PeerMachineConfig<A extends AppDefinition> {
   readonly machine: ReplicaMachine<A>;
@@ -56,29 +62,39 @@ export interface PeerMachineConfig<A extends AppDefinition> {
  *
  * - `no-introducer`: no other replica has a fixed address. Two people must connect their devices.
  * - `no-answer`: the replica at the fixed address does not answer.
+ * - `revoked`: the operator has revoked the certificate of this replica.
  */
-export type WhyAlone = 'no-introducer' | 'no-answer';
+export type WhyAlone = 'no-introducer' | 'no-answer' | 'revoked';
 
 /** A replica that is connected with this one. */
 export interface PeerStatus {
   readonly replica: ReplicaId;
-  /** As the server has verified the user. Undefined: we have no space in common. */
+  /** As its certificate names the user. Undefined: we have checked none in a common space. */
   readonly user: string | undefined;
   /** The spaces that both have. */
   readonly spaces: readonly SpaceId[];
+  /** Set if one of the two does not send the other one everything. */
+  readonly why?: WhyWithheld | undefined;
+  /** Set if that replica has no certificate, and wants to hand over its updates. See `vouch`. */
+  readonly asks?: VouchRequest | undefined;
+  /** Set after `handOver` was called for that replica. */
+  readonly handOver?: HandOverStage | undefined;
 }
 
 export class PeerMachine<A extends AppDefinition = AppDefinition> implements Extension {
   readonly #machine: ReplicaMachine<A>;
   readonly #out: PeerOutputs;
-  readonly #random: () => number;
   readonly #certificates = new Certificates();
   readonly #addresses = new Addresses();
   readonly #signatures: Signatures;
+  readonly #intake: Intake;
   readonly #meetings: Meetings;
   readonly #servers: ServerLinks<A>;
   readonly #spaces = new Map<SpaceId, SignedSpace>();
   readonly #ends = new Map<LinkId, PeerEnd>();
+  readonly #talkParts: TalkParts;
+  readonly #talks = new WeakMap<SignedSpace, WeakMap<PeerEnd, Talk>>();
+  readonly #handOvers = new WeakMap<PeerEnd, HandingOver>();
   /** The app wants connections to be ready when the server is lost. */
   isReady = false;
   /** The server is away, so data is exchanged with other replicas. */
@@ -91,9 +107,19 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   constructor({ machine, out, random, address }: PeerMachineConfig<A>) {
     this.#machine = machine;
     this.#out = out;
-    this.#random = random;
     const nextNumber = (): Token => machine.nextNumber();
-    this.#signatures = new Signatures(out, nextNumber);
+    const certificates = this.#certificates;
+    const { name: app } = machine.app;
+    const now = (): number => machine.now;
+    const serverKeys = (): readonly string[] => certificates.serverKeys;
+    this.#signatures = new Signatures({ out, nextNumber, serverKeys });
+    this.#intake = new Intake({ app, certificates, random, now });
+    this.#talkParts = {
+      app, certificates, now, intake: this.#intake,
+      wallMs: () => this.#clock.wallMs + machine.now - this.#clock.atMs,
+      check: (end, proof, then) => this.#check(end, proof, then),
+      pass: (end, message, chars) => machine.toPeer(end.peer, message, chars),
+    };
     this.#meetings = new Meetings({
       out, random, nextNumber, self: () => machine.replica,
       linked: () => new Set([...this.#ends.values()].flatMap((end) =>
@@ -111,8 +137,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     });
     this.#servers = new ServerLinks({
       machine, out, address, addresses: this.#addresses, spaces: this.#spaces,
-      certificates: this.#certificates,
-      signatures: this.#signatures, meetings: this.#meetings,
+      certificates, signatures: this.#signatures, meetings: this.#meetings,
       certified: () => {
         for (const end of this.#ends.values()) this.#sayMembers(end);
         machine.onHealth();
@@ -127,22 +152,31 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   get list(): readonly PeerStatus[] {
     return [...this.#ends.values()].filter(({ isProved }) => isProved).map((end) => {
       const members = [...this.#spaces.keys()].flatMap((space) => end.memberOf(space) ?? []);
+      const { request: asks, stage: handOver } = this.#handOverOf(end);
       return {
-        replica: end.guest.replica, user: members[0]?.user,
+        replica: end.guest.replica,
+        user: this.#certificates.serverKeys.length > 0 ? members[0]?.user : undefined,
         spaces: members.map(({ space }) => space),
+        why: this.#memberTalks(end).flatMap(({ why }) => why ?? [])[0], asks, handOver,
       };
     });
   }
 
   /** The server has certified this replica for at least one of its open spaces. */
   get isCertified(): boolean {
-    return [...this.#spaces.keys()].some((space) => this.#ownCertificate(space) !== undefined);
+    return [...this.#spaces.keys()].some((space) => this.isCertifiedIn(space));
+  }
+
+  isCertifiedIn(space: SpaceId): boolean {
+    return this.#ownCertificate(space) !== undefined;
   }
 
   /** Undefined: other replicas are connected, or there is no need. */
   get whyAlone(): WhyAlone | undefined {
     const isWanted = this.isReady && this.#isAlone && this.#machine.isOnline;
     if (!isWanted || [...this.#ends.values()].some(({ isMember }) => isMember)) return undefined;
+    const own = [...this.#spaces.keys()].flatMap((space) => this.#ownCertificate(space) ?? []);
+    if (own.some(({ certificate }) => this.#certificates.isRevoked(certificate))) return 'revoked';
     const fixed = this.#fixed;
     if (fixed.length === 0) return 'no-introducer';
     return this.#meetings.hasMissed(fixed) ? 'no-answer' : undefined;
@@ -153,11 +187,85 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     return this.#fixed.length > 0;
   }
 
+  /** False if another tab writes to the disk. That may also be so after this tab was frozen. */
+  get isKeeper(): boolean {
+    return [...this.#machine.spaces.values()].every(({ replica }) => replica.isKeeper);
+  }
+
   get #fixed(): readonly ReplicaId[] {
     return [...this.#spaces.keys()].flatMap((space) => [...this.#addresses.of(space).keys()]);
   }
 
+  /** For the other tabs of this browser. */
+  get notes(): Readonly<Record<SpaceId, SpaceNotes>> {
+    return Object.fromEntries([...this.#spaces].map(([space, { notes }]) => [space, notes]));
+  }
+
   // ---- inputs
+
+  /** Another tab has the connections, and has told its `notes`. */
+  told(notes: Readonly<Record<SpaceId, SpaceNotes>>): void {
+    for (const [space, signed] of this.#spaces) {
+      const told = Object.hasOwn(notes, space) ? notes[space] : undefined;
+      if (told !== undefined) signed.told(told);
+    }
+  }
+
+  /** Asks a connected replica to vouch for this one. Errors: `peer-failed`, `user-unknown`. */
+  handOver(to: string, now: number): void {
+    const { replica, user } = this.#machine;
+    this.#machine.turn(now, () => {
+      for (const handOver of this.#handOversWith(to)) handOver.ask(replica, user);
+    });
+    this.#machine.onHealth();
+  }
+
+  /** Errors: `peer-failed`, `not-asked`, `may-not-vouch`. */
+  vouch(replica: string, now: number): void {
+    const asking = this.#handOversWith(replica).filter(({ request }) => request !== undefined);
+    if (asking.length === 0) {
+      throw new OxbowError('not-asked', 'That device has not asked to hand over updates of a space that is open here. Call `handOver` there first.');
+    }
+    this.#machine.turn(now, () => {
+      for (const handOver of asking) handOver.vouch();
+    });
+  }
+
+  /** Two devices may have several connections until they have seen each other's certificates. */
+  #handOversWith(replica: string): readonly HandingOver[] {
+    const ends = [...this.#ends.values()]
+      .filter(({ isProved, guest }) => isProved && guest.replica === replica);
+    if (ends.length > 0) return ends.map((end) => this.#handOverOf(end));
+    throw new OxbowError('peer-failed', `Replica '${replica}' is not connected. Connect the two devices again.`);
+  }
+
+  #handOverOf(end: PeerEnd): HandingOver {
+    const handOver = this.#handOvers.get(end)
+      ?? new HandingOver({ ...this.#fileParts, spaces: this.#spaces }, end);
+    this.#handOvers.set(end, handOver);
+    return handOver;
+  }
+
+  /** What an open space adds to a file of unsynced updates. */
+  writeFile(space: SpaceId, done: (part: SignedPart | undefined) => void): void {
+    const signed = this.#spaces.get(space);
+    if (signed === undefined) done(undefined);
+    else writeSigned(this.#fileParts, signed, done);
+  }
+
+  readFile(space: SpaceId, part: SignedPart, done: (result: OwnInFile | OxbowError) => void): void {
+    const signed = this.#spaces.get(space);
+    if (signed === undefined) done(new OxbowError('bundle-gap', `Space '${space}' is not open yet.`));
+    else readSigned(this.#fileParts, signed, part, done);
+  }
+
+  get #fileParts(): FileParts {
+    const { app: { name: app }, user } = this.#machine;
+    return {
+      app, user, out: this.#out, certificates: this.#certificates, signatures: this.#signatures,
+      intake: this.#intake,
+    };
+  }
 
   /** From now on, keeps connections to other replicas ready. */
   prepare(now: number): void {
@@ -221,6 +329,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         const { revocations } = this.#certificates;
         if (revocations !== undefined) end.say({ kind: 'revocations', ...revocations });
         end.hasProved = true;
+        this.#machine.onHealth();
         this.#sayMembers(end);
       });
     });
@@ -260,9 +369,12 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   onOpened(space: SpaceId, { meta }: StoredRecords): void {
     const open = this.#machine.spaces.get(space);
     if (open === undefined) return;
+    const former = this.#spaces.get(space);
     this.#leave(space);
-    this.#spaces.set(space, new SignedSpace(open, meta));
     this.#certificates.read(space, meta);
+    const signed = new SignedSpace(open, meta, this.#certificates);
+    if (former?.open === open) signed.takeOver(former);
+    this.#spaces.set(space, signed);
     this.#addresses.read(space, meta);
     for (const end of this.#ends.values()) this.#sayMembers(end);
   }
@@ -293,19 +405,33 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   endTurn(news: readonly SpaceId[]): void {
     // The app has gone offline on purpose, so nobody gets anything.
     if (!this.#machine.isOnline) this.#cutAll('the app is offline');
+    if (!this.isKeeper) this.#cutAll('another tab has the connections');
     this.#servers.endTurn();
     this.#noteServers();
     for (const { open } of this.#spaces.values()) {
       if (this.#machine.spaces.get(open.space) !== open) this.#leave(open.space);
     }
-    for (const space of news) {
-      this.#spaces.get(space)?.trimEntries();
-      for (const { peer } of this.#ends.values()) peer?.changed(space);
+    for (const [space, signed] of this.#spaces) {
+      const isDecided = signed.keepUp();
+      if (isDecided) for (const end of this.#ends.values()) this.#memberTalk(end, space)?.compare();
     }
+    for (const space of news) for (const { peer } of this.#ends.values()) peer?.changed(space);
     if (this.#meetings.takeNews()) this.#introduce();
     const isNeeded = [...this.#ends.values()].some((end) => this.#isNeeded(end));
-    if (isNeeded) for (const signed of this.#spaces.values()) this.#signOwn(signed);
-    for (const { peer } of this.#ends.values()) peer?.pump(this.#machine.now);
+    for (const signed of this.#spaces.values()) {
+      if (isNeeded) this.#signOwn(signed);
+      // A peer sends refused updates again, so they can leave the log only after the exchange.
+      else if (!this.#isAlone) signed.dropRefused();
+      if (signed.hasNewNotes) this.#machine.onHealth();
+      signed.hasNewNotes = false;
+    }
+    for (const end of this.#ends.values()) {
+      end.peer?.pump(this.#machine.now);
+      if (!this.#isNeeded(end)) continue;
+      for (const talk of this.#memberTalks(end)) if (talk.tellMore()) this.#machine.onHealth();
+      // A hand-over is no longer done when the user writes more.
+      if (news.length > 0 && this.#handOvers.get(end)?.stage) this.#machine.onHealth();
+    }
   }
 
   tick(): void {
@@ -354,6 +480,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       const { space, id } = message;
       return guest.send({ kind: 'barrier-failed', space, id, code: 'not-primary' });
     }
+    if (message.kind === 'open') this.#talk(end, message.space)?.onOpen(message.summary);
     // reason: a guest keeps to itself what does not concern spaces.
     this.#machine.toPeer(end.peer, message as SpaceMessage | Ack, text.length);
   }
@@ -380,12 +507,34 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         if (this.#certificates.serverKeys.length === 0) return;
         const { text, signature } = message;
         const list = { text: signableRevocations(text), signature };
-        return this.#checkByServer(end, [list], () => this.#revoke({ text, signature }));
+        return this.#check(end, { byServer: [list] }, () => this.#revoke({ text, signature }));
       }
+      case 'hand-over':
+        this.#handOverOf(end).onRequest(message);
+        return this.#machine.onHealth();
+      case 'taken':
+        this.#handOverOf(end).onTaken(message);
+        return this.#machine.onHealth();
       case 'signed-updates':
-        return this.#onUpdates(end, message, chars);
-      case 'signed-commits':
-        return this.#onCommits(end, message, chars);
+      case 'signed-commits': {
+        const { space } = message;
+        const talk = this.#memberTalk(end, space);
+        if (talk === undefined) {
+          // The space was closed here in the meantime. The frame must still be acknowledged.
+          return this.#machine.toPeer(end.peer, { kind: 'updates', space, updates: [] }, chars);
+        }
+        if (message.kind === 'signed-commits') return talk.onCommits(message, chars);
+        return talk.onUpdates(message, chars, () => this.#confirm(end, space));
+      }
+      case 'digests':
+        return this.#memberTalk(end, message.space)?.onDigests(message);
+      case 'rival':
+        return this.#memberTalk(end, message.space)?.onRival(message);
+      case 'withheld': {
+        const talk = this.#memberTalk(end, message.space);
+        if (talk !== undefined) talk.theyWithhold = message.why;
+        return this.#machine.onHealth();
+      }
       case 'certify':
       case 'refused':
       case 'unsigned':
@@ -399,13 +548,19 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (end.key !== undefined) return;
     const { guest, binding: { here, there } } = end;
     const text = signableLink(this.#machine.app.name, guest.replica, { here: there, there: here });
-    this.#check(end, [{ key, signature, text }], () => {
+    const check = { key, signature, text, replica: profileOf(guest.replica) };
+    this.#check(end, { others: [check] }, () => {
       const { now } = this.#machine;
       end.key = key;
       end.peer = new Peer({
         session: guest, now, send: (frame) => this.#out.send(guest.link, frame),
         Commits: CommitSender, newTogether: this.#machine.joint?.newTogether,
-        role: this.#roleOf(end), encode: (message) => this.#encodeForPeer(end, message),
+        role: {
+          isAuthority: false, idIn: () => guest.replica,
+          view: ({ space }) => this.#openTalk(end, space).view,
+        },
+        encode: (message) => (message.kind === 'updates' || message.kind === 'commits'
+          ? this.#openTalk(end, message.space).encode(message) : encodeMessage(message)),
         owner: {
           endTurnSoon: () => this.#machine.endTurnSoon(),
           onHealth: () => this.#machine.onHealth(),
@@ -415,6 +570,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         },
       });
       this.#sayMembers(end);
+      this.#machine.onHealth();
     });
   }
 
@@ -434,27 +590,40 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     return true;
   }
 
-  #roleOf(end: PeerEnd): Role {
-    return {
-      isAuthority: false,
-      idIn: () => end.guest.replica,
-      view: (open) => {
-        const signed = this.#spaces.get(open.space);
-        invariant(signed, 'a space that is open has its signatures');
-        return peerView(signed, {
-          mayRead: () => {
-            const member = end.memberOf(open.space);
-            return member !== undefined && this.#certificates.mayRead(member, this.#wallMs);
-          },
-          hasSentTooMuch: (updates) => this.#hasSentTooMuch(end, signed, updates),
-        });
-      },
-    };
+  /** Undefined: the space is not open here. */
+  #talk(end: PeerEnd, space: SpaceId): Talk | undefined {
+    const signed = this.#spaces.get(space);
+    if (signed === undefined) return undefined;
+    const ofSpace = this.#talks.get(signed) ?? new WeakMap<PeerEnd, Talk>();
+    const talk = ofSpace.get(end) ?? new Talk(this.#talkParts, end, signed);
+    this.#talks.set(signed, ofSpace.set(end, talk));
+    return talk;
+  }
+
+  /** The same, if the other side is a member of the space. */
+  #memberTalk(end: PeerEnd, space: SpaceId): Talk | undefined {
+    return end.memberOf(space) && this.#talk(end, space);
+  }
+
+  #memberTalks(end: PeerEnd): readonly Talk[] {
+    return end.certificates.flatMap(({ space }) => this.#talk(end, space) ?? []);
+  }
+
+  #openTalk(end: PeerEnd, space: SpaceId): Talk {
+    const talk = this.#talk(end, space);
+    invariant(talk, 'only open spaces are exchanged');
+    return talk;
+  }
+
+  /** A device for which we have vouched wants to know which of its updates we have. */
+  #confirm(end: PeerEnd, space: SpaceId): void {
+    const signed = this.#spaces.get(space);
+    if (signed !== undefined) this.#handOverOf(end).confirm(signed);
   }
 
   #sayMembers(end: PeerEnd): void {
     if (!end.isProved) return;
-    const spaces = [...this.#spaces.keys()].filter((space) => this.#ownCertificate(space));
+    const spaces = [...this.#spaces.keys()].filter((space) => this.#ownCertificate(space, end));
     const tags = spaces.map((space) => spaceTag(space, end.binding));
     end.say({ kind: 'members', spaces: tags, isAlone: this.#isAlone });
     for (const space of spaces) this.#maybeJoin(end, space);
@@ -471,7 +640,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
    */
   #maybeJoin(end: PeerEnd, space: SpaceId): void {
     const open = this.#machine.spaces.get(space);
-    const own = this.#ownCertificate(space);
+    const own = this.#ownCertificate(space, end);
     if (open === undefined || own === undefined || !end.isProved || !end.claims(space)) return;
     end.show(own);
     if (!this.#isNeeded(end)) end.peer?.leave(space);
@@ -479,22 +648,39 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   }
 
   #onCertificate(end: PeerEnd, { text, signature }: CertificateMessage): void {
-    const certificate = decodeCertificate(text);
-    const { app, space, replica } = certificate;
+    const certified = { certificate: decodeCertificate(text), signed: { text, signature } };
+    const { app, space, replica, vouched } = certified.certificate;
     if (app !== this.#machine.app.name) throw unsigned('certificate');
-    const known = this.#certificates.of(space, replica);
+    const handOver = this.#handOverOf(end);
+    const isForUs = vouched !== undefined && handOver.isAnswer(certified);
     const accept = (): void => {
       const open = this.#machine.spaces.get(space);
-      this.#certificates.keep({ certificate, signed: { text, signature } }, open);
-      if (!end.noteCertificate(certificate)) return;
-      if (this.#certificates.isRevoked(certificate)) return end.guest.cut(REVOKED);
-      if (!this.#isOnly(end)) return;
-      this.#meetings.met(profileOf(end.guest.replica));
-      this.#machine.onHealth();
-      this.#maybeJoin(end, space);
+      if (isForUs) {
+        handOver.vouched.set(space, certified);
+        this.#onMember(end, vouched.by);
+        this.#sayMembers(end);
+      } else if (this.#certificates.fits(certified.certificate)) {
+        this.#certificates.keep(certified, open);
+        this.#onMember(end, certified.certificate);
+      } else this.#talk(end, space)?.passedOver.add(replica);
     };
-    if (known?.signed.text === text) return accept();
-    this.#checkByServer(end, [{ text: signableCertificate(text), signature }], accept);
+    // Without the server's keys we can check nothing. Our user has chosen the voucher.
+    if (this.#certificates.serverKeys.length === 0) return isForUs ? accept() : undefined;
+    const known = this.#certificates.of(space, replica)?.signed;
+    if (known?.text === text && known.signature === signature) return accept();
+    const { byServer, others } = proofOf(certified.certificate, certified.signed);
+    this.#check(end, { byServer: [byServer], others }, accept);
+  }
+
+  /** Does nothing unless the certificate is that of the other side itself. */
+  #onMember(end: PeerEnd, certificate: Certificate): void {
+    if (!end.noteCertificate(certificate)) return;
+    if (this.#certificates.isRevoked(certificate)) return end.guest.cut(REVOKED);
+    if (!this.#isOnly(end)) return;
+    this.#meetings.met(profileOf(end.guest.replica));
+    this.#machine.onHealth();
+    this.#maybeJoin(end, certificate.space);
+    this.#confirm(end, certificate.space);
   }
 
   /**
@@ -504,133 +690,12 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
    */
   #revoke(list: Signed): void {
     if (!this.#certificates.revoke(list)) return;
+    this.#machine.onHealth();
     for (const end of [...this.#ends.values()]) {
       if (end.isProved) end.say({ kind: 'revocations', ...list });
       const isRevoked = end.certificates.some((one) => this.#certificates.isRevoked(one));
       if (isRevoked) end.guest.cut(REVOKED);
     }
-  }
-
-  #onUpdates(end: PeerEnd, { space, updates: given }: SignedUpdates, chars: number): void {
-    const signed = this.#spaces.get(space);
-    if (signed === undefined || end.memberOf(space) === undefined) {
-      // The space was closed here in the meantime. The frame must still be acknowledged.
-      return this.#machine.toPeer(end.peer, { kind: 'updates', space, updates: [] }, chars);
-    }
-    const updates = given.map(({ text }) => this.#withoutFalseId(space, decodeUpdate(text)));
-    const news: SignedOne[] = [];
-    const checks = updates.flatMap((update, i) => {
-      const one = given[i];
-      if (one === undefined || !isSignedUpdate(one)) throw unsigned('updates');
-      if (signed.signatureOf(update)?.text === one.text) return [];
-      news.push({ id: update.id, signed: one });
-      return [this.#checkOf(space, update, one)];
-    });
-    this.#mustBeInProportion(signed, updates);
-    this.#check(end, checks, () => {
-      // Two updates under one number: the first stays until the server has decided.
-      const isTooMuch = this.#hasSentTooMuch(end, signed, updates);
-      const first = isTooMuch ? [] : news.filter((one) => signed.signatureOf(one) === undefined);
-      signed.startCarrying(this.#machine.now, limits.carryAfterMs * (1 + 2 * this.#random()));
-      signed.note(first);
-      this.#machine.toPeer(end.peer, { kind: 'updates', space, updates }, chars);
-      signed.taken(updates);
-    });
-  }
-
-  /**
-   * Errors: `unsigned` if the server could not settle the update, whatever its signature is, or if
-   * the author had no right to write.
-   */
-  #checkOf(
-    space: SpaceId, update: Update, { text, signature, history }: SignedUpdate,
-  ): SignatureCheck {
-    const author = this.#certificates.authorOf(space, update.id.replica)?.certificate;
-    const { context, rescued, app = 1 } = update;
-    const isFromHere = history === '' ? context.csn === 0 : context.csn > 0;
-    if (author === undefined || rescued === true || app > author.appVersion || !isFromHere) {
-      throw unsigned('updates');
-    }
-    const place = { app: this.#machine.app.name, space, history };
-    return { key: author.key, signature, text: signableUpdate(place, author.user, text) };
-  }
-
-  /** The server does the same (certified-client.ts), so that the rows get the same keys. */
-  #withoutFalseId(space: SpaceId, update: Update): Update {
-    const { id, formerly } = update;
-    if (formerly === undefined) return update;
-    const [author, former] = [id, formerly].map(({ replica }) =>
-      this.#certificates.of(space, replica)?.certificate.user);
-    return author === former ? update : { ...update, formerly: undefined };
-  }
-
-  /** Errors: `lamport-jump`, `unsigned`. */
-  #mustBeInProportion({ open: { space, replica } }: SignedSpace, updates: readonly Update[]): void {
-    const { state } = replica.insides;
-    const isStranger = ([id]: readonly [ReplicaId, number]): boolean =>
-      this.#certificates.of(space, id) === undefined && state.settledSeq(id) === 0;
-    let highest = state.lamport;
-    for (const { lamport, context } of updates) {
-      // A few are normal: what they wrote may still be on its way.
-      const strangers = byReplica(context.vector).filter(isStranger).length;
-      if (strangers > limits.strangersInContextMax) throw unsigned('updates');
-      if (lamport > highest + limits.lamportAheadMax) {
-        throw new OxbowError('lamport-jump', 'The Lamport counter of an update is far too high.');
-      }
-      highest = Math.max(highest, lamport);
-    }
-  }
-
-  /**
-   * True if the other side has sent so many updates of its own user that others would soon find no
-   * room here. More are accepted when some are committed.
-   */
-  #hasSentTooMuch(end: PeerEnd, { open }: SignedSpace, updates: readonly Update[]): boolean {
-    const { state } = open.replica.insides;
-    const max = limits.foreignPendingMax / 2;
-    if (state.foreignCount + updates.length <= max) return false;
-    const { user } = end.memberOf(open.space) ?? {};
-    const isByUser = (replica: ReplicaId): boolean =>
-      this.#certificates.of(open.space, replica)?.certificate.user === user;
-    if (!updates.some(({ id }) => isByUser(id.replica))) return false;
-    const held = byReplica(state.ground.log.vector((replica) => !isByUser(replica)))
-      .reduce((sum, [replica]) => sum + state.ground.log.countOf(replica), 0);
-    return held + updates.length > max;
-  }
-
-  #onCommits(end: PeerEnd, message: SignedCommits, chars: number): void {
-    const { space, history, entries: given } = message;
-    const signed = this.#spaces.get(space);
-    if (signed === undefined || end.memberOf(space) === undefined) {
-      return this.#machine.toPeer(end.peer, { kind: 'commits', space, history, entries: [] }, chars);
-    }
-    const place = { app: this.#machine.app.name, space, history };
-    const entries = given.map(({ text }) => decodeEntry(text));
-    const checks = given.map(({ text, signature }) =>
-      ({ text: signableCommit(place, text), signature }));
-    this.#checkByServer(end, checks, () => {
-      const ours = signed.open.replica.summary().history;
-      if (ours === '' || ours === history) signed.noteEntries(history, entries, given);
-      this.#machine.toPeer(end.peer, { kind: 'commits', space, history, entries }, chars);
-    });
-  }
-
-  #encodeForPeer(end: PeerEnd, message: Message): string {
-    if (message.kind !== 'updates' && message.kind !== 'commits') return encodeMessage(message);
-    const { space } = message;
-    const signed = this.#spaces.get(space);
-    if (message.kind === 'commits') {
-      const entries = message.entries.flatMap(({ csn }) => signed?.entrySignature(csn) ?? []);
-      return encodePeerMessage({ kind: 'signed-commits', space, history: message.history, entries });
-    }
-    const updates = message.updates.flatMap((update) => {
-      for (const id of [update.id, update.formerly]) {
-        const author = id && this.#certificates.authorOf(space, id.replica);
-        if (author !== undefined) end.show(author);
-      }
-      return signed?.signatureOf(update) ?? [];
-    });
-    return encodePeerMessage({ kind: 'signed-updates', space, updates });
   }
 
   // ---- introductions
@@ -639,7 +704,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   #noteServers(): void {
     if (this.#servers.areGone === this.#isAlone) return;
     this.#isAlone = this.#servers.areGone;
-    if (this.#isAlone) for (const signed of this.#spaces.values()) signed.saveEntries();
+    if (this.#isAlone) for (const signed of this.#spaces.values()) signed.commits.save();
     for (const end of this.#ends.values()) this.#sayMembers(end);
     this.#introduce();
   }
@@ -649,14 +714,15 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const { isOnline, now } = this.#machine;
     this.#machine.onHealth();
     for (const space of this.#spaces.keys()) {
-      if (this.isReady && isOnline) this.#meetings.seek(space, this.#isAlone, now);
-      const members = [...this.#ends.values()].filter((end) => end.memberOf(space) !== undefined);
+      if (this.isReady && isOnline && this.isKeeper) this.#meetings.seek(space, this.#isAlone, now);
+      const members = [...this.#ends.values()].filter((end) => this.#talk(end, space)?.mayRead);
       for (const end of members) {
         const others = members.filter((one) => one !== end);
         const replicas = others.map(({ guest }) => profileOf(guest.replica));
         const text = replicas.join(' ');
-        if ((end.said.get(space) ?? '') === text) continue;
-        end.said.set(space, text);
+        const talk = this.#openTalk(end, space);
+        if (talk.introduced === text) continue;
+        talk.introduced = text;
         end.say({ kind: 'present', space, replicas });
       }
     }
@@ -675,63 +741,48 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   // ---- signatures
 
-  #ownCertificate(space: SpaceId): ReturnType<Certificates['of']> {
+  /** `end`: also accept a certificate that the other side of this link has made for us. */
+  #ownCertificate(space: SpaceId, end?: PeerEnd): Certified | undefined {
     const open = this.#machine.spaces.get(space);
-    return open && this.#certificates.ownOf(open);
+    const vouched = end && this.#handOvers.get(end)?.vouched.get(space);
+    return open && (this.#certificates.ownOf(open) ?? vouched);
   }
 
   /** Signs own updates that a peer may want. */
   #signOwn(signed: SignedSpace): void {
     const { space, replica: { profile } } = signed.open;
-    const own = this.#ownCertificate(space);
+    const [own] = [...this.#ends.values()].flatMap((end) => this.#ownCertificate(space, end) ?? []);
     const hasKey = this.#out.publicKeyOf(profile) !== undefined;
-    if (own === undefined || !hasKey || this.#signingIn.has(space)) return;
+    if (own === undefined || own.certificate.replica !== profile || !hasKey) return;
+    if (this.#signingIn.has(space)) return;
     const { certificate: { user, appVersion } } = own;
-    const { toSign: updates, hasMore } = signed.collect(mayWrite(own) ? appVersion : 0);
+    const { toSign, hasMore } = signed.outbox.collect(mayWrite(own) ? appVersion : 0);
     if (hasMore) for (const { peer } of this.#ends.values()) peer?.changed(space);
-    if (updates.length === 0) return;
-    const texts = updates.map((update) => signed.signable(update));
-    const signable = texts.map(({ text, history }) =>
-      signableUpdate({ app: this.#machine.app.name, space, history }, user, text));
+    if (toSign.length === 0) return;
+    const texts = toSign.map(({ update }) => signed.signable(update));
+    const signable = texts.map(({ text, ...place }) =>
+      signableUpdate({ app: this.#machine.app.name, space, ...place }, user, text));
     this.#signingIn.add(space);
     this.#signatures.sign(profile, signable, (signatures) => {
       this.#signingIn.delete(space);
-      signed.note(updates.flatMap(({ id }, i) => {
+      signed.updates.note(toSign.flatMap(({ removed, update: { id } }, i) => {
         const [text, signature] = [texts[i], signatures[i]];
-        if (text === undefined || signature === undefined) return [];
+        if (removed || text === undefined || signature === undefined) return [];
         return { id, signed: { ...text, signature } };
       }));
     });
   }
 
   /** Ends the link if a signature is not valid. Later frames of the link wait. */
-  #check(end: PeerEnd, checks: readonly SignatureCheck[], then: () => void): void {
-    this.#ask(end, checks, (results) => results.every((isValid) => isValid), then);
-  }
-
-  /** The same for texts that one of the server's keys has signed. */
-  #checkByServer(end: PeerEnd, texts: readonly Signed[], then: () => void): void {
-    const isValid = (results: readonly boolean[]): boolean =>
-      this.#certificates.areByServer(texts, results);
-    this.#ask(end, this.#certificates.checksOf(texts), isValid, then);
-  }
-
-  #ask(
-    end: PeerEnd, checks: readonly SignatureCheck[],
-    isValid: (results: readonly boolean[]) => boolean, then: () => void,
-  ): void {
+  #check(end: PeerEnd, proof: Proof, then: () => void): void {
     end.isChecking = true;
-    this.#signatures.check(checks, (results) => {
+    this.#signatures.check(proof, (isValid) => {
       end.isChecking = false;
       if (!this.#ends.has(end.guest.link)) return;
-      if (!isValid(results)) return end.guest.refuse(new OxbowError('forged', 'A signature is not valid.'));
+      if (!isValid) return end.guest.refuse(new OxbowError('forged', 'A signature is not valid.'));
       then();
       this.#read(end);
     });
-  }
-
-  get #wallMs(): number {
-    return this.#clock.wallMs + this.#machine.now - this.#clock.atMs;
   }
 }
 
@@ -740,6 +791,3 @@ const UNSIGNED: ReadonlySet<Message['kind']> =
   new Set(['updates', 'commits', 'transfer', 'page', 'transferred']);
 
 const REVOKED = 'the certificate is revoked';
-
-const unsigned = (what: string): OxbowError =>
-  new OxbowError('unsigned', `Cannot accept '${what}' from a peer: a signature is missing.`);

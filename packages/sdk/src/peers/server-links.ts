@@ -5,8 +5,9 @@
  */
 import type { AppDefinition } from '../model/index.js';
 import {
-  decodeCertificate, decodeEntry, decodePeerMessage, encodeMessage, encodePeerMessage, encodeUpdate,
-  isPeerFrame, isSeatOf, OxbowError, profileOf, signableKey,
+  decodeCertificate, decodeEntry, decodeMessage, decodePeerMessage, encodeMessage,
+  encodePeerMessage, encodeUpdate, isOfKey, isPeerFrame, isSeatOf, OxbowError, profileOf,
+  signableKey,
   type Message, type PeerMessage, type ReplicaId, type Signed, type SpaceId, type Update,
   type Welcome,
 } from '../protocol/index.js';
@@ -20,8 +21,9 @@ import type { Certificates } from './certificates.js';
 import type { Meetings } from './meetings.js';
 import type { PeerOutputs } from './outputs.js';
 import type { Signatures } from './signatures.js';
-import type { SignedSpace } from './signed-space.js';
-import { carrierView } from './views.js';
+import { profilesOf } from './signed-file.js';
+import type { SignedSpace } from './space/signed-space.js';
+import { carrierView } from './carrier-view.js';
 
 export interface ServerLinksConfig<A extends AppDefinition> {
   readonly machine: ReplicaMachine<A>;
@@ -48,6 +50,8 @@ interface Server {
   readonly shown: Map<SpaceId, Set<ReplicaId>>;
   /** How many of our keys the server must still hear of. */
   toProve: number;
+  /** The keys in the proofs from imported files that the server has got. */
+  readonly proved: Set<string>;
 }
 
 export class ServerLinks<A extends AppDefinition> {
@@ -74,7 +78,7 @@ export class ServerLinks<A extends AppDefinition> {
     const { machine: { now }, spaces } = this.#config;
     if (this.#servers.size === 0) return this.areGone ? Infinity : this.#lostMs + limits.resumeMs;
     let next = Infinity;
-    for (const { carryAtMs } of spaces.values()) {
+    for (const { updates: { carryAtMs } } of spaces.values()) {
       if (carryAtMs > now) next = Math.min(next, carryAtMs);
     }
     return next;
@@ -93,14 +97,15 @@ export class ServerLinks<A extends AppDefinition> {
     session: Session, link: LinkId, { keys, user }: Welcome,
   ): Pick<PeerConfig, 'role' | 'encode'> | undefined {
     const { machine, out, spaces, certificates, signatures } = this.#config;
-    if (keys === undefined || user === null) return undefined;
+    if (keys === undefined) return undefined;
     certificates.serverKeys = keys;
     const { replica } = session;
-    const server: Server = { link, replica, shown: new Map(), toProve: 0 };
+    const server: Server = { link, replica, shown: new Map(), toProve: 0, proved: new Set() };
     this.#servers.set(link, server);
     const key = out.publicKeyOf(replica);
-    this.#needsKey = key === undefined ? session : undefined;
-    // Waiting updates may name earlier ids of ours. The server believes them only with proofs.
+    this.#needsKey = key === undefined && user !== null ? session : undefined;
+    for (const signed of spaces.values()) signed.updates.forgetRefusals();
+    // The server believes an id only with a proof. Waiting updates may name earlier ids, too.
     const former = out.ids.filter((id) => id !== replica).slice(-FORMER_IDS_MAX);
     for (const id of key === undefined ? former : [...former, replica]) {
       server.toProve += 1;
@@ -127,10 +132,15 @@ export class ServerLinks<A extends AppDefinition> {
 
   /** Undefined: the message concerns only the usual exchange, and is a usual one. */
   frame(link: LinkId, text: string): true | Message | undefined {
-    if (!this.#servers.has(link) || !isPeerFrame(text)) return undefined;
-    const { machine } = this.#config;
+    if (!this.#servers.has(link)) return undefined;
+    const { machine, spaces } = this.#config;
     try {
-      return this.#onMessage(link, decodePeerMessage(text));
+      if (isPeerFrame(text)) return this.#onMessage(link, decodePeerMessage(text));
+      const message = text.startsWith('{"kind":"fail"') ? decodeMessage(text) : undefined;
+      if (message?.kind === 'fail' && message.code === 'context-missing' && message.space !== undefined) {
+        spaces.get(message.space)?.dropStuck();
+      }
+      return undefined;
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
       machine.sessions.byLink(link)?.refuse(error, machine.now);
@@ -152,7 +162,7 @@ export class ServerLinks<A extends AppDefinition> {
   /** Updates of others that had to wait may go to the servers now. */
   tick(): void {
     const { machine: { now, peers }, spaces } = this.#config;
-    for (const [space, { carryAtMs }] of spaces) {
+    for (const [space, { updates: { carryAtMs } }] of spaces) {
       if (carryAtMs <= this.#tickedMs || carryAtMs > now) continue;
       for (const link of this.#servers.keys()) peers.get(link)?.changed(space);
     }
@@ -182,31 +192,39 @@ export class ServerLinks<A extends AppDefinition> {
     machine.onReplicaRefused(session);
   }
 
-  /** Updates of others go with their signatures, and after the certificates of their authors. */
-  #encode({ link, replica, shown }: Server, message: Message): string {
-    const { spaces, certificates } = this.#config;
+  /** Updates of others go with their signatures. */
+  #encode(server: Server, message: Message): string {
     // The space may have another leader now, behind the same connection.
-    if (message.kind === 'open') shown.delete(message.space);
-    const signed = message.kind === 'updates' ? spaces.get(message.space) : undefined;
+    if (message.kind === 'open') server.shown.delete(message.space);
+    const signed = message.kind === 'updates' ? this.#config.spaces.get(message.space) : undefined;
     if (message.kind !== 'updates' || signed === undefined) return encodeMessage(message);
-    const { space } = message;
-    const isCarried = ({ id, rescued }: Update): boolean =>
-      !isSeatOf(profileOf(replica), id.replica) && rescued !== true;
+    const isOwn = ({ id }: Update): boolean => isSeatOf(profileOf(server.replica), id.replica);
+    const isCarried = (update: Update): boolean => !isOwn(update) && update.rescued !== true;
+    for (const update of message.updates) {
+      if (!isOwn(update) || update.formerly !== undefined) this.#proveIds(server, signed, update);
+    }
     if (!message.updates.some(isCarried)) return encodeMessage(message);
-    const updates = message.updates.map((update) => {
-      const one = isCarried(update) ? signed.signatureOf(update) : undefined;
-      if (one === undefined) return { text: encodeUpdate(update) };
-      const known = shown.get(space) ?? new Set<ReplicaId>();
-      shown.set(space, known);
-      for (const id of [update.id, update.formerly]) {
-        const author = id && certificates.of(space, id.replica);
-        if (author === undefined || known.has(author.certificate.replica)) continue;
-        known.add(author.certificate.replica);
-        this.say(link, { kind: 'certificate', ...author.signed });
-      }
-      return one;
-    });
-    return encodePeerMessage({ kind: 'signed-updates', space, updates });
+    const updates = message.updates.flatMap((update) =>
+      (isCarried(update) ? signed.updates.of(update.id) ?? [] : { text: encodeUpdate(update) }));
+    return encodePeerMessage({ kind: 'signed-updates', space: message.space, updates });
+  }
+
+  /** Tells the server to whom the ids in the update belong, unless it was told before. */
+  #proveIds(
+    { link, shown, proved }: Server, { open: { space }, keyProofs }: SignedSpace, update: Update,
+  ): void {
+    const known = shown.get(space) ?? new Set<ReplicaId>();
+    shown.set(space, known);
+    for (const replica of profilesOf(update).filter(isOfKey)) {
+      const author = known.has(replica) ? undefined : this.#config.certificates.of(space, replica);
+      if (author === undefined) continue;
+      known.add(replica);
+      this.say(link, { kind: 'certificate', ...author.signed });
+    }
+    for (const proof of keyProofs.filter(({ key }) => !proved.has(key))) {
+      proved.add(proof.key);
+      this.say(link, proof);
+    }
   }
 
   #onMessage(link: LinkId, message: PeerMessage): true | Message {
@@ -219,6 +237,7 @@ export class ServerLinks<A extends AppDefinition> {
         const { space } = certificate;
         certificates.keep({ certificate, signed: { text, signature } }, machine.spaces.get(space));
         certified();
+        spaces.get(space)?.freeOwnUpdates();
         this.#askSignatures(link, space);
         this.#sayPresent(space);
         return true;
@@ -228,18 +247,19 @@ export class ServerLinks<A extends AppDefinition> {
         return true;
       case 'refused': {
         const { space, signatures } = message;
-        const count = spaces.get(space)?.refuse(signatures) ?? 0;
+        spaces.get(space)?.updates.refuse(signatures);
+        const count = spaces.get(space)?.dropRefused() ?? 0;
         if (count === 0) return true;
-        const problem = `The server cannot settle ${count} updates of other replicas in space '${space}'. They stay here until their authors meet the server.`;
+        const problem = `The server cannot settle ${count} updates of other replicas in space '${space}'. Their authors must bring them. exportUnsynced writes them for an author who has lost the device.`;
         machine.report(new OxbowError('carried-refused', problem));
         return true;
       }
       case 'signatures': {
         const { space, history, entries: signed } = message;
         const entries = signed.map(({ text }) => decodeEntry(text));
-        const known = spaces.get(space);
+        const known = spaces.get(space)?.commits;
         const before = known?.unsignedAfter;
-        known?.noteEntries(history, entries, signed);
+        known?.note(history, entries, signed);
         // Without progress the server does not have them, or not in our history.
         if (known?.unsignedAfter !== before) this.#askSignatures(link, space);
         changed(space);
@@ -248,7 +268,7 @@ export class ServerLinks<A extends AppDefinition> {
       case 'signed-commits': {
         const { space, history, entries: signed } = message;
         const entries = signed.map(({ text }) => decodeEntry(text));
-        spaces.get(space)?.noteEntries(history, entries, signed);
+        spaces.get(space)?.commits.note(history, entries, signed);
         return { kind: 'commits', space, history, entries };
       }
       case 'present':
@@ -267,7 +287,7 @@ export class ServerLinks<A extends AppDefinition> {
 
   /** The server sent commits without signatures before it knew our key. */
   #askSignatures(link: LinkId, space: SpaceId): void {
-    const csn = this.#config.spaces.get(space)?.unsignedAfter;
+    const csn = this.#config.spaces.get(space)?.commits.unsignedAfter;
     if (csn !== undefined) this.say(link, { kind: 'unsigned', space, csn });
   }
 
@@ -283,5 +303,5 @@ export class ServerLinks<A extends AppDefinition> {
   }
 }
 
-/** The server remembers as many. */
+/** A replica rarely takes another id, and only its waiting updates name the earlier ones. */
 const FORMER_IDS_MAX = 16;

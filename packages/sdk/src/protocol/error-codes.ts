@@ -306,6 +306,18 @@ export const errors: readonly CodeGroup[] = [
         'Two devices could not connect.',
         'Make a new invitation.',
       ],
+      'user-unknown': [
+        '`handOver` was called, but this replica does not know the name of its user.',
+        'Pass `user` to `openReplica`.',
+      ],
+      'not-asked': [
+        '`vouch` was called for a device that has not asked for it, or only in spaces that are not open here.',
+        'Call `handOver` on that device first, and open its spaces here.',
+      ],
+      'may-not-vouch': [
+        'The device belongs to another user, and this user may vouch only for their own devices. Or this user may not write to the space.',
+        'Hand the updates to a device of the same user. Or let the operator name this user in `vouchers`, and connect to the server once.',
+      ],
       'no-address': [
         'The browser offers no address to which another device could connect.',
         'Connect the device to a network. If the network has no way to the internet, the page also needs the permission to use the microphone.',
@@ -551,8 +563,8 @@ export const errors: readonly CodeGroup[] = [
         'Open a store of your own.',
       ],
       'foreign-replica': [
-        'The client sent updates of another replica that belong to another user, or that differ from those the server knows.',
-        'Let each replica send its own updates. Import files only as the user who wrote them.',
+        'The client sent updates of another replica that belong to another user, that differ from those the server knows, or whose id nothing proves.',
+        'Let each replica send its own updates. Import files only as the user who wrote them. If a replica with `peers()` wrote the file, import it with `peers()`.',
       ],
       'superseded': [
         'The same replica has a newer connection.',
@@ -1053,8 +1065,8 @@ export const errors: readonly CodeGroup[] = [
         'Nothing. The link was ended. Look at the log to see which replica sent it.',
       ],
       'carried-refused': [
-        'This replica has brought updates of others to the server, and the server cannot tell who wrote them. One of its keys may have been removed.',
-        'Let the authors connect to the server themselves.',
+        'This replica has brought updates of others to the server, and the server cannot settle them. For example, one of its keys was removed, or the space has too many replicas.',
+        'Let the authors connect to the server themselves. If one has lost the device, give them the file of `exportUnsynced`.',
       ],
       'unsigned': [
         'Another replica sent data that no signature proves.',

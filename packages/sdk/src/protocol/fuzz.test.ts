@@ -6,10 +6,11 @@
 import { describe, expect, it } from 'vitest';
 import { readBundle, writeBundle } from './bundle.js';
 import {
-  appliedEntry, checksum, decodeBatch, decodeEntry, decodeMessage, decodeRows, decodeUpdate, encodeBatch,
-  encodeEntry,
-  encodeMessage, encodeRows, encodeUpdate, Exchange, OxbowError, readBatch,
-  type Message, type Wants,
+  appliedEntry, checksum, decodeBatch, decodeCertificate, decodeEntry, decodeMessage,
+  decodePeerMessage, decodeRevocations, decodeRows, decodeUpdate, encodeBatch, encodeCertificate,
+  encodeEntry, encodeMessage, encodePeerMessage, encodeRows, encodeUpdate, encodeVouched, Exchange,
+  OxbowError, readBatch,
+  type Message, type PeerMessage, type Wants,
 } from './index.js';
 import { SPACE } from './testing/exchange-pair.js';
 import { mutate, randomFrame, seededChance } from './testing/mutate.js';
@@ -32,7 +33,51 @@ const bundle = writeBundle(SPACE, holder);
 holder.trim(3);
 const wholeBundle = writeBundle(SPACE, holder);
 
+const { replica } = plainUpdate.id;
+const certificate = encodeCertificate({
+  app: 'app', space: S, replica, key: 'key', user: 'ann', right: 'rw', rights: 'sealed', appVersion: 1,
+  issuedAt: 5, endsAt: 9, mayVouch: true,
+});
+const signed = { text: encodeUpdate(plainUpdate), signature: 'signature', history: 'h1', afterAt: 7 };
+const peerMessages: readonly PeerMessage[] = [
+  { kind: 'certify', key: 'key', signature: 'signature' },
+  { kind: 'certificate', text: certificate, signature: 'signature' },
+  { kind: 'signed-updates', space: S, updates: [signed, { text: signed.text }] },
+  { kind: 'signed-commits', space: S, history: 'h1', entries: [{ text: encodeEntry(entry), signature: 'signature' }] },
+  { kind: 'refused', space: S, signatures: ['signature'] },
+  { kind: 'unsigned', space: S, csn: 3 },
+  { kind: 'members', spaces: ['tag'], isAlone: true },
+  { kind: 'withheld', space: S, why: 'too-far-behind' },
+  { kind: 'digests', space: S, digests: [{ replica, from: 2, to: 5, sum: 77 }] },
+  { kind: 'rival', space: S, update: signed },
+  { kind: 'hand-over', space: S, user: 'ann', signature: 'signature' },
+  { kind: 'taken', space: S, vector: { [replica]: 4 } },
+  { kind: 'present', space: S, replicas: [replica] },
+  { kind: 'signal', space: S, from: replica, to: replica, text: 'o' },
+  { kind: 'address', space: S, replica, text: 'here' },
+];
+
 const targets: readonly Target[] = [
+  {
+    name: 'decodePeerMessage', seeds: peerMessages.map(encodePeerMessage),
+    again: (text) => encodePeerMessage(decodePeerMessage(text)),
+  },
+  {
+    name: 'decodeCertificate',
+    seeds: [
+      certificate,
+      encodeVouched({ text: certificate, signature: 'signature' }, { replica, key: 'key', user: 'bob' }, 'consent'),
+    ],
+    again: (text) => {
+      const { vouched, ...decoded } = decodeCertificate(text);
+      return vouched ? encodeVouched(vouched.signed, decoded, vouched.consent) : encodeCertificate(decoded);
+    },
+  },
+  {
+    name: 'decodeRevocations',
+    seeds: [JSON.stringify({ madeAt: 4, revoked: [{ user: 'ann', before: 3 }, { replica, before: 2 }] })],
+    again: (text) => JSON.stringify(decodeRevocations(text)),
+  },
   {
     name: 'decodeMessage', seeds: messages.map(encodeMessage),
     again: (text) => encodeMessage(decodeMessage(text)),

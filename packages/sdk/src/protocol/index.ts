@@ -35,21 +35,21 @@ export type { Wants } from './exchange-receiver.js';
 export { LinkFlow } from './link-flow.js';
 export type { LinkExchangesConfig, SpaceFail, SpaceOffer } from './link-exchanges.js';
 export {
-  decodeCertificate, decodeRevocations, encodeCertificate, isOfKey, isRevokedBy, replicaOfKeyHash,
-  signableCertificate, signableCommit, signableKey, signableLink, signableRevocations,
-  signableUpdate,
+  decodeCertificate, decodeRevocations, encodeCertificate, encodeVouched, isOfKey, isRevokedBy,
+  mayVouchFor, proofOf, replicaOfKeyHash, signableCertificate, signableCommit, signableConsent,
+  signableKey, signableLink, signableRevocations, signableUpdate,
 } from './signed.js';
 export type {
   Certificate, CertifiedRight, LinkBinding, Revocation, Revocations, SignatureCheck, Signed,
-  SignedPlace,
+  SignedPlace, Vouched,
 } from './signed.js';
 export {
   decodePeerMessage, encodePeerMessage, isPeerFrame, isSignedUpdate, spaceTag,
 } from './peer-message.js';
 export type {
-  CertificateMessage, Certify, FixedAddress, Members, PeerMessage, PlainUpdate, Present, Prove,
-  RefusedUpdates, RevocationsMessage, Signal, Signatures, SignedCommits, SignedUpdate,
-  SignedUpdates, Unsigned,
+  CertificateMessage, Certify, Digest, Digests, FixedAddress, HandOver, Members, PeerMessage,
+  PlainUpdate, Present, Prove, RefusedUpdates, RevocationsMessage, Rival, Signal, Signatures,
+  SignedCommits, SignedUpdate, SignedUpdates, Taken, Unsigned, WhyWithheld, Withheld,
 } from './peer-message.js';
 export { SignalBudget } from './signal-budget.js';
 export type { BundleHeader, BundleReader } from './bundle.js';

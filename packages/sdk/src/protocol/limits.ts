@@ -351,6 +351,8 @@ export const ownPendingMax = 500_000;
  * How many tentative updates of others one space takes. More are refused with `too-many-tentative`.
  */
 export const foreignPendingMax = 100_000;
+/** The same for their length as text, if they come from peers. */
+export const foreignCharsMax = 256 * MI;
 /** How many commits a replica keeps to pass them on. A full list is cut to three quarters. */
 export const entriesKeptMax = 4 * KI;
 /**
@@ -396,6 +398,22 @@ export const revocationsMax = 1_000;
 export const revocationsCharsMax = 512 * KI;
 /** Certificates that a replica or a server remembers for one space. */
 export const certificatesMax = 10_000;
+/** Of these, one user may have made so many by vouching for devices. */
+export const vouchedPerUserMax = 1_000;
+/** For so many other replica ids a client can prove on one link that its user owns them. */
+export const provedIdsMax = 64;
+/** How many ranges of updates one message of a peer may compare. */
+export const digestsMax = 1024;
+/**
+ * The length of all proofs of two updates under one number that a space keeps and passes on. With
+ * further ones, it only hides the updates.
+ */
+export const rivalsCharsMax = 2 * MI;
+/**
+ * How long a replica keeps updates of others that the server cannot settle, so that their authors
+ * can get them back.
+ */
+export const leftUpdatesMs = 180 * 86_400_000;
 /**
  * How many replicas an update of a peer may name as seen that nobody knows here. A liar could name
  * thousands, and fill the disks.
@@ -406,6 +424,11 @@ export const strangersInContextMax = 64;
  * could use up the counter of a space.
  */
 export const lamportAheadMax = 10_000;
+/**
+ * Counters up to this one are always accepted. An honest update may jump far if it also writes to a
+ * space with higher counters.
+ */
+export const lamportFreeMax = 2 ** 30;
 /**
  * Peers accept a certificate for this time after its end and before its beginning, because their
  * clocks may be wrong.

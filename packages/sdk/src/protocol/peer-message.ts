@@ -15,6 +15,11 @@
  * | `signatures` | the server | a replica |
  * | `prove` | a peer | a peer |
  * | `members` | a peer | a peer |
+ * | `withheld` | a peer | a peer |
+ * | `digests` | a peer | a peer |
+ * | `rival` | a peer | a peer |
+ * | `hand-over` | a replica without a certificate | a peer |
+ * | `taken` | a peer | a replica without a certificate |
  * | `present` | a replica, or the server | the server, or a peer |
  * | `signal` | a replica, or the server | the server, or a peer |
  * | `address` | a replica, or the server | the server, or a replica |
@@ -24,10 +29,10 @@
  * find a replica that needs no introduction.
  */
 import {
-  BadField, fieldsOf, history, integer, list, replicaId, spaceId, text,
+  BadField, fieldsOf, history, integer, list, replicaId, spaceId, text, vector,
 } from './check.js';
 import { OxbowError } from './error.js';
-import type { ReplicaId, SpaceId } from './ids.js';
+import type { ReplicaId, SpaceId, VersionVector } from './ids.js';
 import * as limits from './limits.js';
 import { checksum } from './page.js';
 import { parsed } from './record-codec.js';
@@ -35,7 +40,8 @@ import { readSignature, readSigned, type LinkBinding, type Signed } from './sign
 
 /**
  * "This is my public key. Certify it." The signature is that of `signableKey`. If the key belongs
- * to an earlier id of the replica, it only proves that: see `formerly` in an update.
+ * to another id, it only proves that the user owns this id. That is needed for earlier ids of the
+ * replica (`formerly` in an update), and for the ids in an imported file.
  */
 export interface Certify {
   readonly kind: 'certify';
@@ -56,6 +62,11 @@ export interface RevocationsMessage extends Signed {
 export interface SignedUpdate extends Signed {
   /** The history in which the author made the update, or '' (see `SignedPlace`). */
   readonly history: string;
+  /**
+   * The time (`at`) of the update that its replica has made before this one. Without it, the server
+   * could continue the updates of one copy of a replica with those of another copy.
+   */
+  readonly afterAt?: number | undefined;
 }
 
 /** An update that the sender has made itself. Only the server accepts it without a signature. */
@@ -130,6 +141,67 @@ export interface Members {
   readonly isAlone: boolean;
 }
 
+const WHY_WITHHELD =
+  ['not-certified', 'certificate-ended', 'other-history', 'too-far-behind', 'app-newer'] as const;
+
+/**
+ * Why one of two connected replicas does not send the other one everything. The server cures each.
+ *
+ * - `not-certified`: the receiver has never reached the server, and only hands over its updates.
+ * - `certificate-ended`: the receiver's certificate has ended, so it is sent nothing.
+ * - `other-history`: the server was restored from a backup, and only one of them has met it since.
+ * - `too-far-behind`: the receiver lacks commits that the sender no longer has with signatures.
+ * - `app-newer`: the sender has written with a newer version of the app than the server had.
+ */
+export type WhyWithheld = typeof WHY_WITHHELD[number];
+
+/** "I do not send you everything of this space." Without `why`: "Now I do again." */
+export interface Withheld {
+  readonly kind: 'withheld';
+  readonly space: SpaceId;
+  readonly why?: WhyWithheld | undefined;
+}
+
+/** Describes the updates of one replica with the numbers `from` to `to`. */
+export interface Digest {
+  readonly replica: ReplicaId;
+  readonly from: number;
+  readonly to: number;
+  /** A sum of their signatures (peers/space/signed-updates.ts). */
+  readonly sum: number;
+}
+
+/** "Do you have the same updates under these numbers?" See peers/space/rivals.ts. */
+export interface Digests {
+  readonly kind: 'digests';
+  readonly space: SpaceId;
+  readonly digests: readonly Digest[];
+}
+
+/** "The author of this update has signed another one with the same number." */
+export interface Rival {
+  readonly kind: 'rival';
+  readonly space: SpaceId;
+  readonly update: SignedUpdate;
+}
+
+/** "I have no certificate. Vouch for me, and take my updates." See peers/hand-over.ts. */
+export interface HandOver {
+  readonly kind: 'hand-over';
+  readonly space: SpaceId;
+  /** As the app has named the user. No server has verified it. */
+  readonly user: string;
+  /** The signature of `signableConsent`. */
+  readonly signature: string;
+}
+
+/** "Your updates up to these numbers are on my disk." It follows a `hand-over`. */
+export interface Taken {
+  readonly kind: 'taken';
+  readonly space: SpaceId;
+  readonly vector: VersionVector;
+}
+
 /**
  * "I can introduce these members of the space to you." A replica also says it to the server, to be
  * introduced to others itself. The server answers with the same message.
@@ -172,7 +244,8 @@ export const spaceTag = (space: SpaceId, { here, there }: LinkBinding): string =
 
 export type PeerMessage =
   | Certify | CertificateMessage | RevocationsMessage | SignedUpdates | SignedCommits | Unsigned
-  | Signatures | RefusedUpdates | Prove | Members | Present | Signal | FixedAddress;
+  | Signatures | RefusedUpdates | Prove | Members | Withheld | Digests | Rival | HandOver | Taken
+  | Present | Signal | FixedAddress;
 
 export const isSignedUpdate = (update: SignedUpdate | PlainUpdate): update is SignedUpdate =>
   'signature' in update;
@@ -190,7 +263,8 @@ export function encodePeerMessage(message: PeerMessage): string {
 
 const KINDS: ReadonlySet<string | undefined> = new Set<PeerMessage['kind']>([
   'certify', 'certificate', 'revocations', 'signed-updates', 'signed-commits', 'refused',
-  'unsigned', 'signatures', 'prove', 'members', 'present', 'signal', 'address',
+  'unsigned', 'signatures', 'prove', 'members', 'withheld', 'digests', 'rival', 'hand-over',
+  'taken', 'present', 'signal', 'address',
 ]);
 
 /** Reads only the beginning, because `encodePeerMessage` writes the kind first. */
@@ -216,7 +290,7 @@ function readPeerMessage(value: unknown): PeerMessage {
       return {
         kind,
         space: spaceId(fields.space, 'space'),
-        updates: list(fields.updates, 'updates', limits.updatesPerMessageMax, readSignedUpdate),
+        updates: list(fields.updates, 'updates', limits.updatesPerMessageMax, readAnyUpdate),
       };
     case 'unsigned':
       return { kind, space: spaceId(fields.space, 'space'), csn: integer(fields.csn, 'csn') };
@@ -249,6 +323,29 @@ function readPeerMessage(value: unknown): PeerMessage {
           text(tag, '', limits.hashCharsMax)),
         isAlone: fields.isAlone === true,
       };
+    case 'withheld':
+      // A newer build may know more reasons.
+      return {
+        kind, space: spaceId(fields.space, 'space'),
+        why: WHY_WITHHELD.find((why) => why === fields.why),
+      };
+    case 'digests':
+      return {
+        kind,
+        space: spaceId(fields.space, 'space'),
+        digests: list(fields.digests, 'digests', limits.digestsMax, readDigest),
+      };
+    case 'rival':
+      return {
+        kind, space: spaceId(fields.space, 'space'), update: readSignedUpdate(fields.update),
+      };
+    case 'hand-over':
+      return {
+        kind, space: spaceId(fields.space, 'space'),
+        user: text(fields.user, 'user', limits.userCharsMax), signature: readSignature(fields),
+      };
+    case 'taken':
+      return { kind, space: spaceId(fields.space, 'space'), vector: vector(fields.vector, 'vector') };
     case 'present':
       return {
         kind,
@@ -275,12 +372,25 @@ function readPeerMessage(value: unknown): PeerMessage {
   }
 }
 
-function readSignedUpdate(value: unknown): SignedUpdate | PlainUpdate {
+function readAnyUpdate(value: unknown): SignedUpdate | PlainUpdate {
   const fields = fieldsOf(value, '');
-  if (fields.signature === undefined) {
-    return { text: text(fields.text, 'text', limits.updateCharsMax) };
-  }
+  return fields.signature === undefined
+    ? { text: text(fields.text, 'text', limits.updateCharsMax) } : readSignedUpdate(value);
+}
+
+function readSignedUpdate(value: unknown): SignedUpdate {
+  const fields = fieldsOf(value, '');
   return {
     ...readSigned(value, limits.updateCharsMax), history: history(fields.history, 'history'),
+    afterAt: fields.afterAt === undefined ? undefined : integer(fields.afterAt, 'afterAt'),
+  };
+}
+
+function readDigest(value: unknown): Digest {
+  const fields = fieldsOf(value, '');
+  const from = integer(fields.from, 'from', 1);
+  return {
+    replica: replicaId(fields.replica, 'replica'),
+    from, to: integer(fields.to, 'to', from), sum: integer(fields.sum, 'sum'),
   };
 }

@@ -7,9 +7,13 @@
  * | `update` | the replica that made the update | this user asks for it, in this space |
  * | `commit` | the server | this is the commit with that number |
  * | `certificate` | the server | this key belongs to that user, who has this right to the space |
+ * | `certificate` | a voucher | this key belongs to that user; here is my own certificate |
+ * | `consent` | a replica | it wants a voucher to say that about its key |
  * | `revocations` | the server | older certificates of these users and replicas are void |
  * | `key` | a replica | its key belongs to the user of the link, and to nobody else |
  * | `link` | both ends of a link between peers | nobody sits in between |
+ *
+ * A *voucher* is a certified replica that vouches for one that has never reached the server.
  *
  * Texts are passed on unchanged. A receiver that encoded them again might drop fields that it does
  * not know, and the signature would no longer fit.
@@ -29,6 +33,8 @@ export interface Signed {
 /** Checks a signature. `key`: the public key of the signer. */
 export interface SignatureCheck extends Signed {
   readonly key: string;
+  /** If this is set, the key must also be the one from which this id was made. */
+  readonly replica?: ReplicaId | undefined;
 }
 
 /** Where an update or a commit belongs. */
@@ -49,9 +55,12 @@ function signable(kind: string, about: readonly (string | null)[], content = '')
   return JSON.stringify([kind, ...about]) + content;
 }
 
+/** `afterAt`: see `SignedUpdate`. */
 export const signableUpdate = (
-  { app, space, history: of }: SignedPlace, user: string, content: string,
-): string => signable('update', [app, space, of, user], content);
+  { app, space, history: of, afterAt }: SignedPlace & { readonly afterAt?: number | undefined },
+  user: string, content: string,
+): string =>
+  signable('update', [app, space, of, user, ...(afterAt === undefined ? [] : [`${afterAt}`])], content);
 
 export const signableCommit = (
   { app, space, history: of }: SignedPlace, content: string,
@@ -63,10 +72,14 @@ export const signableCertificate = (content: string): string =>
 export const signableRevocations = (content: string): string =>
   signable('revocations', [], content);
 
-/** `user`: as the server has verified the user on this link. */
+/** `user`: as the server has verified the user. Null: nobody is signed in. */
 export const signableKey = ({ app, replica, user }: {
-  readonly app: string; readonly replica: ReplicaId; readonly user: string;
+  readonly app: string; readonly replica: ReplicaId; readonly user: string | null;
 }): string => signable('key', [app, replica, user]);
+
+export const signableConsent = (
+  { app, space, replica, user }: Pick<Certificate, 'app' | 'space' | 'replica' | 'user'>,
+): string => signable('consent', [app, space, replica, user]);
 
 /** The fingerprints of the two ends of a link, as one end sees them. */
 export interface LinkBinding {
@@ -119,29 +132,91 @@ export interface Certificate {
   /** By the server's clock, ms since 1970. */
   readonly issuedAt: number;
   readonly endsAt: number;
+  /** The operator lets this user vouch for the devices of other users. Default: false. */
+  readonly mayVouch?: boolean | undefined;
+  /**
+   * Set if a voucher has made the certificate. Then all fields but `replica`, `key` and `user` are
+   * those of the voucher's own certificate.
+   */
+  readonly vouched?: Vouched | undefined;
+}
+
+export interface Vouched {
+  /** The voucher's own certificate, and that certificate as the server has signed it. */
+  readonly by: Certificate;
+  readonly signed: Signed;
+  /** The signature of `signableConsent`. Without it, a voucher could claim anybody's key. */
+  readonly consent: string;
+}
+
+/** Each user may vouch for their own devices. */
+export const mayVouchFor = (by: Certificate, user: string): boolean =>
+  by.right === 'rw' && by.vouched === undefined && (by.user === user || by.mayVouch === true);
+
+/** The text of a certificate that a voucher makes. `voucher`: its own certificate. */
+export const encodeVouched = (
+  voucher: Signed,
+  { replica, key, user }: Pick<Certificate, 'replica' | 'key' | 'user'>, consent: string,
+): string => JSON.stringify({ voucher, replica, key, user, consent });
+
+/**
+ * The signatures that make a certificate valid. One of the server's keys must have signed
+ * `byServer`, and all of `others` must hold.
+ */
+export function proofOf(certificate: Certificate, signed: Signed): {
+  readonly byServer: Signed; readonly others: readonly SignatureCheck[];
+} {
+  const signableOf = ({ text, signature }: Signed): Signed =>
+    ({ text: signableCertificate(text), signature });
+  const { vouched, key, replica } = certificate;
+  if (vouched === undefined) return { byServer: signableOf(signed), others: [] };
+  return {
+    byServer: signableOf(vouched.signed),
+    others: [
+      { ...signableOf(signed), key: vouched.by.key },
+      { text: signableConsent(certificate), signature: vouched.consent, key, replica },
+    ],
+  };
 }
 
 export const encodeCertificate = (certificate: Certificate): string => JSON.stringify(certificate);
 
 /** Errors: `bad-message`. */
 export const decodeCertificate = (string: string): Certificate =>
-  parsed(string, 'certificate', limits.certificateCharsMax, readCertificate);
+  parsed(string, 'certificate', limits.certificateCharsMax, (value) => {
+    const fields = fieldsOf(value, '');
+    return fields.voucher === undefined ? readCertificate(fields) : readVouched(fields);
+  });
 
-function readCertificate(value: unknown): Certificate {
-  const fields = fieldsOf(value, '');
+function readVouched(fields: Fields): Certificate {
+  const signed = readSigned(fields.voucher, limits.certificateCharsMax);
+  const by = parsed(signed.text, 'voucher', limits.certificateCharsMax, (value) =>
+    readCertificate(fieldsOf(value, '')));
+  const holder = readHolder(fields);
+  if (!mayVouchFor(by, holder.user)) throw new BadField('voucher', 'may not vouch for that user');
+  const consent = text(fields.consent, 'consent', limits.signatureCharsMax);
+  return { ...by, ...holder, mayVouch: false, vouched: { by, signed, consent } };
+}
+
+const readHolder = (fields: Fields): Pick<Certificate, 'replica' | 'key' | 'user'> => ({
+  replica: replicaId(fields.replica, 'replica'),
+  key: text(fields.key, 'key', limits.publicKeyCharsMax),
+  user: text(fields.user, 'user', limits.userCharsMax),
+});
+
+function readCertificate(fields: Fields): Certificate {
   const { right } = fields;
   if (right !== 'r' && right !== 'w' && right !== 'rw') throw new BadField('right', 'is not a right');
   return {
     app: name(fields.app, 'app', limits.nameCharsMax),
     space: spaceId(fields.space, 'space'),
-    replica: replicaId(fields.replica, 'replica'),
-    key: text(fields.key, 'key', limits.publicKeyCharsMax),
-    user: text(fields.user, 'user', limits.userCharsMax),
+    ...readHolder(fields),
     right,
     rights: text(fields.rights, 'rights', limits.certificateCharsMax),
     appVersion: integer(fields.appVersion, 'appVersion'),
     issuedAt: integer(fields.issuedAt, 'issuedAt', 0, limits.atMax),
     endsAt: integer(fields.endsAt, 'endsAt', 0, limits.atMax),
+    mayVouch: fields.mayVouch === true,
   };
 }
 
@@ -159,10 +234,15 @@ export interface Revocations {
   readonly revoked: readonly Revocation[];
 }
 
-export const isRevokedBy = (
-  { revoked }: Revocations, { user, replica, issuedAt }: Certificate,
-): boolean => revoked.some((one) =>
-  issuedAt < one.before && (one.user === user || one.replica === replica));
+export function isRevokedBy(
+  list: Revocations, { user, replica, issuedAt, vouched }: Certificate,
+): boolean {
+  if (vouched !== undefined && isRevokedBy(list, vouched.by)) return true;
+  // Only the server can give a revoked user a new certificate. Another user cannot.
+  const isByOther = vouched !== undefined && vouched.by.user !== user;
+  return list.revoked.some((one) =>
+    (isByOther || issuedAt < one.before) && (one.user === user || one.replica === replica));
+}
 
 /** Errors: `bad-message`. */
 export const decodeRevocations = (string: string): Revocations =>

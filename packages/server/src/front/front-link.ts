@@ -82,8 +82,6 @@ const LEADER_AWAITED_MS = 2_000;
  * may lead it already.
  */
 const NOT_LEADING = new Set(['not-leader', 'server-starting', 'server-stopping']);
-/** Clients have one key, and rarely some former ones. */
-const PROOFS_MAX = 32;
 const PONG = encodeMessage({ kind: 'pong' });
 
 export class FrontLink {
@@ -135,13 +133,13 @@ export class FrontLink {
 
   /** The client was told that it can ask for certificates. */
   get #isCertifiable(): boolean {
-    return this.#parts.certifier !== undefined && typeof this.client?.user === 'string';
+    return this.#parts.certifier !== undefined && this.#phase.kind === 'live';
   }
 
   /** Passes the frame on if it is for a leader that certifies replicas. */
   #onPeerFrame({ kind, space }: FrameHead, frame: string): void {
     if (kind === 'certify') {
-      if (this.#proofs.length < PROOFS_MAX) this.#proofs.push(frame);
+      if (this.#proofs.length <= protocolLimits.provedIdsMax) this.#proofs.push(frame);
       for (const passage of this.#passages.values()) this.#askToCertify(passage, [frame]);
       return;
     }
@@ -205,7 +203,7 @@ export class FrontLink {
     const { app: { version: appVersion }, certifier } = this.#parts;
     this.#send({
       kind: 'welcome', version: negotiateVersion(versions), replica, user, appVersion,
-      ...(certifier !== undefined && user !== null && { keys: certifier.publicKeys }),
+      ...(certifier && { keys: certifier.publicKeys }),
     });
   }
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import {
-  decodeCertificate, encodePeerMessage, encodeUpdate, limits, signableCertificate, signableCommit,
-  signableKey, signableUpdate,
+  decodeCertificate, encodePeerMessage, encodeUpdate, encodeVouched, limits, signableCertificate,
+  signableCommit, signableConsent, signableKey, signableUpdate,
 } from '@oxbow/sdk/protocol';
-import type { CertificateMessage, PeerMessage, SignedUpdate, Update } from '@oxbow/sdk/protocol';
+import type { CertificateMessage, CommitEntry, PeerMessage, SignedUpdate, Update } from '@oxbow/sdk/protocol';
 import { isSigned, type SigningKey } from '../drivers/peers/ed25519.js';
 import { MAP_SPACE } from '../placement/map-space.js';
 import type { Certifier } from './certifier.js';
@@ -51,10 +51,10 @@ class Member {
   }
 
   /** As another replica carries it. */
-  signed(update: Update, history = '', space = TEAM): SignedUpdate {
+  signed(update: Update, history = '', space = TEAM, afterAt?: number): SignedUpdate {
     const text = encodeUpdate(update);
-    const signature = this.key.sign(signableUpdate({ app: APP, space, history }, this.user, text));
-    return { text, signature, history };
+    const signature = this.key.sign(signableUpdate({ app: APP, space, history, afterAt }, this.user, text));
+    return { text, signature, history, afterAt };
   }
 
   add(by = 1, more: Partial<Update> = {}): Update {
@@ -96,16 +96,21 @@ describe('a server that certifies replicas', () => {
       .toBeGreaterThan(decodeCertificate(first.text).endsAt);
   });
 
-  it('does not certify a key that was signed for another user, or that belongs to another id', () => {
+  it('does not certify a key that was signed for another user', () => {
     const server = start();
     const ann = new Member(server, 'ann');
     ann.certify('mallory');
     expect(ann.client.fails).toEqual(['key-invalid']);
-    const bob = new Member(server, 'bob');
-    const { publicKey } = ann.key;
-    const signature = ann.key.sign(signableKey({ app: APP, replica: replicaWith(bob.key), user: 'bob' }));
-    bob.say({ kind: 'certify', key: publicKey, signature });
-    expect(bob.client.fails).toEqual(['key-invalid']);
+  });
+
+  it('does not certify a key that belongs to another id', () => {
+    const server = start();
+    const [key, replica] = [keyNamed('ann'), replicaWith(keyNamed('bob'))];
+    const client = server.client(replica, 'bob');
+    const signature = key.sign(signableKey({ app: APP, replica, user: 'bob' }));
+    client.sayText(encodePeerMessage({ kind: 'certify', key: key.publicKey, signature }));
+    client.open('team');
+    expect(server.certified.get(client.link) ?? []).toEqual([]);
   });
 
   it('does not certify a replica for a user if it has written for another one', () => {
@@ -252,18 +257,129 @@ describe('a server that certifies replicas', () => {
     expect(bob.client.fails).toEqual([]);
   });
 
-  it('goes on with the carrier if somebody else has used the id of the author', () => {
+  it('does not continue the updates of one copy of a replica with those of another copy', () => {
+    const server = start();
+    const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];
+    const [first, second] = [ann.add(1, { at: 10 }), ann.add(10, { at: 20 })];
+    bob.carry(ann, ann.signed({ ...first, at: 11 }), ann.signed(second, '', TEAM, first.at));
+    const [, filler] = bob.client.entries('team');
+    expect(filler).toMatchObject({ outcome: { code: 'replica-cloned' }, effects: [] });
+    // The copy must not take this commit for that of its own update.
+    expect(filler?.body?.at).not.toBe(second.at);
+  });
+
+  it('lets nobody write under the id of another member before that member does', () => {
     const server = start();
     const [ann, bob, mallory] = [new Member(server, 'ann'), new Member(server, 'bob'), new Member(server, 'mallory')];
-    mallory.client.bring('team', ann.add());
+    const update = ann.add();
+    // As an update from a file, and under the id itself, as a member and as a guest.
+    mallory.say(ann.certificate);
+    mallory.client.bring('team', { ...update, rescued: true });
+    server.tokens.set('guest', { user: null, spaces: { '*': 'rw' } });
+    const impostors = [server.client(update.id.replica, 'mallory'), server.client(update.id.replica, 'guest', { user: null })];
+    for (const impostor of impostors) impostor.open('team').bring('team', update);
     server.settle();
-    const update = ann.signed(ann.add());
+    expect([mallory.client, ...impostors].map(({ fails }) => fails))
+      .toEqual([['foreign-replica'], ['replica-cloned'], ['replica-cloned']]);
+    bob.carry(ann, ann.signed(update));
+    expect(bob.client.entries('team')).toMatchObject([{ user: 'ann' }]);
+  });
+
+  it('takes an update from a file if a proof gives its id to the same user', () => {
+    for (const user of ['ann', null]) {
+      const server = start();
+      const [lost, next] = [new Member(server, 'ann'), new Member(server, 'ann', {}, keyNamed('next'))];
+      const signature = lost.key.sign(signableKey({ app: APP, replica: replicaWith(lost.key), user }));
+      next.say({ kind: 'certify', key: lost.key.publicKey, signature });
+      next.client.bring('team', lost.add(1, { rescued: true }));
+      server.settle();
+      expect(next.client.entries('team')).toMatchObject([{ user: 'ann', outcome: { kind: 'applied' } }]);
+    }
+  });
+
+  it('gives an update of a newer mutation back, and goes on with the carrier', () => {
+    const server = start();
+    const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];
+    const update = ann.signed(ann.add(1, { version: 99 }));
     bob.carry(ann, update);
     expect(bob.heard).toContainEqual({ kind: 'refused', space: TEAM, signatures: [update.signature] });
     bob.client.bring('team', bob.add());
     server.settle();
     expect(bob.client.fails).toEqual([]);
-    expect(bob.client.entries('team')).toMatchObject([{ user: 'mallory' }, { user: 'bob' }]);
+    expect(bob.client.entries('team')).toMatchObject([{ user: 'bob' }]);
+  });
+
+  it('recognizes a carried update long after its author has sent it under a new id, also after a restart', () => {
+    let server = new TestServer({ certifier: testCertifier(), limits: { keptEntriesMax: 8 } }).start();
+    const [former, ann] = [new Member(server, 'ann'), new Member(server, 'ann', {}, keyNamed('next'))];
+    const update = former.add(1, { at: 77 });
+    ann.say(former.certificate);
+    ann.client.bring('team', ann.add(1, { at: 77, formerly: update.id }));
+    for (let i = 0; i < 40; i++) {
+      ann.client.bring('team', ann.add(0));
+      server.settle();
+    }
+    const { certificate } = former;
+    server = server.restarted();
+    const bob = new Member(server, 'bob');
+    bob.say(certificate);
+    bob.say({ kind: 'signed-updates', space: TEAM, updates: [former.signed(update)] });
+    const { rows = [], entries = [] } = server.store.stored(TEAM) ?? {};
+    expect(entries.find(({ id }) => id.replica === update.id.replica))
+      .toMatchObject({ outcome: { kind: 'applied' }, effects: [] });
+    expect(rows.filter(({ table }) => table === 'counter')).toMatchObject([{ row: { total: 1 } }]);
+  });
+
+  describe('with a device for which another replica has vouched', () => {
+    /** `voucher` says that the key of `device` belongs to `user`. `by` signs the consent. */
+    function vouched(voucher: Member, device: Member, user: string, by = device.key): CertificateMessage {
+      const holder = { replica: replicaWith(device.key), key: by.publicKey, user };
+      const consent = by.sign(signableConsent({ app: APP, space: TEAM, ...holder }));
+      const { text: own, signature } = voucher.certificate;
+      const text = encodeVouched({ text: own, signature }, holder, consent);
+      return { kind: 'certificate', text, signature: voucher.key.sign(signableCertificate(text)) };
+    }
+
+    function bring(bob: Member, certificate: CertificateMessage, update: SignedUpdate): readonly CommitEntry[] {
+      bob.say(certificate);
+      bob.say({ kind: 'signed-updates', space: TEAM, updates: [update] });
+      return bob.client.entries('team');
+    }
+
+    it('commits its updates under the user whom the voucher has named', () => {
+      const server = start({ mayVouch: (user) => user === 'bob' });
+      const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];
+      expect(bring(bob, vouched(bob, ann, 'ann'), ann.signed(ann.add())))
+        .toMatchObject([{ user: 'ann', outcome: { kind: 'applied' } }]);
+    });
+
+    it('accepts no voucher for another user unless the operator allows it', () => {
+      const server = start();
+      const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];
+      expect(bring(bob, vouched(bob, ann, 'ann'), ann.signed(ann.add()))).toEqual([]);
+    });
+
+    it('lets no voucher claim the id of another member for a key of its own', () => {
+      const server = start();
+      const [ann, mallory] = [new Member(server, 'ann'), new Member(server, 'mallory')];
+      const certificate = vouched(mallory, ann, 'mallory', mallory.key);
+      expect(bring(mallory, certificate, mallory.signed(ann.add()))).toEqual([]);
+    });
+
+    const losses: readonly [string, Partial<Certifier>][] = [
+      ['the voucher may no longer write', { rightOf: (user) => (user === 'bob' ? 'r' : 'rw') }],
+      ['its user may not write', { rightOf: (user) => (user === 'ann' ? 'r' : 'rw') }],
+      ['its user was revoked, even long before', { revocations: { madeAt: 1, revoked: [{ user: 'ann', before: 1 }] } }],
+      ['the voucher was revoked', { revocations: { madeAt: 1, revoked: [{ user: 'bob', before: 2 ** 42 }] } }],
+    ];
+    for (const [why, more] of losses) {
+      it(`rejects its updates if ${why}`, () => {
+        const server = start({ mayVouch: () => true, ...more });
+        const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];
+        expect(bring(bob, vouched(bob, ann, 'ann'), ann.signed(ann.add())))
+          .toMatchObject([{ outcome: { code: 'forbidden' } }]);
+      });
+    }
   });
 
   it('introduces members of a space to each other, if they want it', () => {

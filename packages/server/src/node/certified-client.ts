@@ -3,11 +3,14 @@
  * then on it gets one for each space that it opens, and the commits come with signatures, so that
  * it can pass both on. The client may also bring updates of other replicas. Each of them is
  * executed under the user in its author's certificate, whoever the client is.
+ *
+ * Peers know each other's ids before the server does. So a client must prove that it owns an id
+ * that was made from a key. Otherwise it could write under the id of another member.
  */
 import {
   decodeCertificate, decodeUpdate, encodeCertificate, encodeEntry, encodeMessage,
   encodePeerMessage, isOfKey, isRevokedBy, isSignedUpdate, limits, OxbowError, profileOf,
-  signableCertificate, signableCommit, signableKey, signableRevocations, signableUpdate,
+  proofOf, signableCertificate, signableCommit, signableKey, signableRevocations, signableUpdate,
   SignalBudget,
 } from '@oxbow/sdk/protocol';
 import type {
@@ -26,7 +29,12 @@ interface Client {
   readonly replica: ReplicaId;
   readonly claims: Claims;
   send(frame: string): void;
+  /** True if the replica has written in that open space for that user. */
+  hasWritten(space: SpaceId, replica: ReplicaId, user: string | null): boolean;
 }
+
+/** Returns true if the space would refuse the update, although its signature is valid. */
+type CannotSettle = (update: Update, author: Author) => boolean;
 
 /** Each entry is signed once, for all links. */
 const signatures = new WeakMap<CommitEntry, Signed>();
@@ -39,8 +47,8 @@ export class CertifiedClient implements Present {
   #key: string | undefined;
   /** When the first of the client's certificates has passed half of its time. */
   #renewAtMs = Infinity;
-  /** Earlier ids of the client, of which it has proved that it holds the keys. */
-  readonly #formerIds = new Set<ReplicaId>();
+  /** The ids of which the client has proved that its user owns them. */
+  readonly #provedIds = new Set<ReplicaId>();
   /** Certificates that the client has shown, by space and replica. */
   readonly #shown = new Map<string, Certificate>();
   readonly #authors = new WeakMap<Update, Author>();
@@ -59,21 +67,42 @@ export class CertifiedClient implements Present {
     return this.#key !== undefined;
   }
 
-  /** Errors: `key-invalid`. */
-  certify({ key, signature }: Certify): void {
-    const { replica, claims: { user } } = this.#client;
+  /** Returns true if the client gets certificates from now on. Errors: `key-invalid`. */
+  certify({ key, signature }: Certify): boolean {
+    const { claims: { user } } = this.#client;
     const { app } = this.#node.config;
-    const ofKey = this.#certifier.replicaOf(key);
-    const isOwn = user !== null && ofKey !== undefined && this.#certifier.isSigned({
-      key, signature, text: signableKey({ app: app.name, replica: ofKey, user }),
-    });
-    if (!isOwn) {
-      throw new OxbowError('key-invalid', `The key does not belong to replica '${replica}'. Take the id that belongs to the key.`);
+    const replica = this.#certifier.replicaOf(key);
+    const isFor = (whom: string | null): boolean => replica !== undefined &&
+      this.#certifier.isSigned({
+        key, signature, text: signableKey({ app: app.name, replica, user: whom }),
+      });
+    if (replica !== undefined && replica !== this.replica) {
+      // The proof may come from a file, which anybody may import if no user had signed in. A wrong
+      // one does not end the link, because the client would send it again on each link.
+      const hasRoom = this.#provedIds.size < limits.provedIdsMax;
+      if (hasRoom && (isFor(user) || isFor(null))) this.#provedIds.add(replica);
+      return false;
     }
-    if (ofKey === profileOf(replica)) {
-      this.#key = key;
-      this.#sendRevocations();
-    } else if (this.#formerIds.size < FORMER_IDS_MAX) this.#formerIds.add(ofKey);
+    if (!isFor(user)) {
+      throw new OxbowError('key-invalid', `The key does not belong to replica '${this.replica}'. Take the id that belongs to the key.`);
+    }
+    this.#provedIds.add(this.replica);
+    if (user === null || this.isCertified) return false;
+    this.#key = key;
+    this.#sendRevocations();
+    return true;
+  }
+
+  /**
+   * True if the user may write under that id, or name it as an earlier one. Ids that were not made
+   * from a key need no proof, because peers never learn them.
+   */
+  owns(space: SpaceId, id: ReplicaId, user: string | null): boolean {
+    const replica = profileOf(id);
+    return !isOfKey(replica)
+      || (user === this.#client.claims.user && this.#provedIds.has(replica))
+      || this.#client.hasWritten(space, replica, user)
+      || this.#shown.get(keyOf(space, replica))?.user === user;
   }
 
   #sendRevocations(): void {
@@ -91,16 +120,11 @@ export class CertifiedClient implements Present {
   /**
    * Returns the update without `formerly` if nothing proves that its author has used that id.
    * Others may know an update before the server does. With its id in `formerly`, they could take
-   * its place. `user`: the author. Default: the client.
+   * its place. `user`: the author.
    */
-  #withoutFalseId(space: SpaceId, update: Update, user?: string): Update {
+  #withoutFalseId(space: SpaceId, update: Update, user = this.#client.claims.user): Update {
     const { formerly } = update;
-    if (formerly === undefined || !isOfKey(formerly.replica)) return update;
-    const replica = profileOf(formerly.replica);
-    const isOwn = user === undefined
-      && (replica === this.replica || this.#formerIds.has(replica));
-    const author = user ?? this.#client.claims.user;
-    const isProved = isOwn || this.#shown.get(keyOf(space, replica))?.user === author;
+    const isProved = formerly === undefined || this.owns(space, formerly.replica, user);
     return isProved ? update : { ...update, formerly: undefined };
   }
 
@@ -127,6 +151,7 @@ export class CertifiedClient implements Present {
       app: app.name, space, replica: profileOf(replica), key: this.#key, user: claims.user, right,
       rights: this.#certifier.seal(rights, about), appVersion: app.version,
       issuedAt, endsAt: issuedAt + this.#certifier.certificateMs,
+      ...(this.#certifier.mayVouch(claims.user) && { mayVouch: true }),
     });
     return { kind: 'certificate', text, signature: this.#certifier.sign(signableCertificate(text)) };
   }
@@ -136,9 +161,11 @@ export class CertifiedClient implements Present {
    * or no longer, is ignored.
    */
   show({ text, signature }: CertificateMessage): void {
-    const signed = { text: signableCertificate(text), signature };
     const certificate = decodeCertificate(text);
-    if (certificate.app !== this.#node.config.app.name || !this.#isOurs(signed)) return;
+    const { byServer, others } = proofOf(certificate, { text, signature });
+    const isValid = certificate.app === this.#node.config.app.name && this.#isOurs(byServer)
+      && others.every((check) => this.#certifier.isSigned(check));
+    if (!isValid) return;
     const { space, replica } = certificate;
     this.#shown.delete(keyOf(space, replica));
     this.#shown.set(keyOf(space, replica), certificate);
@@ -149,11 +176,10 @@ export class CertifiedClient implements Present {
 
   /**
    * Checks the signatures, and remembers the author of each update for `authorOf`. `refused`: the
-   * signatures of updates that can never be settled. The client only carries them, so its link
-   * goes on. `isAnothers`: true if the author's replica has written for another user. Errors:
-   * `bad-message` for an update of the client itself.
+   * signatures of updates that cannot be settled. The client only carries them, so its link goes
+   * on. Errors: `bad-message` for an update of the client itself.
    */
-  read({ space, updates: signed }: SignedUpdates, isAnothers: (author: Author) => boolean): {
+  read({ space, updates: signed }: SignedUpdates, cannotSettle: CannotSettle): {
     readonly message: Updates; readonly refused: readonly string[];
   } {
     const updates: Update[] = [];
@@ -163,21 +189,19 @@ export class CertifiedClient implements Present {
         updates.push(this.#withoutFalseId(space, readUpdate(one.text)));
         continue;
       }
-      const update = this.#proved(space, one, isAnothers);
+      const update = this.#proved(space, one, cannotSettle);
       if (update === undefined) refused.push(one.signature);
       else updates.push(update);
     }
     return { message: { kind: 'updates', space, updates }, refused };
   }
 
-  #proved(
-    space: SpaceId, one: SignedUpdate, isAnothers: (author: Author) => boolean,
-  ): Update | undefined {
+  #proved(space: SpaceId, one: SignedUpdate, cannotSettle: CannotSettle): Update | undefined {
     try {
       const signed = readUpdate(one.text);
       const author = this.#findAuthor(space, signed, one);
-      if (author === undefined || isAnothers(author)) return undefined;
-      const update = this.#withoutFalseId(space, signed, author.user ?? undefined);
+      if (author === undefined || cannotSettle(signed, author)) return undefined;
+      const update = this.#withoutFalseId(space, signed, author.user);
       this.#authors.set(update, author);
       return update;
     } catch (error) {
@@ -273,7 +297,7 @@ export class CertifiedClient implements Present {
 
   /** Undefined: nothing proves who the author is. */
   #findAuthor(
-    space: SpaceId, update: Update, { text, signature, history }: SignedUpdate,
+    space: SpaceId, update: Update, { text, signature, history, afterAt }: SignedUpdate,
   ): Author | undefined {
     const { config: { app }, turn, budgets: { quotas } } = this.#node;
     const replica = profileOf(update.id.replica);
@@ -281,19 +305,27 @@ export class CertifiedClient implements Present {
     const isItsOwn = certificate !== undefined && update.rescued !== true
       && this.#isFromHere(history, update) && this.#certifier.isSigned({
         key: certificate.key, signature,
-        text: signableUpdate({ app: app.name, space, history }, certificate.user, text),
+        text: signableUpdate({ app: app.name, space, history, afterAt }, certificate.user, text),
       });
     if (!isItsOwn) return undefined;
-    const { user } = certificate;
-    const claims = { user, spaces: this.#rightsOf(certificate) };
-    const isRevoked = isRevokedBy(this.#certifier.revocations, certificate);
-    const right = (other: SpaceId): Right =>
-      (isRevoked || isMap(other, this.#node.config) ? 'none'
-        : this.#certifier.rightOf?.(user, other) ?? rightTo(other, claims));
+    const { user, vouched } = certificate;
+    // A replica that another one has vouched for can do no more than that one.
+    const by = vouched?.by ?? certificate;
+    const claims = { user: by.user, spaces: this.#rightsOf(by) };
+    const isVoid = isRevokedBy(this.#certifier.revocations, certificate)
+      || (by.user !== user && !this.#certifier.mayVouch(by.user));
+    const rightOf = (whom: string, other: SpaceId): Right =>
+      this.#certifier.rightOf?.(whom, other) ?? rightTo(other, claims);
+    const right = (other: SpaceId): Right => {
+      if (isVoid || isMap(other, this.#node.config)) return 'none';
+      const own = rightOf(user, other);
+      return by.user === user ? own : common(own, rightOf(by.user, other));
+    };
     return {
-      replica, user, isCertified: true, mayWrite: right(space) === 'rw',
-      hasUsedQuota: () => quotas.isUsedUp(user, turn.now),
-      rightTo: right, hasAll: (other) => right(other) !== 'none' && hasAll(other, claims),
+      replica, user, isCertified: true, afterAt, mayWrite: right(space) === 'rw',
+      hasUsedQuota: () => quotas.isUsedUp(by.user, turn.now),
+      rightTo: right,
+      hasAll: (other) => by.user === user && right(other) !== 'none' && hasAll(other, claims),
     };
   }
 
@@ -314,8 +346,12 @@ export class CertifiedClient implements Present {
   }
 }
 
-/** A replica rarely takes another id, and only its waiting updates name the earlier ones. */
-const FORMER_IDS_MAX = 16;
+/** What both rights allow. */
+function common(a: Right, b: Right): Right {
+  if (a === b || b === 'rw') return a;
+  return a === 'rw' ? b : 'none';
+}
+
 /** Above this length, a certificate names only the right to its own space. */
 const RIGHTS_CHARS_MAX = 1_024;
 

@@ -27,6 +27,8 @@ export interface Certifier {
   replicaOf(key: string): ReplicaId | undefined;
   /** Whose certificates the operator has revoked. Replicas tell each other. */
   readonly revocations: Revocations;
+  /** True if the user may vouch for devices of other users that have never reached the server. */
+  mayVouch(user: string): boolean;
   /**
    * The present right of a user who is not connected. Without this function the right in the
    * certificate counts.

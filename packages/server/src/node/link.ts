@@ -62,7 +62,7 @@ export class Link implements PastReader {
   readonly #group: Group;
   readonly #owner: LinkOwner;
   readonly #exchanges: LinkExchanges;
-  /** Undefined: the server does not certify replicas, or nobody is signed in on this link. */
+  /** Undefined: the server does not certify replicas. */
   #certified: CertifiedClient | undefined;
   readonly #openedMs: number;
   #phase: Phase = { kind: 'greeting' };
@@ -174,7 +174,7 @@ export class Link implements PastReader {
       const message = decodePeerMessage(frame);
       switch (message.kind) {
         case 'certify':
-          client.certify(message);
+          if (!client.certify(message)) return;
           for (const space of this.#feeds.keys()) this.#sendCertificate(space);
           return;
         case 'certificate':
@@ -196,6 +196,11 @@ export class Link implements PastReader {
         case 'signatures':
         case 'prove':
         case 'members':
+        case 'withheld':
+        case 'digests':
+        case 'rival':
+        case 'hand-over':
+        case 'taken':
           return this.#unexpected(message.kind);
       }
     } catch (error) {
@@ -207,7 +212,8 @@ export class Link implements PastReader {
   #onSignedUpdates(signed: SignedUpdates, chars: number, client: CertifiedClient): void {
     const { space } = signed;
     const feed = this.#feeds.get(space);
-    const { message, refused } = client.read(signed, (author) => feed?.isAnothers(author) === true);
+    const { message, refused } = client.read(signed, (update, author) =>
+      feed?.cannotSettle(update, author) === true);
     if (refused.length > 0) {
       this.#note('carried-refused', { space, updates: refused.length });
       this.#send(encodePeerMessage({ kind: 'refused', space, signatures: refused }));
@@ -428,15 +434,13 @@ export class Link implements PastReader {
     const { hello: { replica }, version, claims } = self;
     const { user } = claims;
     const { app: { version: appVersion }, certifier } = this.#node.config;
-    const isCertifiable = certifier !== undefined && user !== null;
-    if (isCertifiable) {
-      this.#certified = new CertifiedClient(this.#node, certifier, {
-        replica, claims, send: (frame) => this.#send(frame),
-      });
-    }
+    this.#certified = certifier && new CertifiedClient(this.#node, certifier, {
+      replica, claims, send: (frame) => this.#send(frame),
+      hasWritten: (space, id, whom) => this.#feeds.get(space)?.hasWritten(id, whom) === true,
+    });
     this.#send(encodeMessage({
       kind: 'welcome', version, replica, user, appVersion,
-      ...(isCertifiable && { keys: certifier.publicKeys }),
+      ...(certifier && { keys: certifier.publicKeys }),
     }));
   }
 
@@ -460,6 +464,7 @@ export class Link implements PastReader {
     const holder = new SpaceFeed(actor, this.#group, this.#node, {
       author: () => this.#author(space), awaited: this.#awaited,
       authorOf: (update) => this.#certified?.authorOf(update),
+      owns: (replica, user) => this.#certified?.owns(space, replica, user) ?? true,
       isCertified: () => this.#certified?.isCertified === true,
     });
     this.#feeds.set(space, holder);

@@ -43,6 +43,8 @@ export interface FeedClient {
   author(): Author;
   /** The author of an update that the client brings for another replica, if it is signed. */
   authorOf(update: Update): Author | undefined;
+  /** False if the id was made from a key, and nothing proves that this user owns it. */
+  owns(replica: ReplicaId, user: string | null): boolean;
   /** True if the client passes commits on to other replicas, and needs signatures for that. */
   isCertified(): boolean;
   /** The other spaces that the client's next update needs. */
@@ -91,9 +93,17 @@ export class SpaceFeed implements Holder {
     return this.#isClientAhead;
   }
 
-  /** Returns true if the author's replica has written here for another user. */
-  isAnothers(author = this.#client.author()): boolean {
-    return this.#actor.isAnothers(author);
+  /** Returns true if the client's replica has written here for another user. */
+  isAnothers(): boolean {
+    return this.#actor.isAnothers(this.#client.author());
+  }
+
+  cannotSettle(update: Update, author: Author): boolean {
+    return this.#actor.cannotSettle(update, author);
+  }
+
+  hasWritten(replica: ReplicaId, user: string | null): boolean {
+    return this.#actor.hasWritten(replica, user);
   }
 
   /**
@@ -133,6 +143,14 @@ export class SpaceFeed implements Holder {
     const isCarried = !isSeatOf(author.replica, replica);
     if (isCarried && !this.#actor.mayCarry(update, author)) {
       return refused('foreign-replica', `Cannot take updates of '${replica}' from '${author.replica}': each replica brings its own, those of its tabs, and out of files those of the same user.`);
+    }
+    const { user } = author;
+    // The space itself refuses the id of another user, with a code that says so.
+    if (!this.#client.owns(replica, user) && !this.#actor.isAnothers({ replica, user })) {
+      return isCarried
+        ? refused('foreign-replica', `Nothing proves that '${replica}' is a replica of this user. Import the file with a replica that uses peers().`)
+        // With this code, the client sends its updates again under a new id.
+        : refused('replica-cloned', `The client has not shown the key of '${replica}'. Write under a fresh replica id.`);
     }
     const refusal = this.#client.awaited.takeRefusal(this.#actor.space);
     if (refusal !== undefined) return refusal;

@@ -41,6 +41,8 @@ export interface Author {
    * built on the update, so it gets its place in the order even if it is rejected. Default: false.
    */
   readonly isCertified?: boolean;
+  /** For such an update: the time of the author's update before it, as the author has signed it. */
+  readonly afterAt?: number | undefined;
   /** Returns true if the user has written as much as is allowed at present. Default: false. */
   readonly hasUsedQuota?: () => boolean;
   /** Returns the right to another space to which the same update writes. Default: none. */
@@ -385,11 +387,27 @@ export class SpaceActor {
     return this.#ledger.isAnothers(replica, user);
   }
 
+  /**
+   * Returns true if an update that another replica brings must go back to its author. The refusal
+   * of `intake` would also stop the updates of the replica that brings it.
+   */
+  cannotSettle(update: Update, author: Author): boolean {
+    const { replica } = update.id;
+    if (this.isAnothers(author) || isNewer(update, this.#config.app)) return true;
+    return !this.#ledger.has(replica)
+      && this.#newcomerObstacle(replica, { ...author, mayWrite: true }) !== undefined;
+  }
+
+  /** Returns true if the replica has written here for this user. */
+  hasWritten(replica: ReplicaId, user: string | null): boolean {
+    return this.#ledger.ownerOf(replica) === user;
+  }
+
   /** Executes an update, or returns why not. `now` is the time in milliseconds since 1970. */
   intake(update: Update, author: Author, now: number): Intake {
     const objection = this.#objection(update, author);
     if (objection !== undefined) return objection;
-    const code = this.#rejectionOf(update);
+    const code = this.#rejectionOf(update, author);
     return code === undefined
       ? this.#execute(update, author, now) : this.#reject(update, code, author, now);
   }
@@ -404,7 +422,7 @@ export class SpaceActor {
     }
     if (replica === LIFTER) return refused('replica-not-yours', `Nobody writes as '${LIFTER}'.`);
     if (author.isCertified !== true && this.#ledger.isRival(update)) {
-      return refused('replica-cloned', CLONED);
+      return refused(REPLICA_CLONED, CLONED);
     }
     const executed = this.#ledger.executedSeq(replica);
     if (seq <= executed) return DUPLICATE;
@@ -431,16 +449,21 @@ export class SpaceActor {
   /**
    * Returns the code with which the update is rejected without running it. Undefined: it must run.
    */
-  #rejectionOf(update: Update): string | undefined {
+  #rejectionOf(update: Update, { afterAt }: Author): string | undefined {
     if (this.#isForDeleted(update)) return SPACE_DELETED;
-    return this.#ledger.isRival(update) ? 'replica-cloned' : undefined;
+    const last = this.#ledger.newestOf(update.id.replica);
+    const followsRival = afterAt !== undefined && last !== undefined && last.madeAt !== afterAt;
+    return followsRival || this.#ledger.isRival(update) ? REPLICA_CLONED : undefined;
   }
 
   /**
    * Rejects an update without running it. Its arguments are not stored, because they may contain
    * deleted data.
    */
-  #reject(update: Update, code: string, { user }: Author, now: number): Intake {
+  #reject(given: Update, code: string, { user }: Author, now: number): Intake {
+    // The update of a copy only fills its number, for those that others have built on it. With
+    // another time, the copy does not take the commit for its own, and sends the update again.
+    const update = code === REPLICA_CLONED ? { ...given, at: given.at === 0 ? 1 : 0 } : given;
     const decision: Decision = { outcome: { kind: 'rejected', code }, effects: NO_EFFECTS };
     const entry = withoutArgs(this.#entryOf(update, { user, decision, now }), update);
     const owner = code === SPACE_DELETED && update.context.csn === 0 ? ANY_USER : user;
@@ -631,9 +654,8 @@ export class SpaceActor {
   try(
     update: Update, author: Author, now: number, elsewhere: Elsewhere,
   ): Trial | (Intake & { readonly kind: 'spaces-missing' }) | undefined {
-    if (this.#objection(update, author) !== undefined || this.#rejectionOf(update) !== undefined) {
-      return undefined;
-    }
+    if (this.#objection(update, author) !== undefined) return undefined;
+    if (this.#rejectionOf(update, author) !== undefined) return undefined;
     const decision = this.#decide(update, author, now, elsewhere);
     const { missing, here = [], elsewhere: used = new Map<SpaceId, PartElsewhere>() } = decision;
     if (missing !== undefined) return { kind: 'spaces-missing', spaces: missing };
@@ -717,7 +739,8 @@ export class SpaceActor {
 
   #decide(update: Update, author: Author, now: number, elsewhere?: Elsewhere): Decision {
     const { user, mayWrite, hasAll } = author;
-    const outcome = this.#reissued.outcomeOf(update, user);
+    const outcome = this.#reissued.outcomeOf(update, user)
+      ?? this.#outcomes.earlierOf(update, user);
     if (outcome !== undefined) return { outcome, effects: NO_EFFECTS };
     const { asApp = plainly } = this.#config;
     if (!mayWrite) return FORBIDDEN;
@@ -968,6 +991,7 @@ const ahead = (space: SpaceId, version: number): OxbowError =>
     `The rows of '${space}' are of a newer version of the app than ${version}: update this server.`,
   );
 
+const REPLICA_CLONED = 'replica-cloned';
 const CLONED =
   'Another copy of this replica has written here under the same numbers. Write under a fresh replica id.';
 

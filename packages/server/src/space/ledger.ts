@@ -96,6 +96,11 @@ export class Ledger {
     return this.#owners.has(profileOf(replica));
   }
 
+  /** The user of this replica's browser profile. Undefined: none of its tabs has written. */
+  ownerOf(replica: ReplicaId): string | null | undefined {
+    return this.#owners.get(profileOf(replica));
+  }
+
   /**
    * Returns true if this replica belongs to another user. A browser profile with all its tabs
    * belongs for ever to the user who first wrote with it.

@@ -6,15 +6,19 @@
  * (model/outcome-row.ts). The server does this with commits of its own. The row is deleted when a
  * later update of the same author shows that the author has seen the result.
  *
+ * Peers may carry an update for months. Meanwhile its author may send it under a new id. So the
+ * result of such an update also gets a row under its first id, which nobody deletes while that id
+ * is not used. reissued.ts recognizes the update only as long as its commit is in memory.
+ *
  * Older versions of the server do not write such rows. So one more row in the table, the coverage,
  * says for which commits the results are complete. If there is a gap after these commits when a
  * space is opened, the coverage starts anew.
  */
 import { OUTCOME_TABLE, outcomeEffect, outcomeIn } from '@oxbow/sdk/model';
 import type { Standing, Tables } from '@oxbow/sdk/model';
-import { encodeEntry, encodeRow } from '@oxbow/sdk/protocol';
+import { checksum, encodeEntry, encodeRow, isOfKey } from '@oxbow/sdk/protocol';
 import type {
-  CommitEntry, Effect, KeyText, ReplicaId, Row, Update, UpdateId,
+  CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 import type { KeptLogBounds } from './kept-log.js';
 import { LIFTER } from './lift.js';
@@ -118,6 +122,12 @@ export class Outcomes {
     return id.replica === replica && this.since <= context.csn ? 'stands' : 'unknown';
   }
 
+  /** The result of the same update, if it was committed under another id long ago. */
+  earlierOf({ id, formerly = id, at }: Update, user: string | null): Outcome | undefined {
+    if (!isOfKey(formerly.replica)) return undefined;
+    return outcomeIn(this.#tables, firstIdKey(formerly, at, user))?.outcome;
+  }
+
   /** True if all results that authors may not know are in the table. */
   get isWritten(): boolean {
     return this.#unwritten.size === 0;
@@ -133,25 +143,38 @@ export class Outcomes {
   }
 
   /** Call this for each executed update. `chars` is the length of its commit as text. */
-  note({ id, csn, outcome, body }: CommitEntry, chars: number): void {
+  note({ id, csn, user, outcome, body }: CommitEntry, chars: number): void {
     // Do not count the commits that write results. Otherwise they would cause further ones for
     // ever.
     if (id.replica === LIFTER && body?.name === OUTCOMES) return;
     this.#entries += 1;
     this.#chars += chars;
     if (body !== undefined) this.#see(id.replica, body.context.csn);
+    if (body?.formerly !== undefined && isOfKey(body.formerly.replica)) {
+      const { formerly, at } = body;
+      this.#keep(formerly.replica, firstIdKey(formerly, at, user), { csn, outcome });
+    }
     // This update may have been imported from a file, and its author may have lost it and used the
     // same id for another update. The time in the row tells which of the two it is about.
     const madeAt = body?.rescued === true ? body.at : undefined;
     if (outcome.kind === 'applied' && madeAt === undefined) return;
+    this.#keep(id.replica, id, { csn, outcome, madeAt });
+  }
+
+  /** Plans a row under the key `id`. It stays until `replica` shows that it has seen the commit. */
+  #keep(
+    replica: ReplicaId, id: UpdateId, { csn, outcome, madeAt }: Parameters<typeof outcomeEffect>[1],
+  ): void {
     let effect = outcomeEffect(id, { csn, outcome, madeAt });
     if (outcome.kind === 'rejected' && encodeRow([effect.key, effect.row]).length > ROW_CHARS_MAX) {
       const { kind, code } = outcome;
       effect = outcomeEffect(id, { csn, outcome: { kind, code }, madeAt });
     }
-    const unseen: Unseen = { csn, key: effect.key, effect };
+    const unseen: Unseen = {
+      csn, key: effect.key, effect: { ...effect, row: { ...effect.row, replica } },
+    };
     this.#unwritten.add(unseen);
-    this.#add(id.replica, unseen);
+    this.#add(replica, unseen);
   }
 
   /**
@@ -160,7 +183,6 @@ export class Outcomes {
    */
   take(csn: number): readonly Effect[] {
     const effects: Effect[] = [];
-    let through = csn;
     let room = this.#bounds.liftCharsMax;
     for (const unseen of this.#unwritten) {
       if (effects.length === ROWS_MAX || room <= 0) break;
@@ -169,7 +191,6 @@ export class Outcomes {
         room -= encodeRow([unseen.key, unseen.effect.row]).length;
       }
       unseen.effect = undefined;
-      through = unseen.csn;
       this.#unwritten.delete(unseen);
     }
     for (const key of this.#seen) {
@@ -178,7 +199,9 @@ export class Outcomes {
       room -= key.length;
       this.#seen.delete(key);
     }
-    this.#coverage = { since: this.since, through: this.isWritten ? csn : through };
+    // One commit can have two rows, of which only the first was taken.
+    const [next] = this.#unwritten;
+    this.#coverage = { since: this.since, through: next === undefined ? csn : next.csn - 1 };
     this.#entries = 0;
     this.#chars = 0;
     return [...effects, { table: OUTCOME_TABLE, key: COVERAGE_KEY, row: { ...this.#coverage } }];
@@ -205,6 +228,14 @@ export class Outcomes {
     else this.#unseen.delete(replica);
   }
 }
+
+/**
+ * Names the row of an update under its first id. Copies of a replica give the same id to different
+ * updates, so the name also depends on the update's time and user. No replica has such an id.
+ */
+const firstIdKey = ({ replica, seq }: UpdateId, at: number, user: string | null): UpdateId =>
+  // reason: the id is only used to make a key.
+  ({ replica: `${replica} ${checksum(JSON.stringify([at, user]))}` as ReplicaId, seq });
 
 function coverageIn(row: Row | undefined): Coverage | undefined {
   const { since, through } = row ?? {};

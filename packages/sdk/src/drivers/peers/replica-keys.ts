@@ -4,7 +4,9 @@
  *
  * A replica needs a new id at once, but making a key takes a moment. So one key is always ready.
  */
-import { OxbowError, replicaOfKeyHash, type ReplicaId, type SignatureCheck } from '../../protocol/index.js';
+import {
+  isOfKey, OxbowError, replicaOfKeyHash, type ReplicaId, type SignatureCheck,
+} from '../../protocol/index.js';
 
 export const ED25519 = 'Ed25519';
 
@@ -31,6 +33,7 @@ export class ReplicaKeys {
   readonly #keys = new Map<string, ReplicaKey>();
   readonly #report: (error: OxbowError) => void;
   #next: ReplicaKey | undefined;
+  #isLooking = false;
 
   private constructor(store: KeyStore, report: (error: OxbowError) => void) {
     this.#store = store;
@@ -67,6 +70,16 @@ export class ReplicaKeys {
     return key.replica;
   }
 
+  /** Another tab may have made the key of this id after we have read the keys. */
+  lookFor(replica: ReplicaId): void {
+    if (this.#isLooking || !isOfKey(replica) || this.#keys.has(replica)) return;
+    this.#isLooking = true;
+    this.#store.read().then((keys) => {
+      this.#isLooking = false;
+      for (const key of keys) this.#keys.set(key.replica, key);
+    }, (error: unknown) => this.#report(unavailable(error)));
+  }
+
   get isReady(): boolean {
     return this.#next !== undefined;
   }
@@ -91,12 +104,14 @@ export class ReplicaKeys {
 
 export async function areSigned(checks: readonly SignatureCheck[]): Promise<readonly boolean[]> {
   const imported = new Map<string, Promise<CryptoKey | undefined>>();
-  return Promise.all(checks.map(async ({ key, text, signature }) => {
+  return Promise.all(checks.map(async ({ key, text, signature, replica }) => {
     const present = imported.get(key) ?? importKey(key);
     imported.set(key, present);
     const publicKey = await present;
     const bytes = toBytes(signature);
     if (publicKey === undefined || bytes === undefined) return false;
+    const raw = replica === undefined ? undefined : toBytes(key);
+    if (raw !== undefined && await replicaOf(raw) !== replica) return false;
     return crypto.subtle.verify(ED25519, publicKey, bytes, utf8.encode(text));
   }));
 }
@@ -105,9 +120,12 @@ async function newKey(isExtractable: boolean): Promise<ReplicaKey> {
   // reason: Ed25519 always gives a pair.
   const pair = await crypto.subtle.generateKey(ED25519, isExtractable, ['sign', 'verify']) as CryptoKeyPair;
   const raw = await crypto.subtle.exportKey('raw', pair.publicKey);
-  const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', raw));
-  const digits = Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('');
-  return { replica: replicaOfKeyHash(digits), publicKey: toText(raw), privateKey: pair.privateKey };
+  return { replica: await replicaOf(raw), publicKey: toText(raw), privateKey: pair.privateKey };
+}
+
+async function replicaOf(rawKey: ArrayBuffer | Uint8Array<ArrayBuffer>): Promise<ReplicaId> {
+  const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', rawKey));
+  return replicaOfKeyHash(Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join(''));
 }
 
 /** Undefined: the text is no key. */

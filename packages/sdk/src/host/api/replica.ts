@@ -188,8 +188,9 @@ export class Replica<A extends AppDefinition> {
   /**
    * Returns a file with all updates that are not committed yet, in all spaces, open or not. It is
    * the last resort when a disk fails or the user gives up a browser. A space that cannot be read
-   * is reported and left out. Errors: `part-unavailable`, and if nothing else is unsynced, the
-   * reason why a space could not be read: `bundle-too-large`, and those of `open`.
+   * is reported and left out. With `peers()`, the file also has the updates of others in the open
+   * spaces. Errors: `part-unavailable`, and if nothing else is unsynced, the reason why a space
+   * could not be read: `bundle-too-large`, and those of `open`.
    *
    * @example
    * const file = new Blob([await replica.exportUnsynced()]);
@@ -209,8 +210,11 @@ export class Replica<A extends AppDefinition> {
    * the server has sent the data that the updates build on, for 30,000 ms unless `timeoutMs` says
    * otherwise.
    *
-   * Returns a receipt for each update, by space. Keep the file until all of them are `committed`.
-   * After a restart, importing it again returns receipts for the same updates.
+   * With `peers()`, the file may be from another user. This replica then brings the signed updates
+   * in it to the server, each in the name of its author.
+   *
+   * Returns a receipt for each update of this user, by space. Keep the file until all of them are
+   * `committed`. After a restart, importing it again returns receipts for the same updates.
    *
    * If a space fails, the others are still imported, and `onFailed(space, error)` is called.
    * Without `onFailed` the first such error is thrown. Errors: `bad-bundle`, `bundle-gap`,
@@ -261,12 +265,12 @@ export class Replica<A extends AppDefinition> {
   }
 
   #insides(): ReplicaInsides<A> {
-    const { app, page, clock, onReport: report } = this.#parts;
+    const { app, page, clock, peers, onReport: report } = this.#parts;
     const open: ReplicaInsides<A>['open'] = async (name, waiting) => {
       const space = await this.open(name, waiting);
       return { space, replica: this.#mustReplica(space.id) };
     };
-    return { app, page, user: this.user, clock, closing: this.#closing, open, report };
+    return { app, page, user: this.user, clock, closing: this.#closing, open, report, peers };
   }
 
   #mustReplica(space: SpaceId): SpaceReplica<A> {

@@ -20,6 +20,7 @@ export async function openPeers(
 
 const opened = (host: PeersHost, entropy: Entropy): OpenedPeers => ({
   connected: host,
+  files: host.files,
   entropy: { ...entropy, id: () => host.newId() ?? entropy.id() },
   extend: (replica) => host.extend(replica),
   close: () => host.close(),
@@ -27,6 +28,7 @@ const opened = (host: PeersHost, entropy: Entropy): OpenedPeers => ({
 
 const unusable = (reason: OxbowError, entropy: Entropy): OpenedPeers => ({
   get connected(): ConnectedPeers { throw reason; },
+  files: undefined,
   entropy,
   extend: undefined,
   close: () => undefined,

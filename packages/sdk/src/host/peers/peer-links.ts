@@ -39,12 +39,17 @@ export class PeerLinks {
     this.machine = new PeerMachine({ machine, out: this.#outputs(), random: Math.random, address });
   }
 
+  /** The time of the machine. */
+  get now(): number {
+    return this.#config.host.now();
+  }
+
   prepare(): void {
-    this.machine.prepare(this.#config.host.now());
+    this.machine.prepare(this.now);
   }
 
   leave(): void {
-    this.machine.leave(this.#config.host.now());
+    this.machine.leave(this.now);
   }
 
   close(): void {

@@ -2,7 +2,8 @@
  * Only the tab that writes to the disk connects with other devices. The other tabs of the browser
  * show what that tab says, and ask it to connect.
  */
-import { OxbowError } from '../../protocol/index.js';
+import type { SpaceNotes } from '../../peers/space/signed-space.js';
+import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { PeerStatus, WhyAlone } from './peers.js';
 
 /** What all tabs show. */
@@ -12,15 +13,18 @@ export interface SharedPeers {
   readonly whyAlone?: WhyAlone | undefined;
   /** The user wants connections to be ready. */
   readonly isPrepared: boolean;
+  readonly notes?: Readonly<Record<SpaceId, SpaceNotes>> | undefined;
 }
 
-export type PeerCommand = 'prepare' | 'leave' | 'invite' | 'answer' | 'connect';
+export type PeerCommand =
+  | 'prepare' | 'leave' | 'invite' | 'answer' | 'connect' | 'hand-over' | 'vouch'
+  | 'write-file' | 'read-file';
 
 export interface PeerTabsOwner {
   /** Undefined: another tab has the connections. */
   readonly state: SharedPeers | undefined;
   told(state: SharedPeers): void;
-  /** `text`: what the other device has shown. */
+  /** `text`: the argument of the command, such as what the other device has shown. */
   run(command: PeerCommand, text: string): Promise<string>;
 }
 

@@ -7,12 +7,13 @@ import type { ReplicaKeys } from '../../drivers/peers/replica-keys.js';
 import { RtcEnd, type FixedPort, type NewConnection } from '../../drivers/peers/rtc-link.js';
 import { addressText, offerOf, partsOf, type Call } from '../../peers/fixed-address.js';
 import { descriptionOf } from '../../peers/invitation.js';
-import { invariant, OxbowError, type ReplicaId } from '../../protocol/index.js';
+import type { OwnInFile, SignedPart } from '../../peers/signed-file.js';
+import { invariant, OxbowError, type ReplicaId, type SpaceId } from '../../protocol/index.js';
 import { newListeners } from '../../replica/listeners.js';
 import type { ExtendedHost } from '../host-config.js';
 import { PeerLinks, textOf } from './peer-links.js';
 import { PeerTabs, type PeerCommand, type SharedPeers } from './peer-tabs.js';
-import type { ConnectedPeers, PeerStatus, WhyAlone } from './peers.js';
+import type { ConnectedPeers, PeerStatus, SignedFiles, WhyAlone } from './peers.js';
 
 export interface PeersHostConfig {
   readonly keys: ReplicaKeys;
@@ -133,6 +134,24 @@ export class PeersHost implements ConnectedPeers {
     await this.#do('connect', answer);
   }
 
+  /** Errors: `peer-failed`, `user-unknown`. */
+  async handOver(replica: string): Promise<void> {
+    await this.#do('hand-over', replica);
+  }
+
+  /** Errors: `peer-failed`, `not-asked`, `may-not-vouch`. */
+  async vouch(replica: string): Promise<void> {
+    await this.#do('vouch', replica);
+  }
+
+  /** The tab that writes to the disk has the signatures, so these calls go there, too. */
+  readonly files: SignedFiles = {
+    // reason: `#run` makes these texts from values of these types.
+    write: async (space) => JSON.parse(await this.#do('write-file', space)) as SignedPart | null ?? undefined,
+    // reason: as above.
+    read: async (...args) => JSON.parse(await this.#do('read-file', JSON.stringify(args))) as OwnInFile,
+  };
+
   /**
    * False if another tab writes to the disk. That tab has the connections, too. Undefined: no space
    * is open yet.
@@ -175,6 +194,24 @@ export class PeersHost implements ConnectedPeers {
         await end.accept(description);
         return '';
       }
+      case 'hand-over':
+        this.#links.machine.handOver(text, this.#links.now);
+        return '';
+      case 'vouch':
+        this.#links.machine.vouch(text, this.#links.now);
+        return '';
+      case 'write-file':
+        return new Promise((done) => {
+          // reason: `files.write` has passed the id of a space.
+          this.#links.machine.writeFile(text as SpaceId, (part) =>
+            done(JSON.stringify(part ?? null)));
+        });
+      case 'read-file': {
+        // reason: `files.read` has made the text from its arguments.
+        const [space, part] = JSON.parse(text) as [SpaceId, SignedPart];
+        return new Promise((done, fail) => this.#links.machine.readFile(space, part, (result) =>
+          (result instanceof OxbowError ? fail(result) : done(JSON.stringify(result)))));
+      }
     }
   }
 
@@ -190,12 +227,16 @@ export class PeersHost implements ConnectedPeers {
 
   #changed(): void {
     // Another tab can tell something while the replica is still being opened.
-    if (this.#present === undefined) return;
-    if (this.#isKeeper === false) return this.#become(this.#told ?? this.#state);
-    const { list, isCertified, isReady, whyAlone } = this.#links.machine;
+    if (this.#present === undefined || this.#host === undefined) return;
+    this.#config.keys.lookFor(this.#host.machine.replica);
+    if (this.#isKeeper === false) {
+      this.#links.machine.told(this.#told?.notes ?? {});
+      return this.#become(this.#told ?? this.#state);
+    }
+    const { list, isCertified, isReady, whyAlone, notes } = this.#links.machine;
     // This tab has taken the place of one that had connections ready.
     if (this.#state.isPrepared && !isReady) queueMicrotask(() => this.#links.prepare());
-    this.#become({ ...this.#state, list, isCertified, whyAlone });
+    this.#become({ ...this.#state, list, isCertified, whyAlone, notes });
   }
 
   #become(next: SharedPeers): void {

@@ -5,17 +5,19 @@
 import type { Entropy } from '../../drivers/clock.js';
 import type { Storage } from '../../drivers/storage/storage.js';
 import type { PeerStatus, WhyAlone } from '../../peers/peer-machine.js';
-import type { OxbowError } from '../../protocol/index.js';
+import type { HandOverStage, VouchRequest } from '../../peers/hand-over.js';
+import type { OwnInFile, SignedPart } from '../../peers/signed-file.js';
+import type { OxbowError, SpaceId, WhyWithheld } from '../../protocol/index.js';
 import type { ExtendedHost } from '../host-config.js';
 
-export type { PeerStatus, WhyAlone };
+export type { HandOverStage, PeerStatus, VouchRequest, WhyAlone, WhyWithheld };
 
 /** The replicas that are connected with this one, without a server in between. */
 export interface ConnectedPeers {
   readonly list: readonly PeerStatus[];
   /**
    * True as soon as the server has certified this replica in one of its open spaces. Others accept
-   * nothing from it before.
+   * nothing from it before, unless one of them vouches for it (`handOver`).
    */
   readonly isCertified: boolean;
   /**
@@ -47,12 +49,34 @@ export interface ConnectedPeers {
    * `peer-failed`.
    */
   connect(answer: string): Promise<void>;
+  /**
+   * For a replica that the server has not certified: asks a replica from `list` to take the updates
+   * of the open spaces, and to bring them to the server. Nothing can be checked about that replica,
+   * so let the user choose it. Its entry in `list` shows the progress. Errors: `peer-failed`,
+   * `user-unknown`.
+   */
+  handOver(replica: string): Promise<void>;
+  /**
+   * Answers the request in `asks` of an entry of `list`. From now on that device can write in the
+   * name of `asks.user`, so call this only after your user has confirmed whose device it is.
+   * Errors: `peer-failed`, `not-asked`, `may-not-vouch`.
+   */
+  vouch(replica: string): Promise<void>;
+}
+
+/** What peers add to a file of unsynced updates (peers/signed-file.ts). The spaces must be open. */
+export interface SignedFiles {
+  write(space: SpaceId): Promise<SignedPart | undefined>;
+  /** Errors: `bad-bundle`, `bundle-gap`. */
+  read(space: SpaceId, part: SignedPart): Promise<OwnInFile>;
 }
 
 /** Peers of a replica that is being opened. */
 export interface OpenedPeers {
   /** What the app uses. Throws the reason if peers cannot work here. */
   readonly connected: ConnectedPeers;
+  /** Undefined if peers cannot work here. */
+  readonly files: SignedFiles | undefined;
   /** Makes replica ids that have a key. */
   readonly entropy: Entropy;
   readonly extend: ((host: ExtendedHost) => void) | undefined;

@@ -3,18 +3,21 @@
  * resort when a disk fails, a server is gone, or the user gives up a browser. Updates keep their
  * ids, and the server accepts a user's updates from any replica of that user. So each update
  * happens once, whether it arrives from the file, from its former replica or from both.
+ *
+ * With `peers()`, the file also has signed updates of all authors (peers/signed-file.ts).
  */
 import type { AppDefinition } from '../../model/index.js';
 import type { Clock } from '../../drivers/clock.js';
 import { updatesIn } from '../../protocol/bundle.js';
-import { OxbowError, type SpaceId, type UpdateId } from '../../protocol/index.js';
+import { OxbowError, updateKey, type SpaceId, type Update, type UpdateId } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { CarriedUpdate } from './carried-update.js';
 import type { Closing, Waiting } from '../closing.js';
 import type { SpaceHealth } from '../api/health.js';
 import { Receipt, type ReceiptParts } from '../api/receipt.js';
 import { refusalWatch } from '../api/refusal-watch.js';
-import { ownReceiptOf, takeUnsynced, unsyncedIn } from './rescued-space.js';
+import type { OpenedPeers } from '../peers/peers.js';
+import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
 import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from './unsynced-file.js';
 
 /**
@@ -39,6 +42,7 @@ export interface RescueParts<A extends AppDefinition> {
   readonly closing: Closing;
   readonly open: (space: SpaceId, waiting?: Waiting) => Promise<Opened<A>>;
   readonly report: (error: OxbowError) => void;
+  readonly peers?: Pick<OpenedPeers, 'files'> | undefined;
 }
 
 export interface ImportOptions extends Waiting {
@@ -64,12 +68,18 @@ export type Imported = Readonly<Record<string, readonly Receipt[]>>;
  * read is reported and left out.
  */
 export async function exportUnsynced<A extends AppDefinition>(
-  { app, user, open, report }: RescueParts<A>, spaces: readonly SpaceId[],
+  { app, user, open, report, peers }: RescueParts<A>, spaces: readonly SpaceId[],
 ): Promise<Uint8Array<ArrayBuffer>> {
   const failures: OxbowError[] = [];
   const attempts = spaces.map(async (space) => {
     try {
-      return unsyncedIn(space, (await open(space)).replica);
+      const { replica } = await open(space);
+      // The own updates must be saved even if the tab with the signatures does not answer.
+      const signed = await peers?.files?.write(space).catch((cause: unknown) => {
+        report(new OxbowError('peer-failed', `The file lacks the signed updates of '${space}'. Export it again.`, { cause }));
+        return undefined;
+      });
+      return unsyncedIn(space, replica, signed);
     } catch (cause) {
       failures.push(leftOut(space, cause));
       return undefined;
@@ -90,12 +100,15 @@ export async function importUnsynced<A extends AppDefinition>(
   if (app !== parts.app.name) {
     throw new OxbowError('bundle-other-app', `The file belongs to the app '${app}', not to '${parts.app.name}'.`);
   }
-  if (user !== null && parts.user !== null && user !== parts.user) {
+  const isOthers = user !== null && parts.user !== null && user !== parts.user;
+  const signedOnes = parts.peers?.files === undefined ? [] : spaces.filter(({ signed }) =>
+    signed !== undefined && signed.waiting.length + signed.left.length > 0);
+  if (isOthers && signedOnes.length === 0) {
     throw new OxbowError('bundle-other-user', `The file belongs to '${user}', not to '${parts.user}'. Sign in as '${user}'.`);
   }
-  const attempts = spaces.map(async (one) => {
+  const attempts = (isOthers ? signedOnes : spaces).map(async (one) => {
     try {
-      return [[one.space, await importSpace(parts, one, options)] as const];
+      return [[one.space, await importSpace(parts, one, isOthers, options)] as const];
     } catch (error) {
       if (options.onFailed === undefined) throw error;
       options.onFailed(one.space, error);
@@ -107,31 +120,66 @@ export async function importUnsynced<A extends AppDefinition>(
   return Object.fromEntries((await Promise.all(attempts)).flat());
 }
 
-/** Imports the updates as soon as the data that they build on has arrived from the server. */
+/** How often to try again whether the signed updates of a file can be read. */
+const AGAIN_MS = 250;
+
+/**
+ * Imports the updates as soon as the data that they build on has arrived from the server.
+ * `isOthers`: another user has written the file, so only its signed updates count.
+ */
 async function importSpace<A extends AppDefinition>(
-  { open, closing, clock }: RescueParts<A>, one: UnsyncedSpace,
+  { open, closing, clock, peers }: RescueParts<A>, one: UnsyncedSpace, isOthers: boolean,
   { signal, timeoutMs = 30_000 }: ImportOptions,
 ): Promise<readonly Receipt[]> {
   const { replica, space } = await open(one.space, { signal });
-  await closing.race<void>((resolve, reject) => {
+  /** Repeats `step` while it fails with `bundle-gap`. `when` says when to try again. */
+  const whenPossible = <T>(
+    step: () => T | Promise<T>, when: (attempt: () => void) => () => void,
+  ): Promise<T> => closing.race<T>((resolve, reject) => {
     let lack: unknown;
+    let stop: (() => void) | undefined;
+    let isOver = false;
+    const failed = (error: unknown): void => {
+      lack = error;
+      if (!isGap(error)) reject(error);
+      else if (!isOver) stop = when(attempt);
+    };
     const attempt = (): void => {
+      stop?.();
       try {
-        takeUnsynced(one, replica);
-        resolve();
+        const result = step();
+        if (result instanceof Promise) result.then(resolve, failed);
+        else resolve(result);
       } catch (error) {
-        if (!isGap(error)) reject(error);
-        else lack = error;
+        failed(error);
       }
     };
-    const stop = replica.subscribe(attempt);
-    const cancel = clock.after(timeoutMs, () => reject(lack));
+    // A large file may take longer to check, although nothing is missing.
+    const cancel = clock.after(timeoutMs, () => {
+      isOver = true;
+      if (lack !== undefined) reject(lack);
+    });
     attempt();
     return () => {
-      stop();
+      isOver = true;
+      stop?.();
       cancel();
     };
   }, { signal });
+
+  const updates: Update[] = [];
+  const { files } = peers ?? {};
+  const { signed } = one;
+  if (files !== undefined && signed !== undefined) {
+    const own = await whenPossible(
+      () => files.read(one.space, signed), (again) => clock.after(AGAIN_MS, again));
+    for (const update of takeSigned(own, replica)) updates.push(update);
+  }
+  if (!isOthers) {
+    await whenPossible(() => takeUnsynced(one, replica), (again) => replica.subscribe(again));
+  }
+  const all = new Map([...(isOthers ? [] : updatesIn(one.bundle)), ...updates]
+    .map((update) => [`${updateKey(update.id)} ${update.at}`, update]));
   const parts: ReceiptParts = {
     closing,
     undo: () => { throw writtenElsewhere(); },
@@ -140,7 +188,7 @@ async function importSpace<A extends AppDefinition>(
       refusal: () => space.health.stalled, onChange: (fn) => space.health.subscribe(fn),
     }),
   };
-  return updatesIn(one.bundle).map((update) =>
+  return [...all.values()].map((update) =>
     ownReceiptOf(update, (id) => space.receipt(id))
       ?? new Receipt(new CarriedUpdate(update, replica), parts));
 }

@@ -3,24 +3,40 @@
  * so that the simulation can use them, too.
  */
 import type { AppDefinition } from '../../model/index.js';
+import type { OwnInFile, SignedPart } from '../../peers/signed-file.js';
 import { readBundle, updatesIn, writeBundle } from '../../protocol/bundle.js';
 import {
-  OxbowError, profileOf, type ReplicaId, type SpaceId, type Update, type UpdateId,
+  decodeUpdate, OxbowError, profileOf, type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '../../protocol/index.js';
+import { isSameWish } from '../../replica/log/log.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { bringShown, holderOf, unsettledUpdates } from '../../replica/space/unsynced.js';
 import { mustHaveRoom } from '../../replica/space/writing.js';
 import { CarriedUpdate, isForgotten } from './carried-update.js';
 import type { UnsyncedSpace } from './unsynced-file.js';
 
-/** Undefined if all updates of the space are committed. */
+/** Undefined if all updates of the space are committed. `signed`: what peers add to the file. */
 export function unsyncedIn<A extends AppDefinition>(
-  space: SpaceId, replica: SpaceReplica<A>,
+  space: SpaceId, replica: SpaceReplica<A>, signed?: SignedPart,
 ): UnsyncedSpace | undefined {
   const updates = unsettledUpdates(replica);
-  if (updates.length === 0) return undefined;
+  if (updates.length === 0 && signed === undefined) return undefined;
   const { history } = replica.summary();
-  return { space, history, updates: updates.length, bundle: writeBundle(space, holderOf(updates)) };
+  const bundle = writeBundle(space, holderOf(updates));
+  return { space, history, updates: updates.length, bundle, signed };
+}
+
+/**
+ * Call it after the signed part of a file was read. Sends the updates of this user again that the
+ * server could not settle under their ids. Returns all updates of this user in that part. Errors:
+ * `too-many-pending`.
+ */
+export function takeSigned<A extends AppDefinition>(
+  { taken, toAdopt }: OwnInFile, replica: SpaceReplica<A>,
+): readonly Update[] {
+  const former = toAdopt.map(decodeUpdate).sort((a, b) => a.lamport - b.lamport);
+  adoptUnknown(former, replica);
+  return [...former, ...taken.map(decodeUpdate)];
 }
 
 /** Errors: `bad-bundle`, and `bundle-gap` while the data that the updates build on is missing. */
@@ -107,8 +123,10 @@ function dropReplaced<A extends AppDefinition>(
     const { id } = update;
     if (state.wasOurs(id.replica)) continue;
     const profile = profileOf(id.replica);
-    const isHere = isHeld(update, replica);
-    const isOtherHere = !isHere && state.held(id) !== undefined;
+    const held = state.held(id)?.update;
+    // An update from a peer may have got a higher counter here (peers/intake.ts).
+    const isHere = held !== undefined && isSameWish(held, update);
+    const isOtherHere = held !== undefined && !isHeld(update, replica);
     if (isOtherHere || isForgotten(update, state)) replaced.add(profile);
     if (!isHere || !replaced.has(profile)) continue;
     // What is removed now must find room again. So check that before the first removal.

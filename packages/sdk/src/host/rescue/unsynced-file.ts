@@ -3,6 +3,7 @@
  * number of spaces and the user. Each further line has one space, with its updates as a bundle. A
  * bundle shows itself whether it is complete.
  */
+import type { SignedPart } from '../../peers/signed-file.js';
 import { isSpaceId, OxbowError, type SpaceId } from '../../protocol/index.js';
 import * as limits from '../../protocol/limits.js';
 
@@ -18,6 +19,8 @@ export interface UnsyncedSpace {
   /** The number of updates. */
   readonly updates: number;
   readonly bundle: string;
+  /** Set if the replica used `peers()`. Builds without peers skip this field. */
+  readonly signed?: SignedPart | undefined;
 }
 
 export interface UnsyncedFile {
@@ -49,11 +52,24 @@ export function decodeUnsynced(bytes: Uint8Array): UnsyncedFile {
   }
 }
 
-function spaceOf({ space, history, updates, bundle }: Record<string, unknown>): UnsyncedSpace {
+function spaceOf(line: Record<string, unknown>): UnsyncedSpace {
+  const { space, history, updates, bundle, signed } = line;
   if (typeof space !== 'string' || !isSpaceId(space)) throw new Error('a line names no space');
   if (typeof history !== 'string' || typeof bundle !== 'string') throw new Error('a line has no bundle');
   if (typeof updates !== 'number') throw new Error('a line has no count');
-  return { space, history, updates, bundle };
+  return { space, history, updates, bundle, signed: signedOf(signed) };
+}
+
+function signedOf(value: unknown): SignedPart | undefined {
+  if (value === undefined) return undefined;
+  const { history, proofs, waiting, left }: Record<string, unknown> = Object(value);
+  if (typeof history !== 'string') throw new Error('the signed updates have no history');
+  return { history, proofs: textsOf(proofs), waiting: textsOf(waiting), left: textsOf(left) };
+}
+
+function textsOf(value: unknown): readonly string[] {
+  if (Array.isArray(value) && value.every((one) => typeof one === 'string')) return value;
+  throw new Error('signed updates are damaged');
 }
 
 function fieldsOf(line: string): Record<string, unknown> {

@@ -13,6 +13,9 @@
  * | meta | space, `undo`, replica, seq | how to undo one committed update |
  * | meta | space, `signed`, number | tentative updates as their authors have signed them |
  * | meta | space, `signed-commits` | the newest commits as the server has signed them |
+ * | meta | space, `rivals`, replica | two signed updates of that replica under one number |
+ * | meta | space, `left`, replica, seq | a carried update that the server cannot settle |
+ * | meta | space, `key-proofs` | proofs from imported files that the user owns their ids |
  * | meta | space, `certificate`, replica | what the server has certified about that replica |
  * | meta | space, `fixed-addresses` | where other replicas can be reached without the server |
  * | updates | space, replica, seq | this update, which has no commit yet, and later ones |
@@ -68,6 +71,12 @@ export const signedKey = (space: string, number: number): string =>
 /** The number in a key of `signedKey`. */
 export const numberOfSignedKey = (key: string): number => Number(key.split(SEPARATOR)[2]);
 export const signedCommitsKey = (space: string): string => keyOf(space, 'signed-commits');
+export const rivalsPrefix = (space: string): string => keyOf(space, 'rivals', '');
+export const rivalsKey = (space: string, replica: string): string => keyOf(space, 'rivals', replica);
+export const leftPrefix = (space: string): string => keyOf(space, 'left', '');
+export const leftKey = (space: string, id: UpdateId): string =>
+  keyOf(space, 'left', id.replica, padded(id.seq));
+export const keyProofsKey = (space: string): string => keyOf(space, 'key-proofs');
 export const certificatePrefix = (space: string): string => keyOf(space, 'certificate', '');
 export const certificateKey = (space: string, replica: string): string =>
   keyOf(space, 'certificate', replica);

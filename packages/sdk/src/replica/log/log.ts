@@ -302,11 +302,6 @@ export class TentativeLog {
     this.#saves += 1;
   }
 
-  /** Own updates were built on that replica's updates up to this number. 0: on none. */
-  namedSeq(replica: ReplicaId): number {
-    return this.#held.get(replica)?.named ?? 0;
-  }
-
   /**
    * An update lists the updates that its author had seen, and is accepted only after them. This
    * returns the list for the next update of the tab `by`: for each other tab of this browser, the

@@ -87,6 +87,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * begin to wait, and when a connection opens.
    */
   movedMs = 0;
+  /** How often the store was replaced by an empty one. Extensions then save their records again. */
+  stores = 0;
   #layout: Records;
   readonly #owner: OpenSpaceConfig<A>['owner'];
   /** What the space had when `takeNews` was called last. */
@@ -285,6 +287,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   /** The disk was replaced by an empty one. */
   startOver(): void {
     this.#layout.startOver(this.replica);
+    this.stores += 1;
     this.#isStoreNew = true;
     for (const update of this.replica.tentative) this.#noteNewest({ update });
   }

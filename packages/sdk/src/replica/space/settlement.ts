@@ -654,7 +654,7 @@ export class Settler<A extends AppDefinition> {
       const settled = { csn: byBase?.csn ?? 0, at, outcome, effects: [], obstacles: [] };
       this.#settle(entry, settled, byKeeper !== undefined || isMoot);
     } else if (!entry.own) {
-      entry.user = ledger.userOf(id.replica);
+      entry.user = this.#state.userOf(id.replica);
     }
     return isVoid && isKeeper && rescued;
   }

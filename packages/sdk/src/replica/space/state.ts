@@ -147,6 +147,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   pageEnds: readonly PageEnd[];
   /** For own updates that got new ids: the present id, by the first id. */
   readonly reissued = new Map<string, UpdateId>();
+  /** The users of peers, as their certificates name them. */
+  readonly signers = new Map<ReplicaId, string>();
   /** Set while own updates must not be sent, and says why. */
   lost: IdentityLoss | undefined;
   /**
@@ -260,7 +262,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   }
 
   userOf(replica: ReplicaId): string | null {
-    return this.isOurs(replica) ? this.user : this.ledger.userOf(replica);
+    if (this.isOurs(replica)) return this.user;
+    return this.ledger.userOf(replica) ?? this.signers.get(replica) ?? null;
   }
 
   /**

@@ -63,7 +63,8 @@ export class SigningKey {
   }
 }
 
-export function isSigned({ key, text, signature }: SignatureCheck): boolean {
+export function isSigned({ key, text, signature, replica }: SignatureCheck): boolean {
+  if (replica !== undefined && replicaOfKey(key) !== replica) return false;
   const publicKey = imported.get(key) ?? importKey(key);
   return publicKey !== undefined
     && verify(null, Buffer.from(text), publicKey, Buffer.from(signature, 'base64url'));

@@ -54,6 +54,22 @@ describe('the file of --peers', () => {
       .toEqual([true, false, false]);
   });
 
+  it('says who may vouch for the devices of other users', () => {
+    addPeersKey(path);
+    const mayVouch = (): readonly boolean[] => ['office', 'ann'].map((user) => open().mayVouch(user));
+    expect(mayVouch()).toEqual([false, false]);
+    rewrite((fields) => ({ ...fields, vouchers: ['office'] }));
+    expect(mayVouch()).toEqual([true, false]);
+    rewrite((fields) => ({ ...fields, vouchers: ['*'] }));
+    expect(mayVouch()).toEqual([true, true]);
+  });
+
+  it('may be saved by an editor on Windows', () => {
+    const key = addPeersKey(path);
+    writeFileSync(path, `\uFEFF${readFileSync(path, 'utf8').replaceAll('\n', '\r\n')}`);
+    expect(open().publicKeys).toEqual([key]);
+  });
+
   it('is refused with the reason if it cannot be used', () => {
     expect(open).toThrow('oxbow peers-key');
     addPeersKey(path);
@@ -61,6 +77,8 @@ describe('the file of --peers', () => {
       [() => ({ keys: [] }), 'no `secret`'],
       [({ keys: [key] }) => ({ keys: [{ ...Object(key), secret: 'x' }] }), 'do not belong together'],
       [(fields) => ({ ...fields, certificateDays: 0 }), 'certificateDays'],
+      [(fields) => ({ ...fields, vouchers: 'office' }), 'vouchers'],
+      [(fields) => ({ ...fields, vouchers: [{ user: 'office' }] }), 'vouchers'],
       [(fields) => ({ ...fields, revoked: [{ user: 'ann' }] }), 'revoked'],
     ];
     for (const [change, why] of broken) {

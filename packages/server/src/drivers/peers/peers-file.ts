@@ -1,11 +1,13 @@
 /**
  * The file of `--peers`: the keys with which the server certifies replicas, how long certificates
- * last, and whose certificates are revoked. All nodes of a cluster have the same file. It is read
- * again when it changes. It lies outside the data folder, so that backups do not contain it.
+ * last, who may vouch for other users, and whose certificates are revoked. All nodes of a cluster
+ * have the same file. It is read again when it changes. It lies outside the data folder, so that
+ * backups do not contain it.
  *
  *     {
  *       "keys": [{ "public": "…", "secret": "…" }, { "public": "…" }],
  *       "certificateDays": 14,
+ *       "vouchers": ["supervisor"],
  *       "revoked": [{ "user": "mallory", "at": "2030-01-31T12:00:00Z" }]
  *     }
  *
@@ -30,6 +32,8 @@ interface Peers {
   readonly publicKeys: readonly string[];
   readonly certificateMs: number;
   readonly revocations: Revocations;
+  /** Names of users. `*`: everybody. */
+  readonly vouchers: ReadonlySet<unknown>;
 }
 
 /** Errors: `config-invalid`. */
@@ -64,6 +68,10 @@ export function certifierOf(
     },
     isSigned, replicaOf: replicaOfKey, rightOf,
     get revocations() { return latest().revocations; },
+    mayVouch: (user) => {
+      const { vouchers } = latest();
+      return vouchers.has(user) || vouchers.has('*');
+    },
   };
 }
 
@@ -109,7 +117,12 @@ function readPeers(path: string): Peers {
   if (revoked.length > limits.revocationsMax) {
     throw unusable(path, `it revokes more than ${limits.revocationsMax} certificates. Remove entries that are older than all present certificates.`);
   }
+  const vouchers = fields['vouchers'] === undefined ? [] : listOf(path, fields, 'vouchers');
+  if (vouchers.some((user) => typeof user !== 'string')) {
+    throw unusable(path, 'each entry of `vouchers` must be the name of a user, in quotes.');
+  }
   return {
+    vouchers: new Set(vouchers),
     signing, secret: keys.flatMap((key) => key.signing ?? []),
     publicKeys: keys.map(({ publicKey }) => publicKey),
     certificateMs: Math.trunc(days * DAY_MS),
@@ -156,7 +169,8 @@ function textOf(path: string): string | undefined {
 
 function fieldsOf(path: string, text: string): Readonly<Record<string, unknown>> {
   try {
-    return recordOf(JSON.parse(text));
+    // Editors on Windows may save the file with a byte order mark.
+    return recordOf(JSON.parse(text.replace(/^\uFEFF/, '')));
   } catch (cause) {
     throw new OxbowError('config-invalid', `Cannot use '${path}': it is not JSON.`, { cause });
   }

@@ -20,6 +20,7 @@ export function testCertifier(more: Partial<Certifier> = {}): Certifier {
   return {
     publicKeys: [own.publicKey], certificateMs: 1_000_000, sign: (text) => own.sign(text),
     seal: (text, about) => own.seal(text, about), unseal: (text, about) => own.unseal(text, about),
-    isSigned, replicaOf: replicaOfKey, revocations: { madeAt: 0, revoked: [] }, ...more,
+    isSigned, replicaOf: replicaOfKey, revocations: { madeAt: 0, revoked: [] },
+    mayVouch: () => false, ...more,
   };
 }
