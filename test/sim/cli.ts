@@ -10,10 +10,12 @@
  * --clocks 1: the commits of several servers have timestamps. --clocks 2: also, `chronyc` lies, and
  * some clusters refuse updates while they do not know the time.
  * --history 1: the servers keep the past of rows, and programs read it.
+ * --peers 1: the programs also sync with each other.
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
  * three servers), --world partitions (the same, with four partitions), --world clocks (the same,
- * with two partitions and a timestamp for each commit), --world past (the same, with the past).
+ * with two partitions and a timestamp for each commit), --world past (the same, with the past),
+ * --world mesh (3 to 20 programs that sync with each other, and one server that is often away).
  */
 import { parseArgs } from 'node:util';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
@@ -22,16 +24,17 @@ import { runSeed, type RunResult } from './run.js';
 import type { Scene } from './swarm.js';
 
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs | --bug NAME ' +
-  '[--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--world NAME] [--trace]';
+  '[--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
-  ['servers', 1, 5], ['partitions', 0, 8], ['programs', 0, 10], ['browsers', 0, 5], ['tabs', 1, 5],
-  ['clocks', 0, 2], ['history', 0, 1],
+  ['servers', 1, 5], ['partitions', 0, 8], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
+  ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1],
 ] as const;
 
 const WORLDS: Readonly<Record<string, Scene>> = {
   node: { servers: 1, browsers: 0 },
   tabs: { servers: 1, programs: 0 },
+  mesh: { servers: 1, browsers: 0, peers: 1 },
   cluster: { servers: 3, browsers: 0, partitions: 0 },
   partitions: { servers: 3, browsers: 0, partitions: 4 },
   clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },
@@ -56,6 +59,7 @@ function parsed() {
         tabs: { type: 'string' },
         clocks: { type: 'string' },
         history: { type: 'string' },
+        peers: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
         bugs: { type: 'boolean', default: false },

@@ -22,6 +22,7 @@ import { TimestampChecks } from './checks/timestamps.js';
 import { EventCounter } from '../checkers/history.js';
 import { Browsers } from './clients/browsers.js';
 import { Programs } from './clients/programs.js';
+import { certifierOf } from './mesh.js';
 import { Servers } from './servers/servers.js';
 import { truthOf, type Part, type Setting } from './setting.js';
 import {
@@ -92,13 +93,13 @@ class Run {
     const truths = new Map(swarm.spaces.map((space) => [space, new Truth(options)]));
     const events = new EventCounter();
     this.#setting = {
-      world, seeds: random, swarm, network,
+      world, seeds: random, swarm, network, certifier: swarm.mesh && certifierOf(swarm.mesh, world),
       addresses: Array.from({ length: swarm.servers.count }, (_, index) => `ws://n${index + 1}`),
       truths, parts: new Parts(truths), moments: new Moments(events), timestamps: new TimestampChecks(),
       orders: new Map(hasReads(swarm) ? swarm.spaces.map((space) => [space, new OrderHistory(events)]) : []),
     };
     this.#programs = new Programs(this.#setting);
-    this.#browsers = new Browsers(this.#setting);
+    this.#browsers = new Browsers(this.#setting, this.#programs.nearby);
     this.#servers = new Servers(this.#setting, () => [...this.#programs.names, ...this.#browsers.names]);
     this.#parts = [this.#servers, this.#programs, this.#browsers];
   }
@@ -118,6 +119,7 @@ class Run {
     const { world, network, swarm } = this.#setting;
     for (const part of this.#parts) part.begin();
     world.run(swarm.turmoilMs);
+    this.#programs.gather();
     network.healAll();
     for (const part of this.#parts) part.heal();
     this.#settle();

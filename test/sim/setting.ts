@@ -7,6 +7,7 @@ import type { Moments } from './checks/moments.js';
 import type { OrderHistory } from './checks/order-history.js';
 import type { Parts } from './checks/parts.js';
 import type { TimestampChecks } from './checks/timestamps.js';
+import type { Certifier } from '../../packages/server/src/node/certifier.js';
 import type { Swarm } from './swarm.js';
 import type { Network } from './world/network.js';
 import type { Random } from './world/random.js';
@@ -20,6 +21,8 @@ export interface Setting {
    */
   readonly seeds: Random;
   readonly swarm: Swarm;
+  /** Undefined: the servers do not certify replicas. */
+  readonly certifier: Certifier | undefined;
   /** The network between clients and servers. */
   readonly network: Network;
   /** The addresses of the servers that clients know from the start. */

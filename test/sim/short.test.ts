@@ -21,6 +21,13 @@ describe('a simulation of servers and clients with faults', () => {
     }
   });
 
+  test('keeps every guarantee while clients sync with each other, and has the same trace again', () => {
+    const scene = { servers: 1, programs: 4, peers: 1 };
+    const [first, ...others] = [1, 1, 2, 3].map((seed) => runSeed(seed, { scene }));
+    expect([first, ...others].map((result) => result?.violation)).toEqual([undefined, undefined, undefined, undefined]);
+    expect(others[0]?.traceHash).toBe(first?.traceHash);
+  });
+
   test('has the same trace when a seed runs twice', () => {
     for (const seed of [3, 7, 11]) {
       const [first, second] = [runSeed(seed, { keepLog: true }), runSeed(seed, { keepLog: true })];

@@ -11,6 +11,7 @@ import type { SpaceId } from '@oxbow/sdk/protocol';
 import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/data/limits.js';
 import { foundPartitions, PartitionMap } from '../../packages/server/src/placement/partition-map.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
+import { drawMesh, type Mesh } from './mesh.js';
 import type { DiskFaults } from './world/disk.js';
 import type { NetworkFaults } from './world/network.js';
 import type { NodeNetworkFaults } from './world/node-network.js';
@@ -35,17 +36,20 @@ export interface Scene {
   readonly clocks?: number;
   /** 1: the servers keep the past of all rows, if their commits have reliable times. */
   readonly history?: number;
+  /** 1: the programs also sync with each other, without a server (mesh.ts). */
+  readonly peers?: number;
   /** These faults replace those that the seed draws. */
   readonly faults?: SceneFaults;
 }
 
 type SceneFaults =
-  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers'>> & {
+  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh'>> & {
     /** Fields that are missing here get the values for an app that does not change. */
     readonly app?: Partial<AppChanges>;
     readonly servers?: Partial<Omit<ServerSwarm, 'paxos'>> & { readonly paxos?: Partial<PaxosLimits> };
     readonly programs?: Partial<ProgramSwarm>;
     readonly browsers?: Partial<BrowserSwarm>;
+    readonly mesh?: Partial<Mesh>;
   };
 
 export interface Swarm {
@@ -77,6 +81,8 @@ export interface Swarm {
   readonly servers: ServerSwarm;
   readonly programs: ProgramSwarm;
   readonly browsers: BrowserSwarm;
+  /** Undefined: programs sync only through servers. */
+  readonly mesh: Mesh | undefined;
 }
 
 /**
@@ -206,11 +212,6 @@ export interface ProgramSwarm {
   readonly skewMs: number;
   /** How often the program makes a linearizable read. */
   readonly readEveryMs: number;
-  /**
-   * How often two programs connect with each other, to go on together without a server. 0: programs
-   * sync only through servers.
-   */
-  readonly meetEveryMs: number;
 }
 
 /**
@@ -334,13 +335,14 @@ const CALM_MS = 1_500;
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   const drawn = drawAll(random, scene);
-  const { app, servers, programs, browsers, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     app: app === undefined ? drawn.app : { ...STEADY_APP, ...app },
     servers: { ...drawn.servers, ...servers, paxos: { ...drawn.servers.paxos, ...servers?.paxos } },
     programs: { ...drawn.programs, ...programs },
     browsers: { ...drawn.browsers, ...browsers },
+    mesh: drawn.mesh && { ...drawn.mesh, ...mesh },
   };
 }
 
@@ -376,7 +378,13 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const hasTimes = restore === undefined && (hasClocks || (!isGroup && servers.wallJumpEveryMs === 0));
   const historyMs = counts.history > 0 && hasTimes && money.gifts > 0
     ? random.fork('past').pick([3_000, 3_600_000]) : 0;
+  // Peers show different rows if they have different versions of the app, different open spaces, or
+  // updates from files, which do not travel.
+  const mayGather = app.upgradeAtMs === Infinity && money.gifts === 0 && programs.files.everyMs === 0;
+  const mesh = counts.peers > 0 ? drawMesh(random.fork('mesh'), { programs: counts.programs, turmoilMs, mayGather }) : undefined;
+  const network = drawNetwork(random.fork('network'), titleChars);
   return {
+    mesh,
     servers: {
       ...servers, partitions, hasClocks, historyMs,
       isStrict: counts.clocks === 2 && random.fork('strict time').chance(0.5),
@@ -388,8 +396,10 @@ function drawAll(random: Random, scene: Scene): Swarm {
       : SPREAD_SPACES,
     rooms: ['blue', 'red', 'green'].slice(0, random.fork('rooms').int(1, 4)),
     turmoilMs, burst, titleChars, restore, app,
-    mutateEveryMs: isGroup ? often : often * (burst + 1) / 2,
-    network: drawNetwork(random.fork('network'), titleChars),
+    // In a large mesh each program writes more rarely, because all others check its signatures.
+    mutateEveryMs: (isGroup ? often : often * (burst + 1) / 2) * Math.max(1, mesh ? counts.programs / 4 : 1),
+    // Certificates are sent only once. They rely on the order of frames, which a WebSocket keeps.
+    network: mesh === undefined ? network : { ...network, loss: 0, reordering: 0 },
     keptEntries: Math.min(random.fork('kept').pick([4, 20, 1_000]), titleChars > 0 ? 20 : Infinity),
     segmentBytes: Math.max(
       random.fork('segments').pick([8, 32, 256]) * 1_024, 20 * titleChars,
@@ -405,15 +415,19 @@ type Counts = Required<Omit<Scene, 'faults'>>;
 function drawCounts(random: Random, { faults: _, ...scene }: Scene): Counts {
   const clients = random.fork('clients').pick(['programs', 'programs', 'browsers', 'browsers', 'both'] as const);
   const servers = scene.servers ?? random.fork('servers').pick([1, 1, 1, 2, 3, 3, 3, 4, 5]);
+  const isFree = Object.keys(scene).length === 0;
+  const peers = scene.peers ?? Number(isFree && clients !== 'browsers' && random.fork('peers').chance(0.25));
+  const programs = peers > 0
+    ? random.fork('programs').pick([3, 3, 4, 4, 5, 6, 8, 12, 20]) : random.fork('programs').int(1, 5);
   const drawn = {
-    servers,
+    servers, peers,
     partitions: servers === 1 ? 0 : random.fork('partitions').pick([0, 0, 0, 2, 4]),
-    programs: clients === 'browsers' ? 0 : random.fork('programs').int(1, 5),
+    programs: clients === 'browsers' && peers === 0 ? 0 : programs,
     browsers: clients === 'programs' ? 0 : random.fork('browsers').int(1, 3),
     tabs: 3,
     // Planted bugs are bound to their seeds, so a run with a scene must not change.
-    clocks: Object.keys(scene).length === 0 ? random.fork('clocks').int(0, 2) : 0,
-    history: Object.keys(scene).length === 0 ? random.fork('history').int(0, 2) : 0,
+    clocks: isFree ? random.fork('clocks').int(0, 2) : 0,
+    history: isFree ? random.fork('history').int(0, 2) : 0,
   };
   const counts = { ...drawn, ...scene };
   // Make sure that there is a client that writes.
@@ -599,7 +613,6 @@ function drawPrograms(random: Random, { count, turmoilMs, isCopied, isGroup, app
     offlineEveryMs: maybe(random, 0.4, 6_000),
     skewMs: maybe(random, 0.4, 1_000, 3_600_000),
     readEveryMs: isGroup ? random.pick([100, 400]) : 0,
-    meetEveryMs: 0,
   };
 }
 
@@ -662,7 +675,7 @@ export const keepsFrames = ({ network, programs, restore }: Swarm): boolean =>
 
 /** True if a program knows the outcome of each of its updates. */
 export const forgetsNothing = (swarm: Swarm): boolean =>
-  !swarm.programs.isCopied && programsKeepAll(swarm);
+  !swarm.programs.isCopied && programsKeepAll(swarm) && (swarm.mesh?.liars ?? 0) === 0;
 
 /**
  * True if every receipt must tell the outcome of its update, even if the server keeps only a short

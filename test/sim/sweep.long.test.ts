@@ -11,4 +11,8 @@ describe('a simulation of servers and clients with faults', () => {
   test.each(chunks)(`keeps every guarantee with the ${CHUNK} random seeds from %i on`, (from) => {
     mustHold(from, from + CHUNK - 1);
   });
+
+  test.each([1, 11, 21, 31, 41, 51])('keeps every guarantee in a mesh of peers with the ten seeds from %i on', (from) => {
+    mustHold(from, from + 9, { servers: 1, browsers: 0, peers: 1 });
+  });
 });

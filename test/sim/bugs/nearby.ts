@@ -1,24 +1,52 @@
 /** Planted bugs that show when programs go on together without a server. */
-import { inScene, type PlantedBug } from './planted-bug.js';
+import type { Mesh } from '../mesh.js';
+import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
+
+const HONEST: Mesh = {
+  meetEveryMs: 300, stallEveryMs: 0, aloneEveryMs: 3_000, aloneFromMs: Infinity, skewMs: 0, liars: 0,
+  lies: [], hasNewcomer: false, revoked: undefined, isGathering: false,
+};
+
+const PROGRAMS = {
+  isCopied: false, crashEveryMs: 0, powerLoss: 0, readEveryMs: 0,
+  files: { everyMs: 0, bundles: 0, people: Infinity }, runs: { everyMs: 0, activeMax: 1_000 },
+  store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 0, evicted: 0 },
+};
+
+const lying = (...lies: Mesh['lies']): NonNullable<ListedBug['faults']> =>
+  ({ mesh: { ...HONEST, liars: 1, lies } });
+
+const REVOKED = { mesh: { ...HONEST, revoked: { user: 'client2', atMs: 1_500 } } };
 
 export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
-  servers: 1, browsers: 0, programs: 4,
+  servers: 1, browsers: 0, programs: 4, peers: 1,
   faults: {
-    restore: undefined, app: {},
+    restore: undefined, app: {}, mesh: HONEST, programs: PROGRAMS, titleChars: 0,
     network: { meanMs: 5, loss: 0, duplication: 0, reordering: 0, cutEveryMs: 3_000, carriedChars: 0, holes: 0 },
-    programs: {
-      meetEveryMs: 500, isCopied: false, crashEveryMs: 0, powerLoss: 0, readEveryMs: 0,
-      files: { everyMs: 0, bundles: 0, people: Infinity }, runs: { everyMs: 0, activeMax: 1_000 },
-      store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 0, evicted: 0 },
-    },
   },
 }, [
   {
     name: 'nearby-carrier-is-author',
     what: 'an update that one program brings for another is executed in the name of the first one',
-    file: 'packages/server/src/node/space-feed.ts',
-    find: 'const author = this.#client.authorOf(update) ?? client;',
-    put: 'const author = client;',
+    file: 'packages/server/src/node/certified-client.ts',
+    find: 'replica, user, isCertified: true,',
+    put: 'replica, user: this.#client.claims.user, isCertified: true,',
+  },
+  {
+    name: 'nearby-space-unsigned',
+    what: 'the signature of an update does not cover its space',
+    file: 'packages/sdk/src/protocol/signed.ts',
+    find: "signable('update', [app, space, of, user,",
+    put: "signable('update', [app, of, user,",
+    faults: { ...lying('other-space'), spaces: ['team', 'other'] },
+  },
+  {
+    name: 'nearby-peer-believed',
+    what: 'a replica believes what a peer says about the numbers of its updates',
+    file: 'packages/sdk/src/peers/talk.ts',
+    find: 'receiveBase: () => NO_BASE,',
+    put: 'receiveBase: () => NO_BASE, learned: (told) => replica.learned(told),',
+    faults: lying('boast'),
   },
   {
     name: 'nearby-context-forgotten',
@@ -26,5 +54,77 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
     file: 'packages/sdk/src/replica/log/log.ts',
     find: 'if (held.signed > held.named) vector[replica] = held.signed;',
     put: '',
+    without: {
+      file: 'packages/sdk/src/peers/space/signed-updates.ts',
+      find: 'return lamport >= this.#newestOwn.lamport;',
+      put: 'return true;',
+    },
+  },
+  {
+    name: 'nearby-carried-refused',
+    what: 'the server refuses a carried update of a revoked user instead of rejecting it',
+    file: 'packages/server/src/space/actor.ts',
+    find: ' || author.isCertified === true;',
+    put: ';',
+    faults: { mesh: { ...HONEST, aloneEveryMs: 0, aloneFromMs: 60, revoked: { user: 'client2', atMs: 1_500 } } },
+  },
+  {
+    name: 'nearby-unsigned-commit',
+    what: 'a replica accepts a commit without a signature from a peer',
+    file: 'packages/sdk/src/peers/peer-machine.ts',
+    find: "new Set(['updates', 'commits', 'transfer',",
+    put: "new Set(['updates', 'transfer',",
+    faults: lying('unsigned-commit'),
+  },
+  {
+    name: 'nearby-body-unsigned',
+    what: 'the signature of a commit leaves out the update',
+    file: 'packages/sdk/src/protocol/signed.ts',
+    find: "signable('commit', [app, space, of], content);",
+    put: "signable('commit', [app, space, of], content.split('\"body\":')[0]);",
+    faults: lying('changed-commit'),
+  },
+  {
+    name: 'nearby-carrier-adopts',
+    what: 'after a restore, a replica sends the updates that it has carried in its own name',
+    file: 'packages/sdk/src/replica/space/settlement.ts',
+    find: 'return isVoid && isKeeper && rescued;',
+    put: 'return isVoid && isKeeper;',
+    faults: {
+      restore: { backupAtMs: 800, restoreAfterMs: 2_000, deaf: 0 },
+      mesh: { ...HONEST, aloneEveryMs: 0, aloneFromMs: 1_500 },
+    },
+  },
+  {
+    name: 'nearby-revoked-served',
+    what: 'a replica goes on sending data to a user whose certificate is revoked',
+    file: 'packages/sdk/src/peers/certificates.ts',
+    find: 'return this.#revoked !== undefined && isRevokedBy(this.#revoked.list, certificate);',
+    put: 'return false;',
+    faults: REVOKED,
+  },
+  {
+    name: 'nearby-done-twice',
+    what: 'an update is done twice if a peer brings it after its author has sent it under a new id',
+    file: 'packages/server/src/space/actor.ts',
+    find: 'if (outcome !== undefined) return { outcome, effects: NO_EFFECTS };',
+    put: '',
+    faults: { ...lying('rival', 'unsettleable'), keptEntries: 1_000 },
+  },
+  {
+    name: 'nearby-rivals-shown',
+    what: 'peers do not compare the updates that both have, so each shows another of two rivals',
+    file: 'packages/sdk/src/peers/space/rivals.ts',
+    find: 'else if (sum !== their.sum) {',
+    put: 'else if (false) {',
+    faults: { mesh: { ...HONEST, meetEveryMs: 1_000, aloneFromMs: 300, aloneEveryMs: 0, liars: 1, lies: ['rival'], isGathering: true } },
+  },
+  {
+    name: 'nearby-newcomer-served',
+    what: 'a replica sends data to a device for which it has only vouched',
+    file: 'packages/sdk/src/peers/certificates.ts',
+    find: " && certificate.vouched === undefined\n",
+    put: '\n',
+    faults: { mesh: { ...HONEST, hasNewcomer: true } },
   },
 ]);

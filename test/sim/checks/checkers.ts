@@ -7,7 +7,7 @@
  */
 import { FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT } from '@oxbow/sdk/model';
 import {
-  updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
+  isOfKey, updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
 } from '@oxbow/sdk/protocol';
 import type { Transacted } from '../../../packages/sdk/src/host/api/transact.js';
 import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/transact.js';
@@ -267,7 +267,7 @@ export class Truth {
    */
   #mustBeAskedOnce(entry: CommitEntry): void {
     // The log does not keep the arguments of `transact`. `#noteWork` checks these updates.
-    if (entry.body?.name === TRANSACT) return;
+    if (entry.body?.name === TRANSACT || isOfCopy(entry)) return;
     const key = updateKey(entry.id);
     const wish = canonical([entry.body?.name, entry.body?.args]);
     const others = this.#byWish.get(wish) ?? [];
@@ -294,6 +294,8 @@ export class Truth {
    */
   #mayBeForgotten(first: CommitEntry, again: CommitEntry): boolean {
     const { keptEntries = Infinity } = this.#options;
+    // Peers may carry an update for long, so the server stores its first id if it had a key.
+    if (first.body?.formerly !== undefined && isOfKey(first.body.formerly.replica) && !this.wasErased) return false;
     const isMarked = first.body?.formerly !== undefined || first.body?.rescued === true;
     const knownFrom = (isMarked ? this.#wokeAt : this.entries.length) - keptEntries;
     return firstIdOf(first) === firstIdOf(again) && first.csn <= knownFrom;
@@ -321,6 +323,10 @@ export class Truth {
 /** True if the update was rejected because it was written before the space was deleted. */
 const isForDeleted = ({ outcome }: CommitEntry): boolean =>
   outcome.kind === 'rejected' && outcome.code === SPACE_DELETED;
+
+/** True if the commit only fills the number of an update that a peer has brought for a copy. */
+const isOfCopy = ({ outcome }: CommitEntry): boolean =>
+  outcome.kind === 'rejected' && outcome.code === 'replica-cloned';
 
 export const firstIdOf = ({ id, body }: CommitEntry): string => updateKey(body?.formerly ?? id);
 
@@ -638,8 +644,9 @@ export function checkNeeds(truth: Truth): void {
     // Skip an update that was committed a second time. Its outcome is that of the first commit,
     // although it names the updates that it needs by other ids.
     if (body !== undefined && truth.asked(body)[0] !== entry) continue;
-    if (isForDeleted(entry)) continue;
     const code = outcome.kind === 'rejected' ? outcome.code : '';
+    // These rejections come before the server looks at what an update needs.
+    if (isForDeleted(entry) || isOfCopy(entry) || code === 'forbidden') continue;
     const isByNeeds = code.startsWith('dependency-');
     const needed = needs === undefined ? [] : [...neededBy(needs)]
       .map(updateKey).map((key) => entries[(csnByUpdate.get(key) ?? csnByFirst.get(key) ?? 0) - 1]);

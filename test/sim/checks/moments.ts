@@ -117,6 +117,6 @@ function appendsIn(
   const found = [...rows.values()].flatMap(({ found = [] }) => found.map(([, row]) => row as Found));
   const told = new Map([...truths].flatMap(([space, { entries }]) => entries.flatMap(({ csn, body }) =>
     // reason: arguments of the simulated app's own mutation.
-    (body?.name === 'append' ? [[(body.args as unknown as AppendArgs).value, spans.get(space)?.get(csn)] as const] : []))));
+    (body?.name === 'append' && body.args !== null ? [[(body.args as unknown as AppendArgs).value, spans.get(space)?.get(csn)] as const] : []))));
   return [...transactionsFrom(found, lists, (value) => told.get(value)), readOf('the last read', lists, AT_LAST)];
 }

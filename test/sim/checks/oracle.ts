@@ -62,7 +62,9 @@ export function checkViews(
       // If an update with this id is still pending here, look at that one. After a replica was
       // copied, the committed update with the same id may be another one.
       const settled = updates.has(key) ? undefined : truth.get(key);
-      const isSettled = settled !== undefined && settled.csn <= space.head.csn;
+      // A client that got all rows at once knows nothing of replicas that the server has retired.
+      const isSettled = settled !== undefined && settled.csn <= space.head.csn
+        && (space.wasOurs(of.replica) || space.settledSeq(of.replica) > 0);
       if (isSettled ? settled.outcome.kind === 'rejected' : refused.has(key)) return 'refused';
       return 'stands';
     };
@@ -72,7 +74,9 @@ export function checkViews(
     const refusal = isForgotten || isRefusedAnew(outcome, truth)
       ? outcome : refusalByNeeds(update.needs, standingOf);
     const execution = execute(ofClient, tables, {
-      update, user: own ? client.user : null, side: 'client', dev: false, refusal,
+      update, user: own ? client.user : entry.user, side: 'client', dev: false, refusal,
+      // Updates are hidden if their author has signed two under one number (peers/space/rivals.ts).
+      ...(entry.parsed?.kind === 'unknown' && { parsed: entry.parsed }),
     });
     tables.apply(execution.effects);
     if (execution.outcome.kind === 'rejected') refused.add(updateKey(id));

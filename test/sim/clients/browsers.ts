@@ -11,6 +11,7 @@ import type { BrowserSwarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import { Losses } from './losses.js';
+import type { Nearby } from './nearby.js';
 import { ProfileDisk } from './profile-disk.js';
 import { askedIn, everAskedIn, madeAs, SimTab, type Profile } from './sim-tab.js';
 
@@ -32,6 +33,7 @@ const CLOSED_MS = 1_000;
 
 export class Browsers implements Part {
   readonly #setting: Setting;
+  readonly #nearby: Nearby | undefined;
   readonly #swarm: BrowserSwarm;
   readonly #random: Random;
   readonly #turmoil: Turmoil;
@@ -41,7 +43,8 @@ export class Browsers implements Part {
   #opened = 0;
   #mutationsOfGone = 0;
 
-  constructor(setting: Setting) {
+  constructor(setting: Setting, nearby: Nearby | undefined) {
+    this.#nearby = nearby;
     const { world, seeds, swarm: { browsers } } = setting;
     this.#setting = setting;
     this.#swarm = browsers;
@@ -355,7 +358,7 @@ export class Browsers implements Part {
 
   #openTab(profile: Profile): SimTab {
     const name = `${profile.name}+${++this.#opened}`;
-    const tab = new SimTab(name, { setting: this.#setting, random: this.#setting.seeds.fork(name), profile });
+    const tab = new SimTab(name, { setting: this.#setting, random: this.#setting.seeds.fork(name), profile, nearby: this.#nearby });
     this.#tabs.push(tab);
     return tab;
   }

@@ -7,15 +7,16 @@
  * the server was restored from a backup.
  */
 import { CarriedUpdate } from '../../../packages/sdk/src/host/rescue/carried-update.js';
-import { ownReceiptOf, takeUnsynced, unsyncedIn } from '../../../packages/sdk/src/host/rescue/rescued-space.js';
+import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from '../../../packages/sdk/src/host/rescue/rescued-space.js';
 import { importBundle } from '../../../packages/sdk/src/host/rescue/space-bundles.js';
-import { decodeUnsynced, encodeUnsynced } from '../../../packages/sdk/src/host/rescue/unsynced-file.js';
+import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from '../../../packages/sdk/src/host/rescue/unsynced-file.js';
 import { updatesIn, writeBundle } from '../../../packages/sdk/src/protocol/bundle.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { OxbowError, updateKey, type SpaceId, type Update } from '@oxbow/sdk/protocol';
 import { app } from './app.js';
 import { checkCarried, type Truth } from '../checks/checkers.js';
+import type { Nearby } from './nearby.js';
 import type { SimProgram } from './program.js';
 import { userOf } from '../world/network.js';
 import type { Random } from '../world/random.js';
@@ -46,6 +47,8 @@ export interface DrawerParts {
   readonly world: World;
   readonly random: Random;
   readonly files: Files;
+  /** Set if the programs use peers. Their files also have signed updates of all authors. */
+  readonly nearby: Nearby | undefined;
 }
 
 /** Has all files that were written in this run. The newest ones can still be read. */
@@ -85,7 +88,7 @@ export class Drawer {
       if (this.#bundles.length > 0) this.#look(program, random.pick(this.#bundles));
       return;
     }
-    const own = this.#rescues.filter(({ user }) => user === userOf(program.process));
+    const own = this.#rescues.filter(({ user }) => user === userOf(program.process) || this.#parts.nearby);
     if (own.length > 0) this.#bring(program, random.pick(own));
   }
 
@@ -117,30 +120,52 @@ export class Drawer {
   }
 
   #rescue(program: SimProgram): void {
-    const spaces = [...program.replicas].flatMap(([space, replica]) => unsyncedIn(space, replica) ?? []);
-    if (spaces.length === 0) return;
+    const { nearby, world } = this.#parts;
     const user = userOf(program.process);
-    const count = spaces.reduce((sum, { updates }) => sum + updates, 0);
-    this.#parts.world.trace(`${program.name} writes a file of ${count} unsynced updates`);
-    put(this.#rescues, { user, bytes: encodeUnsynced({ app: app.name, user, spaces }) });
+    const write = (signed: ReadonlyMap<SpaceId, UnsyncedSpace['signed']>): void => {
+      const spaces = [...program.replicas]
+        .flatMap(([space, replica]) => unsyncedIn(space, replica, signed.get(space)) ?? []);
+      if (spaces.length === 0) return;
+      const count = spaces.reduce((sum, { updates }) => sum + updates, 0);
+      world.trace(`${program.name} writes a file of ${count} unsynced updates`);
+      put(this.#rescues, { user, bytes: encodeUnsynced({ app: app.name, user, spaces }) });
+    };
+    if (nearby === undefined) write(new Map());
+    else nearby.writeFile(program.name, [...program.replicas.keys()], write);
   }
 
-  #bring(program: SimProgram, { bytes }: Rescue): void {
+  #bring(program: SimProgram, { user, bytes }: Rescue): void {
+    const { nearby } = this.#parts;
     for (const one of decodeUnsynced(bytes).spaces) {
       const replica = program.replicas.get(one.space);
       if (replica === undefined) continue;
-      const isTaken = this.#tries(program, `${one.updates} unsynced updates`, () => takeUnsynced(one, replica));
-      if (!isTaken) continue;
-      const taken = this.#taken.get(program) ?? [];
-      this.#taken.set(program, taken);
-      const updates = updatesIn(one.bundle);
-      const last = updates.at(-1);
-      if (last === undefined || updates.some((update) => this.#isMistakable(update, replica))) continue;
-      const receipt = ownReceiptOf(last, (id) => replica.receipt(id)) ?? new CarriedUpdate(last, replica);
-      // Register a listener, as an app does that waits for the commit.
-      if (receipt.stage !== 'committed') receipt.onChange(() => undefined);
-      taken.push({ space: one.space, updates, receipt });
+      const takeOwn = (): void => {
+        if (user === userOf(program.process)) this.#take(program, one, replica);
+      };
+      if (nearby === undefined || one.signed === undefined) takeOwn();
+      else {
+        nearby.readFile(program.name, one.space, one.signed, (result) => {
+          const isRead = this.#tries(program, 'signed updates', () => {
+            if (result instanceof OxbowError) throw result;
+            takeSigned(result, replica);
+          });
+          if (isRead) takeOwn();
+        });
+      }
     }
+  }
+
+  #take(program: SimProgram, one: UnsyncedSpace, replica: SpaceReplica<typeof app>): void {
+    if (!this.#tries(program, `${one.updates} unsynced updates`, () => takeUnsynced(one, replica))) return;
+    const taken = this.#taken.get(program) ?? [];
+    this.#taken.set(program, taken);
+    const updates = updatesIn(one.bundle);
+    const last = updates.at(-1);
+    if (last === undefined || updates.some((update) => this.#isMistakable(update, replica))) return;
+    const receipt = ownReceiptOf(last, (id) => replica.receipt(id)) ?? new CarriedUpdate(last, replica);
+    // Register a listener, as an app does that waits for the commit.
+    if (receipt.stage !== 'committed') receipt.onChange(() => undefined);
+    taken.push({ space: one.space, updates, receipt });
   }
 
   /**

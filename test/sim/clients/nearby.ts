@@ -1,29 +1,35 @@
 /**
- * Connections between programs, which go on together while no server can be reached. Their keys and
- * signatures are real. Frames arrive in their order until the connection is cut. Then those that
- * are on their way are lost.
+ * Connections between programs and browsers, which go on together while no server can be reached.
+ * Their keys and signatures are real. Frames arrive in their order until the connection is cut.
+ * Then those that are on their way are lost.
+ *
+ * The last programs of a run may be liars (liar.ts), and the one before them a newcomer that does
+ * not reach a server until the faults end.
  */
-import { createHash } from 'node:crypto';
-import { updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import { PeerMachine } from '../../../packages/sdk/src/peers/peer-machine.js';
 import type { PeerOutputs } from '../../../packages/sdk/src/peers/outputs.js';
+import type { SignedPart } from '../../../packages/sdk/src/peers/signed-file.js';
 import type { ExtendedHost } from '../../../packages/sdk/src/host/host-config.js';
+import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { LinkId } from '../../../packages/sdk/src/replica/outputs.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { isSigned, replicaOfKey, SigningKey } from '../../../packages/server/src/drivers/peers/ed25519.js';
-import { Violation, type Truth } from '../checks/checkers.js';
+import type { SigningKey } from '../../../packages/server/src/drivers/peers/ed25519.js';
+import { keyNamed, replicaWith } from '../../../packages/server/src/node/testing/test-certifier.js';
+import type { Truth } from '../checks/checkers.js';
+import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks } from '../checks/mesh.js';
+import { isSignedOnce, type Mesh } from '../mesh.js';
 import type { Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import { userOf } from '../world/network.js';
+import type { Turmoil } from '../world/turmoil.js';
 import type { Process } from '../world/world.js';
 import type { app } from './app.js';
+import { Liar } from './liar.js';
+import { spaceId, type OpenSpace } from './open-space.js';
+import type { SimProgram } from './program.js';
 
-interface Key {
-  readonly signing: SigningKey;
-  readonly owner: string;
-}
-
-/** A running program. */
+/** A running program, or a tab. */
 interface Neighbour {
   readonly process: Process;
   readonly host: ExtendedHost;
@@ -42,33 +48,103 @@ interface End {
 
 export class Nearby {
   readonly #setting: Setting;
+  readonly #mesh: Mesh;
   readonly #random: Random;
-  /** All keys that any program has made, by replica id. */
-  readonly #keys = new Map<string, Key>();
+  readonly #checks: MeshChecks;
+  /** The keys of each program, by replica id. They outlast its crashes. */
+  readonly #keys = new Map<string, Map<ReplicaId, SigningKey>>();
   readonly #neighbours = new Map<string, Neighbour>();
-  readonly #written: {
-    readonly space: string; readonly id: UpdateId; readonly seen: readonly UpdateId[];
-  }[] = [];
+  readonly #liars = new Map<string, Liar>();
+  #newcomer: string | undefined;
+  /** No program can reach a server. */
+  #areAlone = false;
   #links = 0;
   /** The program that stays at a fixed address, where others call it. */
   #office: string | undefined;
 
-  constructor(setting: Setting) {
+  /** `names`: the programs that run from the start. */
+  constructor(setting: Setting, mesh: Mesh, names: readonly string[]) {
     this.#setting = setting;
+    this.#mesh = mesh;
     this.#random = setting.seeds.fork('nearby');
+    this.#checks = new MeshChecks(setting, mesh);
+    const honest = names.length - mesh.liars;
+    for (const name of names.slice(honest)) {
+      this.#liars.set(name, new Liar({
+        random: setting.seeds.fork(`lies of ${name}`), keys: this.#keysOf(name), lies: mesh.lies,
+        spaces: setting.swarm.spaces.map(spaceId),
+      }));
+    }
+    if (mesh.hasNewcomer) this.#newcomer = names[honest - 1];
+  }
+
+  /** Plans the meetings and the faults. `programs`: their names, also if they are down. */
+  begin(turmoil: Turmoil, programs: () => readonly string[]): void {
+    const { meetEveryMs, stallEveryMs, aloneEveryMs, aloneFromMs } = this.#mesh;
+    const beAlone = (areAlone: boolean): void => this.beAlone(areAlone, programs());
+    beAlone(false);
+    turmoil.every(meetEveryMs, () => this.#meet());
+    turmoil.every(4 * meetEveryMs, () => {
+      for (const { link } of this.#someEnds()) link.cut();
+    });
+    turmoil.every(stallEveryMs, () => {
+      for (const end of this.#someEnds()) end.lastAt = this.#setting.world.now + this.#random.exponential(8_000);
+    });
+    turmoil.every(aloneEveryMs, () => {
+      beAlone(true);
+      turmoil.later(aloneEveryMs, () => beAlone(false));
+    });
+    if (aloneFromMs < Infinity) turmoil.at(aloneFromMs, () => beAlone(true));
+    if (this.#newcomer !== undefined) turmoil.every(meetEveryMs, () => this.#handOver());
+  }
+
+  /** Takes the servers away from all clients, or gives them back. */
+  beAlone(areAlone: boolean, programs: readonly string[]): void {
+    const { network } = this.#setting;
+    this.#areAlone = areAlone;
+    for (const name of new Set([...programs, ...this.#neighbours.keys()])) network.partition(name, this.isCutOff(name));
+    network.cutWhere((client) => this.isCutOff(client), 'the servers are away');
+  }
+
+  /** True if the program must not reach a server at present. */
+  isCutOff(name: string): boolean {
+    return this.#areAlone || name === this.#newcomer;
+  }
+
+  /** The liars stop. Otherwise they could keep the others busy for ever. */
+  heal(): void {
+    this.#liars.clear();
+    this.#areAlone = false;
+    this.#newcomer = undefined;
+  }
+
+  /** The tabs of a browser share their keys. Their names begin with that of their profile. */
+  #keysOf(process: string): Map<ReplicaId, SigningKey> {
+    const name = /^p\d+/.exec(process)?.[0] ?? process;
+    const keys = this.#keys.get(name) ?? new Map<ReplicaId, SigningKey>();
+    this.#keys.set(name, keys);
+    return keys;
   }
 
   /** Makes a replica id with a key of its own. */
   newId(process: Process): string {
-    const secret = createHash('sha256').update(`${process.name} ${this.#keys.size}`).digest();
-    const signing = new SigningKey(secret);
-    const replica = replicaOfKey(signing.publicKey) ?? '';
-    this.#keys.set(replica, { signing, owner: userOf(process) });
-    return replica;
+    const keys = this.#keysOf(process.name);
+    const key = keyNamed(`${process.name} ${keys.size}`);
+    keys.set(replicaWith(key), key);
+    this.#checks.owns(userOf(process), replicaWith(key));
+    return replicaWith(key);
+  }
+
+  /** The copy of a program has the same keys. */
+  copied(original: string, copy: string): void {
+    this.#keys.set(copy, new Map(this.#keysOf(original)));
   }
 
   /** Called when the program has started. */
   arrived(process: Process, host: ExtendedHost): void {
+    // A page that comes back starts a new replica.
+    this.gone(process.name);
+    if (this.isCutOff(process.name)) this.#setting.network.partition(process.name, true);
     const links = new Map<LinkId, End>();
     this.#office ??= process.name;
     const peers: PeerMachine = new PeerMachine({
@@ -78,55 +154,118 @@ export class Nearby {
     });
     this.#neighbours.set(process.name, { process, host, peers, links });
     if (this.#random.chance(0.7)) peers.prepare(host.now());
+    host.machine.onHealthChange(() => {
+      checkCarrierGoesOn(process.name, host.machine);
+      this.#tellTabs(process);
+    });
+  }
+
+  /** The tab with the connections tells the other tabs of its browser what they need to know. */
+  #tellTabs({ name }: Process): void {
+    const tabs = [...this.#neighbours.values()].filter(({ process }) => this.#keysOf(process.name) === this.#keysOf(name));
+    const keeper = tabs.find(({ peers }) => peers.isKeeper && peers.isCertified);
+    if (keeper === undefined || tabs.length === 1) return;
+    const { notes } = keeper.peers;
+    for (const { process, peers } of tabs) {
+      this.#setting.world.after(1, process.bound(() => {
+        if (!peers.isKeeper) peers.told(notes);
+      }));
+    }
   }
 
   /** Called when the program has crashed. */
   gone(name: string): void {
     const neighbour = this.#neighbours.get(name);
     this.#neighbours.delete(name);
+    this.#checks.crashed(name);
     for (const { link } of [...neighbour?.links.values() ?? []]) link.cut();
   }
 
   /** Two people connect their devices. */
-  meet(): void {
+  #meet(): void {
     const all = [...this.#neighbours.values()];
     if (all.length > 1) this.#connect(this.#random.pick(all), this.#random.pick(all));
   }
 
-  /** The connections of a program are lost, as when a person leaves the room. */
-  part(): void {
+  /** The connections of one program. */
+  #someEnds(): readonly End[] {
     const all = [...this.#neighbours.values()];
-    if (all.length > 0) for (const { link } of [...this.#random.pick(all).links.values()]) link.cut();
+    return all.length === 0 ? [] : [...this.#random.pick(all).links.values()];
   }
 
-  /** Notes which updates of others the author has seen when it made this one. */
-  wrote(space: string, id: UpdateId, replica: SpaceReplica<typeof app>): void {
-    const seen = replica.pending().filter(({ own }) => !own).map((pending) => pending.id);
-    if (seen.length > 0) this.#written.push({ space, id, seen });
+  /** The newcomer asks whomever it is connected with, and they vouch for it if they may. */
+  #handOver(): void {
+    for (const { process, host, peers } of this.#neighbours.values()) {
+      process.bound(() => {
+        for (const { replica, asks, handOver } of peers.list) {
+          if (asks?.isAllowed === true) peers.vouch(replica, host.now());
+          if (process.name === this.#newcomer && handOver === undefined) peers.handOver(replica, host.now());
+        }
+      })();
+    }
+  }
+
+  writeFile(
+    name: string, [space, ...others]: readonly SpaceId[],
+    done: (parts: Map<SpaceId, SignedPart | undefined>) => void,
+  ): void {
+    if (space === undefined) return done(new Map());
+    this.#neighbours.get(name)?.peers.writeFile(space, (part) => {
+      this.writeFile(name, others, (parts) => done(parts.set(space, part)));
+    });
+  }
+
+  readFile(name: string, ...file: Parameters<PeerMachine['readFile']>): void {
+    this.#neighbours.get(name)?.peers.readFile(...file);
+  }
+
+  wrote(process: Process, space: string, receipt: Receipt, replica: SpaceReplica<typeof app>): void {
+    this.#checks.wrote(userOf(process), space, receipt, replica);
+  }
+
+  /** Checks what a program shows. */
+  look(name: string, open: OpenSpace): void {
+    this.#checks.look(name, open);
+  }
+
+  check(space: string, truth: Truth): void {
+    this.#checks.check(space, truth);
   }
 
   /**
-   * Each update must be committed after those that its author had seen, even if somebody else has
-   * brought these.
+   * Connects the programs in a ring that can exchange everything without a server. Returns the
+   * function that checks later whether they show the same rows.
    */
-  #checkOrder(space: string, { entries }: Truth): void {
-    const places = new Map(entries.map(({ id }, place) => [updateKey(id), place]));
-    for (const { id, seen } of this.#written.filter((one) => one.space === space)) {
-      const place = places.get(updateKey(id)) ?? Infinity;
-      const late = seen.find((one) => (places.get(updateKey(one)) ?? 0) > place);
-      if (late === undefined) continue;
-      throw new Violation('an update is committed after those that its author had seen', `${updateKey(id)} before ${updateKey(late)}`);
-    }
+  gather(programs: readonly SimProgram[]): () => void {
+    const space = spaceId(this.#setting.swarm.spaces[0] ?? '');
+    const able = (): readonly SimProgram[] => programs.filter((program) => this.#isAble(program, space));
+    const ring = able();
+    const neighbours = ring.flatMap(({ name }) => this.#neighbours.get(name) ?? []);
+    for (const { links } of neighbours) for (const { link } of [...links.values()]) link.cut();
+    const liars = [...this.#liars.keys()].flatMap((name) => this.#neighbours.get(name) ?? []);
+    neighbours.forEach((one, i) => {
+      for (const other of [neighbours.at(i - 1) ?? one, ...(i < 2 ? liars : [])]) this.#connect(one, other);
+    });
+    return () => {
+      const still = able();
+      // The reasons say that only a server can help.
+      const needsServer = neighbours.some(({ peers }) => peers.list.some(({ why }) => why === 'too-far-behind' || why === 'other-history'));
+      if (needsServer || !ring.every((program) => still.includes(program))) return;
+      this.#setting.world.trace(`${ring.length} programs have gathered`);
+      checkSameRows(ring.flatMap(({ name, replicas }) => [...replicas].flatMap(([id, replica]) =>
+        (id === space ? { name, replica } : []))));
+    };
   }
 
-  /** Each update must be committed in the name of its author, whoever has brought it. */
-  check(space: string, truth: Truth): void {
-    this.#checkOrder(space, truth);
-    for (const { id, user } of truth.entries) {
-      const owner = this.#keys.get(id.replica)?.owner;
-      if (owner === undefined || owner === user) continue;
-      throw new Violation('an update is committed in the name of its author', `${id.replica}/${id.seq} of ${owner}: ${user}`);
-    }
+  #isAble({ name, process, replicas }: SimProgram, space: SpaceId): boolean {
+    const { peers, host } = this.#neighbours.get(name) ?? {};
+    const replica = replicas.get(space);
+    if (peers === undefined || replica === undefined || this.#liars.has(name)) return false;
+    const isCopy = [...this.#keys].some(([other, keys]) => other !== name && keys.has(replica.profile));
+    // Others may have built on updates under a former id, which their author no longer takes.
+    const hasOneId = replica.lost === undefined && replica.head.former === undefined
+      && host?.machine.replica === replica.profile;
+    return hasOneId && !isCopy && peers.isCertifiedIn(space) && userOf(process) !== this.#mesh.revoked?.user;
   }
 
   #connect(a: Neighbour, b: Neighbour): void {
@@ -147,26 +286,30 @@ export class Nearby {
     process: Process, host: ExtendedHost, links: Map<LinkId, End>, peers: () => PeerMachine,
   ): PeerOutputs {
     const { world } = this.#setting;
-    const ids = (): readonly ReplicaId[] =>
-      // reason: they were made from keys.
-      [...this.#keys].filter(([, { owner }]) => owner === userOf(process)).map(([id]) => id as ReplicaId);
+    const keys = this.#keysOf(process.name);
+    // Only the code for peers sees this error of the clock. Other checks cannot bear weeks.
+    const aheadMs = this.#random.pick([-1, 0, 0, 1]) * this.#mesh.skewMs;
     const later = (task: () => void): void => {
       world.after(this.#random.exponential(1), process.bound(task));
     };
     return {
       hasNextKey: true,
-      get ids() { return ids(); },
-      publicKeyOf: (replica) => this.#keys.get(replica)?.signing.publicKey,
+      get ids() { return [...keys.keys()]; },
+      publicKeyOf: (replica) => keys.get(replica)?.publicKey,
       sign: (replica, texts, token) => later(() => {
-        const key = this.#keys.get(replica)?.signing;
+        const key = keys.get(replica);
         peers().signed(token, key === undefined ? [] : texts.map((text) => key.sign(text)), host.now());
       }),
       check: (checks, token) => later(() => {
-        peers().checked(token, checks.map(isSigned), process.clock.now(), host.now());
+        peers().checked(token, checks.map(isSignedOnce), process.clock.now() + aheadMs, host.now());
       }),
       send: (id, frame) => {
         const end = links.get(id);
-        end?.link.send(end, frame);
+        if (end === undefined) return;
+        const to = end.link.otherThan(end).of.process;
+        this.#checks.leaves(process.name, { user: userOf(to), isCertified: to.name !== this.#newcomer }, frame);
+        const frames = this.#liars.get(process.name)?.tell(frame, userOf(process)) ?? [frame];
+        for (const one of frames) end.link.send(end, one);
       },
       cut: (id, reason) => {
         world.trace(`${process.name} ends a connection: ${reason}`);
@@ -204,18 +347,20 @@ class Link {
 
   send(near: End, frame: string): void {
     const { world } = this.#setting;
-    const far = this.#otherThan(near);
+    const far = this.otherThan(near);
     far.lastAt = Math.max(far.lastAt + 0.001, world.now + this.#random.exponential(3));
     world.trace(`${far.of.process.name} <~ ${near.of.process.name} ${frame}`);
     world.after(far.lastAt - world.now, far.of.process.bound(() => {
-      if (!this.#isLost && far.of.links.has(far.id)) far.of.host.machine.frame(far.id, frame, far.of.host.now());
+      if (this.#isLost || !far.of.links.has(far.id)) return;
+      const { host } = far.of;
+      checkWordsCountNothing(host.machine, frame, () => host.machine.frame(far.id, frame, host.now()));
     }));
   }
 
   /** One side ends the connection. What it has sent before still arrives. */
   close(near: End): void {
     const { world } = this.#setting;
-    const far = this.#otherThan(near);
+    const far = this.otherThan(near);
     near.of.links.delete(near.id);
     world.after(Math.max(0, far.lastAt - world.now), () => this.#end(far));
   }
@@ -231,7 +376,7 @@ class Link {
     })();
   }
 
-  #otherThan(near: End): End {
+  otherThan(near: End): End {
     const far = this.ends.find((end) => end !== near);
     if (far === undefined) throw new Error('a connection has two ends');
     return far;

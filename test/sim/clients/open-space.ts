@@ -68,6 +68,8 @@ export class OpenSpace {
     checkLearned(this.truth, client, entry);
     const { swarm, world: { now } } = this.#setting;
     if (csnOf === undefined || entry.csn <= this.#openedCsn || !keepsFrames(swarm)) return;
+    // A peer may have the commits of only one of the spaces.
+    if (swarm.mesh !== undefined) return;
     checkJoined(this.truth, entry, { client, csnOf: (other) => csnOf(other, this.replica), now });
   }
 

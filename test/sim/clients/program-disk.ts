@@ -34,7 +34,7 @@ export class ProgramDisk implements Storage {
    */
   #renewals = 0;
   #open: Store | undefined;
-  #underWay: { readonly ops: readonly StoreOp[] }[] = [];
+  #underWay: { readonly ops: readonly StoreOp[]; readonly renewals: number }[] = [];
   #lastDoneAt = 0;
   /**
    * For each of the last transactions, the writes that restore the state before it. The newest one
@@ -66,7 +66,9 @@ export class ProgramDisk implements Storage {
    */
   crash(): void {
     const first = this.#underWay[0];
-    if (first !== undefined && this.#random.chance(0.5) && !this.#isGone) this.#apply(first.ops);
+    // A transaction that began in a deleted store cannot end in the new one.
+    const isOfThisStore = !this.#isGone && first?.renewals === this.#renewals;
+    if (first !== undefined && this.#random.chance(0.5) && isOfThisStore) this.#apply(first.ops);
     this.#underWay = [];
     this.#open = undefined;
     this.#isGone = false;
@@ -106,8 +108,8 @@ export class ProgramDisk implements Storage {
           : { ok: true, value: this.#read(collection, range) }));
       },
       write: (ops, done) => {
-        const transaction = { ops };
         const renewals = this.#renewals;
+        const transaction = { ops, renewals };
         this.#underWay.push(transaction);
         this.#later(() => {
           this.#underWay = this.#underWay.filter((other) => other !== transaction);

@@ -16,6 +16,7 @@ import { committedRows, tentativeRows } from '../checks/oracle.js';
 import { checkTogether } from '../checks/together.js';
 import { truthOf, type Setting } from '../setting.js';
 import { forgetsNothing, learnsOutcomes, showsGone } from '../swarm.js';
+import { userOf } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
 import { apps, type app, type Version } from './app.js';
@@ -132,6 +133,7 @@ export class SimProgram implements Viewer {
       transports: [network.transport(this.process, addresses)],
       clock: this.process.clock,
       entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
+      user: nearby && userOf(this.process),
       extend: nearby && ((extended) => nearby.arrived(this.process, extended)),
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.
@@ -237,7 +239,7 @@ export class SimProgram implements Viewer {
   }
 
   #wrote({ name, session, replica }: OpenSpace, receipt: Receipt): void {
-    this.#parts.nearby?.wrote(name, receipt.id, replica);
+    this.#parts.nearby?.wrote(this.process, name, receipt, replica);
     session.wrote(receipt);
     this.#parts.setting.orders.get(name)?.wrote(this.name, receipt);
     this.#follow(name, receipt);
@@ -396,6 +398,7 @@ export class SimProgram implements Viewer {
 
   #look(space: ProgramSpace): void {
     space.open.look();
+    this.#parts.nearby?.look(this.name, space.open);
     if (!this.#parts.random.chance(0.1)) return;
     this.#checkConflicts(space.open);
     this.#checkUndos(space);

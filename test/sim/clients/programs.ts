@@ -17,8 +17,8 @@ import { SimProgram } from './program.js';
 const GOSSIP = 0.2;
 const GOSSIP_MS = 0.05;
 
-/** The mean time until the servers are away, and for which they stay away. */
-const ALONE_MS = 6_000;
+/** How long programs may take to agree with each other when the faults between them have ended. */
+const GATHER_MS = 25_000;
 
 export class Programs implements Part {
   readonly #setting: Setting;
@@ -28,22 +28,24 @@ export class Programs implements Part {
   readonly #few: Random;
   readonly #turmoil: Turmoil;
   readonly #drawer: Drawer;
-  readonly #nearby: Nearby | undefined;
+  /** Undefined: clients sync only through servers. */
+  readonly nearby: Nearby | undefined;
   readonly #programs: SimProgram[];
   /** The program that makes the last read of the run, and how many reads it had finished before. */
   #lastRead: { readonly reader: SimProgram; readonly answers: number } | undefined;
 
   constructor(setting: Setting) {
-    const { world, seeds, swarm: { programs } } = setting;
+    const { world, seeds, swarm: { programs, mesh } } = setting;
     this.#setting = setting;
     this.#swarm = programs;
     this.#random = seeds.fork('faults of programs');
     this.#gossip = seeds.fork('gossip');
     this.#few = seeds.fork('few spaces');
     this.#turmoil = new Turmoil(world, this.#random);
-    this.#drawer = new Drawer({ world, random: seeds.fork('files'), files: programs.files });
-    if (programs.meetEveryMs > 0) this.#nearby = new Nearby(setting);
-    this.#programs = Array.from({ length: programs.count }, (_, index) => this.#make(this.#nameOf(index)));
+    const names = Array.from({ length: programs.count }, (_, index) => this.#nameOf(index));
+    this.nearby = mesh && new Nearby(setting, mesh, names);
+    this.#drawer = new Drawer({ world, random: seeds.fork('files'), files: programs.files, nearby: this.nearby });
+    this.#programs = names.map((name) => this.#make(name));
   }
 
   get names(): readonly string[] {
@@ -57,9 +59,7 @@ export class Programs implements Part {
   begin(): void {
     const { turmoilMs, app } = this.#setting.swarm;
     if (this.#swarm.count === 0) return;
-    this.#turmoil.every(this.#swarm.meetEveryMs, () => this.#nearby?.meet());
-    this.#turmoil.every(4 * this.#swarm.meetEveryMs, () => this.#nearby?.part());
-    if (this.#nearby !== undefined) this.#turmoil.every(ALONE_MS, () => this.#leaveAlone());
+    this.nearby?.begin(this.#turmoil, () => this.names);
     for (const program of this.#programs) this.#run(program);
     if (this.#swarm.isCopied) this.#turmoil.at(this.#random.int(0, turmoilMs), () => this.#copy());
     this.#turmoil.every(this.#swarm.runs.everyMs, () => this.#runOnce());
@@ -71,8 +71,25 @@ export class Programs implements Part {
     }
   }
 
+  /**
+   * Before the servers return, the programs meet once more. Those that have all rights must then
+   * show the same rows, whatever the liars among them say.
+   */
+  gather(): void {
+    const { world, swarm: { mesh } } = this.#setting;
+    if (this.nearby === undefined || mesh?.isGathering !== true) return;
+    this.#turmoil.end();
+    this.nearby.beAlone(true, this.names);
+    for (const program of this.#programs) program.heal();
+    world.run(world.now + GATHER_MS / 5);
+    const check = this.nearby.gather(this.#programs);
+    world.run(world.now + GATHER_MS);
+    check();
+  }
+
   heal(): void {
     this.#turmoil.end();
+    this.nearby?.heal();
     for (const program of this.#programs) program.heal();
   }
 
@@ -103,7 +120,7 @@ export class Programs implements Part {
     this.#drawer.check(this.#setting.truths);
     for (const program of this.#programs) program.look();
     for (const [space, truth] of this.#setting.truths) {
-      this.#nearby?.check(space, truth);
+      this.nearby?.check(space, truth);
       const rows = rowsAfter(truth.entries);
       for (const program of this.#programs) if (program.has(space)) program.checkTheEnd(space, rows);
     }
@@ -125,7 +142,7 @@ export class Programs implements Part {
   #make(name: string, copyOf?: SimProgram): SimProgram {
     return new SimProgram(name, {
       setting: this.#setting, random: this.#setting.seeds.fork(name), spaces: this.#drawSpaces(name),
-      told: (space) => this.#tellOthers(space, name), ...(copyOf && { copyOf }), nearby: this.#nearby,
+      told: (space) => this.#tellOthers(space, name), ...(copyOf && { copyOf }), nearby: this.nearby,
     });
   }
 
@@ -147,16 +164,6 @@ export class Programs implements Part {
     const reader = this.#gossip.pick(others);
     this.#turmoil.at(GOSSIP_MS, () => {
       if (reader.process.isAlive) reader.readIn(space);
-    });
-  }
-
-  /** No server can be reached for a while, so the programs have only each other. */
-  #leaveAlone(): void {
-    const { network } = this.#setting;
-    for (const name of this.names) network.partition(name, true);
-    network.cutWhere((client) => this.names.includes(client), 'the servers are away');
-    this.#turmoil.later(ALONE_MS, () => {
-      for (const name of this.names) network.partition(name, false);
     });
   }
 
@@ -187,7 +194,7 @@ export class Programs implements Part {
     });
     turmoil.every(swarm.partitionEveryMs, () => {
       network.partition(program.name, true);
-      turmoil.later(1_500, () => network.partition(program.name, false));
+      turmoil.later(1_500, () => network.partition(program.name, this.nearby?.isCutOff(program.name) === true));
     });
     turmoil.every(swarm.offlineEveryMs, () => {
       program.goOffline();
@@ -202,6 +209,7 @@ export class Programs implements Part {
   #copy(): void {
     const original = this.#random.pick(this.#programs);
     const copy = this.#make(`${original.name}+copy`, original);
+    this.nearby?.copied(original.name, copy.name);
     this.#programs.push(copy);
     this.#run(copy);
   }

@@ -20,6 +20,7 @@ import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
 import { apps, type app, type Version } from './app.js';
 import type { Losses } from './losses.js';
+import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, type Viewer } from './open-space.js';
 import type { ProfileDisk } from './profile-disk.js';
 import { CANNOT_UNDO, drawMutation } from './workload.js';
@@ -68,6 +69,8 @@ export interface TabParts {
   readonly setting: Setting;
   readonly random: Random;
   readonly profile: Profile;
+  /** Set if clients can connect with each other directly. */
+  readonly nearby: Nearby | undefined;
 }
 
 interface TabSpace {
@@ -112,7 +115,7 @@ export class SimTab implements Viewer {
   #lastAt = 0;
 
   constructor(name: string, parts: TabParts) {
-    const { setting: { world, network, addresses, swarm }, random, profile } = parts;
+    const { setting: { world, network, addresses, swarm }, random, profile, nearby } = parts;
     this.name = name;
     this.#parts = parts;
     const wanted = random.fork('wanted');
@@ -129,7 +132,8 @@ export class SimTab implements Viewer {
       storage: isAlone ? disk.storageForOne(this.process) : disk.storageFor(this.process),
       transports: [network.transport(this.process, addresses)],
       clock: this.process.clock,
-      entropy: { id: () => ids.uuid(), seed: () => ids.uint32() },
+      entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
+      extend: nearby && ((extended) => nearby.arrived(this.process, extended)),
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.
       joinSpaces: swarm.money.gifts > 0 ? joinSpaces : undefined,
@@ -169,6 +173,7 @@ export class SimTab implements Viewer {
     this.isLeft = this.#isAway = true;
     this.#departures += 1;
     this.#host.sleep();
+    this.#parts.nearby?.gone(this.name);
     this.#next?.sleep();
     this.#next = undefined;
     // The browser stops the page after the event that it is handling.
@@ -296,6 +301,7 @@ export class SimTab implements Viewer {
   crash(): void {
     this.process.crash();
     this.#driver.die();
+    this.#parts.nearby?.gone(this.name);
     this.#parts.setting.network.cutWhere((client) => client === this.name, 'tab crashed');
   }
 
@@ -481,11 +487,13 @@ export class SimTab implements Viewer {
    */
   #checkIdentity(space: TabSpace): void {
     const { open: { name, replica } } = space;
-    const { profile, setting: { swarm: { restore, browsers: { store } } } } = this.#parts;
+    const { profile, setting: { swarm: { restore, mesh, browsers: { store } } } } = this.#parts;
     // If a tab was frozen before the id of the profile was on disk, another tab may have stored
     // another id. The first tab then takes over that one.
     if (!profile.disk.everKnew(space.profileId)) space.profileId = replica.profile;
-    const mayBeRenamed = restore !== undefined || store.evicted > 0 || store.deletedEveryMs > 0;
+    // Own updates get new ids if they build on one that the server cannot settle.
+    const mayBeStuck = mesh !== undefined && mesh.liars > 0 && mesh.lies.includes('unsettleable');
+    const mayBeRenamed = restore !== undefined || store.evicted > 0 || store.deletedEveryMs > 0 || mayBeStuck;
     const isOther = replica.profile !== space.profileId || !isSeatOf(space.profileId, replica.replica);
     if (mayBeRenamed || (replica.lost === undefined && !isOther)) return;
     throw new Violation('each tab keeps its own id', `${this.name} in ${name}: ${replica.lost ?? 'another id'}`);

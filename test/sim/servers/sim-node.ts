@@ -19,7 +19,6 @@ import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
 import type { LogShare } from '../../../packages/server/src/log/log-share.js';
 import { SegmentLog, segmentLogLimits } from '../../../packages/server/src/log/segment-log.js';
 import { nodeLimits, type NodeLimits } from '../../../packages/server/src/node/limits.js';
-import { testCertifier } from '../../../packages/server/src/node/testing/test-certifier.js';
 import { GroupPurging } from '../../../packages/server/src/partitions/group-purging.js';
 import type { Partitions, PartitionsParts } from '../../../packages/server/src/partitions/partitions.js';
 import { MAP_SPACE } from '../../../packages/server/src/placement/map-space.js';
@@ -91,7 +90,6 @@ const LIFT_CHARS_MAX = 20;
  */
 const STEPS_PER_TURN_MAX = 8;
 const TOLD_CHARS_PER_TURN_MAX = 1_000;
-const CERTIFIER = testCertifier();
 /** For copies of a state. Runs are short, so a server that is gone must be noticed soon. */
 const TRANSFER: TransferLimits = {
   ...transferLimits, retryMs: 100, aliveMs: 300, silentMs: 1_500, resumeMs: 1_500,
@@ -611,7 +609,7 @@ export class SimNode {
       hasOthers: this.#parts.links !== undefined,
       log: this.#recorded(timedLog(node.log, 0, time, this.#parts.timestamps)),
       limits,
-      ...(this.#parts.setting.swarm.programs.meetEveryMs > 0 && { certifier: CERTIFIER }),
+      certifier: this.#parts.setting.certifier,
       // The same as in `composition.ts`: only fronts link to this group.
       ...(partitions && {
         budgets: partitions.budgets,
@@ -665,10 +663,10 @@ export class SimNode {
     parts: Pick<PartitionsParts, 'links' | 'share' | 'purging'> & { readonly time: SimTime | undefined },
     node: () => ClusterNode,
   ): Partitions | undefined {
-    const { setting: { world, swarm }, list } = this.#parts;
+    const { setting: { world, swarm, certifier }, list } = this.#parts;
     const dice = this.#random.fork(`partitions-${world.now}`);
     return this.#partitions?.open({
-      ...this.#serverParts(), ...parts, list,
+      ...this.#serverParts(), ...parts, list, certifier,
       paxos: swarm.servers.paxos,
       transfer: TRANSFER,
       monotonicMs: this.process.monotonic,

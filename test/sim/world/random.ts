@@ -87,8 +87,9 @@ export class Random {
   }
 
   /** A random text in the form of a UUID. */
+  /** Of version 4. Ids of version 8 would look as if they were made from keys. */
   uuid(): string {
     const hex = Array.from({ length: 4 }, () => this.uint32().toString(16).padStart(8, '0')).join('');
-    return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
+    return [hex.slice(0, 8), hex.slice(8, 12), `4${hex.slice(13, 16)}`, hex.slice(16, 20), hex.slice(20)].join('-');
   }
 }

@@ -1,0 +1,141 @@
+/** Checks the guarantees for programs that sync with each other, without a server. */
+import { updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
+import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
+import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
+import type { app } from '../clients/app.js';
+import { FORGED } from '../clients/liar.js';
+import type { OpenSpace } from '../clients/open-space.js';
+import type { Mesh } from '../mesh.js';
+import type { Setting } from '../setting.js';
+import { checkEqualRows, Violation, type Truth } from './checkers.js';
+import { tentativeRows } from './oracle.js';
+
+interface Written {
+  readonly user: string;
+  readonly space: string;
+  readonly id: UpdateId;
+  /** The ids of the tentative updates of others that the author had seen. */
+  readonly seen: readonly string[];
+}
+
+export class MeshChecks {
+  readonly #setting: Setting;
+  readonly #mesh: Mesh;
+  readonly #owners = new Map<string, string>();
+  /** By the argument `wish`, which no two calls share. */
+  readonly #written = new Map<unknown, Written>();
+  /** Programs that have passed on the news of a revocation since they were started. */
+  readonly #warned = new Set<string>();
+
+  constructor(setting: Setting, mesh: Mesh) {
+    this.#setting = setting;
+    this.#mesh = mesh;
+  }
+
+  owns(user: string, replica: ReplicaId): void {
+    this.#owners.set(replica, user);
+  }
+
+  crashed(name: string): void {
+    this.#warned.delete(name);
+  }
+
+  wrote(user: string, space: string, { id, args }: Receipt, replica: SpaceReplica<typeof app>): void {
+    const wish = wishIn(args);
+    if (wish === undefined || this.#written.has(wish)) return;
+    const seen = replica.pending().filter(({ own }) => !own).map((pending) => updateKey(pending.id));
+    this.#written.set(wish, { user, space, id, seen });
+  }
+
+  /** Checks a frame that leaves the program `name` towards a peer. */
+  leaves(name: string, to: { readonly user: string; readonly isCertified: boolean }, frame: string): void {
+    const { user: revoked } = this.#mesh.revoked ?? {};
+    if (frame.startsWith('{"kind":"revocations"') && frame.includes('user')) this.#warned.add(name);
+    const isData = /^\{"kind":"(signed-|rival)/.test(frame);
+    if (isData && (!to.isCertified || (to.user === revoked && this.#warned.has(name)))) {
+      throw new Violation('nothing leaves towards a replica without the right', `from ${name} to ${to.user}`);
+    }
+  }
+
+  /** Checks the tentative updates and the newest commits that a program has. */
+  look(name: string, { name: space, replica }: OpenSpace): void {
+    const { kept, csn } = replica.insides.state;
+    const bodies = kept.since(Math.max(0, csn - 20)).flatMap(({ entry }) => entry.body ?? []);
+    for (const { args, needs } of [...replica.tentative, ...bodies]) {
+      if (needs?.undoes === undefined) this.#mustBeGenuine(args, space, name);
+    }
+  }
+
+  #mustBeGenuine(args: unknown, space: string, where: string): void {
+    const wish = wishIn(args);
+    if (wish !== FORGED && (this.#written.get(wish)?.space ?? space) === space) return;
+    throw new Violation('nobody accepts what a liar has forged', `${JSON.stringify(args)} in ${space} at ${where}`);
+  }
+
+  /** Each update must be committed in the name of its author, whoever has brought it. */
+  check(space: string, truth: Truth): void {
+    for (const { id, user, body } of truth.entries) {
+      const isUndo = body?.needs?.undoes !== undefined;
+      if (!isUndo) this.#mustBeGenuine(body?.args, space, 'the server');
+      const authors = [
+        this.#owners.get(id.replica), body?.formerly && this.#owners.get(body.formerly.replica),
+        isUndo ? undefined : this.#written.get(wishIn(body?.args))?.user,
+      ];
+      const author = authors.find((one) => one !== undefined && one !== user);
+      if (author === undefined) continue;
+      throw new Violation('an update is committed in the name of its author', `${updateKey(id)} of ${author}: ${user}`);
+    }
+    this.#checkOrder(space, truth);
+  }
+
+  /**
+   * Each update must be committed after those that its author had seen, even if somebody else has
+   * brought these. That does not hold for updates that were shown by a file, or whose ids were used
+   * twice: by a copy, a liar, a program that lost its last writes, or a restored server.
+   */
+  #checkOrder(space: string, { entries }: Truth): void {
+    const { programs: { files, isCopied, powerLoss, store }, restore } = this.#setting.swarm;
+    const mayReuseIds = isCopied || powerLoss > 0 || store.fullEveryMs > 0 || restore !== undefined;
+    if (files.everyMs > 0 || mayReuseIds || this.#mesh.liars > 0) return;
+    const places = new Map(entries.map(({ id }, place) => [updateKey(id), place]));
+    entries.forEach(({ id, body }, place) => {
+      const written = this.#written.get(wishIn(body?.args));
+      if (written?.space !== space || updateKey(written.id) !== updateKey(id)) return;
+      const late = written.seen.find((key) => (places.get(key) ?? 0) > place);
+      if (late === undefined) return;
+      throw new Violation('an update is committed after those that its author had seen', `${updateKey(id)} before ${late}`);
+    });
+  }
+}
+
+const wishIn = (args: unknown): unknown =>
+  (typeof args === 'object' && args !== null && 'wish' in args ? args.wish : undefined);
+
+/** A peer may say anything about our own updates. That must not make us hold them back. */
+export function checkWordsCountNothing(machine: ReplicaMachine, frame: string, deliver: () => void): void {
+  if (!frame.startsWith('{"kind":"open')) return deliver();
+  const sound = [...machine.spaces.values()].filter(({ replica }) => replica.lost === undefined);
+  deliver();
+  const lost = sound.find(({ replica }) => replica.lost !== undefined);
+  if (lost !== undefined) throw new Violation('only a signature makes a replica doubt its id', `${lost.space} at ${lost.self}`);
+}
+
+/** All tokens allow everything. So a missing right can only be that of another author. */
+export function checkCarrierGoesOn(name: string, machine: ReplicaMachine): void {
+  const space = machine.spaceIds.find((one) => machine.spaceRefusal(one)?.code === 'forbidden');
+  if (space !== undefined) throw new Violation('no replica is refused for what it carries', `${name} in ${space}`);
+}
+
+/** Call it when these programs have been connected for a while. */
+export function checkSameRows(
+  [first, ...others]: readonly { readonly name: string; readonly replica: SpaceReplica<typeof app> }[],
+): void {
+  if (first === undefined) return;
+  for (const { name, replica } of others) {
+    const promise = 'honest peers show the same rows without a server';
+    const [a, b] = [first.replica, replica].map((one) => `csn ${one.csn}, ${one.pending().length} pending`);
+    if (a !== b) throw new Violation(promise, `${first.name}: ${a} / ${name}: ${b}`);
+    checkEqualRows(tentativeRows(first.replica), tentativeRows(replica), `${promise}: ${first.name}, ${name}`);
+  }
+}
