@@ -1,7 +1,7 @@
 // npm start: installs the packages, builds the project, and starts a server with its own data. Then
 // it serves the calendar as a web page.
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -25,6 +25,8 @@ await mustBeFree(pagePort, 'OXBOW_PAGE_PORT');
 build();
 if (!existsSync(peers)) {
   mkdirSync(dirname(peers), { recursive: true });
+  // With --dev-auth anybody can take any name, so anybody may also vouch for any name.
+  writeFileSync(peers, '{ "vouchers": ["*"] }', { mode: 0o600 });
   spawnSync(process.execPath, ['packages/server/bin/oxbow.js', 'peers-key', peers], { cwd: root });
 }
 children.push(

@@ -2,7 +2,7 @@
  * People whose devices are connected directly use the calendar while the server is away. The
  * browser is a real one, and the server runs in its own process.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContext } from 'playwright-core';
@@ -28,6 +28,7 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
     const outDir = join(folder, 'page');
     await buildCalendarPage(outDir);
     const peers = join(folder, 'peers.json');
+    await writeFile(peers, JSON.stringify({ vouchers: ['bob'] }));
     addPeersKey(peers);
     server = new SyncServer({
       port: await freePort(), data: join(folder, 'data'), flags: ['--peers', peers],
@@ -51,6 +52,19 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
     contexts.push(context);
     await allowConnections(context);
     return Person.arrive(context, name, { url: `${pages.url}?space=team`, day: DAY });
+  }
+
+  /** The camera of `reader` opens the link in the code of `shower`. Returns that new tab. */
+  async function scan(shower: Person, reader: Person): Promise<Person> {
+    await shower.at('nearby-connect').click();
+    const link = await shower.at('nearby-code').getAttribute('data-link');
+    const opened = new Person(reader.name, await reader.page.context().newPage(), DAY);
+    await opened.page.goto(link ?? '');
+    await expect.poll(() => opened.at('nearby-shown').innerText()).toMatch(/^a /);
+    // The first device has no camera, so its user copies the text.
+    await shower.at('nearby-entered').fill(await opened.at('nearby-shown').innerText());
+    await shower.at('nearby-next').click();
+    return opened;
   }
 
   it('see each other’s bookings while the server is away, and all are committed when it returns', async () => {
@@ -95,15 +109,7 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
     }
     await server.kill();
     await ann.book({ title: 'Lunch', room: 'Orchard', from: '12:00', to: '13:00' });
-    await ann.at('nearby-connect').click();
-    // The camera of Bob's device opens the link in the code.
-    const link = await ann.at('nearby-code').getAttribute('data-link');
-    const opened = new Person('bob', await bob.page.context().newPage(), DAY);
-    await opened.page.goto(link ?? '');
-    await expect.poll(() => opened.at('nearby-shown').innerText()).toMatch(/^a /);
-    // Ann's device has no camera, so she copies the text.
-    await ann.at('nearby-entered').fill(await opened.at('nearby-shown').innerText());
-    await ann.at('nearby-next').click();
+    const opened = await scan(ann, bob);
     for (const person of [ann, opened]) {
       await person.at('nearby-met').waitFor();
       await person.at('nearby-next').click();
@@ -113,5 +119,42 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
     await ann.page.close();
     await server.start();
     await bob.seesBooking('Lunch', 'committed');
+  });
+
+  it('take the bookings of a device that has never reached the server, and bring them there', async () => {
+    const bob = await arrive('bob');
+    await bob.lookAtTheDay();
+    await bob.inSync();
+    await bob.isAccepted();
+    await server.kill();
+    const cleo = await arrive('cleo');
+    await cleo.addStarterRooms();
+    await cleo.book({ title: 'Survey', room: 'Kiln', from: '09:00', to: '10:00' });
+
+    const opened = await scan(cleo, bob);
+    const reaches = (person: Person, stage: string): Promise<void> =>
+      expect.poll(() => person.at('hand-over').getAttribute('data-stage')).toBe(stage);
+    await reaches(cleo, 'offer');
+    await cleo.at('hand-over-next').click();
+    await reaches(opened, 'asked');
+    expect(await opened.at('hand-over-next').innerText()).toBe('Yes, it belongs to cleo');
+    await opened.at('hand-over-next').click();
+    await reaches(cleo, 'done');
+    await reaches(opened, 'taken');
+    await bob.seesBooking('Survey', 'tentative');
+
+    // The server rejects a booking unless it comes from the user whom it names as its owner.
+    const context = cleo.page.context();
+    await cleo.page.close();
+    await server.start();
+    await bob.seesBooking('Survey', 'committed');
+
+    const back = new Person('cleo', await context.newPage(), DAY);
+    await back.page.goto(`${pages.url}?space=team`);
+    await back.lookAtTheDay();
+    await back.seesBooking('Survey', 'committed');
+    await back.inSync();
+    expect((await back.sees()).filter(({ title }) => title === 'Survey')).toHaveLength(1);
+    expect([...bob.errors, ...opened.errors, ...back.errors]).toEqual([]);
   });
 });

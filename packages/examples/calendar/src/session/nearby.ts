@@ -3,7 +3,7 @@
  * when the server is away.
  */
 import type { Replica } from '@oxbow/sdk';
-import type { WhyAlone } from '@oxbow/sdk/peers';
+import type { HandOverStage, PeerStatus, WhyAlone, WhyWithheld } from '@oxbow/sdk/peers';
 import { rememberStaysTogether, staysTogether } from '../remembered.js';
 import type { Calendar } from './reading.js';
 import type { Store } from './store.js';
@@ -13,8 +13,12 @@ export interface Nearby {
   readonly people: Store<readonly string[]>;
   /** True if others accept this device. The server must have certified it. */
   readonly isAccepted: Store<boolean>;
-  /** Why nobody is connected although the server is away, in words for the user. */
+  /** Why nobody is connected, or not all bookings travel, in words for the user. */
   readonly problem: Store<string | undefined>;
+  /** Set if this device or a connected one has never reached the server. */
+  readonly handOver: Store<HandOver | undefined>;
+  /** Does the next step of `handOver`. Returns the reason, in words for the user, if it fails. */
+  goOn(): Promise<string | undefined>;
   /** True if the user wants such connections. */
   readonly isOn: Store<boolean>;
   /** Returns the reason, in words for the user, if the browser does not allow it. */
@@ -29,6 +33,12 @@ export interface Nearby {
   enter(text: string): Promise<Said | undefined>;
 }
 
+/** A device that has never reached the server gives its bookings to one that has. */
+export type HandOver =
+  /** This device is the new one. `offer`: the user has not decided yet. */
+  | { readonly side: 'giving'; readonly stage: 'offer' | HandOverStage }
+  | { readonly side: 'taking'; readonly stage: 'asked' | 'forbidden' | 'taken'; readonly user: string };
+
 /** A text for the other device, or the reason, in words for the user, why there is none. */
 export type Said = { readonly text: string } | { readonly problem: string };
 
@@ -41,7 +51,41 @@ const REASONS: Readonly<Record<string, string>> = {
 const PROBLEMS: Readonly<Record<WhyAlone, string>> = {
   'no-introducer': 'Nobody is connected. Connect with a device nearby.',
   'no-answer': 'The office does not answer. Is this device in the office network?',
+  revoked: 'Other devices no longer accept this one. Sign in again when the server is back.',
 };
+
+const WITHHELD: Readonly<Record<WhyWithheld, string | undefined>> = {
+  'not-certified': undefined,
+  'certificate-ended': 'One of you has not reached the server for too long, and gets no new bookings until then.',
+  'other-history': 'The server was restored. You see each other’s bookings again when both have reached it.',
+  'too-far-behind': 'One of you has missed too much, and gets no new bookings until the server is back.',
+  'app-newer': 'Bookings from the newer version of the calendar wait until the server is back.',
+};
+
+function problemOf({ whyAlone, list }: Peers): string | undefined {
+  const { why, user } = list.find((peer) => peer.why && WITHHELD[peer.why]) ?? {};
+  if (why !== undefined) return `Connected with ${user ?? 'another device'}. ${WITHHELD[why] ?? ''}`;
+  return whyAlone && PROBLEMS[whyAlone];
+}
+
+/** The newest connection comes last in the list. That is the one that the user has just made. */
+function handOverOf(
+  { list, isCertified }: Peers,
+): { readonly peer: PeerStatus; readonly state: HandOver } | undefined {
+  for (const peer of list.toReversed()) {
+    const { asks, why, user, handOver } = peer;
+    if (handOver !== undefined || !isCertified) {
+      return { peer, state: { side: 'giving', stage: handOver ?? 'offer' } };
+    }
+    if (asks !== undefined) {
+      return { peer, state: { side: 'taking', stage: asks.isAllowed ? 'asked' : 'forbidden', user: asks.user } };
+    }
+    if (why === 'not-certified' && user !== undefined) {
+      return { peer, state: { side: 'taking', stage: 'taken', user } };
+    }
+  }
+  return undefined;
+}
 
 function reasonOf(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
@@ -55,6 +99,8 @@ async function said(text: Promise<string>): Promise<Said> {
     return { problem: reasonOf(error) };
   }
 }
+
+type Peers = Replica<Calendar>['peers'];
 
 /** Answers begin with this letter, and invitations with another one. */
 const ANSWER = /^\s*a\s/;
@@ -70,6 +116,7 @@ export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {
     for (const fn of watching) fn();
   };
   let last = { list: peers.list, names: namesIn(peers.list) };
+  let lastHandOver: HandOver | undefined;
   const turnOn = async (): Promise<string | undefined> => {
     try {
       await peers.prepare();
@@ -91,8 +138,26 @@ export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {
     },
     isAccepted: { get: () => peers.isCertified, subscribe: (fn) => peers.subscribe(fn) },
     problem: {
-      get: () => peers.whyAlone && PROBLEMS[peers.whyAlone],
+      get: () => problemOf(peers),
       subscribe: (fn) => peers.subscribe(fn),
+    },
+    handOver: {
+      get: () => {
+        const state = handOverOf(peers)?.state;
+        if (JSON.stringify(state) !== JSON.stringify(lastHandOver)) lastHandOver = state;
+        return lastHandOver;
+      },
+      subscribe: (fn) => peers.subscribe(fn),
+    },
+    goOn: async () => {
+      const { peer, state } = handOverOf(peers) ?? {};
+      if (peer === undefined) return undefined;
+      try {
+        await (state?.side === 'giving' ? peers.handOver(peer.replica) : peers.vouch(peer.replica));
+        return undefined;
+      } catch (error) {
+        return reasonOf(error);
+      }
     },
     isOn: {
       get: () => isOn,
@@ -116,7 +181,7 @@ export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {
   };
 }
 
-function peersOf(replica: Replica<Calendar>): Replica<Calendar>['peers'] | undefined {
+function peersOf(replica: Replica<Calendar>): Peers | undefined {
   try {
     return replica.peers;
   } catch {
@@ -125,5 +190,6 @@ function peersOf(replica: Replica<Calendar>): Replica<Calendar>['peers'] | undef
   }
 }
 
-const namesIn = (list: Replica<Calendar>['peers']['list']): readonly string[] =>
-  [...new Set(list.flatMap(({ user }) => user ?? []))].sort();
+/** A device that only hands over its bookings sees none of ours, so it does not count. */
+const namesIn = (list: Peers['list']): readonly string[] =>
+  [...new Set(list.flatMap(({ user, why }) => (why === 'not-certified' ? [] : user ?? [])))].sort();

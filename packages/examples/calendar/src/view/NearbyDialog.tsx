@@ -4,8 +4,9 @@
  */
 import { useCallback, useEffect, useMemo, useState } from 'react';
 import { encode } from 'uqr';
-import type { Nearby, Said } from '../session/nearby.js';
+import type { HandOver, Nearby, Said } from '../session/nearby.js';
 import { Dialog } from './Dialog.js';
+import { HandOverStep } from './HandOverStep.js';
 import { listed } from './names.js';
 import { linkWith, textIn } from './nearby-link.js';
 import { useStore } from './useStore.js';
@@ -19,6 +20,7 @@ export interface NearbyDialogProps {
 
 export function NearbyDialog({ nearby, scanned, onClose }: NearbyDialogProps) {
   const people = useStore(nearby.people);
+  const handOver = useStore(nearby.handOver);
   const [known] = useState(people);
   const [shown, show] = useState<Said>();
   const [entered, enter] = useState('');
@@ -38,6 +40,15 @@ export function NearbyDialog({ nearby, scanned, onClose }: NearbyDialogProps) {
     if (met.length > 0) onClose();
     else void take(entered);
   };
+  // A hand-over that had ended before the dialog was opened must not hide the code.
+  const [before] = useState(handOver);
+  if (handOver !== undefined && (handOver !== before || !hasEnded(handOver))) {
+    return (
+      <Dialog title="Connect a device nearby" testId="nearby-dialog" onClose={onClose} onSubmit={onClose}>
+        <HandOverStep nearby={nearby} handOver={handOver} onClose={onClose} />
+      </Dialog>
+    );
+  }
   return (
     <Dialog title="Connect a device nearby" testId="nearby-dialog" onClose={onClose} onSubmit={submit}>
       {met.length > 0 ? (
@@ -87,6 +98,8 @@ export function NearbyDialog({ nearby, scanned, onClose }: NearbyDialogProps) {
     </Dialog>
   );
 }
+
+const hasEnded = ({ stage }: HandOver): boolean => !['offer', 'asked', 'sending'].includes(stage);
 
 /** The text as a QR code, and as text for devices without a camera. */
 function Code({ text }: { readonly text: string }) {

@@ -4,6 +4,7 @@
  */
 import { useState } from 'react';
 import type { Nearby } from '../session/nearby.js';
+import { handOverInWords } from './HandOverStep.js';
 import { listed } from './names.js';
 import { useStore } from './useStore.js';
 
@@ -17,7 +18,9 @@ export function NearbySection({ nearby, onConnect }: NearbySectionProps) {
   const isOn = useStore(nearby.isOn);
   const isAccepted = useStore(nearby.isAccepted);
   const whyAlone = useStore(nearby.problem);
+  const handOver = useStore(nearby.handOver);
   const [problem, say] = useState<string>();
+  const news = handOver === undefined ? whyAlone : handOverInWords(handOver);
   const toggle = (): void => {
     say(undefined);
     if (isOn) nearby.turnOff();
@@ -39,7 +42,7 @@ export function NearbySection({ nearby, onConnect }: NearbySectionProps) {
         data-people={people.join(' ')}
         data-accepted={isAccepted}
       >
-        {problem ?? whyAlone ?? explained(isOn, isAccepted, people)}
+        {problem ?? news ?? explained(isOn, isAccepted, people)}
       </p>
       <button type="button" onClick={onConnect} data-testid="nearby-connect" data-closes-menu>
         Connect a device nearby
@@ -49,7 +52,7 @@ export function NearbySection({ nearby, onConnect }: NearbySectionProps) {
 }
 
 function explained(isOn: boolean, isAccepted: boolean, people: readonly string[]): string {
-  if (!isAccepted) return 'This device must reach the server once before others accept it.';
+  if (!isAccepted) return 'This device has not reached the server yet. It can only hand its bookings to a device nearby.';
   if (people.length > 0) return `Connected with ${listed(people)}.`;
   return isOn
     ? 'Nobody else is connected yet.'
