@@ -12,6 +12,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { notes } from '../e2e/notes-app.js';
 
+const SIGNED = { signedOnly: true };
+
 async function team() {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-peer-files-'));
   addPeersKey(join(folder, 'peers.json'));
@@ -40,8 +42,12 @@ async function team() {
       return { replica, space, count };
     },
     /** The server loses all data, so it begins another history. */
-    replaceServer: async () => {
+    replaceServer: async (hasNewKeys = false) => {
       await node.close();
+      if (hasNewKeys) {
+        rmSync(join(folder, 'peers.json'));
+        addPeersKey(join(folder, 'peers.json'));
+      }
       node = serve('other data', Number(new URL(url).port));
       await node.listen();
     },
@@ -55,7 +61,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     ann.replica.goOffline();
     const written = ann.space.mutate.write({ id: 'a', text: 'by Ann' });
     const bytes = await ann.replica.exportUnsynced();
-    for (let i = 0; i < 2; i++) expect(await bob.replica.importUnsynced(bytes)).toEqual({ team: [] });
+    for (let i = 0; i < 2; i++) expect(await bob.replica.importUnsynced(bytes, SIGNED)).toEqual({ team: [] });
     await expect.poll(() => bob.count('a')).toBe(1);
     ann.replica.goOnline();
     await written.until('committed');
@@ -67,7 +73,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     const [ann, bob] = [await open('ann', 'laptop'), await open('bob', 'phone')];
     for (const { replica } of [ann, bob]) replica.goOffline();
     ann.space.mutate.write({ id: 'a', text: 'question' });
-    await bob.replica.importUnsynced(await ann.replica.exportUnsynced());
+    await bob.replica.importUnsynced(await ann.replica.exportUnsynced(), SIGNED);
     bob.space.mutate.write({ id: 'b', text: 'answer' });
     const next = await open('bob', 'next phone');
     const { team: receipts = [] } = await next.replica.importUnsynced(await bob.replica.exportUnsynced());
@@ -93,8 +99,48 @@ describe('a file of unsynced updates from a replica with peers', () => {
     const lost = await open('ann', 'laptop', true);
     lost.space.mutate.write({ id: 'a', text: 'by Ann' });
     const bob = await open('bob', 'phone');
-    await expect(bob.replica.importUnsynced(await lost.replica.exportUnsynced()))
-      .rejects.toMatchObject({ code: 'bundle-other-user' });
+    const bytes = await lost.replica.exportUnsynced();
+    await expect(bob.replica.importUnsynced(bytes)).rejects.toMatchObject({ code: 'bundle-other-user' });
+    // It does not help to write another name into the file.
+    const renamed = new TextEncoder().encode(new TextDecoder().decode(bytes).replace('"user":"ann"', '"user":"bob"'));
+    await expect(bob.replica.importUnsynced(renamed, SIGNED)).rejects.toMatchObject({ code: 'bad-bundle' });
+    expect(bob.space.pending()).toEqual([]);
+  });
+
+  it('is not taken for the own one by a device that learns its user only from the server', async () => {
+    const { open } = await team();
+    const bob = await open('bob', 'phone');
+    bob.replica.goOffline();
+    bob.space.mutate.write({ id: 'b', text: 'by Bob' });
+    const ann = await open(undefined, 'laptop', true);
+    const importing = ann.replica.importUnsynced(await bob.replica.exportUnsynced());
+    ann.replica.goOnline();
+    await expect(importing).rejects.toMatchObject({ code: 'bundle-other-user' });
+  });
+
+  it('rescues the own updates although the server has new keys', async () => {
+    const { open, replaceServer } = await team();
+    const lost = await open('ann', 'laptop');
+    lost.replica.goOffline();
+    lost.space.mutate.write({ id: 'a', text: 'by Ann' });
+    const bytes = await lost.replica.exportUnsynced();
+    await replaceServer(true);
+    const next = await open('ann', 'next laptop');
+    const { team: receipts = [] } = await next.replica.importUnsynced(bytes);
+    await receipts[0]?.until('committed');
+    expect(next.count('a')).toBe(1);
+  });
+
+  it('does no harm if its writer imports it after signing in', async () => {
+    const { open } = await team();
+    const [ann, bob] = [await open(undefined, 'laptop', true), await open('bob', 'phone')];
+    ann.space.mutate.write({ id: 'a', text: 'by Ann' });
+    await ann.replica.importUnsynced(await ann.replica.exportUnsynced());
+    ann.replica.goOnline();
+    bob.replica.goOffline();
+    bob.space.mutate.write({ id: 'b', text: 'by Bob' });
+    await ann.replica.importUnsynced(await bob.replica.exportUnsynced(), SIGNED);
+    await expect.poll(() => [ann.count('a'), ann.count('b')]).toEqual([1, 1]);
   });
 
   it('is refused if somebody has changed a signed update', async () => {
@@ -105,7 +151,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     const text = new TextDecoder().decode(await ann.replica.exportUnsynced());
     const changed = text.replace(/(?<="waiting".*)yes(?=\\+")/, 'no');
     expect(changed).not.toBe(text);
-    await expect(bob.replica.importUnsynced(new TextEncoder().encode(changed)))
+    await expect(bob.replica.importUnsynced(new TextEncoder().encode(changed), SIGNED))
       .rejects.toMatchObject({ code: 'bad-bundle' });
     expect(bob.space.pending()).toEqual([]);
   });
@@ -118,7 +164,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     await expect.poll(() => bob.count('old')).toBe(1);
     for (const { replica } of [ann, bob]) replica.goOffline();
     ann.space.mutate.write({ id: 'a', text: 'by Ann' });
-    await bob.replica.importUnsynced(await ann.replica.exportUnsynced());
+    await bob.replica.importUnsynced(await ann.replica.exportUnsynced(), SIGNED);
     await ann.replica.close();
 
     await replaceServer();
@@ -132,8 +178,8 @@ describe('a file of unsynced updates from a replica with peers', () => {
 
     const bytes = await bob.replica.exportUnsynced();
     const cleo = await open('cleo', 'tablet');
-    expect(await cleo.replica.importUnsynced(bytes)).toEqual({ team: [] });
-    const { team: receipts = [] } = await next.replica.importUnsynced(bytes);
+    expect(await cleo.replica.importUnsynced(bytes, SIGNED)).toEqual({ team: [] });
+    const { team: receipts = [] } = await next.replica.importUnsynced(bytes, SIGNED);
     expect(receipts).toHaveLength(1);
     await receipts[0]?.until('committed');
     // The lost device turns up again, and sends the same update.

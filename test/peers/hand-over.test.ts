@@ -18,7 +18,7 @@ function asking(world: World, user: string, to: Member): Member {
 }
 
 function vouch(world: World, voucher: Member, device: Member): void {
-  voucher.peers.vouch(device.machine.replica, world.server.now);
+  voucher.peers.vouch(device.machine.replica, device.user, world.server.now);
   world.settle();
 }
 
@@ -44,6 +44,7 @@ describe('a device that has never reached the server', () => {
     world.pass(5);
     expect([ann.total('committed'), ...world.commits]).toEqual([7, 'ann', 'ann', 'ann']);
     expect([ann.open('team').pending(), ann.open('team').conflicts(), ann.reports, bob.reports]).toEqual([[], [], [], []]);
+    expect([ann, bob].map(({ peers }) => peers.list)).toMatchObject([[{ handOver: undefined, why: undefined }], [{ why: undefined }]]);
   });
 
   it('reaches other users through a device of its own user, without any setting', () => {
@@ -65,6 +66,14 @@ describe('a device that has never reached the server', () => {
     expect(bob.peers.list[0]?.asks).toMatchObject({ user: 'ann', isAllowed: false });
     expect(() => vouch(world, bob, ann)).toThrow(expect.objectContaining({ code: 'may-not-vouch' }));
     expect(bob.total()).toBe(0);
+  });
+
+  it('gets a certificate only for the user whom the voucher has confirmed', () => {
+    const world = new World({ mayVouch: () => true });
+    const bob = world.member('bob');
+    const device = asking(world, 'boss', bob);
+    expect(() => bob.peers.vouch(device.machine.replica, 'ann', world.server.now))
+      .toThrow(expect.objectContaining({ code: 'not-asked' }));
   });
 
   it('finds no voucher among those who may only read', () => {

@@ -167,6 +167,49 @@ describe('a peer that lies', () => {
     expect([ann, bob, cleo, dan].flatMap((member) => member.open('team').pending())).toEqual([]);
   });
 
+  it('cannot hide a rival behind an update that has two signatures', () => {
+    const { world, ann, mallory } = two();
+    const bob = world.member('bob');
+    mallory.add(1);
+    mallory.add(1);
+    world.connect(mallory, ann);
+    mallory.leavePeers();
+    mallory.lie = resigning((message) => ({
+      ...message,
+      updates: message.updates.filter(isSignedUpdate).map((one, i) => {
+        const update = decodeUpdate(one.text);
+        return mallory.resigned({ ...one, afterAt: 5 }, i === 0 ? update : { ...update, args: { id: 'c', by: 1_000 } });
+      }),
+    }));
+    world.connect(mallory, bob);
+    world.connect(ann, bob);
+    expect([ann.total(), bob.total()]).toEqual([1, 1]);
+  });
+
+  it('cannot make a replica forget the signatures of its commits', () => {
+    const { world, ann, mallory } = two();
+    const cleo = world.member('cleo');
+    ann.add(1);
+    ann.online();
+    world.pass(2);
+    ann.offline();
+    world.pass(3);
+    world.connect(ann, mallory);
+    ann.arrive(ann.links[0] ?? 0, encodePeerMessage({ kind: 'signed-commits', space: TEAM, history: '', entries: [] }));
+    world.connect(ann, cleo);
+    expect(cleo.total('committed')).toBe(1);
+  });
+
+  it('cannot write under an id that no tab of its profile can have', () => {
+    const { world, ann, mallory } = two();
+    // reason: the liar makes up an id.
+    const replica = `${mallory.machine.replica}_99` as Update['id']['replica'];
+    mallory.lie = signedAnew(mallory, (update) => ({ ...update, id: { replica, seq: 1 } }));
+    mallory.add(1);
+    world.connect(ann, mallory);
+    expect([ann.total(), ...ann.cuts]).toEqual([0, 'unsigned']);
+  });
+
   it('cannot stop honest updates by a rival with a high counter', () => {
     const { world, ann, mallory } = two();
     const bob = world.member('bob');

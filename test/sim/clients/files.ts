@@ -13,7 +13,7 @@ import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from '../../../pac
 import { updatesIn, writeBundle } from '../../../packages/sdk/src/protocol/bundle.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { OxbowError, updateKey, type SpaceId, type Update } from '@oxbow/sdk/protocol';
+import { isForeign, OxbowError, updateKey, type SpaceId, type Update } from '@oxbow/sdk/protocol';
 import { app } from './app.js';
 import { checkCarried, type Truth } from '../checks/checkers.js';
 import type { Nearby } from './nearby.js';
@@ -144,6 +144,10 @@ export class Drawer {
       };
       if (nearby === undefined || one.signed === undefined) takeOwn();
       else {
+        const { history, csn } = replica.summary();
+        // The user would wait until the server has sent what the file builds on.
+        const hasCommits = isForeign(history, one.signed.history) || csn >= one.signed.csn;
+        if (!hasCommits || !nearby.hasServerKeys(program.name)) continue;
         nearby.readFile(program.name, one.space, one.signed, (result) => {
           const isRead = this.#tries(program, 'signed updates', () => {
             if (result instanceof OxbowError) throw result;

@@ -198,7 +198,7 @@ export class Nearby {
     for (const { process, host, peers } of this.#neighbours.values()) {
       process.bound(() => {
         for (const { replica, asks, handOver } of peers.list) {
-          if (asks?.isAllowed === true) peers.vouch(replica, host.now());
+          if (asks?.isAllowed === true) peers.vouch(replica, asks.user, host.now());
           if (process.name === this.#newcomer && handOver === undefined) peers.handOver(replica, host.now());
         }
       })();
@@ -213,6 +213,10 @@ export class Nearby {
     this.#neighbours.get(name)?.peers.writeFile(space, (part) => {
       this.writeFile(name, others, (parts) => done(parts.set(space, part)));
     });
+  }
+
+  hasServerKeys(name: string): boolean {
+    return this.#neighbours.get(name)?.peers.isCertified === true;
   }
 
   readFile(name: string, ...file: Parameters<PeerMachine['readFile']>): void {

@@ -94,20 +94,25 @@ export class HandingOver {
     if (this.vouched.has(space)) this.#taken.set(space, vector);
   }
 
-  /** Undefined: we have not asked. */
+  /** Undefined: we have not asked, or the server has certified us since. */
   get stage(): HandOverStage | undefined {
-    if (this.#asked.size === 0) return undefined;
-    if (this.vouched.size === 0) return 'asked';
+    const { spaces, certificates } = this.#config;
+    const asked = [...spaces.values()].map(({ open }) => open)
+      .filter((open) => this.#asked.has(open.space) && certificates.ownOf(open) === undefined)
+      .map(({ space }) => space);
+    if (asked.length === 0) return undefined;
+    const vouched = asked.filter((space) => this.vouched.has(space));
+    if (vouched.length === 0) return 'asked';
     const isTaken = (space: SpaceId): boolean => {
-      const { state } = this.#config.spaces.get(space) ?? {};
+      const { state } = spaces.get(space) ?? {};
       if (state === undefined) return true;
       const { log } = state.ground;
       const taken = this.#taken.get(space) ?? {};
       return log.unshared.unsaved === 0 && byReplica(log.vector((id) => !state.isOurs(id)))
         .every(([replica, seq]) => (taken[replica] ?? 0) >= seq);
     };
-    if (![...this.vouched.keys()].every(isTaken)) return 'sending';
-    return [...this.#asked.keys()].every(isTaken) ? 'done' : 'partly-done';
+    if (!vouched.every(isTaken)) return 'sending';
+    return asked.every(isTaken) ? 'done' : 'partly-done';
   }
 
   // ---- the voucher

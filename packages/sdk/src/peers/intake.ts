@@ -6,7 +6,8 @@
  * must be valid. After the check, `take` puts the updates into the log.
  */
 import {
-  byReplica, decodeUpdate, isOfKey, isSignedUpdate, OxbowError, profileOf, signableUpdate,
+  byReplica, decodeUpdate, isOfKey, isSeatOf, isSignedUpdate, OxbowError, profileOf,
+  signableUpdate,
   type PlainUpdate, type Reception, type ReplicaId, type SignatureCheck, type SignedUpdate,
   type Update,
 } from '../protocol/index.js';
@@ -84,6 +85,7 @@ export class Intake {
     const strangers = byReplica(context.vector).filter(([replica]) =>
       certificates.of(space, replica) === undefined && state.settledSeq(replica) === 0);
     const isSettleable = author !== undefined && rescued !== true && version <= author.appVersion
+      && isSeatOf(author.replica, update.id.replica)
       && isPlaced && strangers.length <= limits.strangersInContextMax;
     if (!isSettleable) throw unsigned('updates');
     const place = { app, space, history, afterAt };

@@ -152,12 +152,13 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   get list(): readonly PeerStatus[] {
     return [...this.#ends.values()].filter(({ isProved }) => isProved).map((end) => {
       const members = [...this.#spaces.keys()].flatMap((space) => end.memberOf(space) ?? []);
+      const talks = this.#isNeeded(end) ? this.#memberTalks(end) : [];
       const { request: asks, stage: handOver } = this.#handOverOf(end);
       return {
         replica: end.guest.replica,
         user: this.#certificates.serverKeys.length > 0 ? members[0]?.user : undefined,
         spaces: members.map(({ space }) => space),
-        why: this.#memberTalks(end).flatMap(({ why }) => why ?? [])[0], asks, handOver,
+        why: talks.flatMap(({ why }) => why ?? [])[0], asks, handOver,
       };
     });
   }
@@ -221,10 +222,11 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   }
 
   /** Errors: `peer-failed`, `not-asked`, `may-not-vouch`. */
-  vouch(replica: string, now: number): void {
-    const asking = this.#handOversWith(replica).filter(({ request }) => request !== undefined);
+  vouch(replica: string, user: string, now: number): void {
+    // The device may name another user on a second connection.
+    const asking = this.#handOversWith(replica).filter(({ request }) => request?.user === user);
     if (asking.length === 0) {
-      throw new OxbowError('not-asked', 'That device has not asked to hand over updates of a space that is open here. Call `handOver` there first.');
+      throw new OxbowError('not-asked', `That device has not asked to hand over updates of '${user}' in a space that is open here. Call handOver there first.`);
     }
     this.#machine.turn(now, () => {
       for (const handOver of asking) handOver.vouch();
@@ -255,7 +257,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   readFile(space: SpaceId, part: SignedPart, done: (result: OwnInFile | OxbowError) => void): void {
     const signed = this.#spaces.get(space);
-    if (signed === undefined) done(new OxbowError('bundle-gap', `Space '${space}' is not open yet.`));
+    if (signed === undefined) done(new OxbowError('peer-failed', `The tab that writes to the disk has not opened '${space}' yet. Try again.`));
     else readSigned(this.#fileParts, signed, part, done);
   }
 
@@ -493,6 +495,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         return this.#onProve(end, message);
       case 'members':
         end.noteMembers(message);
+        this.#machine.onHealth();
         for (const space of this.#spaces.keys()) this.#maybeJoin(end, space);
         return;
       case 'present':

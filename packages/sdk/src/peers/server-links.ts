@@ -21,7 +21,6 @@ import type { Certificates } from './certificates.js';
 import type { Meetings } from './meetings.js';
 import type { PeerOutputs } from './outputs.js';
 import type { Signatures } from './signatures.js';
-import { profilesOf } from './signed-file.js';
 import type { SignedSpace } from './space/signed-space.js';
 import { carrierView } from './carrier-view.js';
 
@@ -211,17 +210,19 @@ export class ServerLinks<A extends AppDefinition> {
 
   /** Tells the server to whom the ids in the update belong, unless it was told before. */
   #proveIds(
-    { link, shown, proved }: Server, { open: { space }, keyProofs }: SignedSpace, update: Update,
+    { link, replica: self, shown, proved }: Server, signed: SignedSpace, update: Update,
   ): void {
+    const { open: { space }, keyProofs } = signed;
     const known = shown.get(space) ?? new Set<ReplicaId>();
     shown.set(space, known);
-    for (const replica of profilesOf(update).filter(isOfKey)) {
+    for (const replica of signed.profilesOf(update).filter(isOfKey)) {
       const author = known.has(replica) ? undefined : this.#config.certificates.of(space, replica);
       if (author === undefined) continue;
       known.add(replica);
       this.say(link, { kind: 'certificate', ...author.signed });
     }
-    for (const proof of keyProofs.filter(({ key }) => !proved.has(key))) {
+    const ownKey = this.#config.out.publicKeyOf(self);
+    for (const proof of keyProofs.filter(({ key }) => key !== ownKey && !proved.has(key))) {
       proved.add(proof.key);
       this.say(link, proof);
     }
@@ -250,7 +251,7 @@ export class ServerLinks<A extends AppDefinition> {
         spaces.get(space)?.updates.refuse(signatures);
         const count = spaces.get(space)?.dropRefused() ?? 0;
         if (count === 0) return true;
-        const problem = `The server cannot settle ${count} updates of other replicas in space '${space}'. Their authors must bring them. exportUnsynced writes them for an author who has lost the device.`;
+        const problem = `The server cannot settle ${count} updates of other replicas in space '${space}'. Their authors must bring them.`;
         machine.report(new OxbowError('carried-refused', problem));
         return true;
       }

@@ -10,8 +10,8 @@
  */
 import {
   decodeCertificate, decodePeerMessage, decodeUpdate, encodePeerMessage, isForeign, isSignedUpdate,
-  OxbowError, profileOf, proofOf, signableKey, signableUpdate,
-  type Certify, type PeerMessage, type ReplicaId, type SignedUpdate, type Update,
+  OxbowError, proofOf, signableKey, signableUpdate,
+  type ReplicaId, type SignedUpdate, type Update,
 } from '../protocol/index.js';
 import { mayWrite, type Certificates, type Certified } from './certificates.js';
 import type { Intake } from './intake.js';
@@ -19,11 +19,14 @@ import type { PeerOutputs } from './outputs.js';
 import type { Signatures } from './signatures.js';
 import type { SignedSpace } from './space/signed-space.js';
 
-/** Each text is one message. */
+/** Each text in the lists is one message. */
 export interface SignedPart {
   /** The history that the writer had. */
   readonly history: string;
-  readonly proofs: readonly string[];
+  /** The waiting updates build on the commits up to this one. */
+  readonly csn: number;
+  readonly keyProofs: readonly string[];
+  readonly certificates: readonly string[];
   readonly waiting: readonly string[];
   readonly left: readonly string[];
 }
@@ -68,14 +71,12 @@ export function writeSigned(
     signableUpdate({ app, space: open.space, ...place }, own?.certificate.user ?? '', text));
 
   const authors = new Set([
-    ...entries.flatMap(({ update }) => profilesOf(update)),
-    ...left.flatMap(({ signed }) => profilesOf(decodeUpdate(signed.text))),
+    ...entries.flatMap(({ update }) => space.profilesOf(update)),
+    ...left.flatMap(({ signed: { text } }) => space.profilesOf(decodeUpdate(text), text)),
   ]);
-  const proofs: PeerMessage[] = [...space.keyProofs];
-  for (const author of authors) {
-    const { signed } = certificates.authorOf(open.space, author) ?? {};
-    if (signed !== undefined) proofs.push({ kind: 'certificate', ...signed });
-  }
+  const shown = [...authors].flatMap((author) => certificates.authorOf(open.space, author) ?? [])
+    .map(({ signed }) => encodePeerMessage({ kind: 'certificate', ...signed }));
+  const proofs = [...space.keyProofs];
   const withKeys = [...authors].filter((author) => out.publicKeyOf(author) !== undefined);
   const proveNext = (then: () => void): void => {
     const replica = withKeys.pop();
@@ -94,17 +95,15 @@ export function writeSigned(
       return [entry, text && signature !== undefined ? { ...text, signature } : undefined];
     }));
     done({
-      history, proofs: proofs.map(encodePeerMessage),
+      history, certificates: shown, keyProofs: proofs.map(encodePeerMessage),
+      csn: entries.reduce((csn, { update }) => Math.max(csn, update.context.csn), 0),
       waiting: entries.flatMap((entry, i) => known[i] ?? fresh.get(entry) ?? []).map(frameOf),
       left: left.map(({ signed }) => frameOf(signed)),
     });
   }));
 }
 
-/**
- * Errors, passed to `done`: `bad-bundle`, and `bundle-gap` while the server has not sent what the
- * updates build on.
- */
+/** Call it when the space has the commits of `part`. Errors, passed to `done`: `bad-bundle`. */
 export function readSigned(
   parts: FileParts, space: SignedSpace, part: SignedPart,
   done: (result: OwnInFile | OxbowError) => void,
@@ -116,20 +115,14 @@ export function readSigned(
       step();
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
-      done(error.code === 'bundle-gap' ? error : badFile(error));
+      done(badFile(error));
     }
   };
   guarded(() => {
-    const messages = part.proofs.map(decodePeerMessage);
+    space.keepKeyProofs(part.keyProofs.map(decodePeerMessage).filter((one) => one.kind === 'certify'));
+    const messages = part.certificates.map(decodePeerMessage);
     const [waiting, left] = [updatesIn(part.waiting), updatesIn(part.left)];
-    const lacksKeys = waiting.length + left.length > 0 && certificates.serverKeys.length === 0;
     const isOfOtherHistory = isForeign(part.history, state.history);
-    const lacksCommits = !isOfOtherHistory
-      && waiting.some(({ text }) => decodeUpdate(text).context.csn > state.csn);
-    if (lacksKeys || lacksCommits) {
-      throw new OxbowError('bundle-gap', `Cannot import the updates of '${open.space}' before the space has loaded from a server that runs with --peers.`);
-    }
-    space.keepKeyProofs(messages.filter((one): one is Certify => one.kind === 'certify'));
     if (waiting.length + left.length === 0) return done({ taken: [], toAdopt: [] });
 
     const certified = messages.flatMap((one): Certified | [] => (one.kind !== 'certificate' ? [] : {
@@ -142,7 +135,7 @@ export function readSigned(
       others: proofs.flatMap(({ others }) => others),
     };
     signatures.check(proof, (areCertified) => guarded(() => {
-      if (!areCertified) throw FORGED;
+      if (!areCertified) throw NOT_OUR_SERVER;
       const passedOver = new Set<ReplicaId>();
       for (const one of certified) {
         if (certificates.fits(one.certificate)) certificates.keep(one, open);
@@ -152,7 +145,7 @@ export function readSigned(
       const [a, b] = [intake.read(space, live, passedOver), intake.read(space, former, passedOver)];
       signatures.check({ others: [...a.checks, ...b.checks] }, (areSigned) => guarded(() => {
         if (!areSigned) throw FORGED;
-        done({ taken: take(parts, space, a.updates), toAdopt: ofUser(parts, space, b.updates) });
+        done({ taken: take(parts, space, a.updates), toAdopt: toAdopt(parts, space, b.updates) });
       }));
     }));
   });
@@ -173,6 +166,21 @@ function take(parts: FileParts, space: SignedSpace, updates: readonly Update[]):
   return ofUser(parts, space, updates.filter(isKnown));
 }
 
+/**
+ * We send these updates with our own rights, and the server never sees their certificates. So leave
+ * out those of revoked replicas, and those for which only another user has vouched.
+ */
+function toAdopt(
+  parts: FileParts, space: SignedSpace, updates: readonly Update[],
+): readonly string[] {
+  const { user, certificates } = parts;
+  return ofUser(parts, space, updates.filter(({ id }) => {
+    const { certificate } = certificates.authorOf(space.open.space, id.replica) ?? {};
+    return certificate !== undefined && !certificates.isRevoked(certificate)
+      && (certificate.vouched?.by.user ?? user) === user;
+  }));
+}
+
 function ofUser(
   { user, certificates, intake }: FileParts, { open }: SignedSpace, updates: readonly Update[],
 ): readonly string[] {
@@ -186,12 +194,9 @@ const updatesIn = (frames: readonly string[]): readonly SignedUpdate[] => frames
   .flatMap((message) => (message.kind === 'signed-updates' ? message.updates : []))
   .filter(isSignedUpdate);
 
-/** The profiles under whose ids the author has sent the update. */
-export const profilesOf = ({ id, formerly }: Update): readonly ReplicaId[] =>
-  (formerly === undefined ? [id] : [id, formerly]).map(({ replica }) => profileOf(replica));
-
-const FORGED = new OxbowError('forged', 'A signature is not valid.');
+const FORGED = new OxbowError('forged', 'A signature is not valid. Export the file again.');
+const NOT_OUR_SERVER = new OxbowError('forged', 'The server does not run with --peers, or no longer has the key that certified their authors.');
 
 const badFile = (cause: OxbowError): OxbowError => new OxbowError(
-  'bad-bundle', `Cannot import the signed updates in the file. ${cause.message} Export it again.`, { cause },
+  'bad-bundle', `Cannot import the signed updates in the file. ${cause.message}`, { cause },
 );

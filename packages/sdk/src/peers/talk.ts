@@ -13,7 +13,6 @@ import type { Certificates } from './certificates.js';
 import type { Intake } from './intake.js';
 import type { PeerEnd } from './peer-end.js';
 import type { Proof } from './signatures.js';
-import { profilesOf } from './signed-file.js';
 import type { SignedSpace } from './space/signed-space.js';
 
 export interface TalkParts {
@@ -47,7 +46,7 @@ export class Talk {
   #lastRival: { readonly key: string; readonly signed: SignedUpdate } | undefined;
   /** Profiles whose certificates we could not keep. Their updates are left out. */
   readonly passedOver = new Set<ReplicaId>();
-  /** The replicas that we have said we can introduce. */
+  /** The ids in our last `present` message, joined by spaces. */
   introduced = '';
 
   constructor(parts: TalkParts, end: PeerEnd, signed: SignedSpace) {
@@ -68,7 +67,7 @@ export class Talk {
 
   /**
    * The space as the other side sees it. It gets only what is signed, and nothing without the
-   * right. Its word counts for nothing, so there is no `learned`.
+   * right. We do not trust what it claims about our updates, so `learned` is left out.
    */
   get view(): Holder {
     const { intake } = this.#parts;
@@ -109,7 +108,7 @@ export class Talk {
       return encodePeerMessage({ kind: 'signed-commits', space, history: message.history, entries });
     }
     const updates = message.updates.flatMap((update) => {
-      for (const replica of profilesOf(update)) this.#showAuthor(replica);
+      for (const replica of this.#signed.profilesOf(update)) this.#showAuthor(replica);
       return signatures.of(update.id) ?? [];
     });
     return encodePeerMessage({ kind: 'signed-updates', space, updates });
@@ -172,14 +171,16 @@ export class Talk {
     const byServer = given.map(({ text, signature }) =>
       ({ text: signableCommit({ app, space, history }, text), signature }));
     check(this.#end, { byServer }, () => {
-      if (!isForeign(state.history, history)) commits.note(history, entries, given);
+      // Without an entry, no signature proves the name of the history.
+      const isOfOurHistory = given.length > 0 && !isForeign(state.history, history);
+      if (isOfOurHistory) commits.note(history, entries, given);
       pass(this.#end, { kind: 'commits', space, history, entries }, chars);
     });
   }
 
   // ---- two updates under one number
 
-  /** The other side has said what it has. The exchange will send none of that. */
+  /** The exchange skips the updates that the other side has, so they are compared here. */
   onOpen(theirs: Summary): void {
     this.#theirs = theirs;
     this.compare();

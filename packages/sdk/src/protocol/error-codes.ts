@@ -1066,7 +1066,7 @@ export const errors: readonly CodeGroup[] = [
       ],
       'carried-refused': [
         'This replica has brought updates of others to the server, and the server cannot settle them. For example, one of its keys was removed, or the space has too many replicas.',
-        'Let the authors connect to the server themselves. If one has lost the device, give them the file of `exportUnsynced`.',
+        'Let the authors connect to the server themselves.',
       ],
       'unsigned': [
         'Another replica sent data that no signature proves.',

@@ -167,7 +167,7 @@ export interface Digest {
   readonly replica: ReplicaId;
   readonly from: number;
   readonly to: number;
-  /** A sum of their signatures (peers/space/signed-updates.ts). */
+  /** A sum of their checksums (peers/space/signed-updates.ts). */
   readonly sum: number;
 }
 

@@ -82,6 +82,8 @@ const LEADER_AWAITED_MS = 2_000;
  * may lead it already.
  */
 const NOT_LEADING = new Set(['not-leader', 'server-starting', 'server-stopping']);
+/** A key and a signature take a fifth of this. The front keeps these frames in memory. */
+const PROOF_CHARS_MAX = 1_024;
 const PONG = encodeMessage({ kind: 'pong' });
 
 export class FrontLink {
@@ -139,6 +141,7 @@ export class FrontLink {
   /** Passes the frame on if it is for a leader that certifies replicas. */
   #onPeerFrame({ kind, space }: FrameHead, frame: string): void {
     if (kind === 'certify') {
+      if (frame.length > PROOF_CHARS_MAX) throw new OxbowError('bad-message', 'The proof of a key is too long.');
       if (this.#proofs.length <= protocolLimits.provedIdsMax) this.#proofs.push(frame);
       for (const passage of this.#passages.values()) this.#askToCertify(passage, [frame]);
       return;

@@ -30,7 +30,8 @@ class Member {
     this.client.open('team');
   }
 
-  certify(user = this.user): void {
+  certify(): void {
+    const { user } = this;
     const signature = this.key.sign(signableKey({ app: APP, replica: replicaWith(this.key), user }));
     this.say({ kind: 'certify', key: this.key.publicKey, signature });
   }
@@ -97,10 +98,11 @@ describe('a server that certifies replicas', () => {
   });
 
   it('does not certify a key that was signed for another user', () => {
-    const server = start();
-    const ann = new Member(server, 'ann');
-    ann.certify('mallory');
-    expect(ann.client.fails).toEqual(['key-invalid']);
+    const key = keyNamed('ann');
+    const client = start().client(replicaWith(key), 'mallory');
+    const signature = key.sign(signableKey({ app: APP, replica: replicaWith(key), user: 'ann' }));
+    client.sayText(encodePeerMessage({ kind: 'certify', key: key.publicKey, signature }));
+    expect(client.fails).toEqual(['key-invalid']);
   });
 
   it('does not certify a key that belongs to another id', () => {
@@ -295,6 +297,23 @@ describe('a server that certifies replicas', () => {
       server.settle();
       expect(next.client.entries('team')).toMatchObject([{ user: 'ann', outcome: { kind: 'applied' } }]);
     }
+  });
+
+  it('ignores a wrong proof from a file, because the client would bring it again on each link', () => {
+    const ann = new Member(start(), 'ann');
+    for (const key of ['x', ann.key.publicKey, keyNamed('other').publicKey]) ann.say({ kind: 'certify', key, signature: 'x' });
+    expect(ann.client.fails).toEqual([]);
+  });
+
+  it('ignores a first id of another user, and gives the update back if the carrier hides whose it is', () => {
+    const server = start();
+    const [ann, bob, mallory] = [new Member(server, 'ann'), new Member(server, 'bob'), new Member(server, 'mallory')];
+    const update = mallory.signed(mallory.add(1, { formerly: ann.add().id }));
+    bob.carry(mallory, update);
+    expect(bob.heard).toContainEqual({ kind: 'refused', space: TEAM, signatures: [update.signature] });
+    bob.say(ann.certificate);
+    bob.carry(mallory, update);
+    expect(bob.client.entries('team').map(({ user, body }) => [user, body?.formerly])).toEqual([['mallory', undefined]]);
   });
 
   it('gives an update of a newer mutation back, and goes on with the carrier', () => {

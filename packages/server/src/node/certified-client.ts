@@ -9,7 +9,7 @@
  */
 import {
   decodeCertificate, decodeUpdate, encodeCertificate, encodeEntry, encodeMessage,
-  encodePeerMessage, isOfKey, isRevokedBy, isSignedUpdate, limits, OxbowError, profileOf,
+  encodePeerMessage, isOfKey, isRevokedBy, isSeatOf, isSignedUpdate, limits, OxbowError, profileOf,
   proofOf, signableCertificate, signableCommit, signableKey, signableRevocations, signableUpdate,
   SignalBudget,
 } from '@oxbow/sdk/protocol';
@@ -76,18 +76,18 @@ export class CertifiedClient implements Present {
       this.#certifier.isSigned({
         key, signature, text: signableKey({ app: app.name, replica, user: whom }),
       });
-    if (replica !== undefined && replica !== this.replica) {
+    if (replica !== this.replica || this.#provedIds.has(replica)) {
       // The proof may come from a file, which anybody may import if no user had signed in. A wrong
       // one does not end the link, because the client would send it again on each link.
-      const hasRoom = this.#provedIds.size < limits.provedIdsMax;
-      if (hasRoom && (isFor(user) || isFor(null))) this.#provedIds.add(replica);
+      const mayCount = replica !== undefined && this.#provedIds.size < limits.provedIdsMax;
+      if (mayCount && (isFor(user) || isFor(null))) this.#provedIds.add(replica);
       return false;
     }
     if (!isFor(user)) {
       throw new OxbowError('key-invalid', `The key does not belong to replica '${this.replica}'. Take the id that belongs to the key.`);
     }
     this.#provedIds.add(this.replica);
-    if (user === null || this.isCertified) return false;
+    if (user === null) return false;
     this.#key = key;
     this.#sendRevocations();
     return true;
@@ -202,6 +202,9 @@ export class CertifiedClient implements Present {
       const author = this.#findAuthor(space, signed, one);
       if (author === undefined || cannotSettle(signed, author)) return undefined;
       const update = this.#withoutFalseId(space, signed, author.user);
+      // A carrier could leave out the certificate of the first id, so that the update runs twice.
+      const former = update === signed ? undefined : signed.formerly?.replica;
+      if (former && !this.#shown.has(keyOf(space, profileOf(former)))) return undefined;
       this.#authors.set(update, author);
       return update;
     } catch (error) {
@@ -303,7 +306,8 @@ export class CertifiedClient implements Present {
     const replica = profileOf(update.id.replica);
     const certificate = this.#shown.get(keyOf(space, replica));
     const isItsOwn = certificate !== undefined && update.rescued !== true
-      && this.#isFromHere(history, update) && this.#certifier.isSigned({
+      && isSeatOf(replica, update.id.replica) && this.#isFromHere(history, update)
+      && this.#certifier.isSigned({
         key: certificate.key, signature,
         text: signableUpdate({ app: app.name, space, history, afterAt }, certificate.user, text),
       });

@@ -3,7 +3,7 @@
  * when the server is away.
  */
 import type { Replica } from '@oxbow/sdk';
-import type { HandOverStage, PeerStatus, WhyAlone, WhyWithheld } from '@oxbow/sdk/peers';
+import type { HandOverStage, WhyAlone, WhyWithheld } from '@oxbow/sdk/peers';
 import { rememberStaysTogether, staysTogether } from '../remembered.js';
 import type { Calendar } from './reading.js';
 import type { Store } from './store.js';
@@ -18,7 +18,7 @@ export interface Nearby {
   /** Set if this device or a connected one has never reached the server. */
   readonly handOver: Store<HandOver | undefined>;
   /** Does the next step of `handOver`. Returns the reason, in words for the user, if it fails. */
-  goOn(): Promise<string | undefined>;
+  goOn(handOver: HandOver): Promise<string | undefined>;
   /** True if the user wants such connections. */
   readonly isOn: Store<boolean>;
   /** Returns the reason, in words for the user, if the browser does not allow it. */
@@ -34,10 +34,11 @@ export interface Nearby {
 }
 
 /** A device that has never reached the server gives its bookings to one that has. */
-export type HandOver =
+export type HandOver = { readonly replica: string } & (
   /** This device is the new one. `offer`: the user has not decided yet. */
   | { readonly side: 'giving'; readonly stage: 'offer' | HandOverStage }
-  | { readonly side: 'taking'; readonly stage: 'asked' | 'forbidden' | 'taken'; readonly user: string };
+  | { readonly side: 'taking'; readonly stage: 'asked' | 'forbidden' | 'taken'; readonly user: string }
+);
 
 /** A text for the other device, or the reason, in words for the user, why there is none. */
 export type Said = { readonly text: string } | { readonly problem: string };
@@ -69,20 +70,13 @@ function problemOf({ whyAlone, list }: Peers): string | undefined {
 }
 
 /** The newest connection comes last in the list. That is the one that the user has just made. */
-function handOverOf(
-  { list, isCertified }: Peers,
-): { readonly peer: PeerStatus; readonly state: HandOver } | undefined {
-  for (const peer of list.toReversed()) {
-    const { asks, why, user, handOver } = peer;
-    if (handOver !== undefined || !isCertified) {
-      return { peer, state: { side: 'giving', stage: handOver ?? 'offer' } };
-    }
+function handOverOf({ list, isCertified }: Peers): HandOver | undefined {
+  for (const { replica, asks, why, user, handOver } of list.toReversed()) {
+    if (handOver !== undefined || !isCertified) return { replica, side: 'giving', stage: handOver ?? 'offer' };
     if (asks !== undefined) {
-      return { peer, state: { side: 'taking', stage: asks.isAllowed ? 'asked' : 'forbidden', user: asks.user } };
+      return { replica, side: 'taking', stage: asks.isAllowed ? 'asked' : 'forbidden', user: asks.user };
     }
-    if (why === 'not-certified' && user !== undefined) {
-      return { peer, state: { side: 'taking', stage: 'taken', user } };
-    }
+    if (why === 'not-certified' && user !== undefined) return { replica, side: 'taking', stage: 'taken', user };
   }
   return undefined;
 }
@@ -143,17 +137,16 @@ export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {
     },
     handOver: {
       get: () => {
-        const state = handOverOf(peers)?.state;
+        const state = handOverOf(peers);
         if (JSON.stringify(state) !== JSON.stringify(lastHandOver)) lastHandOver = state;
         return lastHandOver;
       },
       subscribe: (fn) => peers.subscribe(fn),
     },
-    goOn: async () => {
-      const { peer, state } = handOverOf(peers) ?? {};
-      if (peer === undefined) return undefined;
+    goOn: async (shown) => {
       try {
-        await (state?.side === 'giving' ? peers.handOver(peer.replica) : peers.vouch(peer.replica));
+        if (shown.side === 'giving') await peers.handOver(shown.replica);
+        else await peers.vouch(shown.replica, shown.user);
         return undefined;
       } catch (error) {
         return reasonOf(error);

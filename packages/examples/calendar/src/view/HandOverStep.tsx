@@ -8,10 +8,12 @@ import type { HandOver, Nearby } from '../session/nearby.js';
 export interface HandOverStepProps {
   readonly nearby: Nearby;
   readonly handOver: HandOver;
+  /** The user wants to see the code again. */
+  onOther(): void;
   onClose(): void;
 }
 
-export function HandOverStep({ nearby, handOver, onClose }: HandOverStepProps) {
+export function HandOverStep({ nearby, handOver, onOther, onClose }: HandOverStepProps) {
   const [problem, say] = useState<string>();
   const action = actionOf(handOver);
   return (
@@ -25,6 +27,11 @@ export function HandOverStep({ nearby, handOver, onClose }: HandOverStepProps) {
         </p>
       )}
       <footer className="dialog-foot">
+        {handOver.side === 'giving' && handOver.stage !== 'done' && (
+          <button type="button" onClick={onOther}>
+            Other device
+          </button>
+        )}
         <span className="grow" />
         <button type="button" onClick={onClose} data-testid="hand-over-close">
           Close
@@ -33,7 +40,7 @@ export function HandOverStep({ nearby, handOver, onClose }: HandOverStepProps) {
           <button
             type="button"
             className="primary"
-            onClick={() => void nearby.goOn().then(say)}
+            onClick={() => void nearby.goOn(handOver).then(say)}
             data-testid="hand-over-next"
           >
             {action}

@@ -41,11 +41,15 @@ export function NearbyDialog({ nearby, scanned, onClose }: NearbyDialogProps) {
     else void take(entered);
   };
   // A hand-over that had ended before the dialog was opened must not hide the code.
-  const [before] = useState(handOver);
-  if (handOver !== undefined && (handOver !== before || !hasEnded(handOver))) {
+  const [past, pass] = useState(handOver && hasEnded(handOver) ? handOver : undefined);
+  if (handOver !== undefined && handOver !== past) {
+    const inviteOther = (): void => {
+      pass(handOver);
+      void nearby.invite().then(show);
+    };
     return (
       <Dialog title="Connect a device nearby" testId="nearby-dialog" onClose={onClose} onSubmit={onClose}>
-        <HandOverStep nearby={nearby} handOver={handOver} onClose={onClose} />
+        <HandOverStep nearby={nearby} handOver={handOver} onOther={inviteOther} onClose={onClose} />
       </Dialog>
     );
   }

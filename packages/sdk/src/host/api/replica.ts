@@ -210,8 +210,8 @@ export class Replica<A extends AppDefinition> {
    * the server has sent the data that the updates build on, for 30,000 ms unless `timeoutMs` says
    * otherwise.
    *
-   * With `peers()`, the file may be from another user. This replica then brings the signed updates
-   * in it to the server, each in the name of its author.
+   * With `peers()` and `signedOnly`, the file may be from another user. This replica then brings
+   * the signed updates in it to the server, each in the name of its author.
    *
    * Returns a receipt for each update of this user, by space. Keep the file until all of them are
    * `committed`. After a restart, importing it again returns receipts for the same updates.

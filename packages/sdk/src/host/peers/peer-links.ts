@@ -31,6 +31,8 @@ export class PeerLinks {
   readonly #links = new Map<LinkId, Link>();
   /** Connections that were prepared through an introducer. */
   readonly #meetings = new Map<Token, RtcEnd>();
+  /** Ends the tasks that wait for signatures. */
+  readonly #waiting = new Set<(error: OxbowError) => void>();
   #isClosed = false;
 
   constructor(config: PeerLinksConfig) {
@@ -50,6 +52,20 @@ export class PeerLinks {
 
   leave(): void {
     this.machine.leave(this.now);
+  }
+
+  /** Runs a task of the machine that needs signatures. The machine never hears that one failed. */
+  signing(
+    task: (done: (text: string) => void, fail: (error: OxbowError) => void) => void,
+  ): Promise<string> {
+    return new Promise((done, fail) => {
+      const end = <T>(then: (result: T) => void) => (result: T): void => {
+        this.#waiting.delete(fail);
+        then(result);
+      };
+      this.#waiting.add(fail);
+      task(end(done), end(fail));
+    });
   }
 
   close(): void {
@@ -90,8 +106,12 @@ export class PeerLinks {
 
   #outputs(): PeerOutputs {
     const { host, keys, report } = this.#config;
-    const failed = (error: unknown): void =>
-      report(new OxbowError('keys-unavailable', 'Cannot sign or check a signature.', { cause: error }));
+    const failed = (cause: unknown): void => {
+      const error = new OxbowError('keys-unavailable', 'Cannot sign or check a signature.', { cause });
+      report(error);
+      for (const fail of this.#waiting) fail(error);
+      this.#waiting.clear();
+    };
     return {
       get hasNextKey() { return keys.isReady; },
       get ids() { return keys.ids; },

@@ -140,17 +140,21 @@ export class PeersHost implements ConnectedPeers {
   }
 
   /** Errors: `peer-failed`, `not-asked`, `may-not-vouch`. */
-  async vouch(replica: string): Promise<void> {
-    await this.#do('vouch', replica);
+  async vouch(replica: string, user: string): Promise<void> {
+    await this.#do('vouch', JSON.stringify([replica, user]));
   }
 
   /** The tab that writes to the disk has the signatures, so these calls go there, too. */
-  readonly files: SignedFiles = {
-    // reason: `#run` makes these texts from values of these types.
-    write: async (space) => JSON.parse(await this.#do('write-file', space)) as SignedPart | null ?? undefined,
-    // reason: as above.
-    read: async (...args) => JSON.parse(await this.#do('read-file', JSON.stringify(args))) as OwnInFile,
-  };
+  get files(): SignedFiles {
+    const isCertified = (): boolean => this.isCertified;
+    return {
+      get isCertified() { return isCertified(); },
+      // reason: `#run` makes these texts from values of these types.
+      write: async (space) => JSON.parse(await this.#do('write-file', space)) as SignedPart | null ?? undefined,
+      // reason: as above.
+      read: async (...args) => JSON.parse(await this.#do('read-file', JSON.stringify(args))) as OwnInFile,
+    };
+  }
 
   /**
    * False if another tab writes to the disk. That tab has the connections, too. Undefined: no space
@@ -197,11 +201,14 @@ export class PeersHost implements ConnectedPeers {
       case 'hand-over':
         this.#links.machine.handOver(text, this.#links.now);
         return '';
-      case 'vouch':
-        this.#links.machine.vouch(text, this.#links.now);
+      case 'vouch': {
+        // reason: `vouch` has made the text from its arguments.
+        const [replica, user] = JSON.parse(text) as [string, string];
+        this.#links.machine.vouch(replica, user, this.#links.now);
         return '';
+      }
       case 'write-file':
-        return new Promise((done) => {
+        return this.#links.signing((done) => {
           // reason: `files.write` has passed the id of a space.
           this.#links.machine.writeFile(text as SpaceId, (part) =>
             done(JSON.stringify(part ?? null)));
@@ -209,7 +216,8 @@ export class PeersHost implements ConnectedPeers {
       case 'read-file': {
         // reason: `files.read` has made the text from its arguments.
         const [space, part] = JSON.parse(text) as [SpaceId, SignedPart];
-        return new Promise((done, fail) => this.#links.machine.readFile(space, part, (result) =>
+        const { machine } = this.#links;
+        return this.#links.signing((done, fail) => machine.readFile(space, part, (result) =>
           (result instanceof OxbowError ? fail(result) : done(JSON.stringify(result)))));
       }
     }

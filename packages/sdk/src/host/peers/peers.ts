@@ -58,16 +58,18 @@ export interface ConnectedPeers {
   handOver(replica: string): Promise<void>;
   /**
    * Answers the request in `asks` of an entry of `list`. From now on that device can write in the
-   * name of `asks.user`, so call this only after your user has confirmed whose device it is.
+   * name of `user`, so call this only after your user has confirmed whose device it is.
    * Errors: `peer-failed`, `not-asked`, `may-not-vouch`.
    */
-  vouch(replica: string): Promise<void>;
+  vouch(replica: string, user: string): Promise<void>;
 }
 
 /** What peers add to a file of unsynced updates (peers/signed-file.ts). The spaces must be open. */
 export interface SignedFiles {
+  /** True: the server's keys are known, so signatures can be checked. */
+  readonly isCertified: boolean;
   write(space: SpaceId): Promise<SignedPart | undefined>;
-  /** Errors: `bad-bundle`, `bundle-gap`. */
+  /** Errors: `bad-bundle`, `peer-failed`, `keys-unavailable`. */
   read(space: SpaceId, part: SignedPart): Promise<OwnInFile>;
 }
 

@@ -7,9 +7,12 @@
  * With `peers()`, the file also has signed updates of all authors (peers/signed-file.ts).
  */
 import type { AppDefinition } from '../../model/index.js';
+import type { SignedPart } from '../../peers/signed-file.js';
 import type { Clock } from '../../drivers/clock.js';
 import { updatesIn } from '../../protocol/bundle.js';
-import { OxbowError, updateKey, type SpaceId, type Update, type UpdateId } from '../../protocol/index.js';
+import {
+  isForeign, OxbowError, updateKey, type SpaceId, type Update, type UpdateId,
+} from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { CarriedUpdate } from './carried-update.js';
 import type { Closing, Waiting } from '../closing.js';
@@ -53,6 +56,11 @@ export interface ImportOptions extends Waiting {
    * function, the first such error is thrown after the others were imported.
    */
   readonly onFailed?: (space: string, error: unknown) => void;
+  /**
+   * Set it for the file of a colleague. Then only signed updates are imported, each in the name of
+   * its author. That needs `peers()`. Otherwise the file is trusted like your own. Default: false.
+   */
+  readonly signedOnly?: boolean;
 }
 
 /**
@@ -92,7 +100,10 @@ export async function exportUnsynced<A extends AppDefinition>(
   return encodeUnsynced({ app: app.name, user, spaces: found });
 }
 
-/** Errors: `bad-bundle`, `bundle-other-user`, `bundle-other-app`, `bundle-gap`, those of `open`. */
+/**
+ * Errors: `bad-bundle`, `bundle-other-user`, `bundle-other-app`, `bundle-gap`, `peers-missing`,
+ * those of `open`.
+ */
 export async function importUnsynced<A extends AppDefinition>(
   parts: RescueParts<A>, bytes: Uint8Array, options: ImportOptions,
 ): Promise<Imported> {
@@ -100,15 +111,13 @@ export async function importUnsynced<A extends AppDefinition>(
   if (app !== parts.app.name) {
     throw new OxbowError('bundle-other-app', `The file belongs to the app '${app}', not to '${parts.app.name}'.`);
   }
-  const isOthers = user !== null && parts.user !== null && user !== parts.user;
-  const signedOnes = parts.peers?.files === undefined ? [] : spaces.filter(({ signed }) =>
-    signed !== undefined && signed.waiting.length + signed.left.length > 0);
-  if (isOthers && signedOnes.length === 0) {
-    throw new OxbowError('bundle-other-user', `The file belongs to '${user}', not to '${parts.user}'. Sign in as '${user}'.`);
+  if (options.signedOnly !== true) mustBeSameUser(user, parts.user);
+  else if (parts.peers?.files === undefined) {
+    throw new OxbowError('peers-missing', '`signedOnly` needs peers() in `sync`. Add it from @oxbow/sdk/peers.');
   }
-  const attempts = (isOthers ? signedOnes : spaces).map(async (one) => {
+  const attempts = spaces.map(async (one) => {
     try {
-      return [[one.space, await importSpace(parts, one, isOthers, options)] as const];
+      return [[one.space, await importSpace(parts, one, user, options)] as const];
     } catch (error) {
       if (options.onFailed === undefined) throw error;
       options.onFailed(one.space, error);
@@ -120,66 +129,42 @@ export async function importUnsynced<A extends AppDefinition>(
   return Object.fromEntries((await Promise.all(attempts)).flat());
 }
 
-/** How often to try again whether the signed updates of a file can be read. */
-const AGAIN_MS = 250;
+function mustBeSameUser(writer: string | null, reader: string | null): void {
+  if (writer === null || reader === null || writer === reader) return;
+  throw new OxbowError('bundle-other-user', `The file belongs to '${writer}', not to '${reader}'. Sign in as '${writer}'.`);
+}
 
 /**
- * Imports the updates as soon as the data that they build on has arrived from the server.
- * `isOthers`: another user has written the file, so only its signed updates count.
+ * Imports the updates as soon as the data that they build on has arrived from the server. `writer`:
+ * the user whom the file names.
  */
 async function importSpace<A extends AppDefinition>(
-  { open, closing, clock, peers }: RescueParts<A>, one: UnsyncedSpace, isOthers: boolean,
-  { signal, timeoutMs = 30_000 }: ImportOptions,
+  rescue: RescueParts<A>, one: UnsyncedSpace, writer: string | null, options: ImportOptions,
 ): Promise<readonly Receipt[]> {
-  const { replica, space } = await open(one.space, { signal });
-  /** Repeats `step` while it fails with `bundle-gap`. `when` says when to try again. */
-  const whenPossible = <T>(
-    step: () => T | Promise<T>, when: (attempt: () => void) => () => void,
-  ): Promise<T> => closing.race<T>((resolve, reject) => {
-    let lack: unknown;
-    let stop: (() => void) | undefined;
-    let isOver = false;
-    const failed = (error: unknown): void => {
-      lack = error;
-      if (!isGap(error)) reject(error);
-      else if (!isOver) stop = when(attempt);
-    };
-    const attempt = (): void => {
-      stop?.();
-      try {
-        const result = step();
-        if (result instanceof Promise) result.then(resolve, failed);
-        else resolve(result);
-      } catch (error) {
-        failed(error);
-      }
-    };
-    // A large file may take longer to check, although nothing is missing.
-    const cancel = clock.after(timeoutMs, () => {
-      isOver = true;
-      if (lack !== undefined) reject(lack);
-    });
-    attempt();
-    return () => {
-      isOver = true;
-      stop?.();
-      cancel();
-    };
-  }, { signal });
-
-  const updates: Update[] = [];
-  const { files } = peers ?? {};
-  const { signed } = one;
-  if (files !== undefined && signed !== undefined) {
-    const own = await whenPossible(
-      () => files.read(one.space, signed), (again) => clock.after(AGAIN_MS, again));
-    for (const update of takeSigned(own, replica)) updates.push(update);
+  const { open, closing, peers, report } = rescue;
+  const { replica, space } = await open(one.space, { signal: options.signal });
+  let updates: readonly Update[] = [];
+  if (options.signedOnly === true) {
+    if (one.signed === undefined || !hasUpdates(one.signed)) {
+      throw new OxbowError('bad-bundle', `The file has no signed updates of '${one.space}'. Only its own user can import it.`);
+    }
+    updates = await importSigned(rescue, replica, { ...one.signed, keyProofs: [] }, options);
+  } else {
+    if (one.signed !== undefined && peers?.files !== undefined) {
+      // The own updates can be rescued even if the signatures are no longer valid.
+      updates = await importSigned(rescue, replica, one.signed, options).catch((error: unknown) => {
+        if (!(error instanceof OxbowError) || !PASSABLE.has(error.code)) throw error;
+        report(error);
+        return [];
+      });
+      // The server may have verified the user meanwhile.
+      mustBeSameUser(writer, replica.insides.state.user);
+    }
+    const take = (): void => takeUnsynced(one, replica);
+    await whenNoGap(rescue, take, (fn) => replica.subscribe(fn), options);
+    updates = [...updatesIn(one.bundle), ...updates];
   }
-  if (!isOthers) {
-    await whenPossible(() => takeUnsynced(one, replica), (again) => replica.subscribe(again));
-  }
-  const all = new Map([...(isOthers ? [] : updatesIn(one.bundle)), ...updates]
-    .map((update) => [`${updateKey(update.id)} ${update.at}`, update]));
+  const all = new Map(updates.map((update) => [`${updateKey(update.id)} ${update.at}`, update]));
   const parts: ReceiptParts = {
     closing,
     undo: () => { throw writtenElsewhere(); },
@@ -193,6 +178,66 @@ async function importSpace<A extends AppDefinition>(
       ?? new Receipt(new CarriedUpdate(update, replica), parts));
 }
 
+const PASSABLE: ReadonlySet<string> = new Set(['bad-bundle', 'bundle-gap', 'peer-failed', 'keys-unavailable']);
+/** How often to look whether the server has answered. An empty space tells no listener. */
+const LOOK_MS = 100;
+
+/** Returns the updates of this replica's user among the signed ones. */
+async function importSigned<A extends AppDefinition>(
+  rescue: RescueParts<A>, replica: SpaceReplica<A>, signed: SignedPart, options: ImportOptions,
+): Promise<readonly Update[]> {
+  const { peers: { files } = {}, clock } = rescue;
+  const { state } = replica.insides;
+  if (files === undefined) return [];
+  const mustBeReady = (): void => {
+    const hasCommits = isForeign(state.history, signed.history) || state.csn >= signed.csn;
+    if (hasCommits && (replica.isLoaded || files.isCertified)) return;
+    throw new OxbowError('bundle-gap', `Cannot import the signed updates of '${state.space}' before the space has loaded from the server.`);
+  };
+  const often = (fn: () => void): (() => void) => {
+    const look = (): void => {
+      cancel = clock.after(LOOK_MS, look);
+      fn();
+    };
+    let cancel = clock.after(LOOK_MS, look);
+    return () => cancel();
+  };
+  try {
+    if (hasUpdates(signed)) await whenNoGap(rescue, mustBeReady, often, options);
+  } catch (error) {
+    // The server needs these proofs for the unsigned updates of the file.
+    if (isGap(error)) await files.read(state.space, { ...signed, waiting: [], left: [] });
+    throw error;
+  }
+  return takeSigned(await files.read(state.space, signed), replica);
+}
+
+/** Repeats `step` while it fails with `bundle-gap`, each time that `subscribe` calls back. */
+function whenNoGap(
+  { closing, clock }: Pick<RescueParts<AppDefinition>, 'closing' | 'clock'>, step: () => void,
+  subscribe: (fn: () => void) => () => void, { signal, timeoutMs = 30_000 }: ImportOptions,
+): Promise<void> {
+  return closing.race<void>((resolve, reject) => {
+    let lack: unknown;
+    const attempt = (): void => {
+      try {
+        step();
+        resolve();
+      } catch (error) {
+        if (!isGap(error)) reject(error);
+        else lack = error;
+      }
+    };
+    const stop = subscribe(attempt);
+    const cancel = clock.after(timeoutMs, () => reject(lack));
+    attempt();
+    return () => {
+      stop();
+      cancel();
+    };
+  }, { signal });
+}
+
 function leftOut(space: SpaceId, cause: unknown): OxbowError {
   if (!(cause instanceof OxbowError)) throw cause;
   return new OxbowError(cause.code, `The file lacks the unsynced updates of '${space}': ${cause.message}`, { cause });
@@ -202,6 +247,8 @@ const writtenElsewhere = (): OxbowError => new OxbowError(
   'undo-unknown',
   'Another replica made this update. Undo it there, or make an update that reverses it.',
 );
+
+const hasUpdates = ({ waiting, left }: SignedPart): boolean => waiting.length + left.length > 0;
 
 const isGap = (error: unknown): boolean =>
   error instanceof OxbowError && error.code === 'bundle-gap';

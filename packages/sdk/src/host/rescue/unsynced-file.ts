@@ -62,9 +62,13 @@ function spaceOf(line: Record<string, unknown>): UnsyncedSpace {
 
 function signedOf(value: unknown): SignedPart | undefined {
   if (value === undefined) return undefined;
-  const { history, proofs, waiting, left }: Record<string, unknown> = Object(value);
-  if (typeof history !== 'string') throw new Error('the signed updates have no history');
-  return { history, proofs: textsOf(proofs), waiting: textsOf(waiting), left: textsOf(left) };
+  const fields: Record<string, unknown> = Object(value);
+  const { history, csn } = fields;
+  if (typeof history !== 'string' || typeof csn !== 'number') throw new Error('signed updates have no place');
+  return {
+    history, csn, keyProofs: textsOf(fields.keyProofs), certificates: textsOf(fields.certificates),
+    waiting: textsOf(fields.waiting), left: textsOf(fields.left),
+  };
 }
 
 function textsOf(value: unknown): readonly string[] {

@@ -5,12 +5,14 @@
  * Only their authors can send them again. An author may have lost the device, so the updates are
  * kept here, outside the log, and `exportUnsynced` writes them (signed-file.ts).
  */
-import { profileOf, updateKey, type CommitEntry } from '../../protocol/index.js';
+import { profileOf, updateKey, type CommitEntry, type ReplicaId } from '../../protocol/index.js';
 import * as limits from '../../protocol/limits.js';
 import { leftKey, leftPrefix, type Records } from '../../replica/disk/store-keys.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import { deleteRecord, putRecord, recordsOf, saveLater } from '../records.js';
 import type { SignedOne } from './signed-updates.js';
+
+const DAY_MS = 86_400_000;
 
 interface Left extends SignedOne {
   /** The time of the last commit when the update left the log. 0: there was none. */
@@ -21,6 +23,9 @@ export class LeftUpdates {
   readonly #open: OpenSpace;
   readonly #left = new Map<string, Left>();
   #chars = 0;
+  /** With these two, most commits need no look at all updates. */
+  readonly #authors = new Set<ReplicaId>();
+  #lookedAt = 0;
 
   /** `meta`: the stored records of the space. */
   constructor(open: OpenSpace, meta: Records) {
@@ -50,15 +55,19 @@ export class LeftUpdates {
 
   /**
    * Forgets the updates that these commits have settled, and those of authors who send their
-   * updates again. A replica that gets all rows at once misses such commits, so age counts, too.
+   * updates again. A transfer of all rows skips such commits, so the updates also expire.
    */
   committed(entries: () => readonly CommitEntry[]): void {
     if (this.#left.size === 0) return;
     const commits = entries();
+    const { at } = this.#open.replica.head;
+    const isAbout = ({ id, body }: CommitEntry): boolean =>
+      this.#authors.has(profileOf(id.replica)) || body?.formerly !== undefined;
+    if (at < this.#lookedAt + DAY_MS && !commits.some(isAbout)) return;
+    this.#lookedAt = at;
     const settled = new Set(commits.map(({ id }) => updateKey(id)));
     const formerIds = commits.flatMap(({ body }) => body?.formerly?.replica ?? []);
     const seen = new Set(formerIds.map(profileOf));
-    const { at } = this.#open.replica.head;
     for (const [key, left] of this.#left) {
       const { id, signed, sinceAt } = left;
       if (sinceAt === 0 && at > 0) this.#put(key, { ...left, sinceAt: at });
@@ -85,5 +94,6 @@ export class LeftUpdates {
   #add(key: string, left: Left): void {
     if (!this.#left.has(key)) this.#chars += left.signed.text.length;
     this.#left.set(key, left);
+    this.#authors.add(profileOf(left.id.replica));
   }
 }

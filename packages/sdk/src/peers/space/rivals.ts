@@ -5,8 +5,8 @@
  * log and are passed on, but change no row. The server's order decides between them.
  *
  * An exchange never sends an update whose number the other side knows, so it cannot find rivals.
- * Peers therefore compare *digests*, sums of the signatures in a range of numbers. If two digests
- * differ, they compare the halves of the range, until one update is left.
+ * Peers therefore compare *digests*: sums of the checksums of the updates in a range of numbers. If
+ * two digests differ, they compare the halves of the range, until one update is left.
  */
 import {
   byReplica,

@@ -4,7 +4,7 @@
  * keeps these parts in step with the log of the space.
  */
 import {
-  encodeUpdate, isForeign, isOfKey,
+  decodeUpdate, encodeUpdate, isForeign, isOfKey, profileOf,
   type Certify, type ReplicaId, type SignedUpdate, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/limits.js';
@@ -216,10 +216,19 @@ export class SignedSpace {
    */
   isSignable({ own, update }: LogEntry, appVersion: number): boolean {
     const { rescued, app = 1, formerly } = update;
-    // Others ignore a first id that no certificate proves, so the update might be done twice.
+    // Peers and the server believe `formerly` only with a certificate for that id.
     const isProved = formerly === undefined || !isOfKey(formerly.replica)
       || this.#certificates.authorOf(this.open.space, formerly.replica) !== undefined;
     return own && rescued !== true && app <= appVersion && isProved;
+  }
+
+  /**
+   * The profiles under whose ids the author has sent the update. The signed text counts, because a
+   * false first id was removed from the update in the log.
+   */
+  profilesOf(update: Update, text = this.updates.of(update.id)?.text): readonly ReplicaId[] {
+    const { id, formerly } = text?.includes('"formerly"') === true ? decodeUpdate(text) : update;
+    return [id, formerly ?? id].map(({ replica }) => profileOf(replica));
   }
 
   /** What an own update says, in the form that is signed. */
@@ -248,7 +257,7 @@ export class SignedSpace {
 
   /** Takes these updates out of the log, and keeps them for their authors. */
   #leave(ids: readonly UpdateId[]): number {
-    // Settled updates must not be taken for such ones.
+    // Discard settled updates first, so that the next `takeGone` returns only the dropped ones.
     this.updates.takeGone();
     this.#drop(ids);
     const gone = this.updates.takeGone();

@@ -7,7 +7,7 @@
  * way, and that would look like the update of a copy.
  */
 import {
-  byReplica, updateKey,
+  byReplica, checksum, updateKey,
   type Digest, type ReplicaId, type SignedUpdate, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/limits.js';
@@ -20,7 +20,7 @@ import { deleteRecord, putRecord, recordsOf, saveLater } from '../records.js';
 
 /** So many settled updates may stay in memory before they are dropped together. */
 export const SETTLED_KEPT = 1_024;
-/** Sums of signatures stay below this number, so that they are exact. */
+/** Sums of checksums stay below this number, so that they are exact. */
 const SUM_MAX = 2 ** 48;
 
 export interface SignedOne {
@@ -60,8 +60,8 @@ export class SignedUpdates {
   /** Some updates are not bringable. Commits may change that. */
   #hasStuck = false;
   /**
-   * When we bring the latest updates of others to the server. Updates that come until then join.
-   * It may be in the past.
+   * When we bring the latest updates of others to the server. Updates that arrive before that time
+   * are sent with them. The time may be in the past.
    */
   carryAtMs = 0;
   /** The counter of our newest own update, and the state of the log for which that holds. */
@@ -190,7 +190,7 @@ export class SignedUpdates {
       || this.#state.held(id)?.isAwaited === true || this.#get(id)?.isBringable === true;
   }
 
-  /** Whether that is so for all updates of others that the author had seen. */
+  /** True if every update in the context is bringable. */
   isContextBringable({ context }: Update): boolean {
     return byReplica(context.vector).every(([replica, seq]) => this.isBringable({ replica, seq }));
   }
@@ -272,9 +272,6 @@ export class SignedUpdates {
   }
 }
 
-/** A signature looks random, so its beginning tells one update from another. */
-function numberOf({ signature }: SignedUpdate): number {
-  let number = 0;
-  for (let i = 0; i < 10; i++) number = (number * 31 + (signature.charCodeAt(i) || 0)) % SUM_MAX;
-  return number;
-}
+/** The text counts, not the signature: one text can have several valid signatures. */
+const numberOf = ({ text }: SignedUpdate): number =>
+  Number.parseInt(checksum(text).slice(0, 12), 16);
