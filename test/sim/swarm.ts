@@ -592,7 +592,9 @@ interface ProgramRun {
 
 function drawPrograms(random: Random, { count, turmoilMs, isCopied, isGroup, app }: ProgramRun): ProgramSwarm {
   // A run in which the app is upgraded has enough faults without files.
-  const files = isGroup || app.upgradeAtMs < Infinity ? NO_FILES : drawFiles(random.fork('files'));
+  const drawn = isGroup || app.upgradeAtMs < Infinity ? NO_FILES : drawFiles(random.fork('files'));
+  // Each program may send every update of a file again. So many programs use files more rarely.
+  const files = count <= 5 ? drawn : { ...drawn, everyMs: drawn.everyMs * count };
   // Programs that run only once are new replicas each time, so the server soon names only some
   // replicas to its clients. A client then cannot tell whether the server has the updates that it
   // read from another replica's file, and may wait for ever. So do not combine the two.
