@@ -3,25 +3,25 @@ export const PEERS = `## Connections between browsers
 
 \`npm run bench -- peers\` compares [peers](peers.md) with y-webrtc 10.3.0. Two browsers on one machine connect
 directly. Then the server that has introduced them ends. Both libraries store their data in IndexedDB, Yjs with
-y-indexeddb. They took turns on two cores that other programs used, too, so compare only within a row. Each figure is
-the median of five runs.
+y-indexeddb. They took turns on two cores, so compare only within a row. Each figure is the median of five runs.
 
 |  | Oxbow | y-webrtc |
 | --- | ---: | ---: |
-| First connection, ms | 460 | **270** |
-| One update, until the other page sees it, ms | 9.6 | **4.1** |
-| 5,000 updates of 200 characters, s | **4.4** | 6.7 |
-| The same: processor time of both browsers, s | **2.5** | 6.9 |
-| Weight, KiB gzip | 103 | **58** |
-| 20 members: how often each sends an update | **4** | 19 |
+| First connection, ms | 290 | **68** |
+| One update, until the other page sees it, ms | 5.3 | **1.7** |
+| 5,000 updates of 200 characters, s | **1.3** | 2.9 |
+| The same: processor time of both browsers, s | **2.2** | 5.8 |
+| Weight, KiB gzip | 114 | **58** |
+| 20 members: how often each sends an update | **4.4** | 19 |
 
 - **Signatures** limit the speed. The author signs each update, and each receiver checks it, which is half of its work.
   y-webrtc accepts what anybody sends.
 - **Time and processor time.** Updates are signed, saved, sent and checked one group after the other. On busy cores,
-  each of these steps has to wait.
-- **Storage** takes half of the time of y-webrtc. Without y-indexeddb, it needs 3.3 s for the 5,000 updates.
+  each of these steps has to wait, and the lead over y-webrtc shrinks.
+- **Storage** takes about half of the time of y-webrtc.
 - **One update** is on disk before it leaves, and then its signature, too.
 - **First connection.** Oxbow first tries whether the browser offers an address at all.
-- **Weight.** Both sync the tabs of one browser, too. 15 KiB are \`peers()\`, which only pages load that use it.
+- **Weight.** Both sync the tabs of one browser, too. 25 KiB are \`peers()\`, which only pages load that use it.
+  No part stands out: the largest file has a sixth of that. A page without \`peers()\` has 0.3 KiB of code for it.
 - **20 members.** y-webrtc connects each member with all others. Oxbow connects each with about five.
 `;
