@@ -56,6 +56,8 @@ export class Settler<A extends AppDefinition> {
    * outcome. Such an update arrives again later, or we hear that it is committed.
    */
   readonly #parted = new Map<string, UpdateReceipt>();
+  /** For each replica, the highest number of an update that was dropped. */
+  readonly #dropped = new Map<ReplicaId, number>();
 
   constructor(state: SpaceState<A>, owner: SettlerOwner) {
     this.#state = state;
@@ -102,6 +104,10 @@ export class Settler<A extends AppDefinition> {
     // Updates of this browser's other tabs are passed on only when they are on disk.
     const isHeldBack = ({ own }: LogEntry): boolean => own && state.isKeeper;
     for (const entry of entries) if (!isHeldBack(entry)) state.ground.log.release(entry);
+    // Own updates may build on a dropped update that is back now. It must be passed on before them.
+    if (updates.some(({ id }) => id.seq <= (this.#dropped.get(id.replica) ?? 0))) {
+      state.ground.log.rearrive();
+    }
     this.#finish(batch);
   }
 
@@ -114,6 +120,9 @@ export class Settler<A extends AppDefinition> {
   drop({ replica, seq }: UpdateId): readonly Update[] {
     const gone = this.#voidWithout(new Map([[replica, seq]]));
     this.forget(gone);
+    for (const { update: { id } } of gone) {
+      this.#dropped.set(id.replica, Math.max(id.seq, this.#dropped.get(id.replica) ?? 0));
+    }
     return gone.map(({ update }) => update).filter(({ rescued }) => rescued);
   }
 

@@ -146,6 +146,17 @@ test('another replica receives every update from here, also those that arrived l
   expect(third.updates.map(({ id }) => id.seq)).toEqual([3]);
 });
 
+test('an update that was dropped and comes back is passed on before the own ones that build on it', () => {
+  const one = open();
+  const theirs = foreign(['a', 1, 1], ['put', item('9', 'a')]);
+  one.space.receiveUpdates([theirs]);
+  one.mutate('put', item('1', 'a'));
+  one.write();
+  one.space.insides.settler.drop(theirs.id);
+  one.space.receiveUpdates([theirs]);
+  expect(one.space.tentativeAfter(0, 10).updates.map(({ id }) => id.replica)).toEqual(['a', 'me']);
+});
+
 test('an update names the commits and updates that its author had seen, and has a higher Lamport counter', () => {
   const one = open();
   one.commit(putBy([1, 'r', 1], item('1', 'a')));
