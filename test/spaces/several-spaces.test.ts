@@ -81,6 +81,27 @@ describe('an update over several spaces', () => {
     expect([ann.money('home/ann'), ann.money('home/bob')]).toEqual([9, 10]);
   });
 
+  it('leaves nothing behind in another space if the log had it under two ids', () => {
+    const { devices: [ann] } = world({ ann: ['ann', 'bob'] });
+    if (ann === undefined) throw new Error('a device was made');
+    ann.offline();
+    const [home, other] = [ann.open('home/ann'), ann.open('home/bob')];
+    const first = home.mutate('give', { to: 'home/bob', amount: 1 }, 1).id;
+    const [given] = home.tentative;
+    if (given === undefined) throw new Error('an update was made');
+    // reason: a copy of the device has sent the update again under an id of its own.
+    const id = { replica: 'copy' as typeof first.replica, seq: 1 };
+    home.receiveUpdates([{ ...given, id, formerly: first }]);
+    const { name, version, at, args, lamport, context } = given;
+    const body = { name, version, at, args, context, formerly: first };
+    const commit = { at, id, lamport, body, user: 'ann', outcome: { kind: 'applied' }, effects: [] } as const;
+    const [homeCsn, otherCsn] = [home.csn + 1, other.csn + 1];
+    home.receiveCommits(home.head.history, [{ ...commit, csn: homeCsn, parts: { [spaceOf('home/bob')]: otherCsn } }]);
+    other.receiveCommits(other.head.history, [{ ...commit, csn: otherCsn, of: { space: spaceOf('home/ann'), csn: homeCsn, id } }]);
+    // These commits have no effects, so a sum other than 10 would come from a tentative update.
+    expect([home.pending(), ann.money('home/ann'), ann.money('home/bob')]).toEqual([[], 10, 10]);
+  });
+
   it.each([
     ['refuses updates of one of them', undefined], ['is asked again to accept updates of one of them', 0],
   ])('is shown in all open spaces together, even if the server %s', (_, retryMs) => {

@@ -62,6 +62,10 @@ export class JointRebase extends Rebase {
       // What the update has written in its own space stays until its commit arrives there, too.
       part.whole.isDecided = true;
       this.dropPart(part);
+      // The log may have had the update twice: under its first id, and under a new one.
+      for (const twin of this.#own.joint.log.parts) {
+        if (twin.dueCsn === entry.csn) this.dropPart(twin);
+      }
     }
     return committed;
   }
