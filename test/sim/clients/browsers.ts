@@ -139,7 +139,7 @@ export class Browsers implements Part {
     const { world, seeds, swarm: { spaces } } = this.#setting;
     const { alone, disk, store } = this.#swarm;
     return {
-      name, isAlone: seeds.fork(`${name} alone`).chance(alone), made: new Map(),
+      name, isAlone: seeds.fork(`${name} alone`).chance(alone), made: new Map(), renamed: new Set(),
       tabs: new MemoryTabs(), saved: new Map(), losses: new Losses(), forgotten: { count: 0 },
       dismissed: new Map(spaces.map((space) => [space, new Set()])),
       lastMade: undefined,

@@ -40,6 +40,8 @@ export interface Profile {
    * its space.
    */
   readonly saved: Map<string, string>;
+  /** Those of them that were saved under a new id. Another tab may have the first id by now. */
+  readonly renamed: Set<string>;
   readonly losses: Losses;
   /**
    * How many updates were reported as lost by a restored server without being in the list of
@@ -412,7 +414,8 @@ export class SimTab implements Viewer {
     const asked = everAskedIn(this.#truthOf(name));
     for (const [key, space] of this.#parts.profile.saved) {
       if (space !== name || held.has(key) || asked.has(key)) continue;
-      if (!replica.isKeeper && !key.startsWith(`${replica.replica}/`)) continue;
+      const isUnderOwnId = key.startsWith(`${replica.replica}/`) && !this.#parts.profile.renamed.has(key);
+      if (!replica.isKeeper && !isUnderOwnId) continue;
       throw new Violation('no saved update is lost', `${key} of ${name} is gone from ${this.name} when it opens`);
     }
   }
@@ -436,6 +439,7 @@ export class SimTab implements Viewer {
       const key = updateKey(of.first);
       if (receipt.stage === 'saved') this.#mustBeOnDisk(space, receipt);
       this.#parts.profile.saved.set(key, space);
+      if (key !== updateKey(receipt.id)) this.#parts.profile.renamed.add(key);
       this.#parts.profile.made.set(madeAs(of.first, receipt), space);
       if (receipt.stage === 'committed') this.#checkReceipt(space, receipt, of.first);
     };
