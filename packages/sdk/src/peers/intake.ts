@@ -7,9 +7,9 @@
  */
 import {
   byReplica, decodeUpdate, isOfKey, isSeatOf, isSignedUpdate, OxbowError, profileOf,
-  signableUpdate,
+  signableUpdate, updateKey,
   type PlainUpdate, type Reception, type ReplicaId, type SignatureCheck, type SignedUpdate,
-  type Update,
+  type Update, type UpdateId,
 } from '../protocol/index.js';
 import * as limits from '../protocol/limits.js';
 import type { Certificates } from './certificates.js';
@@ -144,7 +144,9 @@ export class Intake {
     { state }: SignedSpace, given: readonly Update[],
   ): { readonly updates: readonly Update[]; readonly objection?: Reception } {
     const updates: Update[] = [];
-    const counters = new Map<ReplicaId, number>();
+    const counters = new Map<string, number>();
+    const counterOf = (id: UpdateId): number =>
+      counters.get(updateKey(id)) ?? state.held(id)?.update.lamport ?? 0;
     let highest = Math.max(state.lamport, limits.lamportFreeMax);
     for (const update of given) {
       const { id: { replica, seq }, lamport } = update;
@@ -153,13 +155,15 @@ export class Intake {
         return { updates, objection: GAP };
       }
       if (lamport > highest + limits.lamportAheadMax) return { updates, objection: JUMP };
-      // The counters of a replica must ascend in the log. They may not if we hold the rival of the
-      // update before this one. Refusing it would stop all honest updates that build on it.
-      const before = counters.get(replica)
-        ?? state.held({ replica, seq: seq - 1 })?.update.lamport ?? 0;
+      // An update must stand after those that its author had seen. Its counter may be too low for
+      // that if we hold the rival of one of them. Refusing it would stop honest updates, too.
+      let before = counterOf({ replica, seq: seq - 1 });
+      for (const [other, seen] of byReplica(update.context.vector)) {
+        before = Math.max(before, counterOf({ replica: other, seq: seen }));
+      }
       const placed = lamport > before ? update : { ...update, lamport: before + 1 };
       this.#signed.set(placed, signed);
-      counters.set(replica, placed.lamport);
+      counters.set(updateKey(update.id), placed.lamport);
       highest = Math.max(highest, placed.lamport);
       updates.push(placed);
     }
