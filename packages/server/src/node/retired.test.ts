@@ -81,6 +81,25 @@ it('if a replica returns after a long time, its old updates are not executed aga
   expect(toldBy(again, 'two')).toContain('old');
 });
 
+it('a copy of the rows lists no replica that first wrote after the copy was made', () => {
+  const server = new TestServer({ limits }).start();
+  for (let n = 0; n < 12; n++) run(server, `run-${n}`);
+  const busy = server.client('busy', 'ann').open('team', headOf(server));
+  server.settle();
+  // While this update is on its way to the log, a reader makes the server copy the rows.
+  busy.bring('team', busy.update('add', { id: 'c', by: 1 }, { lamport: 500 }));
+  server.client('reader', 'late').open('team');
+  // With its low counter, this replica is retired as soon as it writes.
+  const fresh = server.client('fresh', 'robot').open('team');
+  fresh.bring('team', fresh.update('add', { id: 'c', by: 1 }, { lamport: 1 }));
+  server.settle();
+  const csn = fresh.all('transfer')[0]?.csn ?? 0;
+  fresh.say({ kind: 'have', space: spaceOf('team'), csn, hashes: [] });
+  server.settle();
+  const listed = fresh.all('page').filter(({ table }) => table === '').flatMap(({ rows = [] }) => rows.map(([replica]) => replica));
+  expect([csn < headOf(server).csn, listed.includes('busy'), listed.includes('fresh')]).toEqual([true, true, false]);
+});
+
 it('a client that imports updates of an old replica from a file learns that they are already committed', () => {
   const server = new TestServer({ limits }).start();
   run(server, 'old');

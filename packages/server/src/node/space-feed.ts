@@ -220,7 +220,8 @@ export class SpaceFeed implements Holder {
     const wanted = isForeign(this.#history, theirHistory)
       ? undefined : [...seatsOf(replica), ...this.#untold];
     const told = new Set(state.ledger.map((line) => line.replica));
-    const retired = this.#actor.retiredLines(wanted).filter((line) => !told.has(line.replica));
+    const retired = this.#actor.retiredLines(state, wanted)
+      .filter((line) => !told.has(line.replica));
     const ledger = [...state.ledger, ...retired];
     return baseOf({ ...state, ledger }, this.#history, author);
   }

@@ -514,7 +514,7 @@ export class SpaceActor {
   #take(): StateSnapshot {
     return (this.#latest ??= {
       head: this.#head, ledger: this.#ledger.activeLines(), tables: this.#tables.clone(),
-      outcomesSince: this.#outcomes.since,
+      replicaCount: this.#ledger.size, outcomesSince: this.#outcomes.since,
       deletedCsn: this.#deleted?.csn,
     });
   }
@@ -529,11 +529,11 @@ export class SpaceActor {
   }
 
   /**
-   * Returns what the server knows about retired replicas, which copies of the rows do not list. By
-   * default, about all of them.
+   * Returns what the server knows about retired replicas, which the copy of the rows `of` does not
+   * list. By default, about all of them.
    */
-  retiredLines(replicas?: Iterable<ReplicaId>): readonly LedgerLine[] {
-    return this.#ledger.retiredLines(replicas);
+  retiredLines(of: StateSnapshot, replicas?: Iterable<ReplicaId>): readonly LedgerLine[] {
+    return this.#ledger.retiredLines(of.replicaCount, replicas);
   }
 
   isRetired(replica: ReplicaId): boolean {

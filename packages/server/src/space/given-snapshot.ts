@@ -16,6 +16,8 @@ import type { SpaceHead } from './state-store.js';
 export interface StateSnapshot {
   readonly head: SpaceHead;
   readonly ledger: readonly LedgerLine[];
+  /** How many replicas had written. `ledger` lists only the active ones. */
+  readonly replicaCount: number;
   readonly tables: Tables;
   /**
    * The number of a commit. For all later updates whose authors may not know the result, `tables`

@@ -18,6 +18,8 @@ import { ANY_USER } from './erasure.js';
 import { LIFTER } from './lift.js';
 
 interface Line {
+  /** How many lines there were before this one was added. */
+  readonly place: number;
   user: string | null;
   // The number of the last update that was executed, and of the last one that is in the log of a
   // majority of the servers. Clients are told only of the second.
@@ -157,7 +159,8 @@ export class Ledger {
     this.inFlight[replica] = seq;
   }
 
-  #add(replica: ReplicaId, line: Line): void {
+  #add(replica: ReplicaId, facts: Omit<Line, 'place'>): void {
+    const line = { ...facts, place: this.#lines.size };
     this.#lines.set(replica, line);
     this.#activate(replica, line);
     const profile = profileOf(replica);
@@ -208,12 +211,14 @@ export class Ledger {
 
   /**
    * Returns the lines of those of the given replicas that are retired. By default, of all retired
-   * replicas.
+   * replicas. `size`: the size of the ledger when the rows were copied to which these lines are
+   * added. Replicas that first wrote after that are left out, because the rows lack their updates.
    */
-  retiredLines(replicas: Iterable<ReplicaId> = this.#lines.keys()): LedgerLine[] {
+  retiredLines(size: number, replicas: Iterable<ReplicaId> = this.#lines.keys()): LedgerLine[] {
     return [...replicas].flatMap((replica) => {
       const line = this.#lines.get(replica);
-      return line === undefined || !this.isRetired(replica) ? [] : [lineOf([replica, line])];
+      const isListed = line !== undefined && line.place < size && this.isRetired(replica);
+      return isListed ? [lineOf([replica, line])] : [];
     });
   }
 }
