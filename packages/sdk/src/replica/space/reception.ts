@@ -195,8 +195,6 @@ export function takeCommits(
     const held = holding.held(id);
     const isHeld = held !== undefined && isEntryOf(entry, held.update, holding.authorOf(held));
     if (holding.isOnlyOurs(id.replica) && !isHeld) isCloned = true;
-    const isTaken = !holding.isOurs(id.replica) && takenOver(holding, entry) !== undefined;
-    if (isTaken) isCloned = true;
     if (!isHeld && (entry.body === undefined || held?.update.rescued === true)) {
       // The commit came without its update, and we do not have the update either. We could not pass
       // on such a commit, so we do not accept it. When we ask again, the sender sees that we lack

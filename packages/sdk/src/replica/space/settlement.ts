@@ -66,14 +66,19 @@ export class Settler<A extends AppDefinition> {
 
   /**
    * Adds commits to the committed rows. They must follow the last commit without a gap, and must
-   * have been checked (reception.ts).
+   * have been checked (reception.ts). Returns true if a copy of this replica has sent an own update
+   * under a new id. That leaves a gap in our numbers.
    */
-  commit(history: string, entries: readonly CommitEntry[]): void {
+  commit(history: string, entries: readonly CommitEntry[]): boolean {
     const state = this.#state;
     const { changes } = this.#owner;
     state.history = history;
     const batch = begin(state.ground);
-    changes.entriesCommitted(entries.map((entry) => this.#commit(batch, entry)));
+    let isTakenOver = false;
+    changes.entriesCommitted(entries.map((entry) => {
+      isTakenOver ||= takenOver(state, entry) !== undefined && !state.isOurs(entry.id.replica);
+      return this.#commit(batch, entry);
+    }));
     const trimmed = state.kept.trim();
     if (trimmed !== undefined) changes.entriesTrimmed(trimmed);
     changes.headChanged(state.head);
@@ -81,6 +86,7 @@ export class Settler<A extends AppDefinition> {
     for (const { body } of entries) {
       if (body?.formerly !== undefined) this.#dropFormer(body.formerly);
     }
+    return isTakenOver;
   }
 
   readonly change: ChangeLog = (fill) => {
@@ -206,6 +212,8 @@ export class Settler<A extends AppDefinition> {
     for (const entry of replayAll(ground)) this.#owner.changed(entry);
     this.#owner.replaced();
     rerunOthers?.(this.change);
+    // A peer may have brought updates that we lost before they were saved.
+    if (state.isKeeper && state.nextSeq <= state.ledger.seqOf(state.replica)) return true;
     return state.firstOwns().some(({ update: { id } }) =>
       state.isOnlyOurs(id.replica) && id.seq <= state.ledger.seqOf(id.replica));
   }

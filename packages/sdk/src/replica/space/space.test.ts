@@ -523,6 +523,26 @@ test('after our store was set back, an update is not done twice if it was commit
   }
 });
 
+test('we notice that a copy has sent our update again, even if earlier own commits come in the same message', () => {
+  const one = open();
+  const [, second, third] = ['1', '2', '3'].map((id) => must(one.mutate('put', item(id, 'a'))));
+  one.write();
+  const { name, args, at, id } = own(one, 1);
+  const anew: Update = { ...foreign(['new', 1, 50], [name, args]), at, formerly: id };
+  one.commit(committed(1, own(one)), committed(2, anew));
+  expect([must(second).stage, must(third).stage, one.losses]).toEqual(['committed', 'saved', ['cloned']]);
+});
+
+test('we do not use a number again that the committed rows show as used', () => {
+  const one = open();
+  const primary = new Primary(shelfApp, 'h', { user: () => 'ann' });
+  // A peer has brought this update to the server. We lost it before it was saved.
+  primary.receive([foreign(['me', 1, 1], ['put', item('1', 'a')])]);
+  while (primary.commit(0));
+  one.space.receiveBase(primary.base());
+  expect(one.losses).toEqual(['cloned']);
+});
+
 test('an update that another replica has sent again under a new id is shown once', () => {
   const one = open();
   const [first, second] = [1, 2].map((seq) => foreign(['ann', seq, seq], ['put', item(`${seq}`, 'a')]));

@@ -499,14 +499,14 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const { taken, reception, isCloned, voided } = takeCommits(this.#state, history, entries);
     // Put the accepted commits below the tentative updates. Updates that have read a changed row
     // run again.
-    if (taken.length > 0) this.#settler.commit(history, taken);
+    const isTakenOver = taken.length > 0 && this.#settler.commit(history, taken);
     const isDropped = voided !== undefined && !this.#state.isOurs(voided.replica);
     if (isDropped) {
       const orphans = this.#settler.drop(voided);
       if (this.isKeeper) this.#settler.adopt(orphans);
     }
     // Listeners are called at the end of the turn.
-    this.#received(isDropped || taken.length > 0, isCloned ? 'cloned' : undefined);
+    this.#received(isDropped || taken.length > 0, isCloned || isTakenOver ? 'cloned' : undefined);
     return reception;
   }
 
