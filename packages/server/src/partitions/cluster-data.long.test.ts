@@ -9,6 +9,7 @@ import { afterEach, expect, test } from 'vitest';
 import { saveBackup } from '../drivers/backup/backup-file.js';
 import { adminTokenOf } from '../drivers/http/admin-http.js';
 import { silentLogger } from '../drivers/process/log.js';
+import { fetchWhenLed, writeFirstRow } from '../drivers/testing/any-leader.js';
 import { freeAddress } from '../drivers/testing/free-address.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';
@@ -41,13 +42,7 @@ test('each of four nodes lists, shows and backs up all spaces, also those that i
       .toMatchObject({ count: 256, here: 192, leaderless: 0 });
   }
   const ann = await RawClient.connect({ url: servers.get('a')?.url ?? '', replica: 'replica-a', token: 'dev:ann' });
-  for (const space of SPACES) {
-    await ann.open(space);
-    const update = ann.update('put', { id: '1', text: `text of ${space}` }, 1);
-    const entry = ann.entry(update);
-    ann.send({ kind: 'updates', space: space as never, updates: [update] });
-    expect(await entry).toMatchObject({ csn: 1 });
-  }
+  for (const space of SPACES) await writeFirstRow(ann, space, `text of ${space}`);
   ann.close();
 
   for (const name of NAMES) {
@@ -67,5 +62,5 @@ test('each of four nodes lists, shows and backs up all spaces, also those that i
 /** Gets one of the pages for operators from a node. */
 function asked(name: string, page: string): Promise<Response> {
   const url = new URL(`/cluster/${page}`, servers.get(name)?.url.replace('ws:', 'http:'));
-  return fetch(url, { headers: { authorization: `Bearer ${adminTokenOf(SECRET)}` } });
+  return fetchWhenLed(url, { headers: { authorization: `Bearer ${adminTokenOf(SECRET)}` } });
 }

@@ -13,6 +13,7 @@ import { GroupStates, partitionsIn } from '../drivers/state/group-states.js';
 import { openDatabase, writeRecords } from '../drivers/state/lmdb-environment.js';
 import { spanOf } from '../drivers/state/store-keys.js';
 import { openRecord, sealBytes } from '../drivers/state/store-records.js';
+import { writeFirstRow } from '../drivers/testing/any-leader.js';
 import { freeAddress } from '../drivers/testing/free-address.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';
@@ -52,8 +53,7 @@ test('a node whose copy of a partition differs from the others gets the right on
   await expect.poll(async () => (await statusOf('a')).partitions, WAIT)
     .toMatchObject({ count: 256, here: 256, leaderless: 0 });
   const ann = await RawClient.connect({ url: servers.get('a')?.url ?? '', replica: 'replica-a', token: 'dev:ann' });
-  await ann.open('team');
-  await ann.commit('team', 'put', { id: '1', text: 'room' });
+  await writeFirstRow(ann, 'team', 'room');
   ann.close();
   for (const name of NAMES) {
     await expect.poll(async () => (await statusOf(name)).partitions?.lagSlots, WAIT).toBe(0);

@@ -7,6 +7,7 @@ import { saveBackup } from '../drivers/backup/backup-file.js';
 import { adminTokenOf } from '../drivers/http/admin-http.js';
 import type { SpaceFigures } from '../drivers/http/space-figures.js';
 import { silentLogger } from '../drivers/process/log.js';
+import { fetchWhenLed, openedIn, writeFirstRow } from '../drivers/testing/any-leader.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';
 import type { ClusterOptions } from '../host/cluster/cluster-options.js';
@@ -36,7 +37,7 @@ test('three nodes with 256 partitions serve all spaces, also after one of them h
   const nodes = await freeAddresses();
   await Promise.all(NAMES.map((name) => start(name, nodes)));
   const ann = await connected('a', 'replica-a');
-  for (const space of SPACES) await written(ann, space);
+  for (const space of SPACES) await writeFirstRow(ann, space, space);
   // Leaders are still handed over, so a partition may be without one for a moment.
   await expect.poll(async () => (await (await asked('a', 'status')).json() as ClusterStatus).partitions, WAIT)
     .toMatchObject({ count: 256, here: 256, leaderless: 0, stopped: 0, frail: 0 });
@@ -63,13 +64,7 @@ test('a cluster that had spaces before is divided into partitions', async () => 
   const statusOf = async (name: string) => await (await asked(name, 'status')).json() as ClusterStatus;
   await expect.poll(async () => (await statusOf('a')).leader, WAIT).toBeDefined();
   const first = await connected((await statusOf('a')).leader ?? '', 'replica-first');
-  for (const space of SPACES) {
-    await openedIn(first, space);
-    const update = first.update('put', { id: '1', text: 'old' }, 1);
-    const entry = first.entry(update);
-    first.send({ kind: 'updates', space: space as never, updates: [update] });
-    expect(await entry).toMatchObject({ csn: 1 });
-  }
+  for (const space of SPACES) await writeFirstRow(first, space, 'old');
   await Promise.all([...servers.values()].map(({ server }) => server.close()));
 
   await Promise.all(NAMES.map((name) => start(name, nodes)));
@@ -94,7 +89,7 @@ async function start(
 /** Gets one of the pages for operators from a node. */
 function asked(name: string, page: string): Promise<Response> {
   const url = new URL(`/cluster/${page}`, servers.get(name)?.url.replace('ws:', 'http:'));
-  return fetch(url, { headers: { authorization: `Bearer ${adminTokenOf(SECRET)}` } });
+  return fetchWhenLed(url, { headers: { authorization: `Bearer ${adminTokenOf(SECRET)}` } });
 }
 
 /** Until the cluster has its map, clients are told to come back. */
@@ -108,37 +103,6 @@ async function connected(name: string, replica: string): Promise<RawClient> {
   if (client === undefined) throw new Error('not connected');
   clients.push(client);
   return client;
-}
-
-/** Opens a space. If its group has no leader yet, tries again. */
-async function openedIn(client: RawClient, space: string) {
-  for (;;) {
-    const failed = client.next('fail', (message) => message.space === space).then(() => undefined);
-    // Later the link ends, and nobody waits for this any more.
-    failed.catch(() => undefined);
-    const opened = await Promise.race([client.open(space), failed]);
-    if (opened !== undefined) return opened;
-  }
-}
-
-/**
- * Writes the first row of a space. If its leader changes meanwhile, opens the space and sends the
- * update again, as the SDK does.
- */
-async function written(client: RawClient, space: string): Promise<void> {
-  const update = client.update('put', { id: '1', text: space }, 1);
-  const entry = client.entry(update);
-  // The update may be committed although its answer was lost with the leader.
-  entry.catch(() => undefined);
-  while ((await openedIn(client, space)).summary.csn === 0) {
-    const failed = client.next('fail', (message) => message.space === space).then(() => undefined);
-    failed.catch(() => undefined);
-    client.send({ kind: 'updates', space: space as never, updates: [update] });
-    const committed = await Promise.race([entry, failed]);
-    if (committed === undefined) continue;
-    expect(committed).toMatchObject({ csn: 1, outcome: { kind: 'applied' } });
-    return;
-  }
 }
 
 async function freeAddresses(): Promise<Record<string, { peer: string }>> {

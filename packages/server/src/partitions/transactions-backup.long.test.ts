@@ -14,6 +14,7 @@ import { saveBackup } from '../drivers/backup/backup-file.js';
 import { adminTokenOf } from '../drivers/http/admin-http.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { openLmdbStore } from '../drivers/state/lmdb-store.js';
+import { fetchWhenLed } from '../drivers/testing/any-leader.js';
 import { freeAddress } from '../drivers/testing/free-address.js';
 import { app, FIRST_MONEY } from '../drivers/testing/test-app.js';
 import type { ClusterStatus } from '../host/cluster/cluster-status.js';
@@ -97,5 +98,5 @@ async function moneyOf(backup: string, data: string): Promise<number> {
 /** Gets one of the pages for operators from a node. */
 function asked(name: string, page: string): Promise<Response> {
   const url = new URL(`/cluster/${page}`, servers.get(name)?.url.replace('ws:', 'http:'));
-  return fetch(url, { headers: { authorization: `Bearer ${adminTokenOf(SECRET)}` } });
+  return fetchWhenLed(url, { headers: { authorization: `Bearer ${adminTokenOf(SECRET)}` } });
 }
