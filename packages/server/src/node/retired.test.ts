@@ -25,8 +25,8 @@ const run = (server: TestServer, name: string, user = 'robot'): TestClient => {
 };
 
 /** Returns the replicas that the server lists to a new client. */
-const toldBy = (server: TestServer, name: string): string[] => {
-  const late = server.client(name, 'late').open('team');
+const toldBy = (server: TestServer, name: string, user = 'late'): string[] => {
+  const late = server.client(name, user).open('team');
   late.say({ kind: 'have', space: spaceOf('team'), csn: late.all('transfer')[0]?.csn ?? 0, hashes: [] });
   server.settle();
   return late.all('page').filter(({ table }) => table === '')
@@ -82,22 +82,19 @@ it('if a replica returns after a long time, its old updates are not executed aga
 });
 
 it('a copy of the rows lists no replica that first wrote after the copy was made', () => {
-  const server = new TestServer({ limits }).start();
+  let server = new TestServer({ limits }).start();
   for (let n = 0; n < 12; n++) run(server, `run-${n}`);
-  const busy = server.client('busy', 'ann').open('team', headOf(server));
-  server.settle();
-  // While this update is on its way to the log, a reader makes the server copy the rows.
-  busy.bring('team', busy.update('add', { id: 'c', by: 1 }, { lamport: 500 }));
-  server.client('reader', 'late').open('team');
-  // With its low counter, this replica is retired as soon as it writes.
-  const fresh = server.client('fresh', 'robot').open('team');
-  fresh.bring('team', fresh.update('add', { id: 'c', by: 1 }, { lamport: 1 }));
-  server.settle();
-  const csn = fresh.all('transfer')[0]?.csn ?? 0;
-  fresh.say({ kind: 'have', space: spaceOf('team'), csn, hashes: [] });
-  server.settle();
-  const listed = fresh.all('page').filter(({ table }) => table === '').flatMap(({ rows = [] }) => rows.map(([replica]) => replica));
-  expect([csn < headOf(server).csn, listed.includes('busy'), listed.includes('fresh')]).toEqual([true, true, false]);
+  server = server.restarted();
+  const listed = toldBy(server, 'early');
+  // Two tabs of one browser write. With its low counter, the second is retired at once.
+  for (const [name, counter] of [['browser_1', 500], ['browser_2', 1]] as const) {
+    const tab = server.client(name, 'robot').open('team', headOf(server));
+    tab.bring('team', tab.update('add', { id: 'c', by: 1 }, { lamport: counter }));
+    server.settle();
+  }
+  expect(totalIn(server)).toBe(14);
+  // The browser gets the copy from before its updates.
+  expect(toldBy(server, 'browser', 'robot')).toEqual(listed);
 });
 
 it('a client that imports updates of an old replica from a file learns that they are already committed', () => {
