@@ -93,7 +93,7 @@ it('a copy of the rows lists no replica that first wrote after the copy was made
     server.settle();
   }
   expect(totalIn(server)).toBe(14);
-  // The browser gets the copy from before its updates.
+  // The browser gets the copy of the rows that was made before its tabs wrote.
   expect(toldBy(server, 'browser', 'robot')).toEqual(listed);
 });
 

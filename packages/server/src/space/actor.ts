@@ -529,8 +529,8 @@ export class SpaceActor {
   }
 
   /**
-   * Returns what the server knows about retired replicas, which the copy of the rows `of` does not
-   * list. By default, about all of them.
+   * Returns what the server knows about retired replicas; by default, about all of them. A copy of
+   * the rows lists only active replicas, so these lines are sent with the copy `of`.
    */
   retiredLines(of: StateSnapshot, replicas?: Iterable<ReplicaId>): readonly LedgerLine[] {
     return this.#ledger.retiredLines(of.replicaCount, replicas);

@@ -16,7 +16,7 @@ import type { SpaceHead } from './state-store.js';
 export interface StateSnapshot {
   readonly head: SpaceHead;
   readonly ledger: readonly LedgerLine[];
-  /** How many replicas had written. `ledger` lists only the active ones. */
+  /** The number of all replicas that had written when this copy was made, retired ones included. */
   readonly replicaCount: number;
   readonly tables: Tables;
   /**

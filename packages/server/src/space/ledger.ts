@@ -18,7 +18,7 @@ import { ANY_USER } from './erasure.js';
 import { LIFTER } from './lift.js';
 
 interface Line {
-  /** How many lines there were before this one was added. */
+  /** The position of this line in the order in which lines were added, from 0. */
   readonly place: number;
   user: string | null;
   // The number of the last update that was executed, and of the last one that is in the log of a
@@ -211,8 +211,9 @@ export class Ledger {
 
   /**
    * Returns the lines of those of the given replicas that are retired. By default, of all retired
-   * replicas. `size`: the size of the ledger when the rows were copied to which these lines are
-   * added. Replicas that first wrote after that are left out, because the rows lack their updates.
+   * replicas. The lines are sent with a copy of the rows, and `size` is the size of the ledger at
+   * the time of that copy. Replicas that first wrote later are left out, because the copy lacks
+   * their updates.
    */
   retiredLines(size: number, replicas: Iterable<ReplicaId> = this.#lines.keys()): LedgerLine[] {
     return [...replicas].flatMap((replica) => {

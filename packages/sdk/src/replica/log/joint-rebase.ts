@@ -62,7 +62,7 @@ export class JointRebase extends Rebase {
       // What the update has written in its own space stays until its commit arrives there, too.
       part.whole.isDecided = true;
       this.dropPart(part);
-      // The log may have had the update twice: under its first id, and under a new one.
+      // The update may be in the log twice, under its first id and a new one. Remove both.
       for (const twin of this.#own.joint.log.parts) {
         if (twin.dueCsn === entry.csn) this.dropPart(twin);
       }

@@ -56,7 +56,7 @@ export class Settler<A extends AppDefinition> {
    * outcome. Such an update arrives again later, or we hear that it is committed.
    */
   readonly #parted = new Map<string, UpdateReceipt>();
-  /** For each replica, the highest number of an update that was dropped. */
+  /** For each replica, the highest sequence number among the updates that `drop` has removed. */
   readonly #dropped = new Map<ReplicaId, number>();
 
   constructor(state: SpaceState<A>, owner: SettlerOwner) {
@@ -66,8 +66,9 @@ export class Settler<A extends AppDefinition> {
 
   /**
    * Adds commits to the committed rows. They must follow the last commit without a gap, and must
-   * have been checked (reception.ts). Returns true if a copy of this replica has sent an own update
-   * under a new id. That leaves a gap in our numbers.
+   * have been checked (reception.ts). Returns true if a copy of this replica has had one of our
+   * updates committed under a new id. Our later updates then need new ids, too, because the server
+   * would wait for ever for the old one.
    */
   commit(history: string, entries: readonly CommitEntry[]): boolean {
     const state = this.#state;
@@ -212,7 +213,8 @@ export class Settler<A extends AppDefinition> {
     for (const entry of replayAll(ground)) this.#owner.changed(entry);
     this.#owner.replaced();
     rerunOthers?.(this.change);
-    // A peer may have brought updates that we lost before they were saved.
+    // The server may have commits under sequence numbers that we would use next: a peer brought it
+    // updates that our store has lost.
     if (state.isKeeper && state.nextSeq <= state.ledger.seqOf(state.replica)) return true;
     return state.firstOwns().some(({ update: { id } }) =>
       state.isOnlyOurs(id.replica) && id.seq <= state.ledger.seqOf(id.replica));

@@ -536,7 +536,7 @@ test('we notice that a copy has sent our update again, even if earlier own commi
 test('we do not use a number again that the committed rows show as used', () => {
   const one = open();
   const primary = new Primary(shelfApp, 'h', { user: () => 'ann' });
-  // A peer has brought this update to the server. We lost it before it was saved.
+  // A peer has brought this update of ours to the server, but our own store does not have it.
   primary.receive([foreign(['me', 1, 1], ['put', item('1', 'a')])]);
   while (primary.commit(0));
   one.space.receiveBase(primary.base());
