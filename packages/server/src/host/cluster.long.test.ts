@@ -382,7 +382,8 @@ test('the metrics describe the whole cluster, and a server that is down does not
     const ready = await fetch(`${leader.http}/readyz`);
     return [ready.status, await ready.json()];
   }, WAIT).toMatchObject([503, { ready: false, state: 'ready', reason: 'no-leader' }]);
-  expect(await scrape()).toContain('oxbow_ready 0');
+  // For up to a second, the server repeats the metrics that it has computed before.
+  await expect.poll(scrape, WAIT).toContain('oxbow_ready 0');
 });
 
 test('a single server can be extended to three while it serves clients', async () => {
