@@ -6,6 +6,7 @@ import { mustBeApp } from '../model/index.js';
 import type { AppDefinition, NewGuard } from '../model/index.js';
 import { reportOnConsole } from '../drivers/console-report.js';
 import { onNetworkHint } from '../drivers/page/network-hints.js';
+import { mustHaveBuiltIns } from '../drivers/platform.js';
 import { systemClock } from '../drivers/system-clock.js';
 import { systemEntropy } from '../drivers/system-entropy.js';
 import type { Storage } from '../drivers/storage/storage.js';
@@ -14,6 +15,7 @@ import { OxbowError } from '../protocol/index.js';
 import { Closing, type Waiting } from './closing.js';
 import { loadGuard, loadJointSpaces, prefetchRescue, reportStalls } from './on-demand.js';
 import { PageHost } from './page-host.js';
+import { mustBeList, mustBeOptions } from './api/arguments.js';
 import { Replica } from './api/replica.js';
 import type { HostConfig } from './host-config.js';
 import type { Peers } from './peers/peers.js';
@@ -59,9 +61,10 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
 
 /**
  * Opens the replica of this browser profile or process. It can be used at once, also offline, and
- * connects in the background. Errors: `bad-app`, `storage-missing`, `store-in-use`, `store-newer`,
- * `store-damaged`, `store-unavailable` (only if `fallbackToMemory` is false), and the reason of the
- * signal. A replica that opens after the signal was aborted is closed at once.
+ * connects in the background. Errors: `platform-unsupported`, `bad-argument`, `bad-app`,
+ * `storage-missing`, `store-in-use`, `store-newer`, `store-damaged`, `store-unavailable` (only if
+ * `fallbackToMemory` is false), and the reason of the signal. A replica that opens after the signal
+ * was aborted is closed at once.
  *
  * @example
  * const replica = await openReplica({
@@ -74,10 +77,14 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
 export async function openReplica<A extends AppDefinition>(
   options: OpenOptions<A>,
 ): Promise<Replica<A>> {
+  mustHaveBuiltIns();
+  const usage = 'openReplica({ app, storage, sync: [server(url)] })';
+  mustBeOptions(options, usage);
   const { app, storage, sync = [], user, offline, fallbackToMemory, signal } = options;
   const { dev = isDevelopment() } = options;
   const onReport = outdatedOnce(options.onReport ?? reportOnConsole);
   mustBeApp(app);
+  mustBeList(sync, usage);
   // Programs in plain JavaScript may forget this option.
   if (!storage) {
     throw new OxbowError('storage-missing', 'There is no storage. Use indexedDb(name) or memory().');

@@ -83,7 +83,7 @@ export const errors: readonly CodeGroup[] = [
         'Use the indexes that the app declares.',
       ],
       'bad-value': [
-        'A value cannot be sent: it is a function, a regular expression, an instance of a class, cyclic, nested too deeply, or has the property `__proto__`.',
+        'A value cannot be sent: it is a function, a regular expression, an instance of a class, cyclic, nested too deeply, or has the property `__proto__`. The message names the field and the class.',
         'Use plain data, `Date`, `Map`, `Set` and `BigInt`. Send everything else as text.',
       ],
       'value-too-large': [
@@ -124,6 +124,10 @@ export const errors: readonly CodeGroup[] = [
     title: 'Calls of a replica or a space',
     intro: '`mutate`, `receipt.undo`, `conflict.retry`, `live`, `replica.open` and `replica.close` throw these codes or reject with them.',
     codes: {
+      'bad-argument': [
+        'A call of the SDK got an argument of the wrong type, such as one name where `replica.read` takes a list of names. Nothing was done.',
+        'Write the call as the message shows it.',
+      ],
       'args-invalid': [
         'The arguments do not fit the schema of the mutation. Nothing was written.',
         'Pass arguments that fit. The message lists what does not.',
@@ -217,6 +221,10 @@ export const errors: readonly CodeGroup[] = [
       'storage-missing': [
         '`openReplica` was called without `storage`.',
         'Pass `indexedDb(name)`, `memory()`, or `file(path)` from `@oxbow/sdk/node`.',
+      ],
+      'platform-unsupported': [
+        'The browser or JavaScript runtime lacks a built-in that Oxbow needs, such as `crypto` or `Array.prototype.toSorted`. The message names each one. The store was not touched.',
+        'Use [a newer browser](browsers.md), or load a polyfill before Oxbow.',
       ],
       'store-unavailable': [
         'No store can be opened or deleted here. IndexedDB or Web Locks are blocked or missing, `lmdb` is not installed, or the folder cannot be written.',

@@ -9,6 +9,7 @@ import type { PastOptions, Waiting } from '../closing.js';
 import { askPast } from '../../replica/links/past-questions.js';
 import type { ReplicaMachine } from '../../replica/machine.js';
 import type { RescueParts } from '../rescue/rescue.js';
+import { mustBeFunction, mustBeList, mustBeOptions } from './arguments.js';
 import { readTogether, type ReadParts } from './moment.js';
 import { readPast } from './past.js';
 import {
@@ -34,6 +35,10 @@ export async function read<A extends AppDefinition, R>(
   insides: ReplicaInsides<A>, names: readonly string[], fn: (tx: SpacesTx<ReadTx<A>>) => R,
   options: PastOptions = {},
 ): Promise<R> {
+  const usage = "replica.read(['a', 'b'], (tx) => …, { timeoutMs })";
+  mustBeList(names, usage);
+  mustBeFunction(fn, usage);
+  mustBeOptions(options, usage);
   const parts = await openAll(insides, names, options);
   if (options.at === undefined) return readTogether(parts, options, fn);
   const { page } = insides;
@@ -49,7 +54,11 @@ export async function transact<A extends AppDefinition, R>(
   insides: ReplicaInsides<A>, names: readonly string[], options: TransactOptions,
   fn: (tx: SpacesTx<Tx<A>>) => R,
 ): Promise<Transacted<Exclude<R, Rejection>>> {
+  const usage = "replica.transact(['a', 'b'], { id }, (tx) => …)";
+  mustBeList(names, usage);
+  mustBeOptions(options, usage);
   mustBeTransactId(options.id);
+  mustBeFunction(fn, usage);
   const { app, user } = insides;
   // The first space remembers the id, so it must not depend on the order of the names.
   const parts = await openAll(insides, [...names].sort(), options);

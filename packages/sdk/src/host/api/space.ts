@@ -11,6 +11,7 @@ import type {
   PendingUpdate as HeldUpdate, QueryOptions, SpaceReplica, ViewOptions,
 } from '../../replica/space/space.js';
 import type { Closing, ReadOptions } from '../closing.js';
+import { mustBeFunction, mustBeOptions } from './arguments.js';
 import { Conflict, type ConflictOf } from './conflict.js';
 import type { SpaceHealth } from './health.js';
 import { loadBundles } from '../on-demand.js';
@@ -106,6 +107,7 @@ export class Space<A extends AppDefinition> {
    * `fn` are thrown again. Errors: `query-in-query`.
    */
   query<R>(fn: (tx: ReadTx<A>) => R, options?: QueryOptions): R {
+    mustBeFunction(fn, 'space.query((tx) => …)');
     return this.#parts.replica.query(fn, options);
   }
 
@@ -119,7 +121,10 @@ export class Space<A extends AppDefinition> {
    * @example
    * const isFree = await team.read((tx) => !tx.booking.has('b1'), { timeoutMs: 2_000 });
    */
-  read<R>(fn: (tx: ReadTx<A>) => R, options: ReadOptions = {}): Promise<R> {
+  async read<R>(fn: (tx: ReadTx<A>) => R, options: ReadOptions = {}): Promise<R> {
+    const usage = 'space.read((tx) => …, { timeoutMs })';
+    mustBeFunction(fn, usage);
+    mustBeOptions(options, usage);
     const { timeoutMs = 5_000 } = options;
     const { closing, clock, whenCurrent } = this.#parts;
     return closing.race<R>((resolve, reject) => {
@@ -147,6 +152,7 @@ export class Space<A extends AppDefinition> {
    * same result object, so sort it with `toSorted`. Errors: `too-many-queries`.
    */
   live<R>(fn: (tx: ReadTx<A>) => R, options?: ViewOptions): LiveQuery<R> {
+    mustBeFunction(fn, 'space.live((tx) => …)');
     return this.#parts.replica.live(fn, options);
   }
 
@@ -208,6 +214,7 @@ export class Space<A extends AppDefinition> {
    * function ends the subscription.
    */
   subscribe(fn: () => void): () => void {
+    mustBeFunction(fn, 'space.subscribe(() => …)');
     return this.#parts.replica.subscribe(fn);
   }
 
