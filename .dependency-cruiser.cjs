@@ -25,7 +25,7 @@ module.exports = {
       name: 'replica-ground-knows-no-room', severity: 'error',
       from: { path: '^packages/sdk/src/replica/(outputs|listeners|backoff|stall)\\.ts$' }, to: { path: '^packages/sdk/src/replica/[^/]+/' },
     },
-    ...serverRooms('drivers', ['process', 'disk', 'state', 'backup', 'tokens', 'peers', 'client-links', 'node-links', 'http']),
+    ...serverRooms('drivers', ['process', 'settings', 'disk', 'state', 'backup', 'tokens', 'peers', 'client-links', 'node-links', 'http']),
     ...serverRooms('host', ['cluster', '.']),
     ...serverRooms('paxos', ['data', 'codec', 'slots', 'following', 'leading', '.']),
     ...serverRooms('space', ['transfer', '.']),

@@ -4,7 +4,7 @@
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { adminTokenOf, mustAdminToken } from '../drivers/http/admin-http.js';
-import { mustRead } from './must-read.js';
+import { readClusterSecret, readSecret } from '../drivers/settings/settings-file.js';
 
 export interface ProofFlags {
   readonly clusterSecretFile?: string | undefined;
@@ -13,10 +13,10 @@ export interface ProofFlags {
 
 /** Errors: `config-invalid`. */
 export function adminToken({ clusterSecretFile, adminTokenFile }: ProofFlags): string {
-  if (adminTokenFile !== undefined) return mustAdminToken(mustRead(adminTokenFile, 'admin token'));
-  if (clusterSecretFile !== undefined) {
-    return adminTokenOf(mustRead(clusterSecretFile, 'cluster secret').trim());
+  if (adminTokenFile !== undefined) {
+    return mustAdminToken(readSecret(adminTokenFile, 'admin token'));
   }
+  if (clusterSecretFile !== undefined) return adminTokenOf(readClusterSecret(clusterSecretFile));
   throw new OxbowError(
     'config-invalid',
     'Cannot prove that you may: give --cluster-secret-file or --admin-token-file, as to serve.',

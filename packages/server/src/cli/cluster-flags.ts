@@ -2,13 +2,12 @@
  * Reads which cluster a server belongs to, from the flags of `oxbow serve`, a configuration file,
  * or both. A flag overrides the file.
  */
-import { dirname, resolve } from 'node:path';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { parseClusterFile, type ClusterFile } from '../cluster/cluster-file.js';
 import { parseLabels } from '../cluster/node-labels.js';
 import { parseNodeList, type NodeList } from '../cluster/node-list.js';
+import { readClusterSecret } from '../drivers/settings/settings-file.js';
 import type { ClusterNodeOptions, ClusterOptions } from '../host/cluster/cluster-options.js';
-import { mustRead } from './must-read.js';
+import { readClusterFile, type ClusterFile } from './cluster-file.js';
 
 export interface ClusterFlags {
   readonly cluster?: string;
@@ -30,7 +29,7 @@ export interface ClusterFlags {
 
 /** Undefined: the node belongs to no cluster. Errors: `config-invalid`. */
 export function clusterOf(flags: ClusterFlags): ClusterOptions | undefined {
-  const file = flags.config === undefined ? {} : fileAt(flags.config);
+  const file = flags.config === undefined ? {} : readClusterFile(flags.config);
   const node = flags.node ?? file.node;
   const list = listOf(flags, file, node);
   if (list === undefined && node === undefined) {
@@ -64,22 +63,6 @@ export function togetherOf(flags: ClusterFlags): readonly string[] {
     'cores of several machines, start several nodes on each of them: see docs/partitions.md.');
 }
 
-/**
- * Reads the configuration file. Paths in it are relative to its folder, wherever the command is
- * run.
- */
-function fileAt(path: string): ClusterFile {
-  const file = parseClusterFile(mustRead(path, 'configuration'));
-  const { secretFile, tls } = file;
-  const beside = (name: string): string => resolve(dirname(path), name);
-  return {
-    ...file,
-    ...(secretFile === undefined ? {} : { secretFile: beside(secretFile) }),
-    ...(tls === undefined
-      ? {} : { tls: { ca: beside(tls.ca), cert: beside(tls.cert), key: beside(tls.key) } }),
-  };
-}
-
 function listOf(
   flags: ClusterFlags, file: ClusterFile, node: string | undefined,
 ): NodeList | undefined {
@@ -103,7 +86,7 @@ function trustOf(flags: ClusterFlags, file: ClusterFile): Pick<ClusterOptions, '
   const given = isWhole ? { ca, cert, key } : undefined;
   const tls = given ?? (flags.clusterSecretFile === undefined ? file.tls : undefined);
   return {
-    ...(secretFile === undefined ? {} : { secret: mustRead(secretFile, 'cluster secret').trim() }),
+    ...(secretFile === undefined ? {} : { secret: readClusterSecret(secretFile) }),
     ...(tls === undefined ? {} : { tls }),
   };
 }

@@ -4,6 +4,7 @@
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { createLogger, logWritten } from '../drivers/process/log.js';
+import { readPem, readSecret } from '../drivers/settings/settings-file.js';
 import { createVerifier, type AuthOptions, type TokenRules } from '../drivers/tokens/auth.js';
 import { createServer, type OxbowServer } from '../host/create-server.js';
 import type { NodeLimits } from '../node/limits.js';
@@ -11,7 +12,6 @@ import { paxosLimits } from '../paxos/data/limits.js';
 import { clusterOf, togetherOf, type ClusterFlags } from './cluster-flags.js';
 import { surviveApp } from './left-behind.js';
 import { loadApp } from './load-app.js';
-import { mustRead } from './must-read.js';
 import type { CommonOptions } from './processes/messages.js';
 import { ProcessTeam } from './processes/team.js';
 
@@ -108,7 +108,7 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     auth,
     ...(flags.origin === undefined ? {} : { origins: flags.origin }),
     ...(flags.adminTokenFile === undefined
-      ? {} : { adminToken: mustRead(flags.adminTokenFile, 'admin token') }),
+      ? {} : { adminToken: readSecret(flags.adminTokenFile, 'admin token') }),
     ...(flags.auditLog === undefined ? {} : { auditLog: flags.auditLog }),
     ...(flags.peers === undefined ? {} : { peers: { file: flags.peers } }),
     behindProxy: flags.behindProxy === true,
@@ -136,10 +136,10 @@ function authOf(flags: ServeFlags): AuthOptions {
   };
   const ways: AuthOptions[] = [];
   if (flags.jwtSecretFile !== undefined) {
-    ways.push({ ...rules, secret: mustRead(flags.jwtSecretFile, 'JWT secret').trim() });
+    ways.push({ ...rules, secret: readSecret(flags.jwtSecretFile, 'JWT secret') });
   }
   if (flags.jwtPublicKey !== undefined) {
-    ways.push({ ...rules, publicKey: mustRead(flags.jwtPublicKey, 'public key') });
+    ways.push({ ...rules, publicKey: readPem(flags.jwtPublicKey, 'public key') });
   }
   if (flags.jwks !== undefined) ways.push({ ...rules, jwks: flags.jwks });
   if (flags.devAuth === true) ways.push({ devAuth: true });

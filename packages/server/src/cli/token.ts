@@ -4,8 +4,8 @@
  */
 import { SignJWT } from 'jose';
 import { isSpaceId, limits, OxbowError } from '@oxbow/sdk/protocol';
+import { readSecret } from '../drivers/settings/settings-file.js';
 import { secretKey } from '../drivers/tokens/auth.js';
-import { mustRead } from './must-read.js';
 
 export interface TokenFlags {
   readonly user: string;
@@ -25,7 +25,7 @@ export interface TokenFlags {
 export async function mintToken(flags: TokenFlags): Promise<string> {
   checkUser(flags.user);
   if (!LIFETIME.test(flags.expires)) throw badTime(flags.expires);
-  const key = secretKey(mustRead(flags.secretFile, 'secret').trim());
+  const key = secretKey(readSecret(flags.secretFile, 'secret'));
   const { space, transact = [] } = flags;
   const all = transact.map((text) => [rightOf(text)[0], 'all'] as const);
   const token = new SignJWT({ spaces: Object.fromEntries([...space.map(rightOf), ...all]) })

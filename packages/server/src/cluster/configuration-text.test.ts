@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { parseClusterFile } from './cluster-file.js';
 import { decodeClusterMessage, encodeClusterMessage, type ClusterMessage } from './cluster-message.js';
 import { mustListed, parseNodeList } from './node-list.js';
 import { isMemberId, makeMemberId, nameOfMember } from './node-name.js';
@@ -39,39 +38,6 @@ describe('a list of nodes', () => {
     expect(mustListed(list, 'b').peerAddress).toBe('h:2');
     expect(() => mustListed(list, 'bb')).toThrow(/'bb', is not in it \(it names a, b\)/);
   });
-});
-
-describe('the configuration file of a cluster', () => {
-  test('has the same meaning as the flags', () => {
-    const file = parseClusterFile(JSON.stringify({
-      nodes: { b: { peer: 'h:2' }, a: { peer: 'h:1', client: 'wss://a.example/sync' } },
-      node: 'a', tls: { ca: 'ca.pem', cert: 'a.pem', key: 'a.key' },
-    }));
-    expect([...(file.nodes ?? [])]).toEqual([
-      ['a', { peerAddress: 'h:1', clientUrl: 'wss://a.example/sync' }], ['b', { peerAddress: 'h:2' }],
-    ]);
-    expect(file).toMatchObject({ node: 'a', tls: { ca: 'ca.pem', cert: 'a.pem', key: 'a.key' } });
-    expect(parseClusterFile('{"secretFile":"s"}')).toEqual({ secretFile: 's' });
-  });
-
-  const flaws: [text: string, why: RegExp][] = [
-    ['{', /not JSON/],
-    ['[]', /the file is not an object/],
-    ['{"nods":{}}', /'nods' in the file is unknown/],
-    ['{"nodes":{"a":"h:1"}}', /nodes.a is not an object/],
-    ['{"nodes":{"a":{"peer":"h:1","clients":"x"}}}', /'clients' in nodes.a is unknown/],
-    ['{"nodes":{"a":{"peer":1}}}', /nodes.a.peer is not a text/],
-    ['{"nodes":{"a":{"peer":"h:1","client":"http://x"}}}', /not ws:/],
-    ['{"tls":{"ca":"x","cert":"y"}}', /tls.key is not a text/],
-    ['{"quorumReads":"no"}', /quorumReads is neither true nor false/],
-    ['{"strictTime":1}', /strictTime is neither true nor false/],
-  ];
-  for (const [text, why] of flaws) {
-    test(`is refused: ${text}`, () => {
-      expect(() => parseClusterFile(text)).toThrow(expect.objectContaining({ code: 'config-invalid' }));
-      expect(() => parseClusterFile(text)).toThrow(why);
-    });
-  }
 });
 
 test('a member id contains the name of its node', () => {

@@ -7,11 +7,11 @@
  * Open connections keep their old ones.
  */
 import { X509Certificate } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
 import { connect as tlsConnect, createServer, createSecureContext, type PeerCertificate, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import type { Server, Socket } from 'node:net';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Logger } from '../process/log.js';
+import { readPem, stampOf } from '../settings/settings-file.js';
 
 export interface NodeTlsFiles {
   /**
@@ -124,12 +124,8 @@ export class NodeCertificates {
 
   #stampNow(): string {
     const { ca, cert, key } = this.#tls.files;
-    return [ca, cert, key].map(changedAtMs).join();
+    return [ca, cert, key].map(stampOf).join();
   }
-}
-
-function changedAtMs(path: string): number {
-  return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }
 
 /**
@@ -148,7 +144,7 @@ function namesIn(
   return subjectaltname.split(', ').flatMap((name) => (name.startsWith('DNS:') ? [name.slice(4)] : []));
 }
 
-type Certificates = SecureContextOptions & { readonly cert: Buffer };
+type Certificates = SecureContextOptions & { readonly cert: string };
 
 const RENEW = 'After that time, no node can connect to this one again. Replace the certificate file: the node loads it without a restart.';
 
@@ -178,10 +174,15 @@ const unusable = (files: NodeTlsFiles, why: string): OxbowError =>
   new OxbowError('config-invalid', `Cannot use this node's certificate '${files.cert}': ${why}`);
 
 function mustRead(files: NodeTlsFiles): Certificates {
+  const options = {
+    ca: readPem(files.ca, 'authority'),
+    cert: readPem(files.cert, 'certificate'),
+    key: readPem(files.key, 'key'),
+  };
+  if (!options.ca.includes('CERTIFICATE-----')) {
+    throw new OxbowError('config-invalid', `Cannot use the authority file '${files.ca}': it has no certificate. Is it the authority's key?`);
+  }
   try {
-    const options = {
-      ca: readFileSync(files.ca), cert: readFileSync(files.cert), key: readFileSync(files.key),
-    };
     // This throws if the key does not belong to the certificate, before another node notices it.
     createSecureContext(options);
     return options;

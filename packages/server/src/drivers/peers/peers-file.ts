@@ -14,13 +14,17 @@
  * The first key signs. The public halves of the others still prove what they signed.
  */
 import { randomBytes } from 'node:crypto';
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import { limits, OxbowError } from '@oxbow/sdk/protocol';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
+import { isReplicaId, limits, OxbowError } from '@oxbow/sdk/protocol';
 import type { Revocation, Revocations } from '@oxbow/sdk/protocol';
 import type { Certifier } from '../../node/certifier.js';
 import type { Logger } from '../process/log.js';
+import { readJson, type Setting } from '../settings/setting.js';
+import { stampOf } from '../settings/settings-file.js';
+import { isUser } from '../tokens/claims.js';
 import { isSigned, replicaOfKey, SigningKey } from './ed25519.js';
 
+const WHAT = 'peers';
 const DAY_MS = 86_400_000;
 const CERTIFICATE_DAYS = 14;
 const CERTIFICATE_DAYS_MAX = 3_650;
@@ -33,7 +37,7 @@ interface Peers {
   readonly certificateMs: number;
   readonly revocations: Revocations;
   /** Names of users. `*`: everybody. */
-  readonly vouchers: ReadonlySet<unknown>;
+  readonly vouchers: ReadonlySet<string>;
 }
 
 /** Errors: `config-invalid`. */
@@ -80,112 +84,90 @@ export function certifierOf(
  * `config-invalid`.
  */
 export function addPeersKey(path: string): string {
-  const text = textOf(path);
-  const fields = text === undefined ? {} : fieldsOf(path, text);
-  const keys = fields['keys'] === undefined ? [] : listOf(path, fields, 'keys');
+  const file = existsSync(path) ? readJson(path, WHAT) : undefined;
+  const keys = file && fieldsOf(file).keys;
+  const present = keys?.given?.list().map(({ value }) => value) ?? [];
+  if (keys && present.length >= limits.serverKeysMax) {
+    throw keys.wrong(`has ${present.length} keys. Remove those whose certificates have ended.`);
+  }
   const secret = randomBytes(32);
   const { publicKey } = new SigningKey(secret);
-  const all = [...keys, { public: publicKey, secret: secret.toString('base64url') }];
-  if (all.length > limits.serverKeysMax) {
-    throw unusable(path, `it has ${keys.length} keys. Remove those whose certificates have ended.`);
-  }
-  const next = { ...fields, keys: all };
+  const next = {
+    ...Object.fromEntries(file?.entries().map(([name, { value }]) => [name, value]) ?? []),
+    keys: [...present, { public: publicKey, secret: secret.toString('base64url') }],
+  };
   writeFileSync(path, `${JSON.stringify(next, undefined, 2)}\n`, { mode: 0o600, flush: true });
   return publicKey;
 }
 
-function stampOf(path: string): string {
-  const { mtimeMs, size } = statSync(path, { throwIfNoEntry: false }) ?? {};
-  return `${mtimeMs} ${size}`;
-}
+const FIELDS = ['keys', 'certificateDays', 'vouchers', 'revoked'] as const;
+
+const fieldsOf = (file: Setting): Readonly<Record<typeof FIELDS[number], Setting>> =>
+  file.fields(...FIELDS);
 
 function readPeers(path: string): Peers {
-  const text = textOf(path);
-  if (text === undefined) {
+  if (!existsSync(path)) {
     throw new OxbowError('config-invalid', `Cannot find '${path}'. Create it with \`oxbow peers-key ${path}\`.`);
   }
-  const fields = fieldsOf(path, text);
-  const keys = listOf(path, fields, 'keys').map((key) => keyOf(path, key));
-  const signing = keys[0]?.signing;
-  if (signing === undefined) throw unusable(path, 'its first key has no `secret`, and that key signs.');
-  if (keys.length > limits.serverKeysMax) throw unusable(path, `it has more than ${limits.serverKeysMax} keys.`);
-  const { certificateDays: days = CERTIFICATE_DAYS } = fields;
+  const { keys, certificateDays, vouchers, revoked } = fieldsOf(readJson(path, WHAT));
+  const { value: days = CERTIFICATE_DAYS } = certificateDays;
   if (typeof days !== 'number' || !(days > 0 && days <= CERTIFICATE_DAYS_MAX)) {
-    throw unusable(path, `\`certificateDays\` must be a number up to ${CERTIFICATE_DAYS_MAX}.`);
-  }
-  const revoked = fields['revoked'] === undefined ? [] : listOf(path, fields, 'revoked');
-  if (revoked.length > limits.revocationsMax) {
-    throw unusable(path, `it revokes more than ${limits.revocationsMax} certificates. Remove entries that are older than all present certificates.`);
-  }
-  const vouchers = fields['vouchers'] === undefined ? [] : listOf(path, fields, 'vouchers');
-  if (vouchers.some((user) => typeof user !== 'string')) {
-    throw unusable(path, 'each entry of `vouchers` must be the name of a user, in quotes.');
+    throw certificateDays.wrong(`must be a number above 0 and up to ${CERTIFICATE_DAYS_MAX}, without quotes.`);
   }
   return {
-    vouchers: new Set(vouchers),
+    certificateMs: Math.trunc(days * DAY_MS),
+    vouchers: new Set(vouchers.given?.list().map((user) => user.text())),
+    revocations: revocationsOf(revoked, Math.trunc(statSync(path).mtimeMs)),
+    ...keysOf(keys),
+  };
+}
+
+function keysOf(listed: Setting): Pick<Peers, 'signing' | 'secret' | 'publicKeys'> {
+  if (!listed.given) throw listed.wrong('is missing. Add a key with `oxbow peers-key`.');
+  const keys = listed.list().map(keyOf);
+  const signing = keys[0]?.signing;
+  if (signing === undefined) throw listed.wrong('has no `secret` in its first key, and that key signs.');
+  if (keys.length > limits.serverKeysMax) throw listed.wrong(`has more than ${limits.serverKeysMax} keys.`);
+  return {
     signing, secret: keys.flatMap((key) => key.signing ?? []),
     publicKeys: keys.map(({ publicKey }) => publicKey),
-    certificateMs: Math.trunc(days * DAY_MS),
-    revocations: {
-      madeAt: Math.trunc(statSync(path).mtimeMs),
-      revoked: revoked.map((one) => revokedOf(path, one)),
-    },
   };
 }
 
 function keyOf(
-  path: string, value: unknown,
+  key: Setting,
 ): { readonly publicKey: string; readonly signing: SigningKey | undefined } {
-  const { public: publicKey, secret } = recordOf(value);
-  if (typeof publicKey !== 'string' || replicaOfKey(publicKey) === undefined) {
-    throw unusable(path, 'a key has no `public` half.');
-  }
-  if (secret === undefined) return { publicKey, signing: undefined };
-  const bytes = Buffer.from(typeof secret === 'string' ? secret : '', 'base64url');
+  const halves = key.fields('public', 'secret');
+  const publicKey = halves.public.text();
+  if (replicaOfKey(publicKey) === undefined) throw halves.public.wrong('is not a key. Copy all its 43 characters.');
+  if (!halves.secret.given) return { publicKey, signing: undefined };
+  const bytes = Buffer.from(halves.secret.text(), 'base64url');
   const signing = bytes.length === 32 ? new SigningKey(bytes) : undefined;
-  if (signing?.publicKey !== publicKey) throw unusable(path, `the halves of key '${publicKey}' do not belong together.`);
+  // The message quotes neither half, because the two may have been swapped.
+  if (signing?.publicKey !== publicKey) throw key.wrong('has halves that do not belong together.');
   return { publicKey, signing };
 }
 
-function revokedOf(path: string, value: unknown): Revocation {
-  const { user, replica, at } = recordOf(value);
-  const before = typeof at === 'string' ? Date.parse(at) : NaN;
-  const isNamed = typeof user === 'string' || typeof replica === 'string';
-  if (!isNamed || Number.isNaN(before)) {
-    throw unusable(path, 'each entry of `revoked` needs a `user` or a `replica`, and the time `at`.');
+/** Refuses what replicas could not read, because they would then drop the whole list. */
+function revocationsOf(listed: Setting, madeAt: number): Revocations {
+  const revocations = { madeAt, revoked: listed.given?.list().map(revocationOf) ?? [] };
+  const isShort = revocations.revoked.length <= limits.revocationsMax
+    && JSON.stringify(revocations).length <= limits.revocationsCharsMax;
+  if (isShort) return revocations;
+  throw listed.wrong(`has more than ${limits.revocationsMax} entries or ${limits.revocationsCharsMax} characters. ` +
+    'Remove entries that are older than all present certificates.');
+}
+
+function revocationOf(entry: Setting): Revocation {
+  const { user, replica, at } = entry.fields('user', 'replica', 'at');
+  if (!user.given && !replica.given) throw entry.wrong('needs a `user` or a `replica`.');
+  if (user.given && (!isUser(user.text()) || user.text().includes('*'))) {
+    throw user.wrong(`is not the name of one user: it has at most ${limits.userCharsMax} characters, none a '*'.`);
   }
+  if (replica.given && !isReplicaId(replica.text())) throw replica.wrong('is not the id of a replica.');
   return {
-    before, ...(typeof user === 'string' && { user }), ...(typeof replica === 'string' && { replica }),
+    before: at.time(),
+    ...(user.given && { user: user.text() }),
+    ...(replica.given && { replica: replica.text() }),
   };
 }
-
-function textOf(path: string): string | undefined {
-  try {
-    return statSync(path, { throwIfNoEntry: false }) && readFileSync(path, 'utf8');
-  } catch (cause) {
-    throw new OxbowError('config-invalid', `Cannot read '${path}'.`, { cause });
-  }
-}
-
-function fieldsOf(path: string, text: string): Readonly<Record<string, unknown>> {
-  try {
-    // Editors on Windows may save the file with a byte order mark.
-    return recordOf(JSON.parse(text.replace(/^\uFEFF/, '')));
-  } catch (cause) {
-    throw new OxbowError('config-invalid', `Cannot use '${path}': it is not JSON.`, { cause });
-  }
-}
-
-const recordOf = (value: unknown): Readonly<Record<string, unknown>> =>
-  (typeof value === 'object' && value !== null ? { ...value } : {});
-
-function listOf(
-  path: string, fields: Readonly<Record<string, unknown>>, name: string,
-): readonly unknown[] {
-  const value = fields[name];
-  if (!Array.isArray(value)) throw unusable(path, `\`${name}\` is not a list.`);
-  return value;
-}
-
-const unusable = (path: string, why: string): OxbowError =>
-  new OxbowError('config-invalid', `Cannot use '${path}': ${why}`);

@@ -216,6 +216,7 @@ function keySet(source: string | URL, logger: Logger): JWTVerifyGetKey {
     }
     return fileKeys(source, logger);
   } catch (error) {
+    if (error instanceof OxbowError) throw error;
     throw badConfig(`key set '${String(source)}'`, error, 'Give a JWKS file or an https address.');
   }
 }

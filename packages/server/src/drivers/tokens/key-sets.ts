@@ -3,12 +3,13 @@
  * which is read again when it changes, or from a URL. If no newer keys can be loaded, the last good
  * ones stay in use. Otherwise an outage of the token issuer would also stop this server.
  */
-import { readFileSync, statSync } from 'node:fs';
 import {
   createLocalJWKSet, createRemoteJWKSet, errors,
   type JSONWebKeySet, type JWK, type JWTVerifyGetKey,
 } from 'jose';
 import type { Logger } from '../process/log.js';
+import { readJson, type Setting } from '../settings/setting.js';
+import { stampOf } from '../settings/settings-file.js';
 
 /** Thrown if no keys can be loaded now. The token may be valid. */
 export class KeysUnavailable extends Error {}
@@ -27,7 +28,7 @@ const KEPT_MS = 24 * 3_600_000;
 export const RSA_BITS_MIN = 2_048;
 const CURVES = ['P-256', 'P-384', 'P-521', 'Ed25519'];
 
-/** Reads the keys from a file. Throws if it cannot be read, or has no usable key. */
+/** Reads the keys from a file. Errors: `config-invalid`, also if it has no usable key. */
 export function fileKeys(path: string, logger: Logger): JWTVerifyGetKey {
   let stamp = stampOf(path);
   const tell = unusableKeysLog(path, logger);
@@ -48,14 +49,20 @@ export function fileKeys(path: string, logger: Logger): JWTVerifyGetKey {
 }
 
 function readKeys(path: string, tell: (set: JSONWebKeySet) => void): JWTVerifyGetKey {
-  // reason: createLocalJWKSet checks the shape and throws.
-  const set = JSON.parse(readFileSync(path, 'utf8')) as JSONWebKeySet;
-  const keys = createLocalJWKSet(set);
+  // Unknown fields are ignored here, as RFC 7517 §4 and §5 demand: issuers add their own.
+  const listed = readJson(path, 'key set').field('keys');
+  const set: JSONWebKeySet = { keys: listed.list().map(keyOf) };
   tell(set);
   if (set.keys.length > 0 && set.keys.every((key) => whyUnusable(key) !== undefined)) {
-    throw new Error(`none of its keys can check tokens (${whyUnusable(set.keys[0] ?? {}) ?? ''})`);
+    throw listed.wrong(`is of no use: none of its keys can check tokens (${whyUnusable(set.keys[0] ?? {}) ?? ''}).`);
   }
-  return keys;
+  return createLocalJWKSet(set);
+}
+
+function keyOf(key: Setting): JWK {
+  // `whyUnusable` takes this field for a text. `jose` checks the others.
+  key.field('n').given?.text();
+  return Object.fromEntries(key.entries().map(([name, { value }]) => [name, value]));
 }
 
 /**
@@ -85,15 +92,6 @@ function whyUnusable({ kty, use = 'sig', n = '', crv = '' }: JWK): string | unde
   }
   if (kty !== 'EC' && kty !== 'OKP') return `keys of type ${String(kty)} are not supported`;
   return CURVES.includes(crv) ? undefined : `the curve ${crv} is not supported`;
-}
-
-/**
- * A text that changes when the file changes. It contains the size, because a half-written file and
- * the complete one may have the same modification time.
- */
-function stampOf(path: string): string {
-  const { mtimeMs, size } = statSync(path, { throwIfNoEntry: false }) ?? {};
-  return `${mtimeMs} ${size}`;
 }
 
 export function remoteKeys(url: URL, logger: Logger): JWTVerifyGetKey {
