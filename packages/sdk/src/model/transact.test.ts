@@ -120,9 +120,25 @@ describe('the work of one `transact` call', () => {
     const { plan, run } = store();
     const nothing = (): void => undefined;
     expect(run(plan('a', nothing), 10 * DAY + 5)).toBe('applied');
-    expect(run(plan('a', nothing), 17 * DAY + 5)).toBe(ALREADY_RUN);
-    expect(run(plan('b', nothing), 18 * DAY)).toBe('applied');
-    expect(run(plan('a', nothing), 18 * DAY)).toBe('applied');
+    for (let day = 11; day < 20; day++) run(plan(`of day ${day}`, nothing), day * DAY);
+    expect(run(plan('a', nothing), 19 * DAY)).toBe(ALREADY_RUN);
+    expect(run(plan('b', nothing), 20 * DAY)).toBe('applied');
+    expect(run(plan('a', nothing), 20 * DAY)).toBe('applied');
+  });
+
+  it.each([['ahead', 21_000], ['back', 0]])('is not done again after the clock has jumped years %s', (_, wrong) => {
+    const { plan, run } = store();
+    const on = (day: number, id: string) => run(plan(id, () => undefined), day * DAY);
+    const week = [0, 1, 2, 3, 4, 5, 6, 7].map((day) => 20_000 + day);
+    for (const day of week) on(day, `of day ${day}`);
+    expect(on(wrong, 'under the wrong date')).toBe('applied');
+    for (const day of week) expect(on(wrong, `of day ${day}`)).toBe(ALREADY_RUN);
+    expect(on(20_007, 'afterwards')).toBe('applied');
+    for (const id of ['of day 20000', 'under the wrong date']) expect(on(20_007, id)).toBe(ALREADY_RUN);
+
+    // The wrong date does not keep later ids for years either.
+    for (let day = 20_008; day < 20_020; day++) on(day, `of day ${day}`);
+    for (const id of ['afterwards', 'under the wrong date']) expect(on(20_019, id)).toBe('applied');
   });
 
   it('can use only the spaces that the call names, and must be synchronous', () => {

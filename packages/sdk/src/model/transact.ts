@@ -11,39 +11,27 @@
  * arrives late never replaces newer rows.
  *
  * The caller gives each piece of work an id, so that it is done only once even if it is sent twice.
- * The server stores this id in the first space of the call, in a table that no app can name.
+ * The server stores this id in the first space of the call (transacted-ids.ts).
  */
 import { encodeRow, invariant, OxbowError } from '../protocol/index.js';
 import type { KeyText, ReplicaId, Row, SpaceId, Value } from '../protocol/index.js';
 import { lanesOf } from './chance.js';
 import type { AppDefinition, MutationDefinition } from './definition.js';
 import type { Tx } from './inference.js';
-import { keyText, keyValue } from './key.js';
+import { keyValue } from './key.js';
 import type { Part } from './execution.js';
 import { OtherSpaces } from './other-spaces.js';
 import type { SpacesTx } from './query.js';
-import { ALL, PRIMARY } from './reader.js';
 import type { Reader, RangeRead } from './reader.js';
 import { TRANSACT } from './parse-args.js';
 import { reject, Rejection } from './rejection.js';
 import { mustBeDone } from './synchronous.js';
 import { TableAccess } from './table-access.js';
+import { hasRun, remember } from './transacted-ids.js';
 import { Transaction } from './transaction.js';
 import { TxCore, txClass } from './tx.js';
 
-/**
- * Stores the ids of the work that was done. No app can have this table, because names of tables
- * contain no dot.
- */
-export const TRANSACTED_TABLE = '.transacted';
-const DAY_MS = 24 * 60 * 60 * 1000;
-/** An id is remembered until the end of the seventh day after its own. */
-const DAYS = 7;
-/**
- * Each update deletes at most this many old ids. It adds only one, so the table does not grow for
- * ever.
- */
-const DELETED_MAX = 10;
+export { TRANSACTED_TABLE } from './transacted-ids.js';
 
 /**
  * With these codes, the server tells `transact` why it refused. They contain a dot, which no code
@@ -217,7 +205,7 @@ function misfitOf(
 
 function apply(app: AppDefinition, home: Transaction, { id, spaces }: Work): void {
   for (const { space, writes } of spaces) writeRows(app, partIn(home, space), writes);
-  remember(home, id, dayOf(home.callNow().update.at));
+  remember(home, id, home.callNow().update.at);
 }
 
 function partIn(home: Transaction, space: SpaceId): Transaction {
@@ -235,36 +223,6 @@ function writeRows(
     const access = new TableAccess(transaction, shape);
     if (row === null) access.delete(keyValue(key));
     else access.put(row);
-  }
-}
-
-const dayOf = (at: number): number => Math.floor(at / DAY_MS);
-/** Writes the number of a day so that the texts sort like the days. */
-const dayText = (day: number): string => String(day).padStart(6, '0');
-const keyOn = (day: number, id: string): KeyText => keyText(`${dayText(day)}/${id}`);
-
-function hasRun(home: Transaction, id: string): boolean {
-  const today = dayOf(home.callNow().update.at);
-  for (let day = today - DAYS; day <= today; day++) {
-    if (home.reader.row(TRANSACTED_TABLE, keyOn(day, id)) !== undefined) return true;
-  }
-  return false;
-}
-
-/** Stores the id of work that was done, and deletes some ids that are too old. */
-function remember(home: Transaction, id: string, today: number): void {
-  const put = (key: KeyText, row: Row | null): void => {
-    home.stepToWrite();
-    home.addWrite({ table: TRANSACTED_TABLE, key, row }, key.length);
-  };
-  put(keyOn(today, id), {});
-  const old = home.reader.scan(
-    TRANSACTED_TABLE, PRIMARY, { ...ALL, to: keyText(dayText(today - DAYS)) }, false,
-  );
-  for (let i = 0; i < DELETED_MAX; i++) {
-    const hit = old.take();
-    if (hit === undefined) return;
-    put(hit.key, null);
   }
 }
 

@@ -1,0 +1,82 @@
+/**
+ * Remembers the ids of the work that `transact` has done, for at least seven days.
+ *
+ * The date alone must not end an id: if the server's clock jumped a year ahead, all work could be
+ * done again. So the ids are stored in numbered generations, and a new generation begins when work
+ * is done on another date than the last. A jump of any size counts as one day. An id is deleted only
+ * if both its date and the number of later generations say that it is old.
+ */
+import type { KeyText, Row } from '../protocol/index.js';
+import { keyText, keyValue } from './key.js';
+import { ALL, PRIMARY, type Reader } from './reader.js';
+import type { Transaction } from './transaction.js';
+
+/** No app can have this table, because names of tables contain no dot. */
+export const TRANSACTED_TABLE = '.transacted';
+const DAY_MS = 24 * 60 * 60 * 1000;
+/** An id is remembered at least until the end of the seventh day after its own. */
+const DAYS = 7;
+/** The day of the id, the seven after it, and two more for jumps of the clock. */
+const GENERATIONS_KEPT = 1 + DAYS + 2;
+/** The numbers of generations have six digits. This leaves room after any wrong date. */
+const DAY_MAX = 500_000;
+/**
+ * Each update deletes at most this many old ids. It adds only one, so the table does not grow for
+ * ever.
+ */
+const DELETED_MAX = 10;
+
+interface Generation {
+  /** The same as `day`, unless an earlier generation had that number or a higher one. */
+  readonly number: number;
+  /** The date of its ids, in days since 1970. */
+  readonly day: number;
+}
+
+export function hasRun({ reader }: Transaction, id: string): boolean {
+  return generationsIn(reader)
+    .some(({ number }) => reader.row(TRANSACTED_TABLE, keyIn(number, id)) !== undefined);
+}
+
+/** Stores the id of work that was done at this time, and deletes some ids that are too old. */
+export function remember(space: Transaction, id: string, atMs: number): void {
+  const put = (key: KeyText, row: Row | null): void => {
+    space.stepToWrite();
+    space.addWrite({ table: TRANSACTED_TABLE, key, row }, key.length);
+  };
+  const day = Math.min(Math.floor(atMs / DAY_MS), DAY_MAX);
+  const generations = generationsIn(space.reader);
+  const [newest] = generations;
+  if (newest?.day !== day) {
+    generations.unshift({ number: Math.max(day, (newest?.number ?? -1) + 1), day });
+  }
+  const { number = day } = generations[0] ?? {};
+  put(keyIn(number, id), number === day ? {} : { day });
+  const old = generations.slice(GENERATIONS_KEPT).findLast((one) => Math.abs(day - one.day) > DAYS);
+  if (old === undefined) return;
+  const range = { from: startOf(old.number), to: startOf(old.number + 1) };
+  const hits = space.reader.scan(TRANSACTED_TABLE, PRIMARY, range, false);
+  for (let i = 0; i < DELETED_MAX; i++) {
+    const hit = hits.take();
+    if (hit === undefined) return;
+    put(hit.key, null);
+  }
+}
+
+/** The newest comes first. Looks at one row of each. */
+function generationsIn(reader: Reader): Generation[] {
+  const generations: Generation[] = [];
+  for (let range = ALL; ;) {
+    const hit = reader.scan(TRANSACTED_TABLE, PRIMARY, range, true).take();
+    if (hit === undefined) return generations;
+    const number = Number.parseInt(String(keyValue(hit.key)), 10);
+    const { day } = hit.row;
+    generations.push({ number, day: typeof day === 'number' ? day : number });
+    range = { ...ALL, to: startOf(number) };
+  }
+}
+
+/** Writes the number so that the texts sort like the numbers. */
+const textOf = (generation: number): string => String(generation).padStart(6, '0');
+const startOf = (generation: number): KeyText => keyText(textOf(generation));
+const keyIn = (generation: number, id: string): KeyText => keyText(`${textOf(generation)}/${id}`);
