@@ -1,8 +1,8 @@
 /**
  * A cluster of three nodes runs a released build, and an operator updates one node after the other
- * to today's build. During the update, a backend calls `transact` to write to several spaces. An
- * old node could not read such an update in the log, so the call must wait until the last old node
- * is updated. All other updates are committed without waiting.
+ * to today's build. During the update, a backend calls `transact` to write to several spaces. A
+ * node of a0870e5 could not read such an update in the log, so the call must wait until the last of
+ * them is updated. All other updates are committed without waiting.
  */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -82,7 +82,8 @@ test.each(builds)('a cluster of build %s is updated node by node, and writes to 
       for (const space of spaces) tx.in(space).booking.put(row);
     });
     const home = await replica.open('home');
-    await expect.poll(() => home.health.stalled?.code, WAIT).toBe('nodes-outdated');
+    if (name === 'a0870e5') await expect.poll(() => home.health.stalled?.code, WAIT).toBe('nodes-outdated');
+    else await work;
     await bookOne();
     await update(last);
     expect(await work).toMatchObject({ kind: 'applied' });

@@ -7,17 +7,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type * as sdk from '@oxbow/sdk/node';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { adminTokenOf } from '../../packages/server/src/drivers/http/admin-http.js';
 import { GroupStates, partitionsIn } from '../../packages/server/src/drivers/state/group-states.js';
 import { openLmdbStore } from '../../packages/server/src/drivers/state/lmdb-store.js';
-import type { ClusterStatus } from '../../packages/server/src/host/cluster/cluster-status.js';
 import { MAP_SPACE } from '../../packages/server/src/placement/map-space.js';
 import type { StateStore } from '../../packages/server/src/space/state-store.js';
 import type { StateExport } from '../../packages/server/src/space/transfer/state-transfer.js';
 import type { app } from './app.js';
 import { Author } from './author.js';
 import { unpackFolder } from './packed-folder.js';
-import { CLUSTER_SECRET, startCluster, type Servers } from './servers.js';
+import { startCluster, statusOf, type Servers } from './servers.js';
 
 const WAIT = { timeout: 60_000, interval: 100 };
 const SPACES = ['team', ...Array.from({ length: 8 }, (_, i) => `home/${i}`)];
@@ -76,12 +74,6 @@ test.each(data)('$what of build $build is divided into partitions while a client
     expect(digests).toEqual(states[0]?.digests);
   }
 }, 300_000);
-
-async function statusOf({ urls: [url = ''] }: Servers): Promise<ClusterStatus> {
-  const page = new URL('/cluster/status', url.replace('ws:', 'http:'));
-  const answer = await fetch(page, { headers: { authorization: `Bearer ${adminTokenOf(CLUSTER_SECRET)}` } });
-  return await answer.json() as ClusterStatus;
-}
 
 /** The groups that have the spaces, and the digests of all states of a stopped node. */
 async function statesOf(node: string): Promise<{ readonly homes: number[]; readonly digests: string[] }> {

@@ -7,14 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type * as sdk from '@oxbow/sdk/node';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { adminTokenOf } from '../../packages/server/src/drivers/http/admin-http.js';
 import { restoreData } from '../../packages/server/src/drivers/backup/backup-data.js';
-import type { ClusterStatus } from '../../packages/server/src/host/cluster/cluster-status.js';
 import type { app } from './app.js';
 import { Author } from './author.js';
 import { rowsOf } from './contents.js';
 import { committedRows } from './expected.js';
-import { CLUSTER_SECRET, startCluster, type Servers } from './servers.js';
+import { startCluster, statusOf, type Servers } from './servers.js';
 
 type Replica = sdk.Replica<typeof app>;
 
@@ -87,11 +85,4 @@ async function running(starting: Promise<Servers>): Promise<Servers> {
   const servers = await starting;
   started.push(servers);
   return servers;
-}
-
-async function statusOf({ urls: [url = ''] }: Servers): Promise<ClusterStatus> {
-  const headers = { authorization: `Bearer ${adminTokenOf(CLUSTER_SECRET)}` };
-  const answer = await fetch(new URL('/cluster/status', url.replace('ws:', 'http:')), { headers });
-  // reason: the route answers with this type.
-  return await answer.json() as ClusterStatus;
 }

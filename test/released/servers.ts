@@ -1,5 +1,10 @@
-/** Starts servers on this machine with the app of app.ts: one node, or a cluster of three. */
+/**
+ * Starts servers on this machine: one node, or a cluster of three. They have the app of app.ts,
+ * unless `other` names another one.
+ */
 import { join } from 'node:path';
+import { adminTokenOf } from '../../packages/server/src/drivers/http/admin-http.js';
+import type { ClusterStatus } from '../../packages/server/src/host/cluster/cluster-status.js';
 import { createServer, silentLogger, type OxbowServer, type ServerOptions } from '../../packages/server/src/index.js';
 import { freePorts } from '../bench/free-ports.js';
 import { app } from './app.js';
@@ -14,23 +19,32 @@ export interface Servers {
   close(): Promise<void>;
 }
 
+type Other = Partial<Pick<ServerOptions, 'app' | 'limits' | 'logger'>>;
+
 export const startNode = (
-  data: string, limits: ServerOptions['limits'] = {}, peers?: ServerOptions['peers'],
-): Promise<Servers> => started([createServer({ ...START, data, limits, ...(peers && { peers }) })]);
+  data: string, limits: ServerOptions['limits'] = {}, peers?: ServerOptions['peers'], other: Other = {},
+): Promise<Servers> => started([createServer({ ...START, data, limits, ...(peers && { peers }), ...other })]);
 
 /**
  * Starts the nodes of a cluster. `folder` has the data directory of each node, under the node's
  * name. With `isPartitioned`, the nodes share the work.
  */
 export async function startCluster(
-  folder: string, isPartitioned = false, names: readonly string[] = NAMES,
+  folder: string, isPartitioned = false, names: readonly string[] = NAMES, other: Other = {},
 ): Promise<Servers> {
   const ports = await freePorts(names.length);
   const nodes = Object.fromEntries(names.map((name, i) => [name, { peer: `127.0.0.1:${ports[i] ?? 0}` }]));
   return started(names.map((node) => createServer({
-    ...START, data: join(folder, node),
+    ...START, ...other, data: join(folder, node),
     cluster: { node, nodes, secret: CLUSTER_SECRET, ...(isPartitioned ? { partitions: {} } : {}) },
   })));
+}
+
+export async function statusOf({ urls: [url = ''] }: Servers): Promise<ClusterStatus> {
+  const headers = { authorization: `Bearer ${adminTokenOf(CLUSTER_SECRET)}` };
+  const answer = await fetch(new URL('/cluster/status', url.replace('ws:', 'http:')), { headers });
+  // reason: the route answers with this type.
+  return await answer.json() as ClusterStatus;
 }
 
 async function started(all: readonly OxbowServer[]): Promise<Servers> {

@@ -1,7 +1,7 @@
 /**
  * `npm run fixtures` stores sample data of this build, and its client and server programs, in a
- * folder that is named after the commit. Run it on the commit of a release, before a stored format
- * changes. `released.test.ts` then checks that later builds can open the data.
+ * folder that is named after the commit. Run it on the commit of a release, after `npm run build`.
+ * The tests in this folder then check that later builds can open the data.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,16 +10,18 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { file, memory, openReplica, server } from '@oxbow/sdk/node';
 import { backupData } from '../../packages/server/src/drivers/backup/backup-data.js';
+import * as version from '../../packages/server/src/host/version.js';
 import { bundleForPage, findChromium, launchBrowser, servePage } from '../e2e/browser.js';
 import { app } from './app.js';
 import { Author } from './author.js';
 import { packFolder } from './packed-folder.js';
 import type { ReleasedPage } from './released.page.js';
 import { startCluster, startNode } from './servers.js';
+import { writeAccounts } from './write-accounts.js';
 
 declare const releasedPage: ReleasedPage;
 
-const commit = execFileSync('git', ['rev-parse', '--short=7', 'HEAD']).toString().trim();
+const commit = execFileSync('git', ['rev-parse', '--short=8', 'HEAD']).toString().trim();
 const into = join(import.meta.dirname, commit);
 const folder = mkdtempSync(join(tmpdir(), 'oxbow-released-'));
 
@@ -106,17 +108,20 @@ async function writeCluster(): Promise<void> {
 }
 
 /**
- * Bundles the SDK for Node and the app, so that later tests can connect this client to newer
+ * Bundles the SDK for Node and the apps, so that later tests can connect this client to newer
  * servers.
  */
 async function writeClient(): Promise<void> {
   await build({
     stdin: {
-      contents: "export * from '@oxbow/sdk/node';\nexport { app } from './app.ts';\n",
+      contents: [
+        "export * from '@oxbow/sdk/node';", "export { peers } from '@oxbow/sdk/peers';",
+        "export { app } from './app.ts';", "export { accounts } from './accounts-app.ts';",
+      ].join('\n'),
       resolveDir: import.meta.dirname, loader: 'ts',
     },
     outfile: join(into, 'client.mjs'), bundle: true, minify: true, format: 'esm', platform: 'node',
-    conditions: ['oxbow-source'], external: ['ws', 'lmdb'], logLevel: 'error',
+    conditions: ['oxbow-source'], external: ['ws', 'lmdb', 'node-datachannel'], logLevel: 'error',
   });
 }
 
@@ -133,10 +138,13 @@ async function writeServer(): Promise<void> {
     outfile: join(into, 'server.mjs'), bundle: true, minify: true, format: 'esm', platform: 'node',
     conditions: ['oxbow-source'], logLevel: 'error',
     external: Object.keys(dependencies).filter((name) => !name.startsWith('@oxbow/')),
-    // The program reads its version from its package, and finds the package by the path of its own
-    // module. Give it the path that this module has in the repository.
-    define: { 'import.meta.url': 'here' },
-    banner: { js: "const here = new URL('../../../packages/server/dist/host/version.js', import.meta.url).href;" },
+    // The program reads its version from its package, which will have a later one.
+    plugins: [{
+      name: 'fixed-version',
+      setup: ({ onLoad }) => onLoad({ filter: /host\/version\.ts$/ }, () => ({
+        contents: Object.entries(version).map(([name, value]) => `export const ${name} = ${JSON.stringify(value)};`).join('\n'),
+      })),
+    }],
   });
 }
 
@@ -145,6 +153,7 @@ mkdirSync(into, { recursive: true });
 try {
   await writeNode();
   await writeCluster();
+  await writeAccounts(folder, into);
   await writeClient();
   await writeServer();
   process.stdout.write(`${into}\n`);
