@@ -78,6 +78,48 @@ describe('replicas without a server', () => {
     expect(world.commits).toContain('mallory');
   });
 
+  it('take a new connection at once if the old one has died without a word', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    // Some of the new connections win the tie with the dead one, and some lose it.
+    for (let round = 1; round <= 8; round++) {
+      world.connect(ann, bob);
+      ann.add(1);
+      world.settle();
+      expect(bob.total()).toBe(round);
+      expect(ann.peers.list).toMatchObject([{ user: 'bob' }]);
+      bob.vanish();
+    }
+    world.connect(ann, bob);
+    world.pass(45);
+    expect([ann.linkCount, bob.linkCount]).toEqual([1, 1]);
+  });
+
+  it('keep one of two living connections', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    for (let round = 1; round <= 8; round++) {
+      world.connect(ann, bob);
+      ann.add(1);
+      world.settle();
+      expect([ann.linkCount, bob.linkCount, bob.total()]).toEqual([1, 1, round]);
+    }
+  });
+
+  it('are introduced again at once if one of them has lost its end of the connection', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    for (const one of [ann, bob]) {
+      one.peers.prepare(world.server.now);
+      one.online();
+    }
+    world.pass(20);
+    bob.vanish();
+    bob.peers.prepare(world.server.now);
+    world.pass(2);
+    expect(bob.peers.list).toMatchObject([{ user: 'ann' }]);
+  });
+
   it('stay connected if one of them has no space open yet', () => {
     const world = new World();
     const [ann, bob] = [world.member('ann'), world.newcomer('bob')];

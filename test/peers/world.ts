@@ -150,6 +150,14 @@ export class Member extends Device {
     }
   }
 
+  /** Loses its links to other replicas, as a closed tab does. The others do not notice it. */
+  vanish(): void {
+    for (const link of [...this.#ends.keys()]) {
+      this.#ends.delete(link);
+      this.machine.linkClosed(link, 'the tab is closed', this.#world.server.now);
+    }
+  }
+
   unlink(link: LinkId): void {
     this.#tasks.push(() => {
       if (this.#ends.delete(link)) this.machine.linkClosed(link, 'the other end has closed', this.#world.server.now);
@@ -225,6 +233,19 @@ export class World {
     const member = new Member(this, user, keys, address);
     member.isAway = true;
     this.members.push(member);
+    return member;
+  }
+
+  /**
+   * The member starts again without the server. Of its disk it has only what it knew about
+   * certificates and rights in the space 'team'.
+   */
+  restarted({ user, meta: stored }: Member): Member {
+    const member = this.newcomer(user);
+    const meta = [...stored].filter(([key]) => /^team.(head|certificate|forbidden)/.test(key));
+    member.machine.openSpace(spaceOf('team'), { meta, updates: [], entries: [], pages: [] }, this.server.now);
+    member.machine.goOnline(this.server.now);
+    this.pass(3);
     return member;
   }
 

@@ -17,6 +17,8 @@ type View = 'tentative' | 'committed';
 export class Device {
   readonly machine: ReplicaMachine<typeof testApp>;
   readonly reports: OxbowError[] = [];
+  /** What the replica has written to the collection `meta`. */
+  readonly meta = new Map<string, string>();
   readonly #server: TestServer;
   readonly #user: string;
   #toServer: string[] = [];
@@ -151,7 +153,13 @@ export class Device {
       cut: (link) => {
         if (link === this.#link?.here) this.cut();
       },
-      persist: (_ops, token) => this.#writes.push(token),
+      persist: (ops, token) => {
+        for (const op of ops.filter(({ collection }) => collection === 'meta')) {
+          if (op.kind === 'put') this.meta.set(op.key, op.value);
+          else this.meta.delete(op.key);
+        }
+        this.#writes.push(token);
+      },
       wakeAt: (atMs) => { this.#wakeAtMs = atMs; },
       endTurnSoon: () => { this.#isTurnAsked = true; },
       unsettled: () => undefined,

@@ -83,6 +83,11 @@ export class Certificates {
     saveLater(open, [...this.#commonRecords(open.space), ...all]);
   }
 
+  /** Stores the server's keys and its revocations with the space. */
+  saveCommon(open: OpenSpace): void {
+    saveLater(open, this.#commonRecords(open.space));
+  }
+
   #commonRecords(space: SpaceId): PersistOp[] {
     const ops = [putRecord(certificateKey(space, SERVER), this.serverKeys)];
     if (this.#revoked) ops.push(putRecord(certificateKey(space, REVOKED), this.#revoked.signed));
@@ -95,8 +100,8 @@ export class Certificates {
   }
 
   /**
-   * The signature must have been checked. It is stored with the next certificate. Returns true if
-   * the list is newer than the one that we had. Errors: `bad-message`.
+   * The signature must have been checked. Returns true if the list is newer than the one that we
+   * had. Errors: `bad-message`.
    */
   revoke(signed: Signed): boolean {
     const list = decodeRevocations(signed.text);

@@ -73,8 +73,9 @@ export class HandingOver {
       throw new OxbowError('user-unknown', 'Cannot hand over updates without the name of their author. Pass `user` to openReplica.');
     }
     const { app, spaces, certificates, signatures } = this.#config;
-    for (const [space, { open }] of spaces) {
+    for (const [space, { open, isForbidden }] of spaces) {
       if (certificates.ownOf(open) !== undefined || open.replica.profile !== replica) continue;
+      if (isForbidden) continue;
       this.#asked.set(space, user);
       signatures.sign(replica, [signableConsent({ app, space, replica, user })], ([signature = '']) => {
         this.#end.say({ kind: 'hand-over', space, user, signature });
@@ -130,8 +131,8 @@ export class HandingOver {
   get #open(): readonly { readonly request: HandOver; readonly own: Certified }[] {
     const { spaces, certificates } = this.#config;
     return [...this.#requests.values()].flatMap((request) => {
-      const open = spaces.get(request.space)?.open;
-      const own = open && certificates.ownOf(open);
+      const signed = spaces.get(request.space);
+      const own = signed?.isForbidden === false ? certificates.ownOf(signed.open) : undefined;
       return own === undefined || this.#end.memberOf(request.space) ? [] : { request, own };
     });
   }

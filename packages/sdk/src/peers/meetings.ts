@@ -178,7 +178,8 @@ export class Meetings {
       return;
     }
     // If both sides have begun, the lower id goes on with its own description.
-    if (this.#config.linked().has(from) || (known?.isOurs === true && to < from)) return;
+    if (known?.isOurs === true && to < from) return;
+    // We may have a connection with that replica. It would not ask if its end were still there.
     if (known !== undefined) this.#abandon(known);
     if (this.#hasRoom) this.#begin({ with: from, space, introducer, isOurs: false }, text, now);
   }

@@ -29,6 +29,11 @@ export class PeerEnd {
   heardMs: number;
   /** The other side has lost the server. */
   isAlone = false;
+  /**
+   * Newer links to the same replica. They are not needed if this one is still alive, so they end
+   * when the next frame arrives here.
+   */
+  readonly spares = new Set<PeerEnd>();
   readonly signals = new SignalBudget();
   /** Frames in the order of their arrival. */
   readonly #inbox: string[] = [];

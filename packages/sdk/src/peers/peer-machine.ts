@@ -62,7 +62,8 @@ export interface PeerMachineConfig<A extends AppDefinition> {
  *
  * - `no-introducer`: no other replica has a fixed address. Two people must connect their devices.
  * - `no-answer`: the replica at the fixed address does not answer.
- * - `revoked`: the operator has revoked the certificate of this replica.
+ * - `revoked`: the operator has revoked the certificate of this replica, or the server has refused
+ *   all of its spaces.
  */
 export type WhyAlone = 'no-introducer' | 'no-answer' | 'revoked';
 
@@ -125,6 +126,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       linked: () => new Set([...this.#ends.values()].flatMap((end) =>
         (end.isMember ? [profileOf(end.guest.replica)] : []))),
       isMember: (space, replica) => {
+        if (this.#isForbidden(space)) return false;
         const { certificate } = this.#certificates.of(space, replica) ?? {};
         return certificate === undefined || !this.#certificates.isRevoked(certificate);
       },
@@ -142,7 +144,11 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         for (const end of this.#ends.values()) this.#sayMembers(end);
         machine.onHealth();
       },
-      revoked: (list) => this.#revoke(list),
+      forbidden: (space) => this.#forbid(space),
+      revoked: (list) => {
+        // The server's keys may have changed, too.
+        if (!this.#revoke(list)) this.#saveRevocations();
+      },
       changed: (space) => { for (const { peer } of this.#ends.values()) peer?.changed(space); },
     });
     invariant(machine.spaces.size === 0, 'a replica is extended before it opens spaces');
@@ -150,14 +156,17 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   }
 
   get list(): readonly PeerStatus[] {
-    return [...this.#ends.values()].filter(({ isProved }) => isProved).map((end) => {
+    const isListed = ({ isProved, spares }: PeerEnd): boolean =>
+      isProved && ![...spares].some(({ guest }) => this.#ends.has(guest.link));
+    return [...this.#ends.values()].filter(isListed).map((end) => {
       const members = [...this.#spaces.keys()].flatMap((space) => end.memberOf(space) ?? []);
       const talks = this.#isNeeded(end) ? this.#memberTalks(end) : [];
       const { request: asks, stage: handOver } = this.#handOverOf(end);
       return {
         replica: end.guest.replica,
         user: this.#certificates.serverKeys.length > 0 ? members[0]?.user : undefined,
-        spaces: members.map(({ space }) => space),
+        spaces: members.map(({ space }) => space)
+          .filter((space) => !this.#isForbidden(space) && end.claims(space)),
         why: talks.flatMap(({ why }) => why ?? [])[0], asks, handOver,
       };
     });
@@ -178,6 +187,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (!isWanted || [...this.#ends.values()].some(({ isMember }) => isMember)) return undefined;
     const own = [...this.#spaces.keys()].flatMap((space) => this.#ownCertificate(space) ?? []);
     if (own.some(({ certificate }) => this.#certificates.isRevoked(certificate))) return 'revoked';
+    const isRefused = [...this.#spaces.values()].some(({ isForbidden }) => isForbidden);
+    if (isRefused && own.length === 0) return 'revoked';
     const fixed = this.#fixed;
     if (fixed.length === 0) return 'no-introducer';
     return this.#meetings.hasMissed(fixed) ? 'no-answer' : undefined;
@@ -391,6 +402,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const end = this.#ends.get(link);
     if (end !== undefined) {
       end.heardMs = this.#machine.now;
+      this.#cutSpares(end);
       if (end.arrived(text)) this.#read(end);
       else end.guest.cut('too much was sent at once');
       return true;
@@ -579,24 +591,33 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   /**
    * Two connections between the same replicas can open at the same time. Both sides keep the same
-   * one. Returns false if this one was ended. Only a certificate shows that both lead to the same
+   * one. But the older one may be dead, for example because the other page was loaded anew. So it
+   * wins only when it has answered a ping. Only a certificate shows that both lead to the same
    * replica. Otherwise a stranger could end the connections of others.
    */
-  #isOnly(end: PeerEnd): boolean {
+  #keepOne(end: PeerEnd): void {
     const replica = profileOf(end.guest.replica);
     for (const other of this.#ends.values()) {
       if (other === end || !other.isMember || !other.isLiveAs(replica)) continue;
-      const worse = other.tag < end.tag ? end : other;
-      worse.guest.cut('there is another connection');
-      if (worse === end) return false;
+      if (other.tag < end.tag) {
+        other.spares.add(end);
+        other.guest.send({ kind: 'ping' });
+      } else other.guest.cut(SECOND_LINK);
     }
-    return true;
   }
 
-  /** Undefined: the space is not open here. */
+  /** A frame has arrived, so the link is alive. */
+  #cutSpares({ spares }: PeerEnd): void {
+    for (const spare of spares) {
+      spares.delete(spare);
+      if (this.#ends.has(spare.guest.link)) spare.guest.cut(SECOND_LINK);
+    }
+  }
+
+  /** Undefined: the space is not open here, or the server has refused it. */
   #talk(end: PeerEnd, space: SpaceId): Talk | undefined {
     const signed = this.#spaces.get(space);
-    if (signed === undefined) return undefined;
+    if (signed === undefined || signed.isForbidden) return undefined;
     const ofSpace = this.#talks.get(signed) ?? new WeakMap<PeerEnd, Talk>();
     const talk = ofSpace.get(end) ?? new Talk(this.#talkParts, end, signed);
     this.#talks.set(signed, ofSpace.set(end, talk));
@@ -679,7 +700,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   #onMember(end: PeerEnd, certificate: Certificate): void {
     if (!end.noteCertificate(certificate)) return;
     if (this.#certificates.isRevoked(certificate)) return end.guest.cut(REVOKED);
-    if (!this.#isOnly(end)) return;
+    this.#keepOne(end);
     this.#meetings.met(profileOf(end.guest.replica));
     this.#machine.onHealth();
     this.#maybeJoin(end, certificate.space);
@@ -689,16 +710,39 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   /**
    * Ends the connections to replicas whose certificates were revoked, and tells the others. What
    * such a replica has written is still accepted from others, because honest updates may build on
-   * it. The server decides about it.
+   * it. The server decides about it. Returns false if the list is not new.
    */
-  #revoke(list: Signed): void {
-    if (!this.#certificates.revoke(list)) return;
+  #revoke(list: Signed): boolean {
+    if (!this.#certificates.revoke(list)) return false;
+    this.#saveRevocations();
     this.#machine.onHealth();
     for (const end of [...this.#ends.values()]) {
       if (end.isProved) end.say({ kind: 'revocations', ...list });
       const isRevoked = end.certificates.some((one) => this.#certificates.isRevoked(one));
       if (isRevoked) end.guest.cut(REVOKED);
     }
+    return true;
+  }
+
+  #saveRevocations(): void {
+    for (const { open } of this.#spaces.values()) this.#certificates.saveCommon(open);
+  }
+
+  /** The server has refused the space. Links that have no other purpose end. */
+  #forbid(space: SpaceId): void {
+    if (this.#isForbidden(space)) return;
+    this.#spaces.get(space)?.setForbidden(true);
+    for (const end of [...this.#ends.values()]) {
+      end.peer?.leave(space);
+      const hasOthers = end.certificates.some((one) => !this.#isForbidden(one.space));
+      if (end.isMember && !hasOthers) end.guest.cut('the server has refused the space');
+      else this.#sayMembers(end);
+    }
+    this.#machine.onHealth();
+  }
+
+  #isForbidden(space: SpaceId): boolean {
+    return this.#spaces.get(space)?.isForbidden === true;
   }
 
   // ---- introductions
@@ -747,6 +791,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   /** `end`: also accept a certificate that the other side of this link has made for us. */
   #ownCertificate(space: SpaceId, end?: PeerEnd): Certified | undefined {
     const open = this.#machine.spaces.get(space);
+    if (this.#isForbidden(space)) return undefined;
     const vouched = end && this.#handOvers.get(end)?.vouched.get(space);
     return open && (this.#certificates.ownOf(open) ?? vouched);
   }
@@ -794,3 +839,4 @@ const UNSIGNED: ReadonlySet<Message['kind']> =
   new Set(['updates', 'commits', 'transfer', 'page', 'transferred']);
 
 const REVOKED = 'the certificate is revoked';
+const SECOND_LINK = 'there is another connection';

@@ -36,6 +36,8 @@ export interface ServerLinksConfig<A extends AppDefinition> {
   readonly meetings: Meetings;
   /** The server has certified us in that space. */
   readonly certified: () => void;
+  /** The server has said that our user may not read that space. */
+  readonly forbidden: (space: SpaceId) => void;
   /** The server has sent its list of revoked certificates. */
   readonly revoked: (list: Signed) => void;
   /** Called when other replicas may get more updates or commits of that space from us. */
@@ -136,9 +138,10 @@ export class ServerLinks<A extends AppDefinition> {
     try {
       if (isPeerFrame(text)) return this.#onMessage(link, decodePeerMessage(text));
       const message = text.startsWith('{"kind":"fail"') ? decodeMessage(text) : undefined;
-      if (message?.kind === 'fail' && message.code === 'context-missing' && message.space !== undefined) {
-        spaces.get(message.space)?.dropStuck();
-      }
+      if (message?.kind !== 'fail' || message.space === undefined) return undefined;
+      const { code, space, sendingOnly } = message;
+      if (code === 'context-missing') spaces.get(space)?.dropStuck();
+      if (code === 'forbidden' && sendingOnly !== true) this.#config.forbidden(space);
       return undefined;
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
@@ -237,6 +240,7 @@ export class ServerLinks<A extends AppDefinition> {
         const { text, signature } = message;
         const { space } = certificate;
         certificates.keep({ certificate, signed: { text, signature } }, machine.spaces.get(space));
+        spaces.get(space)?.setForbidden(false);
         certified();
         spaces.get(space)?.freeOwnUpdates();
         this.#askSignatures(link, space);
@@ -244,6 +248,7 @@ export class ServerLinks<A extends AppDefinition> {
         return true;
       }
       case 'revocations':
+        certificates.serverKeys = message.keys ?? certificates.serverKeys;
         this.#config.revoked({ text: message.text, signature: message.signature });
         return true;
       case 'refused': {

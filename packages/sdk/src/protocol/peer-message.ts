@@ -57,6 +57,8 @@ export interface CertificateMessage extends Signed {
 /** Whose certificates no longer count. The signature is that of `signableRevocations`. */
 export interface RevocationsMessage extends Signed {
   readonly kind: 'revocations';
+  /** The server's present keys, as in `welcome`. Only a server is believed, because of its link. */
+  readonly keys?: readonly string[] | undefined;
 }
 
 export interface SignedUpdate extends Signed {
@@ -285,7 +287,13 @@ function readPeerMessage(value: unknown): PeerMessage {
     case 'certificate':
       return { kind, ...readSigned(value, limits.certificateCharsMax) };
     case 'revocations':
-      return { kind, ...readSigned(value, limits.revocationsCharsMax) };
+      return {
+        kind, ...readSigned(value, limits.revocationsCharsMax),
+        ...(fields.keys !== undefined && {
+          keys: list(fields.keys, 'keys', limits.serverKeysMax, (key) =>
+            text(key, '', limits.publicKeyCharsMax)),
+        }),
+      };
     case 'signed-updates':
       return {
         kind,

@@ -10,12 +10,12 @@
 import {
   decodeCertificate, decodeUpdate, encodeCertificate, encodeEntry, encodeMessage,
   encodePeerMessage, isOfKey, isRevokedBy, isSeatOf, isSignedUpdate, limits, OxbowError, profileOf,
-  proofOf, signableCertificate, signableCommit, signableKey, signableRevocations, signableUpdate,
-  SignalBudget,
+  proofOf, signableCertificate, signableCommit, signableKey, signableUpdate, SignalBudget,
 } from '@oxbow/sdk/protocol';
 import type {
   Certificate, CertificateMessage, Certify, CommitEntry, FixedAddress, Message, PeerMessage,
-  ReplicaId, Signal, Signatures, Signed, SignedUpdate, SignedUpdates, SpaceId, Update, Updates,
+  ReplicaId, RevocationsMessage, Signal, Signatures, Signed, SignedUpdate, SignedUpdates, SpaceId,
+  Update, Updates,
 } from '@oxbow/sdk/protocol';
 import type { Author } from '../space/actor.js';
 import type { Certifier } from './certifier.js';
@@ -47,6 +47,8 @@ export class CertifiedClient implements Present {
   #key: string | undefined;
   /** When the first of the client's certificates has passed half of its time. */
   #renewAtMs = Infinity;
+  /** The list that the client has got last. */
+  #revocations: RevocationsMessage | undefined;
   /** The ids of which the client has proved that its user owns them. */
   readonly #provedIds = new Set<ReplicaId>();
   /** Certificates that the client has shown, by space and replica. */
@@ -106,9 +108,13 @@ export class CertifiedClient implements Present {
   }
 
   #sendRevocations(): void {
-    const { revocations } = this.#certifier;
-    const text = JSON.stringify(revocations);
-    this.send({ kind: 'revocations', text, signature: this.#certifier.sign(signableRevocations(text)) });
+    const { revocations, turn } = this.#node;
+    const [former, list] = [this.#revocations, revocations.of(this.#certifier, turn.elapsedMs)];
+    if (list === former) return;
+    this.#revocations = list;
+    this.send(list);
+    // Peers refuse the client's certificates as soon as the key that has signed them is removed.
+    if (former !== undefined && former.keys?.[0] !== list.keys?.[0]) this.#renewAtMs = 0;
   }
 
   /** For updates of the client itself. */
@@ -128,11 +134,14 @@ export class CertifiedClient implements Present {
     return isProved ? update : { ...update, formerly: undefined };
   }
 
-  /** Returns true once if the client needs new certificates, because its connection lasts long. */
+  /**
+   * Call it at each tick. Sends the revocations if they have changed. Returns true once if the
+   * client needs new certificates, because its connection lasts long or another key signs.
+   */
   takeRenewal(): boolean {
+    if (this.isCertified) this.#sendRevocations();
     if (this.#node.turn.now < this.#renewAtMs) return false;
     this.#renewAtMs = Infinity;
-    this.#sendRevocations();
     return true;
   }
 

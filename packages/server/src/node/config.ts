@@ -7,6 +7,7 @@ import type { Certifier } from './certifier.js';
 import type { Introductions } from './introductions.js';
 import type { NodeLimits } from './limits.js';
 import type { NodeOutputs } from './outputs.js';
+import type { RevocationList } from './revocation-list.js';
 import type { Tally } from './tally.js';
 import type { Turn } from './turn.js';
 
@@ -63,4 +64,5 @@ export interface NodeParts {
   readonly turn: Turn;
   readonly budgets: NodeBudgets;
   readonly introductions: Introductions;
+  readonly revocations: RevocationList;
 }

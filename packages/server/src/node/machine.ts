@@ -23,6 +23,7 @@ import { Link } from './link.js';
 import type { LinkOwner } from './link.js';
 import type { MapChange } from './map-writer.js';
 import type { Claims, LinkId, NodeOutputs, Refusal } from './outputs.js';
+import { RevocationList } from './revocation-list.js';
 import { loggedRights, RightsMemory } from './rights-memory.js';
 import { Shares } from './shares.js';
 import { Tally } from './tally.js';
@@ -80,6 +81,7 @@ export class NodeMachine {
     this.#node = {
       config, outputs, tally: new Tally(), turn: new Turn(limits),
       budgets: config.budgets ?? new NodeBudgets(limits), introductions: new Introductions(),
+      revocations: new RevocationList(),
     };
     this.#group = new Group(this.#node);
     this.#rights = new RightsMemory(limits.rememberedRightsMax);

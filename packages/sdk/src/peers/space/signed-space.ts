@@ -8,13 +8,13 @@ import {
   type Certify, type ReplicaId, type SignedUpdate, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/limits.js';
-import { keyProofsKey, type Records } from '../../replica/disk/store-keys.js';
+import { forbiddenKey, keyProofsKey, type Records } from '../../replica/disk/store-keys.js';
 import type { LogEntry } from '../../replica/log/log.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import type { Certificates } from '../certificates.js';
 import { LeftUpdates } from './left-updates.js';
 import { Outbox } from './outbox.js';
-import { putRecord, recordsOf, saveLater } from '../records.js';
+import { deleteRecord, putRecord, recordsOf, saveLater } from '../records.js';
 import { Rivals } from './rivals.js';
 import { SignedCommits } from './signed-commits.js';
 import { SignedUpdates } from './signed-updates.js';
@@ -41,6 +41,7 @@ export class SignedSpace {
   /** Proofs from imported files that our user owns the ids of their updates. */
   keyProofs: readonly Certify[];
   readonly #certificates: Certificates;
+  #isForbidden: boolean;
   /** The space as it was at the last `keepUp`. A transfer of all rows makes a new ledger. */
   #before: Pick<State, 'history' | 'csn' | 'deletedCsn' | 'ledger'>;
   #stores: number;
@@ -59,6 +60,7 @@ export class SignedSpace {
     this.rivals = new Rivals(open, this.updates, meta);
     this.left = new LeftUpdates(open, meta);
     this.keyProofs = recordsOf<Certify[]>(meta, keyProofsKey(open.space))[0]?.[1] ?? [];
+    this.#isForbidden = recordsOf(meta, forbiddenKey(open.space)).length > 0;
     this.#before = this.#now;
     this.#stores = open.stores;
     for (const { own, update: { id } } of this.state.ground.log.entries) {
@@ -68,6 +70,21 @@ export class SignedSpace {
 
   get state(): State {
     return this.open.replica.insides.state;
+  }
+
+  /**
+   * True from when the server has refused the space until it certifies us again. Our certificate
+   * may still be valid, but we do not use the space among peers.
+   */
+  get isForbidden(): boolean {
+    return this.#isForbidden;
+  }
+
+  setForbidden(isForbidden: boolean): void {
+    if (!isForbidden && !this.#isForbidden) return;
+    this.#isForbidden = isForbidden;
+    const key = forbiddenKey(this.open.space);
+    saveLater(this.open, [isForbidden ? putRecord(key, true) : deleteRecord(key)]);
   }
 
   get #now(): Pick<State, 'history' | 'csn' | 'deletedCsn' | 'ledger'> {
@@ -113,6 +130,7 @@ export class SignedSpace {
     this.rivals.saveAll();
     this.left.saveAll();
     this.keepKeyProofs([]);
+    this.setForbidden(this.#isForbidden);
   }
 
   /**

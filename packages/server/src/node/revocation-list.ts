@@ -1,0 +1,26 @@
+/**
+ * The message that tells clients whose certificates and which of the server's keys no longer count.
+ * The operator can change both at any time, and each link asks for the message at each tick. So it
+ * is looked up once per turn, and signed once per change.
+ */
+import { signableRevocations } from '@oxbow/sdk/protocol';
+import type { RevocationsMessage } from '@oxbow/sdk/protocol';
+import type { Certifier } from './certifier.js';
+
+export class RevocationList {
+  #message: RevocationsMessage | undefined;
+  #lookedMs = 0;
+
+  /** Returns the same object until something has changed. */
+  of(certifier: Certifier, elapsedMs: number): RevocationsMessage {
+    const known = this.#message;
+    if (known !== undefined && elapsedMs === this.#lookedMs) return known;
+    this.#lookedMs = elapsedMs;
+    const { revocations, publicKeys: keys } = certifier;
+    const text = JSON.stringify(revocations);
+    if (known?.text === text && known.keys?.join() === keys.join()) return known;
+    const signature = certifier.sign(signableRevocations(text));
+    this.#message = { kind: 'revocations', text, signature, keys: [...keys] };
+    return this.#message;
+  }
+}
