@@ -4,5 +4,5 @@
  */
 export { OtherSpaces } from './other-spaces.js';
 export { TRANSACT } from './parse-args.js';
-export { digestOf, transactApp } from './transact.js';
+export { digestOf, transactApp, TRANSACTED_TABLE } from './transact.js';
 export type { NamedRows } from './transact.js';

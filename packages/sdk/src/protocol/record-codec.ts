@@ -282,6 +282,7 @@ function readBody(fields: Fields, at: string): UpdateBody {
     context: {
       csn: integer(context.csn, `${at}context.csn`),
       vector: vector(context.vector, `${at}context.vector`),
+      ...(context.spaces !== undefined && { spaces: vector(context.spaces, 'spaces', spaceId) }),
     },
     name: name(fields.name, `${at}name`, limits.nameCharsMax),
     version: integer(fields.version, `${at}version`),

@@ -23,6 +23,11 @@ export interface Context {
    * belong to the context.
    */
   readonly vector: VersionVector;
+  /**
+   * For the other spaces that the update names: the last commit that the author had of each, if
+   * any. It shows whether the author knew that such a space was deleted. Commits leave it out.
+   */
+  readonly spaces?: Readonly<Record<SpaceId, number>> | undefined;
 }
 
 /**

@@ -95,6 +95,21 @@ describe('an update over spaces of several groups', () => {
     ]);
   });
 
+  it('is logged as failed only if its mutation throws with the true rows of the other group', () => {
+    const groups = new TestGroups(TWO, {}, { dev: true });
+    const bob = groups.of('home/bob').client('r2', 'bob').open('home/bob');
+    bob.bring('home/bob', bob.update('add', { id: 'c', by: 1 }));
+    const server = groups.of('home/ann');
+    const ann = server.client('r1', 'ann').open('home/ann');
+    const double = (id: string): Update => ann.update('double', { within: 'home/bob', id });
+    ann.bring('home/ann', double('c'), double('missing'));
+    groups.settle();
+    expect(ann.entries('home/ann').map(({ outcome }) => outcome.kind)).toEqual(['applied', 'rejected']);
+    expect(server.logged.filter(({ event }) => event === 'mutation-failed')).toMatchObject([
+      { fields: { error: { message: expect.stringContaining(`no counter 'missing'`) } } },
+    ]);
+  });
+
   it('counts for the quota of its author with everything that it writes', () => {
     const groups = new TestGroups(TWO, { userCharsPerHourMax: 2_000 });
     const ann = groups.of('home/ann').client('r1', 'ann').open('home/ann');

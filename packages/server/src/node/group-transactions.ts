@@ -141,7 +141,7 @@ export class GroupTransactions {
       }),
       isOpen: (space) => this.#parts.spaces.actor(space) !== undefined,
       rowsOf: (space) => actorOf(space).rows,
-      hasRoom: (space, effects) => actorOf(space).isRoomFor(effects),
+      whyNot: (space, effects, made) => actorOf(space).whyNot(effects, made, turn.now),
       completed: (space, effects) => actorOf(space).completed(effects),
       nextCsn: (space) => actorOf(space).nextCsn,
       commitPart: (prepared, timestamp) => {
@@ -252,10 +252,7 @@ export class GroupTransactions {
       for (const space of trial.spaces) this.#opener.open(space);
       return 'opening';
     }
-    const { csn, here, elsewhere: parts, commit } = trial;
-    return {
-      csn, here, elsewhere: parts, commit: (word) => add(actor, commit(word.parts), word, author),
-    };
+    return { ...trial, commit: (word) => add(actor, trial.commit(word.parts), word, author) };
   }
 
   #hasSpace(space: SpaceId): boolean {

@@ -10,6 +10,7 @@
 import { checkLimits, invariant, limits as protocolLimits, OxbowError } from '@oxbow/sdk/protocol';
 import { paxosLimits, TIMESTAMP_ROOM } from '../paxos/data/limits.js';
 import type { PaxosLimits } from '../paxos/data/limits.js';
+import { ROWS_SHARE } from '../space/space-size.js';
 
 const KI = 1024;
 const MI = 1024 * KI;
@@ -65,8 +66,8 @@ export interface NodeLimits {
    */
   readonly spacesBytesMax: number;
   /**
-   * An update that would make a space take more memory than this is rejected with `space-full`. The
-   * limit is below `spaceBytesMax`, so that a full space can still be opened.
+   * An update that would make the app's rows in a space take more memory than this is rejected with
+   * `space-full`. The limit is below `spaceBytesMax`, so that a full space can still be opened.
    */
   readonly spaceFullBytes: number;
   /**
@@ -215,7 +216,8 @@ export function roomForSpaces(
   const free = Math.max(0, processBytes - PROCESS_BYTES);
   const spacesBytesMax = Math.max(SPACES_BYTES_MIN, Math.floor(free * 0.6));
   const spaceBytesMax = Math.floor(spacesBytesMax * 0.75);
-  return { spacesBytesMax, spaceBytesMax, spaceFullBytes: Math.floor(spaceBytesMax * 0.8) };
+  const spaceFullBytes = Math.floor(spaceBytesMax * ROWS_SHARE);
+  return { spacesBytesMax, spaceBytesMax, spaceFullBytes };
 }
 
 /**

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { MAP_SPACE } from '../placement/map-space.js';
+import type { NodeLimits } from './limits.js';
 import { spaceOf, TestServer } from './testing/test-server.js';
 
 const invite = (id: string, ...people: string[]) => ({ id, people, hour: 9 });
@@ -156,5 +157,29 @@ describe('an update that writes to several spaces', () => {
     server.settle();
     const bob = server.restarted().client('r2', 'bob').open(spaceOf('home/bob'));
     expect(bob.entries('home/bob')).toMatchObject([{ of: { space: 'home/ann', csn: 1 } }]);
+  });
+});
+
+describe('the ids of `transact`', () => {
+  /** Changes one row by as many calls of `transact`, and returns their outcomes. */
+  function outcomesOf(calls: number, limits: Partial<NodeLimits>) {
+    const server = new TestServer({ limits }).start();
+    const robot = server.client('r1', 'robot', { spaces: { '*': 'all' } }).open('shop');
+    for (let total = 0; total < calls; total++) {
+      const part = { space: 'shop', keys: [], ranges: [], digest: '', writes: [['counter', 'c', { id: 'c', total }]] };
+      robot.bring('shop', robot.update('.transact', { id: `t${total}`, app: 2, isDeclined: false, spaces: [part] }));
+    }
+    server.settle();
+    return robot.entries('shop').map(({ outcome }) => outcome);
+  }
+
+  it('do not count for the quota of a space', () => {
+    expect(outcomesOf(50, { spaceFullBytes: 1_000 })).toEqual(Array(50).fill({ kind: 'applied' }));
+  });
+
+  it('are named in the rejection if the server has no memory for more of them', () => {
+    expect(outcomesOf(50, { spaceFullBytes: 1_000, spaceBytesMax: 5_000 }).at(-1)).toMatchObject({
+      code: 'space-full', detail: { message: expect.stringContaining('ids of `transact`') },
+    });
   });
 });

@@ -18,7 +18,8 @@ import { BATCH_HEAD_CHARS } from '../node/limits.js';
 import { includesWrite } from '../node/rights.js';
 import type { Right } from '../node/rights.js';
 import type { Rejection } from '../transactions/message.js';
-import { ANY_USER, SPACE_DELETED } from './erasure.js';
+import { ANY_USER, isMadeBefore, SPACE_DELETED } from './erasure.js';
+import type { Deletion, Made } from './erasure.js';
 import { GivenSnapshot } from './given-snapshot.js';
 import type { StateSnapshot } from './given-snapshot.js';
 import { KeptLog } from './kept-log.js';
@@ -28,8 +29,9 @@ import { birthEffects, isAhead, LIFT, LIFTER, pieces } from './lift.js';
 import { Outcomes, OUTCOMES } from './outcomes.js';
 import { PART } from './part-entry.js';
 import { Reissued } from './reissued.js';
-import { LEDGER_LINE_BYTES, rowBytes } from './space-size.js';
-import type { Deletion, SpaceHead, StoredSpace } from './state-store.js';
+import { LEDGER_LINE_BYTES, SpaceSize } from './space-size.js';
+import type { SizeBounds } from './space-size.js';
+import type { SpaceHead, StoredSpace } from './state-store.js';
 
 /** The client that sends an update, with its present rights. */
 export interface Author {
@@ -111,6 +113,8 @@ export interface Elsewhere {
   readonly rowsOf: (space: SpaceId) => Reader | undefined;
   /** Set if another group has refused the update for good. */
   readonly rejection?: Rejection | undefined;
+  /** True if the run may lack some of these rows. Then mistakes of the mutation are not reported. */
+  readonly isUnwatched?: boolean;
 }
 
 /** An update that has run and has changed nothing yet. */
@@ -120,6 +124,8 @@ export interface Trial {
   /** The spaces of this group that it has used, with its own. */
   readonly here: readonly SpaceId[];
   readonly elsewhere: ReadonlyMap<SpaceId, PartElsewhere>;
+  /** What a space of another group must know to tell whether it was deleted after the update. */
+  readonly madeFor: (space: SpaceId) => Made;
   /**
    * Executes the update. None of the spaces in `here` may have changed since it ran. `parts` has
    * the numbers of the commits in other groups.
@@ -127,7 +133,7 @@ export interface Trial {
   commit(parts: Parts): Executed;
 }
 
-export interface ActorBounds extends KeptLogBounds {
+export interface ActorBounds extends KeptLogBounds, SizeBounds {
   readonly replicasPerSpaceMax: number;
   readonly replicasPerUserMax: number;
   /**
@@ -135,14 +141,8 @@ export interface ActorBounds extends KeptLogBounds {
    * are active (ledger.ts).
    */
   readonly replicasActiveMax: number;
-  readonly spaceBytesMax: number;
   /** The size of one commit that the server makes itself. */
   readonly liftCharsMax: number;
-  /**
-   * The memory that the rows may take. An update that would need more is rejected with
-   * `space-full`.
-   */
-  readonly spaceFullBytes: number;
 }
 
 /**
@@ -180,6 +180,8 @@ interface Decision extends Pick<CommitEntry, 'outcome' | 'effects'> {
   readonly parts?: readonly DecidedPart[] | undefined;
   /** If this is set, nothing is decided yet, because these spaces must be opened first. */
   readonly missing?: readonly SpaceId[] | undefined;
+  /** Another space of this group that the update has used, and that was deleted since it was made. */
+  readonly deleted?: SpaceId | undefined;
   /** The other spaces that a `Trial` has used, of this group and of others. */
   readonly here?: readonly SpaceId[] | undefined;
   readonly elsewhere?: Trial['elsewhere'] | undefined;
@@ -210,8 +212,7 @@ export class SpaceActor {
   readonly space: SpaceId;
   readonly #config: ActorConfig;
   readonly #tables: Tables;
-  /** The memory that the rows take, as `rowBytes` counts it. */
-  #rowsBytes = 0;
+  readonly #size: SpaceSize;
   readonly #ledger: Ledger;
   readonly #kept: KeptLog;
   readonly #refusals: Refusals;
@@ -258,7 +259,7 @@ export class SpaceActor {
     });
     this.#tables = new Tables(config.app);
     if (stored !== undefined) fill(this.#tables, stored.rows);
-    for (const { row } of stored?.rows ?? []) this.#rowsBytes += rowBytes(row);
+    this.#size = new SpaceSize(config.limits, this.#tables, stored?.rows ?? []);
     if (isAhead(config.app, this.#tables)) throw ahead(space, config.app.version);
     this.#outcomes = new Outcomes({
       tables: this.#tables, bounds: config.limits, entries, csn: this.#head.csn,
@@ -446,6 +447,32 @@ export class SpaceActor {
     return context.csn > 0 || this.#ledger.isFromBeforeDeletion(id.replica);
   }
 
+  /** Returns what shows when an update of this space was made, for another space that it uses. */
+  #madeFor(space: SpaceId, { context, formerly, needs, at }: Update): Made {
+    const { undoes } = needs ?? {};
+    // An undo brings back rows from before the update that it undoes, so it is as old as that one.
+    if (undoes !== undefined) return { at: this.#commitOf(undoes)?.at ?? 0 };
+    // An update that is sent again under a new id has a new context, and the time of the first.
+    if (formerly !== undefined) return { at };
+    const seen = this.#kept.after(context.csn - 1, 1);
+    return { csn: context.spaces?.[space], at, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
+  }
+
+  #commitOf(id: UpdateId): CommitEntry | undefined {
+    const isIt = ({ id: { replica, seq } }: CommitEntry): boolean =>
+      replica === id.replica && seq === id.seq;
+    return this.#inFlight.findLast(isIt) ?? this.#kept.find(id);
+  }
+
+  /** Why this space rejects an update of another group that writes these rows to it. */
+  whyNot(
+    effects: readonly Effect[], made: Made | undefined, now: number,
+  ): Rejection['why'] | undefined {
+    const deleted = this.#deleted;
+    const isDeleted = deleted !== undefined && made !== undefined && isMadeBefore(deleted, made, now);
+    return isDeleted ? 'deleted' : this.#size.whyFull(effects);
+  }
+
   /**
    * Returns the code with which the update is rejected without running it. Undefined: it must run.
    */
@@ -550,15 +577,15 @@ export class SpaceActor {
    * if an operator has lowered the limit since.
    */
   get fullness(): number {
-    const { spaceFullBytes, replicasPerSpaceMax } = this.#config.limits;
+    const { replicasPerSpaceMax } = this.#config.limits;
     const replicas = Math.max(
       this.#ledger.size / this.#replicasMax, this.#ledger.activeCount / replicasPerSpaceMax);
-    return Math.max(this.#rowsBytes / spaceFullBytes, replicas);
+    return Math.max(this.#size.fullness, replicas);
   }
 
   /** The memory that the space takes, without its newest commits. */
   get bytes(): number {
-    return this.#rowsBytes + LEDGER_LINE_BYTES * this.#ledger.size;
+    return this.#size.bytes + LEDGER_LINE_BYTES * this.#ledger.size;
   }
 
   /** The size of the newest commits, which are kept in memory. */
@@ -656,25 +683,27 @@ export class SpaceActor {
   ): Trial | (Intake & { readonly kind: 'spaces-missing' }) | undefined {
     if (this.#objection(update, author) !== undefined) return undefined;
     if (this.#rejectionOf(update, author) !== undefined) return undefined;
-    const decision = this.#decide(update, author, now, elsewhere);
+    // A run may lack rows of other groups, and then fail for no fault of the mutation. So the guard
+    // watches only one more run, with the rows that have counted in the end.
+    const decision = this.#decide(update, author, now, { ...elsewhere, isUnwatched: true });
     const { missing, here = [], elsewhere: used = new Map<SpaceId, PartElsewhere>() } = decision;
     if (missing !== undefined) return { kind: 'spaces-missing', spaces: missing };
     const plan = this.#plan(update, author.user, decision, now);
     const parts = plan.isWhole ? used : withoutEffects(used);
     return {
       csn: plan.entry.csn, here: [this.space, ...here], elsewhere: parts,
-      commit: (csns) => ({
-        ...this.#commit(withParts(plan, csns)), charsElsewhere: charsWrittenIn(parts),
-      }),
+      madeFor: (space) => this.#madeFor(space, update),
+      commit: (csns) => {
+        if (this.#config.guard !== undefined) this.#decide(update, author, now, elsewhere);
+        return { ...this.#commit(withParts(plan, csns)), charsElsewhere: charsWrittenIn(parts) };
+      },
     };
   }
 
   /** Prepares the commits of an update. All steps that can fail are here. */
   #plan(update: Update, user: string | null, decision: Decision, now: number): Plan {
     const drafts = this.#draftParts(update.id, decision, now);
-    // The arguments of `transact` also contain rows of other spaces. Users who can read this space
-    // may have no right to see them.
-    const told = update.name === TRANSACT ? { ...update, args: null } : update;
+    const told = toldOf(update);
     const { steps = 0, elsewhere } = decision;
     const entry = this.#entryOf(told, { user, decision, now, parts: partsIn(drafts, elsewhere) });
     // With `...fitting` in the result, an update took a sixth more processor time.
@@ -725,7 +754,7 @@ export class SpaceActor {
     const { entry } = done;
     this.#latest = undefined;
     if (this.#ledger.isRetired(update.id.replica)) this.#forgetSnapshots();
-    this.#rowsBytes += this.#growth(entry.effects);
+    this.#size.change(entry.effects);
     this.#tables.apply(entry.effects);
     this.#ledger.execute(update, user);
     this.#refusals.note(entry);
@@ -747,32 +776,18 @@ export class SpaceActor {
     if (update.name === TRANSACT && hasAll?.(this.space) !== true) return forbiddenIn(this.space);
     if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
     const decision = asApp(() => this.#run(update, author, now, elsewhere));
-    const { parts = [] } = decision;
+    const { parts = [], missing, deleted } = decision;
+    if (missing !== undefined) return decision;
+    if (deleted !== undefined) return instead(decision, rejectedBy({ space: deleted, why: 'deleted' }));
     const readOnly = parts.find(({ actor }) => !mayWriteTo(actor.space, author))?.actor.space ??
       writtenIn(decision.elsewhere).find((space) => !mayWriteTo(space, author));
     if (readOnly !== undefined) return instead(decision, forbiddenIn(readOnly));
-    const own = { actor: this, effects: decision.effects };
-    const full = [own, ...parts].find(({ actor, effects }) => !actor.isRoomFor(effects));
-    if (full === undefined) return decision;
-    return instead(decision, { steps: decision.steps, ...fullIn(full.actor.space) });
-  }
-
-  /**
-   * Returns true if the space has room for these changes. A full space still accepts changes that
-   * do not make it larger.
-   */
-  isRoomFor(effects: CommitEntry['effects']): boolean {
-    const growth = this.#growth(effects);
-    return growth <= 0 || this.#rowsBytes + growth <= this.#config.limits.spaceFullBytes;
-  }
-
-  /** Returns how much more memory the rows would take, in bytes. */
-  #growth(effects: CommitEntry['effects']): number {
-    let bytes = 0;
-    for (const { table, key, row } of effects) {
-      bytes += rowBytes(row) - rowBytes(this.#tables.row(table, key));
+    for (const { actor, effects } of [{ actor: this, effects: decision.effects }, ...parts]) {
+      const why = actor.#size.whyFull(effects);
+      if (why === undefined) continue;
+      return instead(decision, { steps: decision.steps, ...rejectedBy({ space: actor.space, why }) });
     }
-    return bytes;
+    return decision;
   }
 
   #entryOf(
@@ -795,7 +810,8 @@ export class SpaceActor {
   #run(
     given: Update, { user, rightTo, hasAll }: Author, now: number, elsewhere?: Elsewhere,
   ): Decision {
-    const { app, dev, guard, neighbours } = this.#config;
+    const { app, dev, neighbours } = this.#config;
+    const guard = elsewhere?.isUnwatched === true ? undefined : this.#config.guard;
     const { formerly } = given;
     // New rows get keys that are calculated from the first id of the update. Ignore that id if it
     // belongs to another user, so that nobody can produce the keys of another user's rows.
@@ -829,11 +845,16 @@ export class SpaceActor {
       const actor = neighbours?.actorOf(space, elsewhere !== undefined);
       if (actor !== undefined && effects.length > 0) written.push({ actor, effects });
     }
-    if (elsewhere === undefined) return { ...decision, parts: written };
     const used = [...parts].filter(([, part]) => isUsed(part));
+    const [deleted] = used.find(([space]) => {
+      const actor = neighbours?.actorOf(space, elsewhere !== undefined);
+      const last = actor === undefined ? undefined : actor.#deleted;
+      return last !== undefined && isMadeBefore(last, this.#madeFor(space, given), now);
+    }) ?? [];
+    if (elsewhere === undefined) return { ...decision, parts: written, deleted };
     const isHere = (space: SpaceId): boolean => neighbours?.actorOf(space, true) !== undefined;
     return {
-      ...decision, parts: written,
+      ...decision, parts: written, deleted,
       here: used.map(([space]) => space).filter(isHere),
       elsewhere: new Map(used.filter(([space]) => !isHere(space))),
     };
@@ -952,26 +973,38 @@ const instead = ({ here, elsewhere }: Decision, rejection: Decision): Decision =
 const mayWriteTo = (space: SpaceId, { rightTo }: Author): boolean =>
   includesWrite(rightTo?.(space) ?? 'none');
 
-const forbiddenIn = (space: SpaceId): Decision =>
-  ({ outcome: { kind: 'rejected', code: 'forbidden', detail: { space } }, effects: NO_EFFECTS });
+const forbiddenIn = (space: SpaceId): Decision => rejected({ code: 'forbidden', detail: { space } });
 
-function fullIn(space: SpaceId): Decision {
-  const message = `'${space}' is full. Delete what is not needed, then try again.`;
-  return {
-    outcome: { kind: 'rejected', code: 'space-full', detail: { message } }, effects: NO_EFFECTS,
-  };
+/** One of the update's spaces has refused it for good. */
+function rejectedBy({ space, why }: Rejection): Decision {
+  if (why === 'too-large') return rejected({ code: 'limit-exceeded' });
+  if (why === 'deleted') return rejected({ code: SPACE_DELETED, detail: { space } });
+  const message = why === 'full' ? `'${space}' is full. Delete what is not needed, then try again.`
+    : `'${space}' is full of the ids of \`transact\`, which the server keeps for seven days. ` +
+      'Spread the calls over more spaces, or give the server more memory.';
+  return rejected({ code: 'space-full', detail: { message } });
 }
 
-/** Another group has refused the update for good. */
-const rejectedBy = ({ space, why }: Rejection): Decision => (why === 'full' ? fullIn(space)
-  : { outcome: { kind: 'rejected', code: 'limit-exceeded' }, effects: NO_EFFECTS });
+const rejected = (why: { readonly code: string; readonly detail?: object }): Decision =>
+  ({ outcome: { kind: 'rejected', ...why }, effects: NO_EFFECTS });
 
 const TOO_LARGE = new Error('too large');
+
+/**
+ * The update as its commit has it. The arguments of `transact` also contain rows of other spaces.
+ * Users who can read this space may have no right to see them.
+ */
+function toldOf(update: Update): Update {
+  const { name, context: { csn, vector, spaces } } = update;
+  if (name !== TRANSACT && spaces === undefined) return update;
+  return { ...update, context: { csn, vector }, args: name === TRANSACT ? null : update.args };
+}
 
 const withoutArgs = (
   { csn, at, id, lamport, user, outcome, effects }: CommitEntry, update: Update,
 ): CommitEntry => {
-  const { context, name, version, at: madeAt } = update;
+  const { name, version, at: madeAt } = update;
+  const context = { csn: update.context.csn, vector: update.context.vector };
   const body = { context, name, version, at: madeAt, args: null };
   return { csn, at, id, lamport, user, outcome, effects, body };
 };

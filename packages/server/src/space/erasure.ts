@@ -7,7 +7,7 @@
  * out. No server has a commit with that number. So every client that has the old rows must fetch
  * all rows anew. It then finds no rows, and deletes its copy, even if it was offline for years.
  * Updates that it made offline are rejected, because they show that their author had not heard of
- * the deletion.
+ * the deletion. So are updates of other spaces that use this one (`isMadeBefore`).
  */
 import { isSpaceId, limits } from '@oxbow/sdk/protocol';
 import type { CommitEntry, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
@@ -24,6 +24,46 @@ export interface Erasure {
   readonly what: Erased;
   /** The time at the leader, in milliseconds since 1970. */
   readonly at: number;
+}
+
+/**
+ * The last time that the data of a space were deleted. A client that has fewer commits than `csn`
+ * does not know of it.
+ */
+export interface Deletion {
+  readonly csn: number;
+  /** The time of the deletion, in milliseconds since 1970. */
+  readonly at: number;
+}
+
+/** What shows when an update was made, for a space that it uses besides its home. */
+export interface Made {
+  /** The last commit that the author had of that space. Undefined if that is not known. */
+  readonly csn?: number | undefined;
+  /** When the update was made, in milliseconds since 1970. Usually the author's clock says so. */
+  readonly at: number;
+  /** The update was made after this time, as a server's clock has measured it. Default: 0. */
+  readonly afterAt?: number | undefined;
+}
+
+/** The clocks of two servers may differ by this much without a fault. */
+const SKEW_MS = 60_000;
+
+/**
+ * Returns true if an update was made before a space was deleted that is not its home, or by an
+ * author who still had the deleted rows.
+ *
+ * The author need not have that space at all, so numbers of commits cannot always tell. Then the
+ * author's clock decides. A clock that is behind costs one rejection: the next update follows that
+ * commit, and `afterAt` shows that it is new. A time in the future comes from a server that had a
+ * wrong date, and proves nothing.
+ */
+export function isMadeBefore(
+  deleted: Deletion, { csn, at, afterAt = 0 }: Made, now: number,
+): boolean {
+  const isPast = (time: number): boolean => time <= now + SKEW_MS;
+  if (afterAt > deleted.at && isPast(afterAt)) return false;
+  return csn === undefined ? at < deleted.at && isPast(deleted.at) : csn < deleted.csn;
 }
 
 /** The first version of the log's format that can contain a deletion (log/log-format.ts). */

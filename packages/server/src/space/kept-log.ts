@@ -3,7 +3,7 @@
  * get them from here. If a client lacks more, it gets all rows of the space.
  */
 import { decodeEntry, encodeEntry } from '@oxbow/sdk/protocol';
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry, UpdateId } from '@oxbow/sdk/protocol';
 
 export interface KeptLogBounds {
   readonly keptEntriesMax: number;
@@ -85,6 +85,19 @@ export class KeptLog {
     const from = this.#start + csn + 1 - this.#first;
     return this.#entries.slice(from, from + maxEntries)
       .map((kept) => (typeof kept === 'string' ? decodeEntry(kept) : kept));
+  }
+
+  /** The commit of this update, if it is kept. */
+  find({ replica, seq }: UpdateId): CommitEntry | undefined {
+    // Searching the texts takes far less time than decoding all of them.
+    const idText = JSON.stringify({ replica, seq });
+    for (let at = this.#entries.length - 1; at >= this.#start; at--) {
+      const kept = this.#entries[at] ?? '';
+      if (typeof kept === 'string' && !kept.includes(idText)) continue;
+      const entry = typeof kept === 'string' ? decodeEntry(kept) : kept;
+      if (entry.id.replica === replica && entry.id.seq === seq) return entry;
+    }
+    return undefined;
   }
 
   #cool(at: number): void {

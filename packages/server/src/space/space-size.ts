@@ -2,7 +2,9 @@
  * Estimates how much memory a space takes. The estimate need not be exact. But the code that reads
  * a space from disk must get the same number as the code that later changes its rows.
  */
-import type { Row } from '@oxbow/sdk/protocol';
+import type { Reader } from '@oxbow/sdk/model';
+import type { Effect, Row } from '@oxbow/sdk/protocol';
+import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 
 /** The memory for a row without its values: the object, its key and its entry in the table. */
 const ROW_BYTES = 100;
@@ -10,6 +12,93 @@ const ROW_BYTES = 100;
 const VALUE_BYTES = 16;
 /** The memory for what the server remembers about one replica (space/ledger.ts). */
 export const LEDGER_LINE_BYTES = 350;
+
+/** The share of `spaceBytesMax` that rows may take. The rest lets a full space be opened. */
+export const ROWS_SHARE = 0.8;
+
+export interface SizeBounds {
+  readonly spaceBytesMax: number;
+  /**
+   * The memory that the app's rows may take. An update that would need more is rejected with
+   * `space-full`.
+   */
+  readonly spaceFullBytes: number;
+}
+
+/** `full-of-ids`: the rows would fit without the ids that the server keeps for `transact`. */
+export type Full = 'full' | 'full-of-ids';
+
+interface Bytes {
+  /** All rows. */
+  readonly all: number;
+  /** The rows in the app's tables. */
+  readonly app: number;
+  /** The ids of `transact`. */
+  readonly ids: number;
+}
+
+/**
+ * The memory that the rows of one space take. The quota is for the app's tables only, because users
+ * can neither see nor delete the rows that the server keeps for itself. Only memory limits those.
+ */
+export class SpaceSize {
+  readonly #bounds: SizeBounds;
+  readonly #rows: Reader;
+  #bytes: Bytes;
+
+  /** `stored`: all rows that `rows` has now. */
+  constructor(bounds: SizeBounds, rows: Reader, stored: readonly Effect[]) {
+    this.#bounds = bounds;
+    this.#rows = rows;
+    this.#bytes = sum({ all: 0, app: 0, ids: 0 }, stored, undefined);
+  }
+
+  get bytes(): number {
+    return this.#bytes.all;
+  }
+
+  /** At 1, the space accepts no more rows. */
+  get fullness(): number {
+    const { all, app } = this.#bytes;
+    return Math.max(app / this.#bounds.spaceFullBytes, all / this.#allMax);
+  }
+
+  /** Call this before the rows are changed. */
+  change(effects: readonly Effect[]): void {
+    this.#bytes = sum(this.#bytes, effects, this.#rows);
+  }
+
+  /**
+   * Returns undefined if the space has room for these changes. A full space still accepts changes
+   * that do not make it larger.
+   */
+  whyFull(effects: readonly Effect[]): Full | undefined {
+    const before = this.#bytes;
+    const { all, app, ids } = sum(before, effects, this.#rows);
+    if (app > before.app && app > this.#bounds.spaceFullBytes) return 'full';
+    if (all <= before.all || all <= this.#allMax) return undefined;
+    return all - ids <= this.#allMax ? 'full-of-ids' : 'full';
+  }
+
+  get #allMax(): number {
+    const { spaceBytesMax, spaceFullBytes } = this.#bounds;
+    return Math.max(spaceFullBytes, spaceBytesMax * ROWS_SHARE);
+  }
+}
+
+/** Adds the effects to these sizes. `replaced` has the rows that the effects replace. */
+function sum(
+  { all, app, ids }: Bytes, effects: readonly Effect[], replaced: Reader | undefined,
+): Bytes {
+  for (const { table, key, row } of effects) {
+    const growth = rowBytes(row) - rowBytes(replaced?.row(table, key));
+    all += growth;
+    // Names of the app's tables contain no dot.
+    if (!table.startsWith('.')) app += growth;
+    else if (table === TRANSACTED_TABLE) ids += growth;
+  }
+  return { all, app, ids };
+}
 
 export function rowBytes(row: Row | null | undefined): number {
   return row === null || row === undefined ? 0 : ROW_BYTES + partsOf(row);

@@ -9,7 +9,7 @@ import type {
   CommitEntry, Effect, KeyText, LedgerLine, Row, SpaceId,
 } from '@oxbow/sdk/protocol';
 import type { TransactionWord } from '../transactions/log-words.js';
-import type { Erasure } from './erasure.js';
+import type { Deletion, Erasure } from './erasure.js';
 import type { ImportHead, StateExport, StateImport } from './transfer/state-transfer.js';
 
 export interface SpaceHead {
@@ -18,16 +18,6 @@ export interface SpaceHead {
   readonly at: number;
   /** A Lamport counter. No client's update has been committed with a higher one. */
   readonly lamport: number;
-}
-
-/**
- * The last time that the data of a space were deleted. A client that has fewer commits than `csn`
- * does not know of it.
- */
-export interface Deletion {
-  readonly csn: number;
-  /** The time of the deletion, in milliseconds since 1970. */
-  readonly at: number;
 }
 
 export interface StoredSpace {

@@ -11,7 +11,7 @@ import { digestOf } from '@oxbow/sdk/several-spaces';
 import { FetchedRows, FORM } from './fetched-rows.js';
 import type { HeldSpaces } from './held-spaces.js';
 import type { Committed, Delivered } from './log-words.js';
-import { keyOf } from './message.js';
+import { isFinal, keyOf } from './message.js';
 import type { Refusal, Rejection, Said, SeenRows, TransactionId } from './message.js';
 import type { Call, Part, Ran, Surroundings } from './surroundings.js';
 import type { Unsettled } from './unsettled.js';
@@ -155,6 +155,7 @@ export class Home {
       const seen = seenIn(rowsOf(work, space), part);
       this.#around.send(space, {
         kind: 'prepare', transaction, space, app, homeCsn: ran.csn, seen, effects: part.effects,
+        made: ran.madeFor?.(space),
       });
     }
     if (ran.elsewhere.size === 0) this.#decide(work, stage);
@@ -254,7 +255,7 @@ export class Home {
     const work = this.#workOf(transaction);
     const isUnderWay = work?.stage.kind === 'reading' || work?.stage.kind === 'voting';
     if (!isUnderWay) return;
-    if (why !== 'full' && why !== 'too-large') return this.#retry(work, now, why);
+    if (!isFinal(why)) return this.#retry(work, now, why);
     this.#abort(work);
     // The rejection needs no rows of other groups. Some of them may still be missing.
     work.rows.clear();

@@ -8,6 +8,7 @@
 import { decodeEffects, encodeEffects } from '@oxbow/sdk/protocol';
 import type { Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import type { NamedRows } from '@oxbow/sdk/several-spaces';
+import type { Made } from '../space/erasure.js';
 import type { FoundRange, Want } from './fetched-rows.js';
 
 /** One attempt to commit an update over spaces of several groups. */
@@ -53,6 +54,8 @@ export type ToParticipant = About & (
     readonly seen: SeenRows;
     /** The rows to write. */
     readonly effects: readonly Effect[];
+    /** When the update was made. Undefined if an older version of the server sends the message. */
+    readonly made?: Made | undefined;
   }
   | {
     readonly kind: 'outcome';
@@ -76,11 +79,16 @@ export type Refusal =
 export interface Rejection {
   readonly space: SpaceId;
   /**
-   * `full`: the space has no room for the rows. `too-large`: no message has room for everything
-   * that the mutation has read and written in the space.
+   * `full` and `full-of-ids`: the space has no room for the rows. `too-large`: no message has room
+   * for everything that the mutation has read and written in the space. `deleted`: the space was
+   * deleted after the update was made.
    */
-  readonly why: 'full' | 'too-large';
+  readonly why: (typeof FINAL)[number];
 }
+
+const FINAL = ['full', 'full-of-ids', 'too-large', 'deleted'] as const;
+
+export const isFinal = (why: Refusal): why is Rejection['why'] => FINAL.some((one) => one === why);
 
 export type ToHome = About & (
   | {

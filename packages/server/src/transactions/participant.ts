@@ -103,7 +103,7 @@ export class Participant {
 
   /** The mutation has run. Holds the space if the rows that it has read are still the same. */
   prepare(message: Said<'prepare'>): void {
-    const { transaction, space, app, homeCsn, seen, effects } = message;
+    const { transaction, space, app, homeCsn, seen, effects, made } = message;
     const key = keyOf(transaction);
     const known = this.#holds.get(space);
     if (known !== undefined && keyOf(known.prepared.transaction) === key) return this.#vote(known);
@@ -112,7 +112,8 @@ export class Participant {
     const digest = ifKnown(() => digestOf(this.#around.rowsOf(space), seen));
     if (digest === undefined) return this.#refuse(transaction, space, 'app-differs');
     if (digest !== seen.digest) return this.#refuse(transaction, space, 'changed');
-    if (!this.#around.hasRoom(space, effects)) return this.#refuse(transaction, space, 'full');
+    const why = this.#around.whyNot(space, effects, made);
+    if (why !== undefined) return this.#refuse(transaction, space, why);
     this.#firm.delete(space);
     this.#held.hold(space, key);
     const prepared: Prepared = {

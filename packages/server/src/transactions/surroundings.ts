@@ -1,6 +1,7 @@
 /** What the code of transactions needs from the leader of its group. */
 import type { Execution, Reader } from '@oxbow/sdk/model';
 import type { Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
+import type { Made } from '../space/erasure.js';
 import type { TransactionLimits } from './limits.js';
 import type { Committed, Prepared, TransactionWord } from './log-words.js';
 import type { Rejection, TransactionMessage } from './message.js';
@@ -32,8 +33,10 @@ export interface Surroundings {
   readonly isOpen: (space: SpaceId) => boolean;
   /** The present rows of an open space of this group, with commits that may not be chosen yet. */
   readonly rowsOf: (space: SpaceId) => Reader;
-  /** True if the space has room for these rows. */
-  readonly hasRoom: (space: SpaceId, effects: readonly Effect[]) => boolean;
+  /** Why the space rejects an update that writes these rows. Undefined: it accepts the update. */
+  readonly whyNot: (
+    space: SpaceId, effects: readonly Effect[], made: Made | undefined,
+  ) => Rejection['why'] | undefined;
   /** What the next commit in this space writes if an update has these effects. */
   readonly completed: (space: SpaceId, effects: readonly Effect[]) => readonly Effect[];
   /** The number of the next commit in this space. */
@@ -72,6 +75,8 @@ export interface Ran {
   readonly here: readonly SpaceId[];
   /** The spaces of other groups. */
   readonly elsewhere: ReadonlyMap<SpaceId, Part>;
+  /** When the update was made. Without it, a space cannot tell whether it was deleted since. */
+  readonly madeFor?: (space: SpaceId) => Made;
   /**
    * Commits the result in the spaces of this group. These commits and `word` must be in the same
    * entry of the log.

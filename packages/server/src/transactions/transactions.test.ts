@@ -74,7 +74,7 @@ function preparing(isToPropose = (): boolean => false) {
   const transactions = new Transactions({
     limits: transactionLimits, app: 1, random: () => 0, timestamp: (least) => least + 1, isToPropose,
     send: (_to, message) => said.push(message), propose: (word) => words.push(word), prove: unused,
-    isOpen: unused, rowsOf: unused, hasRoom: unused, completed: unused, nextCsn: unused,
+    isOpen: unused, rowsOf: unused, whyNot: unused, completed: unused, nextCsn: unused,
     commitPart: unused,
   }, '1', new Unsettled());
   const effects = [{ table: 'item', key: 'a', row: { id: 'a' } }];

@@ -35,11 +35,13 @@ export class JointSpace implements Neighbours, Joint {
 
   run(ground: Ground, entry: LogEntry): Execution {
     const run = ground.runner.run(entry, ground.overlay.top, this.onTop(ground));
-    let { lamport } = entry.update;
+    let { lamport, context } = entry.update;
     for (const space of run.parts?.keys() ?? []) {
-      lamport = Math.max(lamport, (this.find(space)?.lamport ?? 0) + 1);
+      const { lamport: highest = 0, csn = 0 } = this.find(space) ?? {};
+      lamport = Math.max(lamport, highest + 1);
+      if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
     }
-    if (lamport > entry.update.lamport) entry.update = { ...entry.update, lamport };
+    if (run.parts !== undefined) entry.update = { ...entry.update, lamport, context };
     return run;
   }
 

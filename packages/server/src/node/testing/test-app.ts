@@ -119,6 +119,16 @@ export const testApp = defineApp({
         for (const row of blobsOf(a)) tx.in(a.to).blob.put(row);
       },
     }),
+    /** Doubles a counter of another space. Throws if there is no such counter. */
+    double: mutation({
+      args: unchecked<{ readonly within: string; readonly id: string }>(),
+      spaces: ({ within }) => [within],
+      apply: (tx, { within, id }) => {
+        const counter = tx.in(within).counter.get(id);
+        if (counter === undefined) throw new Error(`no counter '${id}'`);
+        tx.in(within).counter.put({ id, total: 2 * counter.total });
+      },
+    }),
     /** Looks in another space for rows with very long keys. There are none. */
     seek: mutation({
       args: unchecked<{ readonly within: string; readonly rows: number }>(),

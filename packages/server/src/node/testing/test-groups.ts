@@ -19,10 +19,12 @@ export class TestGroups {
   lets: (message: TransactionMessage) => boolean = () => true;
 
   /** `spaces`: those of each group. */
-  constructor(spaces: readonly (readonly string[])[], limits: Partial<NodeLimits> = {}) {
+  constructor(
+    spaces: readonly (readonly string[])[], limits: Partial<NodeLimits> = {}, { dev = false } = {},
+  ) {
     this.#spaces = spaces;
     this.#servers = spaces.map((own) => {
-      const server = new TestServer({ isOfGroup: true, limits });
+      const server = new TestServer({ isOfGroup: true, limits, dev });
       for (const space of spaces.flat()) if (!own.includes(space)) server.foreign.add(space);
       return server.start();
     });

@@ -2,8 +2,11 @@
  * Stands in for the database file in which a server stores its tables. Writes wait until the test
  * calls `run`. A crash loses those that have not run.
  */
+import { FORM_TABLE } from '@oxbow/sdk/model';
 import type { CommitEntry, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
 import { decodeEntry, encodeEntry, ledgerLineOf } from '@oxbow/sdk/protocol';
+import { ANY_USER, erasureEntry, type Deletion, type Erasure } from '../../space/erasure.js';
+import { LIFTER } from '../../space/lift.js';
 import type { SpaceEntries, SpaceHead, StoredSpace } from '../../space/state-store.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
 import { Unsettled } from '../../transactions/unsettled.js';
@@ -11,6 +14,7 @@ import { Unsettled } from '../../transactions/unsettled.js';
 type StoredRow = StoredSpace['rows'][number];
 interface SpaceState {
   head: SpaceHead;
+  deleted?: Deletion;
   readonly rows: Map<string, StoredRow>;
   readonly ledger: Map<string, LedgerLine>;
   readonly entries: CommitEntry[];
@@ -36,9 +40,10 @@ export class TestStore {
   apply(slot: number, batches: readonly SpaceEntries[], done: () => void): void {
     this.#waiting.push(() => {
       if (slot !== this.appliedSlot + 1) throw new Error(`slot ${slot} after ${this.appliedSlot}`);
-      for (const { space, entries } of batches) {
+      for (const { space, entries, erasure } of batches) {
         this.order.push(space);
-        this.#applySpace(space, entries);
+        if (erasure === undefined) this.#applySpace(space, entries);
+        else this.#erase(erasure);
       }
       this.#unsettled.apply({ words: batches.flatMap(({ words = [] }) => words), batches });
       this.appliedSlot = slot;
@@ -67,6 +72,7 @@ export class TestStore {
     const entries = state.entries.slice(-this.keptEntries);
     return {
       head: state.head,
+      deleted: state.deleted,
       rows: keys.flatMap((key) => state.rows.get(key) ?? []),
       ledger: [...state.ledger.values()],
       entries,
@@ -76,6 +82,20 @@ export class TestStore {
 
   settledSeq(space: SpaceId, replica: string): number {
     return this.#spaces.get(space)?.ledger.get(replica)?.seq ?? 0;
+  }
+
+  #erase(erasure: Erasure): void {
+    const state = this.#spaces.get(erasure.space);
+    if (state === undefined) return;
+    const entry = erasureEntry(erasure, state.head, state.ledger.get(LIFTER));
+    state.entries.length = 0;
+    state.head = { ...state.head, csn: entry.csn - 1 };
+    if (erasure.what === 'space') {
+      state.deleted = { csn: entry.csn, at: entry.at };
+      for (const [place, { table }] of state.rows) if (table !== FORM_TABLE) state.rows.delete(place);
+      for (const [replica, line] of state.ledger) state.ledger.set(replica, { ...line, user: ANY_USER });
+    }
+    this.#applySpace(erasure.space, [entry]);
   }
 
   #applySpace(space: SpaceId, entries: readonly CommitEntry[]): void {

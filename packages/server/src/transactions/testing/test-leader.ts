@@ -60,7 +60,7 @@ export class TestLeader {
       isOpen: () => true,
       rowsOf: (space) => this.#rows.space(space).tables,
       nextCsn: (space) => this.#rows.csnOf(space) + 1,
-      hasRoom: () => true,
+      whyNot: () => undefined,
       completed: (_, effects) => effects,
       commitPart: (prepared, timestamp) => this.#commitPart(prepared, timestamp),
     }, leadership, unsettled);

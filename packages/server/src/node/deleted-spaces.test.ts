@@ -1,0 +1,95 @@
+import { describe, expect, it } from 'vitest';
+import type { Update } from '@oxbow/sdk/protocol';
+import { TestGroups } from './testing/test-groups.js';
+import { replicaOf, spaceOf } from './testing/test-server.js';
+
+const DELETED = { kind: 'rejected', code: 'space-deleted', detail: { space: 'home/bob' } };
+const APPLIED = { kind: 'applied' };
+const HOUR_MS = 3_600_000;
+
+describe.each([
+  ['of the same group', [['home/ann', 'home/bob']]],
+  ['of another group', [['home/ann'], ['home/bob']]],
+])('an update that uses a deleted space %s', (_, spaces) => {
+  /** Ann has paid Bob. Then his space was deleted, and its commits go on with number 4. */
+  function afterDeletion() {
+    const groups = new TestGroups(spaces);
+    const ann = groups.of('home/ann').client('r1', 'ann').open('home/ann');
+    const server = groups.of('home/bob');
+    const send = (name: string, args: unknown, more: Partial<Update> = {}) => {
+      ann.bring('home/ann', ann.update(name, args, { at: server.now, ...more }));
+      groups.settle(500);
+      return ann.entries('home/ann').at(-1)?.outcome;
+    };
+    const give = (more: Partial<Update> = {}) => send('give', { to: 'home/bob', amount: 1 }, more);
+    give();
+    const before = server.now - 1;
+    server.machine.erase(spaceOf('home/bob'), 'space', 1, server.now);
+    groups.settle(500);
+    const rows = (space: string) => groups.of(space).store.stored(spaceOf(space))?.rows
+      .filter(({ table }) => !table.startsWith('.')).map(({ row }) => row);
+    return { groups, ann, send, give, before, after: server.now, rows };
+  }
+  const having = (csn: number) => ({ csn: 1, vector: {}, spaces: { [spaceOf('home/bob')]: csn } });
+
+  it('is rejected as a whole if it was made before the deletion', () => {
+    const { give, before, rows } = afterDeletion();
+    expect(give({ at: before })).toEqual(DELETED);
+    expect([rows('home/ann'), rows('home/bob')]).toEqual([[{ id: 'money', total: 9 }], []]);
+  });
+
+  it('is applied if it was made afterwards', () => {
+    const { give, rows } = afterDeletion();
+    expect(give()).toEqual(APPLIED);
+    expect(rows('home/bob')).toEqual([{ id: 'money', total: 11 }]);
+  });
+
+  it('is judged by the commits that its author had of that space, whatever its clock says', () => {
+    const { give, after, ann } = afterDeletion();
+    expect(give({ context: having(1), at: after + HOUR_MS })).toEqual(DELETED);
+    expect(give({ context: having(3), at: 0 })).toEqual(APPLIED);
+    expect(ann.entries('home/ann').map(({ body }) => body?.context.spaces).filter(Boolean)).toEqual([]);
+  });
+
+  it('is rejected only once if its author has a clock that is behind', () => {
+    const { give } = afterDeletion();
+    expect(give({ context: { csn: 1, vector: {} }, at: 0 })).toEqual(DELETED);
+    expect(give({ context: { csn: 2, vector: {} }, at: 0 })).toEqual(APPLIED);
+  });
+
+  it('is rejected if it was made before and is sent under a new id, with a new context', () => {
+    const { give, send, before } = afterDeletion();
+    send('add', { id: 'c', by: 1 });
+    const formerly = { replica: replicaOf('r0'), seq: 1 };
+    expect(give({ context: { csn: 2, vector: {} }, at: before, formerly })).toEqual(DELETED);
+  });
+
+  it('is rejected if it undoes an update from before the deletion, but not one from after it', () => {
+    const { give, send, ann } = afterDeletion();
+    const undo = (seq: number) => send('setMoney', { 'home/bob': 10 }, {
+      context: having(3), needs: { policy: 'reject', seqs: {}, undoes: { replica: ann.replica, seq } },
+    });
+    expect(give()).toEqual(APPLIED);
+    // Older commits are kept as text.
+    for (let i = 0; i < 10; i++) send('add', { id: 'c', by: 1 });
+    expect([undo(1), undo(2)]).toEqual([DELETED, APPLIED]);
+  });
+
+  it('is rejected if it only reads that space', () => {
+    const { send, before } = afterDeletion();
+    expect(send('seek', { within: 'home/bob', rows: 1 }, { at: before })).toEqual(DELETED);
+  });
+});
+
+it('an update is rejected if a space of another group is deleted after the mutation has read it', () => {
+  const groups = new TestGroups([['home/ann'], ['home/bob']]);
+  const server = groups.of('home/bob');
+  const bob = server.client('r2', 'bob').open('home/bob');
+  bob.bring('home/bob', bob.update('add', { id: 'c', by: 1 }));
+  const ann = groups.of('home/ann').client('r1', 'ann').open('home/ann');
+  ann.bring('home/ann', ann.update('give', { to: 'home/bob', amount: 1 }));
+  while (groups.arrived.at(-1) !== 'rows') groups.deliver();
+  server.machine.erase(spaceOf('home/bob'), 'space', 1, server.now);
+  groups.settle();
+  expect(ann.entries('home/ann').map(({ outcome }) => outcome)).toEqual([DELETED]);
+});
