@@ -6,7 +6,7 @@ export const badSpace = (space: string): OxbowError =>
   new OxbowError('bad-space', `'${space}' cannot name a space: use 1 to 128 printable ASCII characters without blanks.`);
 
 export const tooManySpaces = (): OxbowError =>
-  new OxbowError('too-many-spaces', `More than ${limits.spacesOpenMax} spaces are open. Open fewer.`);
+  new OxbowError('too-many-spaces', `${limits.spacesOpenMax} spaces are open already. Call close() on those that are no longer used.`);
 
 export function evicted(unsynced: readonly string[]): OxbowError {
   const loss = unsynced.length === 0

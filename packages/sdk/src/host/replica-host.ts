@@ -31,6 +31,12 @@ export interface Evicted {
   readonly unsynced: readonly string[];
 }
 
+/**
+ * Who has a space open: the `app` itself, or one `call` such as `transact`. Spaces of calls do not
+ * count towards the limit of open spaces, and stay open for a while afterwards.
+ */
+export type Use = 'app' | 'call';
+
 /** `asleep`: the user has left the page. If the page comes back, another host replaces this one. */
 type Phase = 'new' | 'starting' | 'running' | 'asleep' | 'closing' | 'closed';
 
@@ -42,11 +48,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   protected readonly waiting = new Map<SpaceId, Done<SpaceReplica<A>>[]>();
   /** Spaces that are not open yet although the store has unsettled updates of them. */
   #unopened = new Set<SpaceId>();
-  /**
-   * Spaces that were opened only to send their waiting updates. They do not count towards the limit
-   * for spaces that the app opens.
-   */
-  readonly #openedUnasked = new Set<SpaceId>();
+  readonly #asked: Readonly<Record<Use, Set<SpaceId>>> = { app: new Set(), call: new Set() };
   readonly #outputs: ReplicaOutputs;
   protected phase: Phase = 'new';
   protected store: Store | undefined;
@@ -187,14 +189,33 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   }
 
   /**
-   * Opens a space. The same name always gives the same object. Errors: `bad-space`,
+   * Opens a space until `closeSpace` is called for the same `use`. Calls are not counted. The same
+   * name gives the same object while the space is open. Errors: `bad-space`, `too-many-spaces`,
    * `replica-closed`, and those of reading the store.
    */
-  open(space: string, done: Done<SpaceReplica<A>>): void {
+  open(space: string, done: Done<SpaceReplica<A>>, use: Use = 'app'): void {
     if (this.phase === 'asleep') return this.#putOff(done);
-    if (!isSpaceId(space)) this.later(done, badSpace(space));
-    else if (this.phase !== 'running') this.later(done, replicaClosed());
-    else this.want(space, done);
+    if (!isSpaceId(space)) return this.later(done, badSpace(space));
+    if (this.phase !== 'running') return this.later(done, replicaClosed());
+    if (use === 'app' && !this.hasRoomFor(space)) return this.later(done, tooManySpaces());
+    this.#asked[use].add(space);
+    // The space may be closing, and must return to its links then.
+    if (this.machine.spaces.get(space)?.isDetached === true) this.machine.endTurnSoon();
+    this.want(space, done);
+  }
+
+  /**
+   * Ends this use of the space. The space stays in memory until it is saved, and its waiting
+   * updates are committed (unasked-spaces.ts).
+   */
+  closeSpace(space: SpaceId, use: Use = 'app'): void {
+    if (!this.#asked[use].delete(space) || this.phase !== 'running') return;
+    if (use === 'call') this.machine.linger(space, this.now);
+    else this.machine.endTurnSoon();
+  }
+
+  protected isAsked(space: SpaceId): boolean {
+    return this.#asked.app.has(space) || this.#asked.call.has(space);
   }
 
   protected want(space: SpaceId, done: Done<SpaceReplica<A>>): void {
@@ -205,8 +226,6 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
       waiting.push(done);
       return;
     }
-    const isUnasked = this.#openedUnasked.has(space);
-    if (!isUnasked && !this.hasRoom()) return this.later(done, tooManySpaces());
     this.waiting.set(space, [done]);
     this.bring(space);
   }
@@ -216,10 +235,10 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     return this.machine.space(space);
   }
 
-  protected hasRoom(): boolean {
-    const spaces = [...this.machine.spaceIds, ...this.waiting.keys()];
-    const counted = spaces.filter((space) => !this.#openedUnasked.has(space));
-    return counted.length < limits.spacesOpenMax;
+  /** False if the app would have too many spaces open with this one. `others`: in other tabs. */
+  protected hasRoomFor(space: SpaceId, others: readonly SpaceId[] = []): boolean {
+    const { app } = this.#asked;
+    return app.has(space) || new Set([...app, ...others, space]).size <= limits.spacesOpenMax;
   }
 
   protected bring(space: SpaceId): void {
@@ -232,6 +251,9 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     const waiting = this.waiting.get(space) ?? [];
     this.waiting.delete(space);
     if (result.ok) this.#unopened.delete(space);
+    else for (const asked of Object.values(this.#asked)) asked.delete(space);
+    // Nobody may want the space any more.
+    if (this.phase === 'running' && !this.isAsked(space)) this.machine.endTurnSoon();
     for (const done of waiting) done(result);
   }
 
@@ -267,15 +289,13 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * Opens one space after the other, so that a space that the app opens need not wait for all of
    * them.
    */
-  #openNext([space, ...rest]: readonly SpaceId[]): void {
-    const hasRoom = this.#openedUnasked.size < limits.spacesPerLinkMax - limits.spacesOpenMax;
+  #openNext(spaces: SpaceId[]): void {
+    const space = spaces.shift();
     // Another tab may have taken over the store.
-    const isOurs = this.phase === 'running' && this.store !== undefined;
-    if (space === undefined || !hasRoom || !isOurs) return;
-    this.#openedUnasked.add(space);
+    if (space === undefined || this.phase !== 'running' || this.store === undefined) return;
     this.want(space, (opened) => {
       if (!opened.ok && this.phase === 'running') this.config.onReport?.(opened.error);
-      this.#openNext(rest);
+      this.#openNext(spaces);
     });
   }
 
@@ -459,6 +479,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     this.phase = 'running';
     this.#machine = new ReplicaMachine({
       app, dev, newGuard, joinSpaces, user, profile, out: this.#outputs,
+      isAsked: (space) => this.isAsked(space) || this.waiting.has(space),
       seed: entropy.seed(),
       newId: () => entropy.id(),
       transports: transports.map(({ name, token, addresses = [] }) =>

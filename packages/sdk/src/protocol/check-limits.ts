@@ -71,7 +71,11 @@ export function checkLimits(): void {
     'an unanswered write fails no earlier than updates stop waiting for the disk',
   );
   invariant(limits.reconnectGrowth > 1, 'each pause is longer than the one before');
-  invariant(limits.spacesOpenMax <= limits.spacesPerLinkMax, 'one link carries all open spaces');
+  invariant(
+    limits.spacesOpenMax + limits.lentSpacesMax + limits.lingeringSpacesMax
+      + limits.unaskedSpacesMax < limits.spacesPerLinkMax,
+    'one link carries all open spaces',
+  );
   invariant(
     limits.spaceCharsMax + limits.replicaCharsMax + 64 <= limits.storeKeyUnitsMax,
     'a store accepts the keys of every space (replica/disk/store-keys.ts)',

@@ -24,6 +24,8 @@ export interface ReceiverConfig {
   readonly wants: Wants;
   readonly peer: ReplicaId | undefined;
   readonly staging: PageStaging;
+  /** Our questions get higher numbers than this. Default: 0. */
+  readonly round?: number | undefined;
   readonly out: (message: SpaceMessage) => number;
 }
 
@@ -73,7 +75,7 @@ const BEATS_MAX = 30;
 export class ExchangeReceiver {
   readonly #config: ReceiverConfig;
   #state: State = 'closed';
-  #round = 0;
+  #round: number;
   /** The history (sequence of commits) that our last question named. */
   #history = '';
   #transfer: TransferReceiver | undefined;
@@ -103,6 +105,12 @@ export class ExchangeReceiver {
 
   constructor(config: ReceiverConfig) {
     this.#config = config;
+    this.#round = config.round ?? 0;
+  }
+
+  /** The number of our latest question. */
+  get round(): number {
+    return this.#round;
   }
 
   get feed(): Feed {

@@ -11,7 +11,7 @@ import { ExchangeReceiver, type Wants } from './exchange-receiver.js';
 import { ExchangeSender } from './exchange-sender.js';
 import type { Holder } from './holder.js';
 import type { ReplicaId, SpaceId } from './ids.js';
-import type { Fail, SpaceMessage } from './message.js';
+import type { Fail, Opened, SpaceMessage } from './message.js';
 import { PageStaging } from './page-staging.js';
 import type { CommitSender } from './commit-sender.js';
 
@@ -35,6 +35,11 @@ export interface ExchangeConfig {
    * exchange of the space, so that an interrupted transfer continues where it stopped.
    */
   readonly staging?: PageStaging | undefined;
+  /**
+   * The highest `round` that earlier exchanges of the space may have used on this link. Answers to
+   * those may still arrive, and must not be taken for answers to this exchange.
+   */
+  readonly round?: number;
   /** Sends the message now and returns the length of its frame in chars. */
   out(message: SpaceMessage): number;
   /**
@@ -76,7 +81,8 @@ export class Exchange {
       feed: () => this.#receiver.feed,
     });
     this.#receiver = new ExchangeReceiver({
-      space, holder, wants, peer, staging: config.staging ?? new PageStaging(),
+      space, holder, wants, peer, round: config.round,
+      staging: config.staging ?? new PageStaging(),
       out: (message) => {
         const chars = out(message);
         if (message.kind === 'fail') config.refused?.(message);
@@ -87,6 +93,16 @@ export class Exchange {
 
   get isTransferring(): boolean {
     return this.#receiver.isTransferring;
+  }
+
+  /** The number of our latest question. */
+  get round(): number {
+    return this.#receiver.round;
+  }
+
+  /** True if the peer answers an earlier exchange of the space on this link. */
+  isLate({ round }: Opened): boolean {
+    return round <= (this.#config.round ?? 0);
   }
 
   /** Asks the peer for what we lack. Call it again after a refusal. */

@@ -340,7 +340,18 @@ export const checkpointEntriesMin = 512;
 export const checkpointCharsMin = 512 * KI;
 /** How many chars of pages are rewritten in one write. */
 export const checkpointTurnChars = 1 * MI;
+/** How many spaces the app can have open. Error: `too-many-spaces`. */
 export const spacesOpenMax = 256;
+/** How many spaces `read`, `transact` and the like use at a time. Further calls wait. */
+export const lentSpacesMax = 256;
+/**
+ * After such a call its spaces stay open for this time, so that the next call need not read them
+ * from disk again. Only so many spaces do.
+ */
+export const lingerMs = 10_000;
+export const lingeringSpacesMax = 128;
+/** How many closed spaces send their waiting updates at a time. The others follow. */
+export const unaskedSpacesMax = 320;
 
 /**
  * How many own updates of the replica can wait for the server in one space. Error:

@@ -11,7 +11,7 @@ import type { SpaceId } from './ids.js';
 import * as limits from './limits.js';
 import { LinkFlow, type FlowTotals } from './link-flow.js';
 import {
-  isCounted, type Ack, type Fail, type Message, type Open, type SpaceMessage,
+  isCounted, type Ack, type Fail, type Message, type Open, type Opened, type SpaceMessage,
 } from './message.js';
 import type { CommitSender } from './commit-sender.js';
 
@@ -46,6 +46,8 @@ export class LinkExchanges {
   readonly #asked = new Map<SpaceId, Open>();
   /** Exchanges that may have something to send, in the order of their turns. */
   #ready = new Set<Exchange>();
+  /** The highest `round` of all exchanges that one of the two sides has left. */
+  #leftRound = 0;
   #nowMs = 0;
 
   /** `Commits`: as for `Exchange`. */
@@ -71,6 +73,11 @@ export class LinkExchanges {
     return this.#exchanges.get(space)?.isTransferring === true;
   }
 
+  /** True if the peer answers a question that we asked before the space was left. */
+  isLate(opened: Opened): boolean {
+    return this.#exchanges.get(opened.space)?.isLate(opened) === true;
+  }
+
   /**
    * Begins to synchronize a space on this link. If the peer has asked for the space before, this
    * also answers the peer.
@@ -80,6 +87,7 @@ export class LinkExchanges {
     const exchange: Exchange = new Exchange({
       ...offer,
       space,
+      round: this.#leftRound,
       out: (message) => this.#send(message),
       ready: () => this.#enlist(exchange),
       failed: (fail) => this.#config.failed({ ...fail, space }),
@@ -102,7 +110,7 @@ export class LinkExchanges {
     const exchange = this.#exchanges.get(space);
     if (exchange === undefined) return;
     exchange.stop();
-    this.#forget(exchange);
+    this.#left(exchange);
   }
 
   /** Refuses a space that the peer asked for, or ends one that is open, and tells the peer why. */
@@ -189,7 +197,7 @@ export class LinkExchanges {
   #toExchange(exchange: Exchange, message: SpaceMessage, chars: number): void {
     exchange.onMessage(message, chars);
     if (message.kind !== 'leave') return;
-    this.#forget(exchange);
+    this.#left(exchange);
     this.#config.left(message.space);
   }
 
@@ -224,6 +232,11 @@ export class LinkExchanges {
     if (this.#exchanges.get(exchange.space) !== exchange) return;
     this.#ready.add(exchange);
     this.#config.pumpSoon();
+  }
+
+  #left(exchange: Exchange): void {
+    this.#leftRound = Math.max(this.#leftRound, exchange.round);
+    this.#forget(exchange);
   }
 
   #forget(exchange: Exchange): void {

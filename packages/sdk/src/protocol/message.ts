@@ -42,7 +42,10 @@ export interface Welcome {
 export interface Open {
   readonly kind: 'open';
   readonly space: SpaceId;
-  /** Counts the sender's opens of this space on this link from 1. The answer repeats it. */
+  /**
+   * Grows with each of the sender's opens of this space on this link, also after a `leave`. The
+   * answer repeats it.
+   */
   readonly round: number;
   /** What the sender asks for. A server makes the commits itself, so it asks only for `updates`. */
   readonly wants: 'all' | 'updates';

@@ -8,6 +8,7 @@ import { CommitsTogether } from './links/commits-together.js';
 import type { Neighbour } from './log/joint-log.js';
 import { JointSpace } from './log/joint-space.js';
 import type { JoinSpaces } from './machine.js';
+import type { OpenSpace } from './space/open-space.js';
 import type { SpaceReplica } from './space/space.js';
 
 export const joinSpaces: JoinSpaces = (spaces) => {
@@ -26,14 +27,28 @@ export const joinSpaces: JoinSpaces = (spaces) => {
     newTogether: (csnOf, isTransferring) => new CommitsTogether(csnOf, isTransferring),
     neighboursOf: (space) => new JointSpace(space, find),
     opened: () => forEach((joint, { insides: { settler } }) => joint.opened(settler.change)),
-    closed: (space) =>
-      forEach((joint, { insides: { settler } }) => joint.closed(space, settler.change)),
+    closed: (space) => forEach((joint, { insides: { settler } }) => {
+      joint.closed(space, settler.change);
+      joint.rerun(joint.log.entries.filter(({ partsIn }) => partsIn?.has(space)), settler.change);
+    }),
+    isNeeded: (space) => hasWaitingPart(spaces.get(space))
+      || [...spaces.values()].some((other) => hasWaitingPart(other, space)),
     offerAgain: (peers) => {
       const waiting = [...spaces].filter(([, { replica }]) => replica.unsettledCount > 0);
       for (const peer of peers) for (const [space] of waiting) peer.changed(space);
     },
   };
 };
+
+/**
+ * True if the space shows what an update of this replica has done there, and the commit is still to
+ * come. `madeIn`: count only updates that were made in that space.
+ */
+function hasWaitingPart(open: OpenSpace | undefined, madeIn?: SpaceId): boolean {
+  const parts = (open && jointOf(open.replica)?.log.parts) ?? [];
+  return parts.some(({ whole, home, dueCsn }) => whole.isAwaited && (madeIn ?? home) === home
+    && (dueCsn === undefined || open?.forbidden === undefined));
+}
 
 function jointOf({ insides: { state } }: SpaceReplica): JointSpace | undefined {
   const { neighbours } = state.ground;

@@ -33,6 +33,7 @@ import type { LinkHealth, Session, SessionOwner, Way } from './links/session.js'
 import { Saving } from './saving.js';
 import { OpenSpace, type Place } from './space/open-space.js';
 import type { SpaceReplica } from './space/space.js';
+import { UnaskedSpaces } from './space/unasked-spaces.js';
 import type { Stall } from './stall.js';
 import type { StoredRecords } from './disk/store-keys.js';
 
@@ -52,6 +53,11 @@ export interface MachineConfig<A extends AppDefinition = AppDefinition> {
   /** The user as the app names them. It counts until a server has verified a user. */
   readonly user?: string | null | undefined;
   readonly out: ReplicaOutputs;
+  /**
+   * True while the app has the space open. Other spaces are closed when they have no work left.
+   * Default: all spaces stay open.
+   */
+  readonly isAsked?: (space: SpaceId) => boolean;
   /** Connects the open spaces (joint-spaces.ts). Needed if a mutation writes to several spaces. */
   readonly joinSpaces?: JoinSpaces | undefined;
   /** Connects the tabs of one browser, which share a store (tab-machine.ts). */
@@ -69,6 +75,8 @@ export interface JointSpaces {
   /** Must be called after a space was opened. */
   opened(): void;
   closed(space: SpaceId): void;
+  /** True if closing the space would hide a part of an own update that is not settled there. */
+  isNeeded(space: SpaceId): boolean;
   /**
    * Must be called when something has changed in a space. Updates of other spaces may have waited
    * for that, and can be sent now.
@@ -90,6 +98,10 @@ export interface Extension {
    * disk, with the records that it finds there.
    */
   onOpened(space: SpaceId, stored: StoredRecords): void;
+  /** True if the space must stay open although the app has closed it. */
+  isNeeded?(open: OpenSpace): boolean;
+  /** The space was dropped from memory. */
+  onClosed?(space: SpaceId): void;
   /**
    * A message has arrived. Returns true if the extension has handled it, and false if the message
    * does not concern it. Returns a message if that is what the text means, and the machine should
@@ -124,6 +136,8 @@ export interface Companion extends Extension {
   readonly links: readonly LinkHealth[] | undefined;
   /** False while the app has gone offline on purpose. */
   readonly isOnline: boolean;
+  /** True if the space must stay open for another tab. */
+  isWanted(space: SpaceId): boolean;
   /**
    * Updates that were made here in this space can no longer be committed under their present ids.
    */
@@ -138,7 +152,7 @@ implements SessionOwner, PeerOwner {
   readonly identity: Identity;
   readonly saving: Saving;
   readonly sessions: SessionPool;
-  /** The open spaces. The companion removes those that no tab has open any more. */
+  /** The open spaces, also those that the app has closed and that still have work. */
   readonly spaces = new Map<SpaceId, OpenSpace<A>>();
   /** The servers to which we are connected, or the tab that is connected to them. */
   readonly peers = new Map<LinkId, Peer>();
@@ -146,6 +160,7 @@ implements SessionOwner, PeerOwner {
     const open = this.spaces.get(space);
     return open !== undefined && peer.replica === this.#wayId(open);
   });
+  readonly #unasked: UnaskedSpaces<A>;
   readonly #guard: Guard | undefined;
   readonly #companion: Companion | undefined;
   /** Others may add theirs before any space is open. */
@@ -159,7 +174,7 @@ implements SessionOwner, PeerOwner {
   #armedMs = Infinity;
 
   constructor(config: MachineConfig<A>) {
-    const { app, out, seed, profile, newId, user, transports } = config;
+    const { app, out, seed, profile, newId, user, transports, isAsked = () => true } = config;
     const random = seededRandom(seed);
     const nextNumber = (): number => this.nextNumber();
     this.app = app;
@@ -171,6 +186,16 @@ implements SessionOwner, PeerOwner {
       out, random, nextNumber, identity: this.identity, spaces: () => this.spaces.values(),
     });
     this.sessions = new SessionPool({ transports, app, out, random, nextNumber, owner: this });
+    this.#unasked = new UnaskedSpaces({
+      spaces: this.spaces,
+      isAsked: (space) => isAsked(space) || this.#companion?.isWanted(space) === true,
+      isNeeded: (open) => this.extensions.some((extension) => extension.isNeeded?.(open))
+        || this.joint?.isNeeded(open.space) === true,
+      isSaved: (open) => this.saving.isSaved(open),
+      attach: (open) => this.attach(open),
+      detach: (open) => this.#detach(open),
+      drop: (open) => this.dropSpace(open),
+    });
     this.#companion = config.companion?.(this);
     if (this.#companion !== undefined) this.extensions.push(this.#companion);
     this.joint = config.joinSpaces?.(this.spaces);
@@ -205,6 +230,7 @@ implements SessionOwner, PeerOwner {
     for (const peer of this.peers.values()) peer.pump(now);
     for (const extension of this.extensions) extension.endTurn(news);
     this.reads.endTurn(now);
+    this.#unasked.endTurn(now);
     if (this.#isHealthNew) {
       this.#isHealthNew = false;
       this.#healthListeners.call((error) => this.out.report(error));
@@ -337,6 +363,11 @@ implements SessionOwner, PeerOwner {
     return this.#mustBeOpen(space).replica;
   }
 
+  /** Keeps the space open for a while even if the app does not ask for it. */
+  linger(space: SpaceId, now: number): void {
+    this.turn(now, () => this.#unasked.linger(space, now));
+  }
+
   goOnline(now: number): void {
     this.#isHealthNew = true;
     this.turn(now, () => this.sessions.goOnline(now));
@@ -437,6 +468,7 @@ implements SessionOwner, PeerOwner {
     this.#armedMs = Infinity;
     this.turn(now, () => {
       this.saving.tick(now);
+      this.#unasked.tick(now);
       this.sessions.tick(now);
       for (const extension of this.extensions) extension.tick();
       this.reads.endTurn(now);
@@ -463,7 +495,7 @@ implements SessionOwner, PeerOwner {
     const isOtherUser = this.identity.verified(welcome.user);
     for (const open of this.spaces.values()) {
       if (isOtherUser) open.replica.setUser(welcome.user);
-      if (this.#wayId(open) === session.replica) {
+      if (this.#wayId(open) === session.replica && !open.isDetached) {
         open.linked(now);
         peer.join(open, now);
       }
@@ -570,12 +602,28 @@ implements SessionOwner, PeerOwner {
   }
 
   attach(open: OpenSpace<A>): void {
+    if (open.isDetached) return;
     const replica = this.#wayId(open);
     this.sessions.ensure(replica, this.#nowMs);
     for (const peer of this.#peersOf(replica)) peer.join(open, this.#nowMs);
   }
 
+  /** Takes the space off all links and out of memory. Nothing of it may be unsaved. */
+  dropSpace(open: OpenSpace<A>): void {
+    const { space } = open;
+    this.#detach(open);
+    this.spaces.delete(space);
+    this.joint?.closed(space);
+    for (const extension of this.extensions) extension.onClosed?.(space);
+    if (this.#wayId(open) !== this.identity.replica) this.#dropUnusedSessions();
+  }
+
   // ---- private methods
+
+  #detach({ space }: OpenSpace<A>): void {
+    for (const peer of this.peers.values()) peer.leave(space);
+    this.onHealth();
+  }
 
   #peersOf(replica: ReplicaId): Peer[] {
     return [...this.peers.values()].filter((peer) => peer.replica === replica);
@@ -667,6 +715,7 @@ implements SessionOwner, PeerOwner {
   #arm(): void {
     let next = Math.min(
       this.saving.deadlineMs, this.sessions.deadlineMs, this.reads.deadlineMs,
+      this.#unasked.deadlineMs,
     );
     for (const { deadlineMs } of this.extensions) next = Math.min(next, deadlineMs);
     for (const peer of this.peers.values()) next = Math.min(next, peer.deadlineMs);

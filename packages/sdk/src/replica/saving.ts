@@ -17,7 +17,7 @@ import type { Change, ReplicaOutputs, Token } from './outputs.js';
 import type { OpenSpace } from './space/open-space.js';
 
 type Space = Pick<OpenSpace,
-  | 'hasChanges' | 'hasOwnChanges' | 'needsCheckpoint'
+  | 'hasChanges' | 'hasOwnChanges' | 'needsCheckpoint' | 'isDetached'
   | 'takeChanges' | 'checkpoint' | 'releaseUnsaved'>;
 
 export interface SavingConfig {
@@ -252,7 +252,7 @@ export class Saving {
     }
     this.#unsaved = { waiting: 0, inFlight: this.#unsaved.waiting };
     if (changes.length > 0) this.#changedMs = this.#nowMs;
-    return this.#isCheckpointDue ? [...changes, ...this.#checkpoint()] : changes;
+    return [...changes, ...this.#checkpoint(this.#isCheckpointDue)];
   }
 
   /**
@@ -264,17 +264,20 @@ export class Saving {
       || this.#nowMs - this.#checkpointMs >= limits.checkpointLatestMs;
   }
 
-  /** Rewrites some pages of one space. If it stays quiet, others follow after this write. */
-  #checkpoint(): Change[] {
+  /**
+   * Rewrites some pages of one space. If it stays quiet, others follow after this write. A space
+   * that is being closed does not wait for a quiet time.
+   */
+  #checkpoint(isDue: boolean): Change[] {
     for (const space of this.#config.spaces()) {
-      if (!space.needsCheckpoint) continue;
+      if (!(isDue || space.isDetached) || !space.needsCheckpoint) continue;
       const change = space.checkpoint();
       if (change.ops.length === 0) continue;
       this.#checkpointMs = this.#nowMs;
       this.#written.add(space);
       return [change];
     }
-    this.#changedMs = this.#nowMs;
+    if (isDue) this.#changedMs = this.#nowMs;
     return [];
   }
 }

@@ -33,6 +33,7 @@ import type { StoredRecords } from '../../replica/disk/store-keys.js';
 import { TabMachine } from '../../replica/tabs/tab-machine.js';
 import type { TabWord } from '../../replica/tabs/tab-word.js';
 import type { HostConfig } from '../host-config.js';
+import { tooManySpaces } from '../host-errors.js';
 import { ReplicaHost } from '../replica-host.js';
 import { closeUnsaved, replicaClosed } from '../closing.js';
 import { loadKeeperView } from '../on-demand.js';
@@ -58,8 +59,6 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   readonly #wire: TabWire;
   /** The links that other tabs have opened to this one. */
   readonly #ends = new Map<LinkId, FarEnd>();
-  /** The spaces that this tab's app has asked for. */
-  readonly #asked = new Set<string>();
   readonly #letGo: (() => void)[] = [];
   #leaveLead: (() => void) | undefined;
   /**
@@ -290,7 +289,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     if (this.phase !== 'running') return;
     this.#tabs?.becomeFollower(this.now);
     for (const space of this.waiting.keys()) {
-      if (this.#asked.has(space)) this.bring(space);
+      if (this.isAsked(space)) this.bring(space);
       else this.waiting.delete(space);
     }
   }
@@ -337,18 +336,20 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   // ---- spaces
 
-  override open(space: string, done: Done<SpaceReplica<A>>): void {
-    this.#asked.add(space);
-    super.open(space, done);
-  }
-
   protected override opened(space: SpaceId): SpaceReplica<A> | undefined {
     return this.#tabs?.isReady(space) === true ? super.opened(space) : undefined;
   }
 
-  /** True if one more space can be opened. If another tab has the disk, that tab decides. */
-  protected override hasRoom(): boolean {
-    return !this.#isLeading || super.hasRoom() || this.#tabs?.makeRoom() === true;
+  protected override hasRoomFor(space: SpaceId): boolean {
+    return super.hasRoomFor(space, this.#tabs?.askedByOthers);
+  }
+
+  /** Another tab wants a space that is not open here. */
+  #wantForOther(space: SpaceId): void {
+    if (!this.hasRoomFor(space)) return this.#tabs?.refuse(space, tooManySpaces());
+    this.want(space, (opened) => {
+      if (!opened.ok) this.#tabs?.refuse(space, opened.error);
+    });
   }
 
   /**
@@ -386,12 +387,9 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       this.#tabs = new TabMachine<A>({
         machine, seat: this.#election.seat, isKeeper: this.store !== undefined,
         toKeeper: this.config.transports.length - 1,
-        asked: this.#asked,
         out: {
           word: (link, word) => this.#word(link, word),
-          want: (space) => this.want(space, (opened) => {
-            if (!opened.ok) this.#tabs?.refuse(space, opened.error);
-          }),
+          want: (space) => this.#wantForOther(space),
           refused: (space, { code, message }) =>
             this.answer(space, failed(new OxbowError(code, message))),
           ready: (space) => this.#ready(space),

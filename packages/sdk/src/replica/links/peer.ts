@@ -109,6 +109,8 @@ export interface PeerConfig {
    * waits until the app opens the space.
    */
   readonly wanted?: (space: SpaceId) => void;
+  /** The other side has left a space. Without this function it is asked again after a while. */
+  readonly left?: (space: SpaceId) => void;
   /**
    * Sends commits to the other side. Not set if that is a server, because a server has all commits
    * already.
@@ -152,7 +154,7 @@ export class Peer {
   readonly #together: Together | undefined;
 
   constructor({
-    session, send, owner, now, wanted, newTogether, Commits, role = AUTHORITY, encode,
+    session, send, owner, now, wanted, left, newTogether, Commits, role = AUTHORITY, encode,
   }: PeerConfig) {
     this.#together = newTogether?.((space) => {
       const talk = this.#talks.get(space);
@@ -167,12 +169,16 @@ export class Peer {
     this.#beatAtMs = now + limits.pingIntervalMs;
     this.#exchanges = new LinkExchanges({
       send, encode,
-      // The other side asks for a space that is not open here. If `wanted` does nothing, the answer
-      // follows when the app opens the space.
-      wanted: (space) => wanted?.(space),
+      wanted: (space) => {
+        const talk = this.#talks.get(space);
+        // If the space is not open here and `wanted` does nothing, the answer follows when the app
+        // opens the space. Otherwise the other side had left the space, and is back.
+        if (talk === undefined) wanted?.(space);
+        else this.#retry(talk);
+      },
       failed: (fail) => this.#onFail(fail),
       refused: (fail) => this.#onRefused(fail),
-      left: (space) => this.#onLeft(space),
+      left: left ?? ((space) => this.#onLeft(space)),
       pumpSoon: () => owner.endTurnSoon(),
     }, Commits);
   }
@@ -230,7 +236,9 @@ export class Peer {
 
   #take({ message, chars }: Arrived): void {
     const now = this.#nowMs;
-    if (message.kind === 'opened') this.#onOpened(message);
+    // A server asks only in reply to us. So it has sent this before it knew that we left.
+    if (message.kind === 'open' && this.#role.isAuthority && !this.#talks.has(message.space)) return;
+    if (message.kind === 'opened' && !this.#exchanges.isLate(message)) this.#onOpened(message);
     this.#exchanges.onMessage(message, chars, now);
     if (message.kind !== 'transferred') return;
     const talk = this.#talks.get(message.space);
@@ -332,7 +340,8 @@ export class Peer {
     if (!talk.isDeaf) {
       talk.refusal = undefined;
       if (this.#role.isAuthority) talk.space.forbidden = undefined;
-      talk.retryAtMs = undefined;
+      // `retryAtMs` stays. If it is set, a refusal has stopped the exchange since we last asked,
+      // perhaps one that was sent before we left the space and opened it again.
     }
     this.#owner.onHealth();
   }
@@ -396,7 +405,10 @@ export class Peer {
   }
 
   #maybeRetry(talk: Talk, now: number): void {
-    if (talk.retryAtMs === undefined || now < talk.retryAtMs) return;
+    if (talk.retryAtMs !== undefined && now >= talk.retryAtMs) this.#retry(talk);
+  }
+
+  #retry(talk: Talk): void {
     talk.retryAtMs = undefined;
     talk.isDeaf = false;
     this.#open(talk.space);

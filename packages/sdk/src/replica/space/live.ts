@@ -58,6 +58,7 @@ interface Watched {
   readonly reads: ReadSet;
   /** True if the query must run again before its result is used. */
   isStale: boolean;
+  close(): void;
   notify(report: Report): void;
   notifyPromptly(report: Report): void;
 }
@@ -95,6 +96,10 @@ export class LiveQueries {
     const live: Live<R> = new Live(run, this.#runner, () => { watched.delete(live); });
     watched.add(live);
     return live;
+  }
+
+  closeAll(): void {
+    for (const live of [...this.#watched.tentative, ...this.#watched.committed]) live.close();
   }
 
   onWrite(change: RowChange): void {

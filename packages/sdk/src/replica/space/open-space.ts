@@ -87,6 +87,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * begin to wait, and when a connection opens.
    */
   movedMs = 0;
+  /** True while the space is on no link, because the app has closed it (unasked-spaces.ts). */
+  isDetached = false;
   /** How often the store was replaced by an empty one. Extensions then save their records again. */
   stores = 0;
   #layout: Records;
@@ -234,6 +236,11 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     const isDoubtful = this.#areSentUnderWay;
     this.#areSentUnderWay = false;
     return isDoubtful;
+  }
+
+  /** True while updates must reach the server, or acknowledgements the tab with the disk. */
+  get hasWork(): boolean {
+    return this.replica.awaitedCount > 0 || this.acknowledged.size > 0;
   }
 
   get isWaiting(): boolean {

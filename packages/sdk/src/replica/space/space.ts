@@ -193,6 +193,11 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     return this.#lives.open(() => viewed.by.#observe(fn, view, true), view);
   }
 
+  /** Ends all live queries, because the app has closed the space. */
+  closeQueries(): void {
+    this.#lives.closeAll();
+  }
+
   /**
    * This number changes whenever rows change. As long as it is the same, results that were read
    * earlier are still correct.

@@ -4,7 +4,7 @@
  * what it was told last, and tells it the news at the end of each turn.
  */
 import type { AppDefinition } from '../../model/index.js';
-import { seatId, type Holder, type SpaceId } from '../../protocol/index.js';
+import { seatId, type Barrier, type Holder, type SpaceId } from '../../protocol/index.js';
 import { conflictText, undoText } from '../outcomes/conflict-text.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import type { LinkId } from '../outputs.js';
@@ -44,9 +44,9 @@ export class ServedTab<A extends AppDefinition> {
   readonly wanted = new Set<SpaceId>();
   /**
    * The other tab has asked for the newest commit, and waits for the answer. Each function cancels
-   * one such question.
+   * its question.
    */
-  readonly reads = new Set<() => void>();
+  readonly reads = new Map<() => void, Barrier>();
   readonly #config: ServedConfig<A>;
   readonly #told = new Map<SpaceId, Told>();
   /** The latest text of messages that are sent only when they change. */
@@ -72,6 +72,21 @@ export class ServedTab<A extends AppDefinition> {
     // restored server has lost. So first tell the other tab about those.
     this.#tell(space, told);
     this.peer.join(open, now);
+  }
+
+  /** The tab has closed the space. If it opens the space again, it is told everything anew. */
+  left(space: SpaceId): void {
+    this.wanted.delete(space);
+    this.#told.delete(space);
+    this.#said.delete(space);
+    this.peer?.leave(space);
+    for (const [stop, { space: of, id }] of this.reads) {
+      if (of !== space) continue;
+      stop();
+      this.reads.delete(stop);
+      this.guest.send({ kind: 'barrier-failed', space, id, code: 'space-not-open' });
+    }
+    this.#config.machine.endTurnSoon();
   }
 
   /** Tells the other tab what is new in its spaces, on the disk and on the network. */

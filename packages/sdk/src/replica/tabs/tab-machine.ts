@@ -48,8 +48,6 @@ export interface TabConfig<A extends AppDefinition> {
    * transports.
    */
   readonly toKeeper: number;
-  /** The spaces that the app in this tab has asked for. */
-  readonly asked: ReadonlySet<string>;
   readonly out: TabOutputs;
 }
 
@@ -185,28 +183,25 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     }
   }
 
-  /** Closes one space that no tab has open any more. Returns false if there is none. */
-  makeRoom(): boolean {
-    return [...this.#machine.spaces.values()].some((open) => this.#letGoIdle(open));
+  isWanted(space: SpaceId): boolean {
+    // A keeper of an older build could not serve the space again on this connection.
+    if (this.#upstream !== undefined && this.#status && !this.#status.closesSpaces) return true;
+    for (const { wanted } of this.#served.values()) if (wanted.has(space)) return true;
+    return false;
   }
 
   /**
-   * Closes the space if no tab has it open, and if nothing in it must be saved or brought to the
-   * server. Returns whether it was closed.
+   * The spaces that the apps in other tabs have open. A tab also wants closed spaces in which
+   * updates wait, so spaces with such updates are left out.
    */
-  #letGoIdle(open: OpenSpace<A>): boolean {
-    const { space, replica: { awaitedCount } } = open;
-    const isOpen = this.#config.asked.has(space)
-      || [...this.#served.values()].some(({ wanted }) => wanted.has(space));
-    if (isOpen || awaitedCount > 0 || !this.#machine.saving.isSaved(open)) return false;
-    this.#letGo(space);
-    return true;
+  get askedByOthers(): readonly SpaceId[] {
+    return [...this.#served.values()].flatMap(({ wanted }) => [...wanted])
+      .filter((space) => this.#machine.spaces.get(space)?.hasWork !== true);
   }
 
-  #letGo(space: SpaceId): void {
-    for (const peer of this.#machine.peers.values()) peer.leave(space);
-    this.#machine.spaces.delete(space);
-    this.#machine.joint?.closed(space);
+  onClosed(space: SpaceId): void {
+    this.#servedAs.delete(space);
+    for (const key of this.#said) if (key.startsWith(`${space} `)) this.#said.delete(key);
   }
 
   // ---- this tab becomes the keeper, or another one does
@@ -245,9 +240,6 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
       for (const open of spaces.values()) {
         open.keepIn();
         becomeFollower(open.replica);
-        // Close the space if only other tabs have it open. They get it from the tab that has the
-        // disk now.
-        this.#letGoIdle(open);
       }
       this.#useTransports();
       sessions.goOnline(now);
@@ -276,10 +268,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
             return identity.user;
           },
           onLive: (live) => this.#onLive(live),
-          onGone: () => {
-            this.#served.get(link)?.reads.forEach((stop) => stop());
-            this.#served.delete(link);
-          },
+          onGone: () => this.#onGone(link),
         },
       });
       const { machine, out: outputs } = this.#config;
@@ -336,7 +325,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     const upstream = this.#upstream;
     if (open === undefined || upstream === undefined) return;
     const { nextProfile } = open.replica.insides.state;
-    if (nextProfile === undefined) return this.#sayOnce(`lost ${space}`, { kind: 'lost', space });
+    if (nextProfile === undefined) return this.#sayOnce(`${space} lost`, { kind: 'lost', space });
     if (open.takeLinkDoubt()) {
       upstream.peer.session.cut('the profile has another id', this.#machine.now);
     } else if (this.#holdsAll(open, upstream.peer) && holdsRenamed(open.replica)) {
@@ -379,6 +368,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
       session: guest, now, owner: this.#machine,
       send: (frame) => out.send(guest.link, frame),
       wanted: (space) => this.#onWanted(served, space),
+      left: (space) => served.left(space),
       Commits: CommitSender,
       role: {
         isAuthority: false,
@@ -386,6 +376,15 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
         idIn: ({ space }) => seatId(this.#profileIn(space), served.seat),
       },
     });
+  }
+
+  #onGone(link: LinkId): void {
+    const served = this.#served.get(link);
+    this.#served.delete(link);
+    for (const stop of served?.reads.keys() ?? []) stop();
+    // The tab may be back in a moment, for example after a reload.
+    if (!this.#isKeeper) return;
+    for (const space of served?.wanted ?? []) this.#machine.linger(space, this.#machine.now);
   }
 
   #onWanted(served: ServedTab<A>, space: SpaceId): void {
@@ -398,7 +397,8 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     return this.#machine.spaces.get(space)?.replica.profile ?? this.#machine.identity.replica;
   }
 
-  #onBarrier({ guest, reads }: ServedTab<A>, { space, id, past }: Barrier): void {
+  #onBarrier({ guest, reads }: ServedTab<A>, barrier: Barrier): void {
+    const { space, id, past } = barrier;
     const open = this.#machine.spaces.get(space);
     const fail = (code: string): void => guest.send({ kind: 'barrier-failed', space, id, code });
     if (open === undefined) return fail('space-not-open');
@@ -408,7 +408,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
       const leave = (): void => {
         hasLeft = true;
       };
-      reads.add(leave);
+      reads.set(leave, barrier);
       return this.#machine.reads.ask(open, (answer) => {
         reads.delete(leave);
         if (hasLeft) return;
@@ -420,7 +420,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
       reads.delete(stop);
       guest.send({ kind: 'barrier-at', space, id, csn: open.replica.head.csn });
     });
-    reads.add(stop);
+    reads.set(stop, barrier);
   }
 
   #onTabsWord(word: TabWord): void {
@@ -545,7 +545,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     // Give up only if the keeper has never opened the space on this connection. Later refusals are
     // retried.
     if (!refusal || this.#servedAs.get(open.space)?.link === upstream.link) return;
-    this.#letGo(open.space);
+    this.#machine.dropSpace(open);
     this.#config.out.refused(open.space, refusal);
   }
 

@@ -27,6 +27,8 @@ export interface KeeperStatus {
   /** The spaces that the other tab has open. Older builds do not send this field. */
   readonly spaces?: readonly KeeperFacts[];
   readonly storage: StorageStatus;
+  /** Older builds lack this field. They cannot serve a space again that the tab has left. */
+  readonly closesSpaces?: true;
 }
 
 /** How far the keeper has come with a space. */
@@ -46,7 +48,8 @@ export function statusOf<A extends AppDefinition>(
     const { csn = 0, behind, arriving, stalled } = machine.facts(space, now) ?? {};
     return { space, csn: behind && csn + behind, arriving, stalled };
   });
-  return { profile, isOnline: sessions.isOnline, links: sessions.health(), spaces, storage };
+  const { isOnline } = sessions;
+  return { profile, isOnline, links: sessions.health(), spaces, storage, closesSpaces: true };
 }
 
 export interface StorageStatus {
