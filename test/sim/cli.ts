@@ -11,6 +11,9 @@
  * some clusters refuse updates while they do not know the time.
  * --history 1: the servers keep the past of rows, and programs read it.
  * --peers 1: the programs also sync with each other.
+ * --sharing 1: users work across spaces that are not all open. With it, --rights 1: some have only
+ * the right `w`. --rights 2: also, rights end. --erasure 1: spaces are deleted. --files 1: people
+ * carry files of unsynced updates.
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
  * three servers), --world partitions (the same, with four partitions), --world clocks (the same,
@@ -24,11 +27,13 @@ import { runSeed, type RunResult } from './run.js';
 import type { Scene } from './swarm.js';
 
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs | --bug NAME ' +
-  '[--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--world NAME] [--trace]';
+  '[--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
+  '[--sharing N] [--rights N] [--erasure N] [--files N] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['servers', 1, 5], ['partitions', 0, 8], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1],
+  ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1],
 ] as const;
 
 const WORLDS: Readonly<Record<string, Scene>> = {
@@ -60,6 +65,10 @@ function parsed() {
         clocks: { type: 'string' },
         history: { type: 'string' },
         peers: { type: 'string' },
+        sharing: { type: 'string' },
+        rights: { type: 'string' },
+        erasure: { type: 'string' },
+        files: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
         bugs: { type: 'boolean', default: false },

@@ -11,6 +11,7 @@
  * gives the same run. To add a kind of client, write a `Part` (setting.ts) and list it here. To add
  * a fault, see swarm.ts. A check is a function that throws a `Violation` (checks/checkers.ts).
  */
+import { Authors } from './checks/authors.js';
 import {
   checkCounters, checkLifts, checkMoney, checkNeeds, checkNoDoubleBooking, checkUndos, rowsAfter, Truth,
   Violation,
@@ -23,12 +24,13 @@ import { EventCounter } from '../checkers/history.js';
 import { Browsers } from './clients/browsers.js';
 import { Programs } from './clients/programs.js';
 import { certifierOf } from './mesh.js';
+import { Rights } from './servers/rights.js';
 import { Servers } from './servers/servers.js';
 import { truthOf, type Part, type Setting } from './setting.js';
 import {
   drawSwarm, forgetsNothing, remembersReissues, surelyKept, type Scene, type Swarm,
 } from './swarm.js';
-import { Network } from './world/network.js';
+import { Network, userNamed } from './world/network.js';
 import { Random } from './world/random.js';
 import { World } from './world/world.js';
 
@@ -96,6 +98,11 @@ class Run {
       world, seeds: random, swarm, network, certifier: swarm.mesh && certifierOf(swarm.mesh, world),
       addresses: Array.from({ length: swarm.servers.count }, (_, index) => `ws://n${index + 1}`),
       truths, parts: new Parts(truths), moments: new Moments(events), timestamps: new TimestampChecks(),
+      authors: new Authors(world, truths),
+      rights: new Rights({
+        world, swarm, random: random.fork('rights'),
+        cut: (user) => network.cutWhere((client) => userNamed(client) === user, 'other rights'),
+      }),
       orders: new Map(hasReads(swarm) ? swarm.spaces.map((space) => [space, new OrderHistory(events)]) : []),
     };
     this.#programs = new Programs(this.#setting);
@@ -125,15 +132,17 @@ class Run {
     this.#settle();
     for (const part of this.#parts) part.lastActs();
     this.#settle();
+    if (swarm.sharing !== undefined) this.#setting.authors.check(hasRightClocks(swarm));
     for (const space of swarm.spaces) this.#checkOrder(space);
     if (swarm.money.gifts > 0) {
       const { truths, orders, parts, moments, timestamps } = this.#setting;
       checkMoney(truths);
       parts.check();
-      // A restored server begins again with older rows. And if the servers may forget that they
-      // have an update, its value may be in a list twice.
+      // A restored server begins again with older rows, and a deleted space with none. And if the
+      // servers may forget that they have an update, its value may be in a list twice.
       const isOnce = remembersReissues(swarm) && [...truths.values()].every(({ doneAgain }) => doneAgain === 0);
-      if (swarm.restore === undefined && isOnce) moments.check(truths, orders, timestamps.areAllBound);
+      const isWhole = swarm.restore === undefined && [...truths.values()].every(({ deletions }) => deletions.length === 0);
+      if (isWhole && isOnce) moments.check(truths, orders, timestamps.areAllBound);
     }
     for (const part of this.#parts) part.check();
   }
@@ -172,6 +181,9 @@ class Run {
  */
 const hasReads = ({ programs: { readEveryMs, isCopied, files }, restore }: Swarm): boolean =>
   readEveryMs > 0 && !isCopied && files.everyMs === 0 && restore === undefined;
+
+const hasRightClocks = ({ programs, servers }: Swarm): boolean =>
+  programs.skewMs === 0 && !programs.isCopied && servers.wallJumpEveryMs === 0 && !servers.hasClocks;
 
 /** True if neither a replica nor the server forgets that an update was undone. */
 const remembersUndos = (swarm: Swarm): boolean => {

@@ -2,12 +2,14 @@
  * A simulated run has servers, programs in Node, and browsers. This file has what they all share
  * (`Setting`), and the interface that each of the three kinds implements (`Part`).
  */
+import type { Authors } from './checks/authors.js';
 import type { Truth } from './checks/checkers.js';
 import type { Moments } from './checks/moments.js';
 import type { OrderHistory } from './checks/order-history.js';
 import type { Parts } from './checks/parts.js';
 import type { TimestampChecks } from './checks/timestamps.js';
 import type { Certifier } from '../../packages/server/src/node/certifier.js';
+import type { Rights } from './servers/rights.js';
 import type { Swarm } from './swarm.js';
 import type { Network } from './world/network.js';
 import type { Random } from './world/random.js';
@@ -40,6 +42,9 @@ export interface Setting {
   readonly timestamps: TimestampChecks;
   /** Checks updates over several spaces as their commits are chosen. */
   readonly parts: Parts;
+  /** What each client has written, to check the commits against it. */
+  readonly authors: Authors;
+  readonly rights: Rights;
 }
 
 /** All servers, all programs in Node, or all browsers of a run. */

@@ -12,13 +12,14 @@ import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/d
 import { foundPartitions, PartitionMap } from '../../packages/server/src/placement/partition-map.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMesh, type Mesh } from './mesh.js';
+import { drawSharing, SHARED_MONEY, type Sharing, type SharingScene } from './sharing.js';
 import type { DiskFaults } from './world/disk.js';
 import type { NetworkFaults } from './world/network.js';
 import type { NodeNetworkFaults } from './world/node-network.js';
 import type { Random } from './world/random.js';
 
 /** What the caller fixes for a run. The random seed decides everything else. */
-export interface Scene {
+export interface Scene extends SharingScene {
   /** How many servers there are, 1 to 5. */
   readonly servers?: number;
   /** How many replicas in Node there are, each with a disk of its own. */
@@ -38,18 +39,21 @@ export interface Scene {
   readonly history?: number;
   /** 1: the programs also sync with each other, without a server (mesh.ts). */
   readonly peers?: number;
+  /** 1: users work across spaces that are not all open or allowed (sharing.ts). */
+  readonly sharing?: number;
   /** These faults replace those that the seed draws. */
   readonly faults?: SceneFaults;
 }
 
 type SceneFaults =
-  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh'>> & {
+  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing'>> & {
     /** Fields that are missing here get the values for an app that does not change. */
     readonly app?: Partial<AppChanges>;
     readonly servers?: Partial<Omit<ServerSwarm, 'paxos'>> & { readonly paxos?: Partial<PaxosLimits> };
     readonly programs?: Partial<ProgramSwarm>;
     readonly browsers?: Partial<BrowserSwarm>;
     readonly mesh?: Partial<Mesh>;
+    readonly sharing?: Partial<Sharing>;
   };
 
 export interface Swarm {
@@ -83,6 +87,8 @@ export interface Swarm {
   readonly browsers: BrowserSwarm;
   /** Undefined: programs sync only through servers. */
   readonly mesh: Mesh | undefined;
+  /** Undefined: everybody has all rights, and programs always open the same spaces. */
+  readonly sharing: Sharing | undefined;
 }
 
 /**
@@ -335,7 +341,7 @@ const CALM_MS = 1_500;
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   const drawn = drawAll(random, scene);
-  const { app, servers, programs, browsers, mesh, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, sharing, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     app: app === undefined ? drawn.app : { ...STEADY_APP, ...app },
@@ -343,6 +349,7 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
     programs: { ...drawn.programs, ...programs },
     browsers: { ...drawn.browsers, ...browsers },
     mesh: drawn.mesh && { ...drawn.mesh, ...mesh },
+    sharing: drawn.sharing && { ...drawn.sharing, ...sharing },
   };
 }
 
@@ -358,20 +365,26 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const isCopied = !isGroup && counts.programs > 0 && random.fork('copy').chance(0.2);
   const burst = random.fork('burst').pick(isGroup ? [1, 3] : [1, 3, 12]);
   const titleChars = random.fork('titles').chance(0.15) ? 12_000 : 0;
+  const sharing = counts.sharing > 0 ? drawSharing(random.fork('sharing'), scene) : undefined;
+  const eraseEveryMs = hasBrowsers ? 0 : sharing?.eraseEveryMs;
   // Restore only a server that is alone, and only if no replica was copied. After a restore, a
-  // replica and its copy would both give up their common id.
-  const restore = isGroup || isCopied ? undefined : drawRestore(random.fork('restore'), turmoilMs);
+  // replica and its copy would both give up their common id. And a backup undoes a deletion.
+  const restore = isGroup || isCopied || (eraseEveryMs ?? 0) > 0
+    ? undefined : drawRestore(random.fork('restore'), turmoilMs);
   const app = drawApp(random.fork('app'), { turmoilMs, isGroup, hasBrowsers, isRestored: restore !== undefined });
   const often = random.fork('often').pick(isGroup ? [100, 300, 800] : [150, 500, 1_000]);
-  const servers = drawServers(random.fork('servers'), counts.servers, hasBrowsers);
-  const programs = drawPrograms(random.fork('programs'), { count: counts.programs, turmoilMs, isCopied, isGroup, app, restore });
-  const hasOthers = !random.fork('spaces').chance(0.7);
+  const servers = {
+    ...drawServers(random.fork('servers'), counts.servers, hasBrowsers),
+    ...(eraseEveryMs !== undefined && { eraseEveryMs }),
+  };
+  const programs = drawPrograms(random.fork('programs'), { count: counts.programs, turmoilMs, isCopied, isGroup, app, sharing });
+  const hasOthers = sharing !== undefined || !random.fork('spaces').chance(0.7);
   // If an operator deletes a space, its money is gone, and the sum changes. So there is no money in
   // such runs.
   const drawn = (hasOthers || partitions !== undefined) && servers.eraseEveryMs === 0
     ? drawMoney(random.fork('gifts'), !isCopied && programs.files.everyMs === 0) : NO_MONEY;
-  const money = scene.faults?.money ?? drawn;
-  const hasThird = money.gifts > 0 && random.fork('third space').chance(0.5);
+  const money = scene.faults?.money ?? (sharing === undefined ? drawn : SHARED_MONEY);
+  const hasThird = sharing !== undefined || (money.gifts > 0 && random.fork('third space').chance(0.5));
   const hasClocks = isGroup && counts.clocks > 0;
   // A restored server begins again with older rows. And without timestamps, a clock that is set
   // back changes the times of commits.
@@ -384,7 +397,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const mesh = counts.peers > 0 ? drawMesh(random.fork('mesh'), { programs: counts.programs, turmoilMs, mayGather }) : undefined;
   const network = drawNetwork(random.fork('network'), titleChars);
   return {
-    mesh,
+    mesh, sharing,
     servers: {
       ...servers, partitions, hasClocks, historyMs,
       isStrict: counts.clocks === 2 && random.fork('strict time').chance(0.5),
@@ -410,7 +423,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults'>>;
+type Counts = Required<Omit<Scene, 'faults' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, ...scene }: Scene): Counts {
   const clients = random.fork('clients').pick(['programs', 'programs', 'browsers', 'browsers', 'both'] as const);
@@ -428,6 +441,7 @@ function drawCounts(random: Random, { faults: _, ...scene }: Scene): Counts {
     // Planted bugs are bound to their seeds, so a run with a scene must not change.
     clocks: isFree ? random.fork('clocks').int(0, 2) : 0,
     history: isFree ? random.fork('history').int(0, 2) : 0,
+    sharing: 0,
   };
   const counts = { ...drawn, ...scene };
   // Make sure that there is a client that writes.
@@ -587,12 +601,12 @@ interface ProgramRun {
   readonly isCopied: boolean;
   readonly isGroup: boolean;
   readonly app: AppChanges;
-  readonly restore: Restore | undefined;
+  readonly sharing: Sharing | undefined;
 }
 
-function drawPrograms(random: Random, { count, turmoilMs, isCopied, isGroup, app }: ProgramRun): ProgramSwarm {
+function drawPrograms(random: Random, { count, turmoilMs, isCopied, isGroup, app, sharing }: ProgramRun): ProgramSwarm {
   // A run in which the app is upgraded has enough faults without files.
-  const drawn = isGroup || app.upgradeAtMs < Infinity ? NO_FILES : drawFiles(random.fork('files'));
+  const drawn = app.upgradeAtMs < Infinity ? NO_FILES : drawFiles(random.fork('files'), isGroup, sharing);
   // Each program may send every update of a file again. So many programs use files more rarely.
   const files = count <= 5 ? drawn : { ...drawn, everyMs: drawn.everyMs * count };
   // Programs that run only once are new replicas each time, so the server soon names only some
@@ -623,8 +637,12 @@ function drawRuns(random: Random, turmoilMs: number): Runs {
   return { everyMs: turmoilMs / random.int(4, 12), activeMax: random.int(1, 5) };
 }
 
-function drawFiles(random: Random): Files {
-  if (!random.chance(0.6)) return NO_FILES;
+function drawFiles(random: Random, isGroup: boolean, sharing: Sharing | undefined): Files {
+  if (sharing !== undefined) {
+    const everyMs = sharing.fileEveryMs;
+    return everyMs === 0 ? NO_FILES : { everyMs, bundles: 0, people: random.int(1, 3) };
+  }
+  if (isGroup || !random.chance(0.6)) return NO_FILES;
   return {
     everyMs: random.pick([200, 1_000]), bundles: random.pick([0, 0.3]), people: random.int(1, 3),
   };
@@ -667,7 +685,7 @@ function drawBrowsers(random: Random, { count, tabsMax, restore }: BrowserRun): 
 // What the faults allow the checkers to expect
 
 /** True if programs keep everything that they have saved. */
-const programsKeepAll = ({ programs: { powerLoss, store } }: Swarm): boolean =>
+export const programsKeepAll = ({ programs: { powerLoss, store } }: Swarm): boolean =>
   powerLoss === 0 && store.evicted === 0 && store.deletedEveryMs === 0 && store.fullEveryMs === 0;
 
 /** True if the network delivers all frames of an open link in their order, as a WebSocket does. */

@@ -14,7 +14,7 @@ import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/transact.js';
 import { partsWaitMs } from '../../../packages/sdk/src/replica/links/commits-together.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/erasure.js';
 import { LIFTER } from '../../../packages/server/src/space/lift.js';
-import { EUROS, presentArgs, type Purse } from '../clients/app.js';
+import { EUROS, OVER_SPACES, presentArgs, type Purse } from '../clients/app.js';
 
 export class Violation extends Error {
   readonly promise: string;
@@ -76,10 +76,8 @@ export class Truth {
   wasErased = false;
   /** The commits that an operator has deleted, with their rows or without them. */
   readonly erasedEntries: CommitEntry[] = [];
-  /**
-   * The csn at which an operator deleted the space for the last time. 0 if this has not happened.
-   */
-  #deletedCsn = 0;
+  /** The deletions of the space: the csn, the server's time, virtual time. */
+  readonly deletions: { readonly csn: number; readonly at: number; readonly chosenMs: number }[] = [];
   /**
    * The commits from before the server was last restored from a backup, with the id of their
    * history. Undefined if the server was never restored.
@@ -212,8 +210,13 @@ export class Truth {
     return this.entries.slice(this.#deletedCsn);
   }
 
+  /** The csn at which an operator deleted the space for the last time, or else 0. */
+  get #deletedCsn(): number {
+    return this.deletions.at(-1)?.csn ?? 0;
+  }
+
   /** Call this when an operator has deleted the space or its history. */
-  erased(erasure: Erasure): void {
+  erased(erasure: Erasure, now: number): void {
     const last = this.entries.at(-1);
     if (last === undefined) return;
     this.wasErased = true;
@@ -229,7 +232,7 @@ export class Truth {
       const id = { replica: 'nobody' as ReplicaId, seq: entry.csn };
       const { at, lamport, user, outcome } = entry;
       this.entries.push({ csn: entry.csn - 1, at, lamport, id, user, outcome, effects });
-      this.#deletedCsn = entry.csn;
+      this.deletions.push({ csn: entry.csn, at: erasure.at, chosenMs: now });
     }
     this.entries.push(entry);
     this.csnByUpdate.set(updateKey(entry.id), entry.csn);
@@ -240,8 +243,8 @@ export class Truth {
    * All commits of calls of this mutation with these arguments. Commits from before a restore of
    * the server come last.
    */
-  asked({ name, args }: Pick<Update, 'name' | 'args'>): readonly CommitEntry[] {
-    const wish = canonical([name, args]);
+  asked(call: Call): readonly CommitEntry[] {
+    const wish = wishOf(call);
     return [this, ...this.formers.map(({ truth }) => truth)]
       .flatMap((truth) => truth.#byWish.get(wish) ?? []);
   }
@@ -269,7 +272,7 @@ export class Truth {
     // The log does not keep the arguments of `transact`. `#noteWork` checks these updates.
     if (entry.body?.name === TRANSACT || isOfCopy(entry)) return;
     const key = updateKey(entry.id);
-    const wish = canonical([entry.body?.name, entry.body?.args]);
+    const wish = entry.body === undefined ? '' : wishOf({ ...entry.body, id: entry.id });
     const others = this.#byWish.get(wish) ?? [];
     const other = others.at(-1);
     this.#byWish.set(wish, [...others, entry]);
@@ -319,6 +322,12 @@ export class Truth {
     }
   }
 }
+
+type Call = Pick<Update, 'id' | 'formerly' | 'name' | 'args' | 'at'>;
+
+/** The same text for all commits of one call. Without arguments, its first id and time must do. */
+const wishOf = ({ id, formerly = id, name, args, at }: Call): string =>
+  canonical(OVER_SPACES.has(name) ? [name, updateKey(formerly), at] : [name, args]);
 
 /** True if the update was rejected because it was written before the space was deleted. */
 const isForDeleted = ({ outcome }: CommitEntry): boolean =>
@@ -391,7 +400,7 @@ export function checkJoined(
  * this id with this outcome, or the receipt says that the outcome is unknown.
  */
 export function checkReceipt(truth: Truth, receipt: {
-  readonly id: UpdateId; readonly name: string; readonly args: unknown;
+  readonly id: UpdateId; readonly name: string; readonly args: unknown; readonly at: number;
   readonly outcome: { readonly kind: string };
 }): void {
   const key = updateKey(receipt.id);
@@ -404,10 +413,12 @@ export function checkReceipt(truth: Truth, receipt: {
     must(canonical(entry.outcome) === canonical(receipt.outcome), 'a receipt tells the truth', () => key);
     return;
   }
-  // The log does not keep the arguments of `transact`.
-  const args = receipt.name === TRANSACT ? null : presentArgs(receipt.args);
-  const committed = canonical([entry?.body?.name, presentArgs(entry?.body?.args), entry?.outcome]);
-  const told = canonical([receipt.name, args, receipt.outcome]);
+  // The log does not keep the arguments of `transact`, or of updates over several spaces.
+  const hasArgs = receipt.name !== TRANSACT && !OVER_SPACES.has(receipt.name);
+  const callOf = (call: { name: string; args: unknown; at: number } | undefined): unknown =>
+    [call?.name, hasArgs ? presentArgs(call?.args) : call?.at];
+  const committed = canonical([callOf(entry?.body), entry?.outcome]);
+  const told = canonical([callOf(receipt), receipt.outcome]);
   must(committed === told, 'a receipt tells the truth', () => `${key}: ${committed} / ${told}`);
 }
 
@@ -559,9 +570,10 @@ export function checkCounters(truth: Truth, rows: RowsByTable): void {
 export function checkMoney(truths: ReadonlyMap<string, Truth>): void {
   /** How much each commit has changed the money of its space. */
   const changes = new Map<string, number>();
-  for (const [space, { entries }] of truths) {
+  for (const [space, { entries, deletions }] of truths) {
     let before = EUROS;
     for (const { csn, effects } of entries) {
+      if (deletions.some((deletion) => deletion.csn === csn)) before = EUROS;
       // reason: rows of the simulated app's purse table.
       const purse = effects.findLast(({ table }) => table === 'purse')?.row as Purse | undefined;
       changes.set(`${space} ${csn}`, (purse?.euros ?? before) - before);
@@ -643,10 +655,12 @@ export function checkNeeds(truth: Truth): void {
     const needs = body?.needs;
     // Skip an update that was committed a second time. Its outcome is that of the first commit,
     // although it names the updates that it needs by other ids.
-    if (body !== undefined && truth.asked(body)[0] !== entry) continue;
+    if (body !== undefined && truth.asked({ ...body, id })[0] !== entry) continue;
     const code = outcome.kind === 'rejected' ? outcome.code : '';
     // These rejections come before the server looks at what an update needs.
-    if (isForDeleted(entry) || isOfCopy(entry) || code === 'forbidden') continue;
+    if (isForDeleted(entry) || isOfCopy(entry) || code === 'forbidden' || code === 'overtaken') continue;
+    // An answer may depend on an update of another space (authors.ts).
+    if (body?.name === 'answer') continue;
     const isByNeeds = code.startsWith('dependency-');
     const needed = needs === undefined ? [] : [...neededBy(needs)]
       .map(updateKey).map((key) => entries[(csnByUpdate.get(key) ?? csnByFirst.get(key) ?? 0) - 1]);

@@ -6,7 +6,7 @@
  */
 import { History, type EventCounter, type OpenOperation } from '../../checkers/history.js';
 import {
-  AT_LAST, listName, readOf, transactionsFrom, type AppendArgs, type Found, type List, type Span,
+  AT_LAST, listName, readOf, transactionsFrom, type Found, type List, type Span,
 } from '../../checkers/list-workload.js';
 import { findSnapshotFault, type Update } from '../../checkers/snapshots.js';
 import { checkTransactions, type Transaction } from '../../checkers/transactions.js';
@@ -115,8 +115,7 @@ function appendsIn(
   })));
   // reason: rows of the simulated app's table of what was found.
   const found = [...rows.values()].flatMap(({ found = [] }) => found.map(([, row]) => row as Found));
-  const told = new Map([...truths].flatMap(([space, { entries }]) => entries.flatMap(({ csn, body }) =>
-    // reason: arguments of the simulated app's own mutation.
-    (body?.name === 'append' && body.args !== null ? [[(body.args as unknown as AppendArgs).value, spans.get(space)?.get(csn)] as const] : []))));
+  const told = new Map([...truths].flatMap(([space, { entries }]) => entries.flatMap(({ csn, effects }) =>
+    effects.filter(({ table }) => table === 'found').map(({ row }) => [row?.['id'], spans.get(space)?.get(csn)] as const))));
   return [...transactionsFrom(found, lists, (value) => told.get(value)), readOf('the last read', lists, AT_LAST)];
 }

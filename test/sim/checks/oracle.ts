@@ -6,7 +6,7 @@
 import { execute, refusalByNeeds, Tables, type ReadTx, type Standing } from '@oxbow/sdk/model';
 import { updateKey, type Outcome, type UpdateId } from '@oxbow/sdk/protocol';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import type { app } from '../clients/app.js';
+import { OVER_SPACES, type app } from '../clients/app.js';
 import { canonical, checkEqualRows, Violation, type RowsByTable, type Truth } from './checkers.js';
 
 type SimTx = ReadTx<typeof app>;
@@ -48,9 +48,9 @@ export function checkViews(
   const pending = new Map(space.pending().map((each) => [updateKey(each.id), each]));
   for (const entry of space.insides.state.ground.log.all) {
     const { update } = entry;
-    // An update over several spaces also depends on the rows of the other spaces, which are not
-    // here. So take over the result that the replica has computed.
-    if (entry.isPart || update.name === 'give' || update.name === 'append') {
+    // An update over several spaces also depends on the other spaces, which are not here. So does
+    // an answer to one. Take over the result that the replica has computed.
+    if (entry.isPart || OVER_SPACES.has(update.name) || update.name === 'answer') {
       tables.apply(entry.execution.effects);
       continue;
     }

@@ -62,7 +62,7 @@ export class SlotChecks {
     const { truths, parts } = this.#setting;
     if (payload !== undefined && isErasure(payload)) {
       const erasure = decodeErasure(payload);
-      truths.get(erasure.space)?.erased(erasure);
+      truths.get(erasure.space)?.erased(erasure, this.#setting.world.now);
       return;
     }
     const { words, batches } = payload !== undefined && hasTransactions(payload)

@@ -9,6 +9,7 @@
  *   write pins, each with another rule for the case that the booking is rejected.
  * - `give` moves money to other spaces. The sum of all money must stay the same.
  * - `append` appends a value to lists in several spaces, and notes what it has read there.
+ * - `post` writes a pin to other spaces, if a booking is there. `answer` depends on such a pin.
  * - Version 2 marks each counter once, and renames the argument `by` of `add` to `amount`.
  */
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
@@ -79,6 +80,21 @@ interface PinTx {
 function pin(tx: PinTx, { id, booking }: PinArgs): void {
   tx.pin.put({ id, booking, isThere: tx.booking.has(booking) });
 }
+
+export interface Post {
+  readonly id: string;
+  readonly to: readonly string[];
+  /** The post is rejected if its home lacks this booking. */
+  readonly booking?: string;
+}
+export interface Answer {
+  readonly id: string;
+  readonly post: string;
+}
+/** The mutations that name other spaces. Commits do not keep their arguments. */
+export const OVER_SPACES: ReadonlySet<string> = new Set(['give', 'append', 'post']);
+/** What the pin of a post has in place of a booking. */
+export const POSTED = 'posted';
 
 export interface Purse {
   readonly id: string;
@@ -183,6 +199,19 @@ function makeApp(version: 1 | 2) {
         },
       }),
       append: mutation({ args: unchecked<AppendArgs>(), spaces: spacesOf, apply: (tx, args) => append(tx, args) }),
+      post: mutation({
+        args: unchecked<Post>(),
+        spaces: ({ to }) => to,
+        check: (tx, { booking }) => booking === undefined || tx.booking.has(booking) || reject('gone'),
+        apply: (tx, { id, to }) => {
+          for (const space of to) tx.in(space).pin.put({ id, booking: POSTED, isThere: true });
+        },
+      }),
+      answer: mutation({
+        args: unchecked<Answer>(),
+        apply: (tx, { id, post }) => tx.pin.put({ id, booking: post, isThere: tx.pin.has(post) }),
+        ifNeededIsRefused: 'reject',
+      }),
       brittle: mutation({
         args: unchecked<{ id: string }>(),
         apply: (tx, a) => {

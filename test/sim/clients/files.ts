@@ -83,7 +83,9 @@ export class Drawer {
   #pick(program: SimProgram): void {
     const { random, files } = this.#parts;
     const isBundle = random.chance(files.bundles);
-    if (random.chance(0.5)) return isBundle ? this.#bundle(program) : this.#rescue(program);
+    if (random.chance(0.5)) {
+      return isBundle ? this.#bundle(program) : program.withUnsettled(() => this.#rescue(program));
+    }
     if (isBundle) {
       if (this.#bundles.length > 0) this.#look(program, random.pick(this.#bundles));
       return;
@@ -135,8 +137,13 @@ export class Drawer {
   }
 
   #bring(program: SimProgram, { user, bytes }: Rescue): void {
+    const { spaces } = decodeUnsynced(bytes);
+    program.withSpaces(spaces.map(({ space }) => space), () => this.#read(program, user, spaces));
+  }
+
+  #read(program: SimProgram, user: string, spaces: readonly UnsyncedSpace[]): void {
     const { nearby } = this.#parts;
-    for (const one of decodeUnsynced(bytes).spaces) {
+    for (const one of spaces) {
       const replica = program.replicas.get(one.space);
       if (replica === undefined) continue;
       const takeOwn = (): void => {

@@ -155,7 +155,7 @@ export class Nearby {
     this.#neighbours.set(process.name, { process, host, peers, links });
     if (this.#random.chance(0.7)) peers.prepare(host.now());
     host.machine.onHealthChange(() => {
-      checkCarrierGoesOn(process.name, host.machine);
+      if (this.#setting.swarm.sharing === undefined) checkCarrierGoesOn(process.name, host.machine);
       this.#tellTabs(process);
     });
   }

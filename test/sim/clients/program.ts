@@ -15,7 +15,7 @@ import {
 import { committedRows, tentativeRows } from '../checks/oracle.js';
 import { checkTogether } from '../checks/together.js';
 import { truthOf, type Setting } from '../setting.js';
-import { forgetsNothing, learnsOutcomes, showsGone } from '../swarm.js';
+import { forgetsNothing, learnsOutcomes, programsKeepAll, showsGone } from '../swarm.js';
 import { userOf } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
@@ -36,7 +36,7 @@ const COPY_SKEW_MS = 7 * 86_400_000;
 export interface ProgramParts {
   readonly setting: Setting;
   readonly random: Random;
-  /** The names of the spaces that the program opens. */
+  /** The names of the spaces that the program may open. */
   readonly spaces: readonly string[];
   /** Called when this program is told that its own update of the space is committed. */
   readonly told: (space: string) => void;
@@ -63,6 +63,8 @@ export class SimProgram implements Viewer {
   version: Version = 1;
   mutations = 0;
   reads = 0;
+  /** The first id of each update in `saved`, by its present id and its space. */
+  readonly #firstIds = new Map<string, string>();
   /** The updates that this program has written, the newest last. */
   readonly #made: { readonly space: string; readonly id: UpdateId }[] = [];
   /** The updates that the user of this program has undone. */
@@ -85,7 +87,10 @@ export class SimProgram implements Viewer {
   readonly #disk: ProgramDisk;
   readonly #cashier: Cashier;
   #host: ReplicaHost<typeof app> | undefined;
+  #isStarted = false;
   #spaces = new Map<string, ProgramSpace>();
+  /** The spaces that are open or being opened. */
+  #wanted = new Set<string>();
 
   constructor(name: string, parts: ProgramParts) {
     this.name = name;
@@ -106,13 +111,15 @@ export class SimProgram implements Viewer {
 
   /**
    * A space whose replica has got a new id has its own connection. Then its commits do not arrive
-   * together with those of the others, so this returns undefined.
+   * together with those of the others, so this returns undefined. The same holds for a space that
+   * the link may have no right to.
    */
   readonly csnOf = (
     other: string, { profile }: SpaceReplica<typeof app>,
   ): number | undefined => {
     const replica = this.#spaces.get(other)?.open.replica;
-    return replica?.profile === profile ? replica.head.csn : undefined;
+    return replica?.profile === profile && !this.#parts.setting.rights.wasLimited(userOf(this.process), other)
+      ? replica.head.csn : undefined;
   };
 
   has(space: string): boolean {
@@ -125,6 +132,9 @@ export class SimProgram implements Viewer {
     const { upgradeAtMs, newer } = swarm.app;
     this.version = world.now >= upgradeAtMs && random.chance(newer) ? 2 : 1;
     this.#spaces = new Map();
+    const unopened = random.fork(`unopened-${world.now}`);
+    this.#wanted = new Set(this.#parts.spaces.filter(() => !unopened.chance(swarm.sharing?.unopened ?? 0)));
+    if (this.#wanted.size === 0) this.#wanted.add(unopened.pick(this.#parts.spaces));
     const ids = random.fork(`ids-${world.now}`);
     const app = apps[this.version];
     const host = new ReplicaHost({
@@ -149,14 +159,39 @@ export class SimProgram implements Viewer {
       },
     });
     this.#host = host;
+    this.#isStarted = false;
     host.start(this.process.bound((result) => {
       if (!result.ok) throw result.error;
-      for (const space of this.#parts.spaces) this.#open(host, space);
+      this.#isStarted = true;
+      for (const space of this.#wanted) this.#open(host, space);
     }));
   }
 
+  /** Opens those of these spaces that are not open, and then calls `done`. */
+  withSpaces(names: readonly string[], done: () => void): void {
+    const host = this.#host;
+    const missing = names.find((name) => this.has(name) && !this.#spaces.has(name));
+    if (missing === undefined || this.#parts.setting.swarm.sharing === undefined) return done();
+    if (host === undefined || !this.#isStarted) return;
+    this.#wanted.add(missing);
+    this.#open(host, missing, () => this.withSpaces(names, done));
+  }
+
+  /** Opens all spaces that may have unsettled updates, as an export does, and then calls `done`. */
+  withUnsettled(done: () => void): void {
+    if (this.#parts.setting.swarm.sharing === undefined) return done();
+    if (this.#isStarted) this.#host?.spacesWithUpdates(this.process.bound((spaces) => this.withSpaces(spaces, done)));
+  }
+
+  /** Opens the spaces that this program has left out so far. */
+  openRest(): void {
+    for (const space of this.#parts.spaces) this.withSpaces([space], () => undefined);
+  }
+
   crash(): void {
-    const { setting: { swarm: { programs } , network }, random } = this.#parts;
+    const { setting: { swarm, network, authors }, random } = this.#parts;
+    const { programs } = swarm;
+    authors.crashed(this.name, programsKeepAll(swarm));
     this.process.crash();
     this.#disk.crash();
     this.#deletions = 0;
@@ -229,6 +264,8 @@ export class SimProgram implements Viewer {
     const { random, setting: { swarm } } = this.#parts;
     if (this.#spaces.size === 0) return;
     const space = random.pick([...this.#spaces.values()]);
+    // An app offers no way to write in a space that its user cannot see.
+    if (this.#rightTo(space.open.name) === 'w') return;
     for (let i = random.int(1, swarm.burst + 1); i > 0; i--) {
       const { name, args } = drawMutation(random, space.open.replica, swarm);
       this.mutations++;
@@ -241,6 +278,7 @@ export class SimProgram implements Viewer {
   #wrote({ name, session, replica }: OpenSpace, receipt: Receipt): void {
     this.#parts.nearby?.wrote(this.process, name, receipt, replica);
     session.wrote(receipt);
+    if (this.#host !== undefined) this.#parts.setting.authors.wrote(this.name, name, receipt, this.#host.machine);
     this.#parts.setting.orders.get(name)?.wrote(this.name, receipt);
     this.#follow(name, receipt);
     this.#made.push({ space: name, id: receipt.id });
@@ -409,14 +447,37 @@ export class SimProgram implements Viewer {
 
   /**
    * True if all updates of this program have an outcome, and the program has received all commits.
+   * That is not expected in a space to which its user lacks a right, but in all others.
    */
   get isSettled(): boolean {
     const { setting: { swarm }, spaces } = this.#parts;
-    if (this.#spaces.size < spaces.length || !this.#cashier.isIdle) return false;
-    return [...this.#spaces.values()].every(({ open }) => {
+    if (this.#spaces.size < this.#wanted.size || !this.#cashier.isIdle) return false;
+    return spaces.filter((space) => this.#rightTo(space) === 'all').every((space) => {
+      const open = this.#spaces.get(space)?.open;
+      // The replica sends the updates of a space even if the app does not open it.
+      if (open === undefined) return (this.#host?.machine.space(spaceId(space))?.unsettledCount ?? 0) === 0;
       const waiting = showsGone(swarm) ? open.replica.awaitedCount : open.replica.pending().length;
       return waiting === 0 && open.isUpToDate;
     });
+  }
+
+  #rightTo(space: string): string {
+    return this.#parts.setting.rights.of(userOf(this.process), space);
+  }
+
+  /**
+   * Call this when all updates are settled that can be. A space that the user may not read must not
+   * go on showing what the user's committed updates were expected to write there.
+   */
+  checkUnreadable(): void {
+    const spaces = [...this.#spaces.values()].map(({ open }) => open);
+    const replicas = [...this.#host?.machine.spaces.values() ?? []];
+    if (replicas.some(({ replica }) => replica.pending().length > 0)) return;
+    for (const { name, replica } of spaces) {
+      if (!['w', 'none'].includes(this.#rightTo(name))) continue;
+      checkEqualRows(tentativeRows(replica), committedRows(replica),
+        `a space that cannot be read shows no guesses (${this.name}, ${name})`);
+    }
   }
 
   /**
@@ -453,13 +514,14 @@ export class SimProgram implements Viewer {
   }
 
   get state(): string {
-    const spaces = [...this.#spaces.values()].map(({ open }) => open.state);
+    const spaces = [...this.#spaces.values()].map(({ open }) => `${open.state}, right ${this.#rightTo(open.name)}`);
     return `${this.name} ${this.process.isAlive ? '' : 'down '}[${spaces.join('; ')}]`;
   }
 
-  #open(host: ReplicaHost<typeof app>, name: string): void {
+  #open(host: ReplicaHost<typeof app>, name: string, done?: () => void): void {
     host.open(name, this.process.bound((result) => {
       if (!result.ok) throw result.error;
+      if (this.#spaces.has(name)) return done?.();
       const replica = result.value;
       const open = new OpenSpace(name, replica, { setting: this.#parts.setting, viewer: this });
       const space = { open, openedCsn: replica.head.csn };
@@ -470,6 +532,7 @@ export class SimProgram implements Viewer {
       this.#checkNothingSavedIsGone(open);
       replica.subscribe(this.process.bound(() => this.#look(space)));
       this.#look(space);
+      done?.();
     }));
   }
 
@@ -483,6 +546,10 @@ export class SimProgram implements Viewer {
     for (const key of this.savedIn(name).keys()) {
       // `checkRolledBack` checks updates that a restored server has forgotten.
       if (pending.has(key) || truth.everHeld(key)) continue;
+      // While the app left the space closed, the update may have got a new id unnoticed.
+      const first = this.#firstIds.get(`${key} ${name}`) ?? key;
+      const isRenamed = truth.everBorn(first) || replica.tentative.some(({ formerly }) => formerly && updateKey(formerly) === first);
+      if (this.#parts.setting.swarm.sharing !== undefined && isRenamed && this.saved.delete(key)) continue;
       throw new Violation('no saved update is lost', `${key} is gone from ${this.name} after its restart`);
     }
   }
@@ -493,6 +560,7 @@ export class SimProgram implements Viewer {
    */
   #follow(space: string, receipt: Receipt): void {
     const { setting } = this.#parts;
+    const first = updateKey(this.#spaces.get(space)?.open.replica.insides.state.held(receipt.id)?.firstId ?? receipt.id);
     let noted: string | undefined;
     let isSaved = false;
     const note = (): void => {
@@ -504,6 +572,7 @@ export class SimProgram implements Viewer {
       if (isSaved) {
         noted = updateKey(receipt.id);
         this.saved.set(noted, space);
+        this.#firstIds.set(`${noted} ${space}`, first);
       }
       if (receipt.stage !== 'committed') return;
       const truth = truthOf(setting, space);

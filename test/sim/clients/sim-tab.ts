@@ -262,6 +262,7 @@ export class SimTab implements Viewer {
   #wrote({ name, session }: OpenSpace, receipt: Receipt): void {
     this.mutations++;
     session.wrote(receipt);
+    this.#parts.setting.authors.wrote(this.name, name, receipt, this.#host.machine);
     this.#written.add(receipt);
     this.#follow(name, receipt);
     this.#parts.profile.lastMade = { space: name, receipt };

@@ -1,7 +1,7 @@
 /** Chooses at random what the simulated users do. */
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import type { ReadTx } from '@oxbow/sdk/model';
-import { HOURS, LIST, type app, type Booking } from './app.js';
+import { HOURS, LIST, POSTED, type app, type Booking, type Pin } from './app.js';
 import type { Random } from '../world/random.js';
 import type { Swarm } from '../swarm.js';
 
@@ -21,6 +21,7 @@ export const CANNOT_UNDO = new Set(['undo-rejected', 'undo-unknown', 'app-outdat
  * the checkers can see whether a call is applied twice.
  */
 export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, swarm: Swarm): Drawn {
+  if (swarm.sharing !== undefined && random.chance(swarm.sharing.posts)) return drawPost(random, replica, swarm);
   const { gifts } = swarm.money;
   if (gifts > 0 && random.chance(gifts)) {
     const others = swarm.spaces.filter((name) => name !== replica.insides.state.space);
@@ -37,6 +38,24 @@ export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, 
   const isPin = swarm.app.pins > 0 && random.chance(swarm.app.pins);
   const { name, args } = isPin ? drawPin(random, replica) : drawWish(random, replica, swarm);
   return { name, args: { ...inForm(replica, args), wish: random.uint32() } };
+}
+
+/** Draws a post to other spaces, or an answer. Most answers are to a post that still waits. */
+function drawPost(random: Random, space: SpaceReplica<typeof app>, { spaces }: Swarm): Drawn {
+  const own = { id: `p${random.uint32().toString(36)}`, wish: random.uint32() };
+  const postsIn = (view: 'committed' | 'tentative'): readonly string[] => {
+    const pins: readonly Pin[] = space.query((tx: ReadTx<typeof app>) => tx.pin.all(), { view });
+    return pins.filter(({ booking }) => booking === POSTED).map(({ id }) => id);
+  };
+  const [shown, committed] = [postsIn('tentative'), new Set(postsIn('committed'))];
+  const waiting = shown.filter((id) => !committed.has(id));
+  if (shown.length > 0 && random.chance(waiting.length > 0 ? 0.6 : 0.1)) {
+    return { name: 'answer', args: { ...own, post: random.pick(waiting.length > 0 ? waiting : shown) } };
+  }
+  const others = spaces.filter((name) => name !== space.insides.state.space);
+  const to = random.chance(0.3) ? others : [random.pick(others)];
+  const booking = anyBooking(random, space)?.id;
+  return { name: 'post', args: { ...own, to, ...(booking !== undefined && { booking }) } };
 }
 
 /**

@@ -632,7 +632,7 @@ export class SimNode {
 
   /** What the servers of all groups of this node have in common. */
   #serverParts(): Pick<NodeHostParts, 'app' | 'dev' | 'clock' | 'verifier' | 'logger'> & { limits: NodeLimits } {
-    const { swarm } = this.#parts.setting;
+    const { swarm, rights } = this.#parts.setting;
     return {
       app: apps[this.version], dev: true, clock: this.process.clock,
       verifier: {
@@ -641,7 +641,7 @@ export class SimNode {
           const user = token?.replace('dev:', '') ?? null;
           const expiresAtMs = this.#tokenMs === 0 ? undefined : this.process.clock.now() + this.#tokenMs;
           this.process.clock.soon(() =>
-            done({ user, spaces: { '*': 'all' }, ...(expiresAtMs && { expiresAtMs }) }));
+            done({ user, spaces: rights.inTokenOf(user), ...(expiresAtMs && { expiresAtMs }) }));
         },
       },
       logger: { log: (level, event, fields) => this.#logged(level, event, fields) },

@@ -306,4 +306,6 @@ class Wire {
  * The name of the client's user. A client is named after its user. If a user has several clients, a
  * plus and a further text follow.
  */
-export const userOf = ({ name }: Process): string => name.split('+')[0] ?? name;
+export const userNamed = (client: string): string => client.split('+')[0] ?? client;
+
+export const userOf = ({ name }: Process): string => userNamed(name);

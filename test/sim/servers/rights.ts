@@ -1,0 +1,81 @@
+/**
+ * The rights that the servers find in the tokens of programs. Some users may only write to one of
+ * the spaces. Others lose the right to a space, for a while or until all other work is settled.
+ */
+import type { Claims } from '../../../packages/server/src/node/outputs.js';
+import type { Swarm } from '../swarm.js';
+import type { Random } from '../world/random.js';
+import type { Turmoil } from '../world/turmoil.js';
+import type { World } from '../world/world.js';
+
+type Right = 'none' | 'r' | 'w' | 'all';
+
+/** Probability that a right returns while the faults last, and after how long on average. */
+const RETURNS = 0.6;
+const RETURN_MS = 2_000;
+
+export interface RightsParts {
+  readonly world: World;
+  readonly random: Random;
+  readonly swarm: Swarm;
+  /** Ends the links of this user, because a link keeps the rights with which it began. */
+  readonly cut: (user: string) => void;
+}
+
+export class Rights {
+  readonly #parts: RightsParts;
+  /** For each user, the spaces to which they lack a part of the rights. */
+  readonly #limited = new Map<string, Map<string, Right>>();
+
+  constructor(parts: RightsParts) {
+    this.#parts = parts;
+  }
+
+  /** Gives these users their first rights, and plans the changes. */
+  begin(turmoil: Turmoil, users: readonly string[]): void {
+    const { random, swarm: { sharing, spaces } } = this.#parts;
+    if (sharing === undefined) return;
+    for (const user of users) {
+      if (random.chance(sharing.writeOnly)) this.#set(user, random.pick(spaces), 'w');
+    }
+    turmoil.every(sharing.revokeEveryMs, () => {
+      const [user, space] = [random.pick(users), random.pick(spaces)];
+      const change = (right: Right): void => {
+        this.#set(user, space, right);
+        if (random.chance(0.7)) this.#parts.cut(user);
+      };
+      change(random.pick(['none', 'none', 'r', 'w']));
+      if (random.chance(RETURNS)) turmoil.later(RETURN_MS, () => change('all'));
+    });
+  }
+
+  /** Everybody gets all rights. */
+  returnAll(): void {
+    for (const [user, spaces] of this.#limited) {
+      for (const space of spaces.keys()) this.#set(user, space, 'all');
+      this.#parts.cut(user);
+    }
+  }
+
+  of(user: string, space: string): Right {
+    return this.#limited.get(user)?.get(space) ?? 'all';
+  }
+
+  /** True if the user lacks a part of the rights to the space, or has ever done so. */
+  wasLimited(user: string, space: string): boolean {
+    return this.#limited.get(user)?.has(space) === true;
+  }
+
+  inTokenOf(user: string | null): Claims['spaces'] {
+    if (user === null || !this.#limited.has(user)) return { '*': 'all' };
+    return Object.fromEntries(this.#parts.swarm.spaces.flatMap((space) => {
+      const right = this.of(user, space);
+      return right === 'none' ? [] : [[space, right]];
+    }));
+  }
+
+  #set(user: string, space: string, right: Right): void {
+    this.#parts.world.trace(`${user} has the right '${right}' to ${space}`);
+    this.#limited.set(user, (this.#limited.get(user) ?? new Map<string, Right>()).set(space, right));
+  }
+}
