@@ -169,12 +169,77 @@ describe('an update over several spaces', () => {
     }
   });
 
+  it.each(['not open', 'only writable'])('is not undone from the rows of a space that is %s', (how) => {
+    const { server, ann, home, bobs } = withWriteOnly(how === 'only writable');
+    const set = home.mutate('setMoney', { 'home/bob': 1 }, 1);
+    const undo = () => home.undo(set.id, 2);
+    expect(undo).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
+    pass(server, [ann], 5);
+    expect(set.stage).toBe('committed');
+    expect(undo).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
+    expect([bobs(), ann.reports]).toEqual([1, []]);
+  });
+
+  it('is undone without the other space if the inverse needs only the arguments', () => {
+    const { server, ann, home, bobs } = withWriteOnly(false);
+    const gift = home.mutate('give', { to: 'home/bob', amount: 2 }, 1);
+    pass(server, [ann], 5);
+    home.undo(gift.id, 2);
+    pass(server, [ann], 5);
+    expect([ann.money('home/ann'), bobs()]).toEqual([10, 50]);
+  });
+
+  it('shows its guess in a space with the right `w` only until it is committed', () => {
+    const { server, ann, home, bobs } = withWriteOnly(true);
+    const rows = () => ann.open('home/bob').query((tx) => tx.counter.all());
+    home.mutate('give', { to: 'home/bob', amount: 2 }, 1);
+    expect(rows()).toEqual([{ id: 'money', total: 12 }]);
+    pass(server, [ann], 5);
+    expect([rows(), bobs()]).toEqual([[], 52]);
+  });
+
+  it('is rejected if its author still had the rows of a deleted space, whatever the time is', () => {
+    const { server, devices } = world({ ann: ['ann', 'bob'] });
+    const [ann] = devices;
+    const give = (at) => ann.open('home/ann').mutate('give', { to: 'home/bob', amount: 1 }, at);
+    give(1);
+    pass(server, devices, 1);
+    ann.offline();
+    server.machine.erase(spaceOf('home/bob'), 'space', 1, server.now);
+    pass(server, devices, 1);
+    const stale = give(server.now);
+    ann.online();
+    pass(server, devices, 5);
+    expect(stale).toMatchObject({ stage: 'committed', outcome: { code: 'space-deleted' } });
+    expect(ann.open('home/bob').query((tx) => tx.counter.all())).toEqual([]);
+    const fresh = give(1);
+    pass(server, devices, 1);
+    expect(fresh).toMatchObject({ stage: 'committed', outcome: { kind: 'applied' } });
+  });
+
   it('moves money between random clients, and the sum stays the same in everything that they show', () => {
     let given = 0;
     for (let seed = 1; seed <= 10; seed++) given += runBank(seed).given;
     expect(given).toBeGreaterThan(100);
   });
 });
+
+/** Bob has 50. Ann may write to his space and not read it. `isOpen`: she opens it all the same. */
+function withWriteOnly(isOpen: boolean) {
+  const { server, devices: [bob] } = world({ bob: ['bob'] });
+  bob.open('home/bob').mutate('setMoney', { 'home/bob': 50 }, 1);
+  const ann = new Device(server, 'ann', 2);
+  server.tokens.set('ann', { user: 'ann', spaces: { 'home/ann': 'rw', 'home/bob': 'w' } });
+  const home = ann.open('home/ann');
+  if (isOpen) ann.open('home/bob');
+  ann.online();
+  settle(server, [ann, bob]);
+  const bobs = () => {
+    settle(server, [bob]);
+    return bob.money('home/bob');
+  };
+  return { server, ann, home, bobs };
+}
 
 function settleOnce(server: TestServer, device: Device): void {
   for (const kind of ['turn', 'disk', 'send'] as const) device.step(kind);

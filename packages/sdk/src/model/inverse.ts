@@ -21,9 +21,9 @@ export interface Done extends DoneThere {
   readonly parsed: ParsedArgs | undefined;
   readonly outcome: Outcome;
   /**
-   * Gives the `inverse` access to the rows that the update wrote in other spaces, as far as these
-   * spaces are open on this device. `args` are the arguments that were applied. `effectsOf` selects
-   * the rows from before the update or those from after it.
+   * Gives the `inverse` access to the rows that the update wrote in other spaces. Reading throws
+   * `undo-unknown` if this device does not know them. `args` are the arguments that were applied.
+   * `effectsOf` selects the rows from before the update or those from after it.
    */
   readonly others?:
     ((home: Transaction, args: Value, effectsOf: EffectsOf) => Others) | undefined;
@@ -34,7 +34,8 @@ export type EffectsOf = (there: DoneThere) => readonly Effect[];
 
 /**
  * Returns the mutation call that undoes an update. Returns undefined if the mutation has no
- * `inverse`, or if its `inverse` finds nothing to undo. Errors: `bad-inverse`.
+ * `inverse`, or if its `inverse` finds nothing to undo or needs rows that this device lacks.
+ * Errors: `bad-inverse`.
  */
 export function inverseOf(
   app: AppDefinition, done: Done,
@@ -54,6 +55,7 @@ export function inverseOf(
     const given = mustBeDone(inverse(args, { ...rows, asked, outcome: outcome.kind }));
     return given && { name: given.name, args: copyValue(given.args) };
   } catch (cause) {
+    if (cause instanceof OxbowError && cause.code === 'undo-unknown') return undefined;
     throw new OxbowError(
       'bad-inverse', 'The inverse of a mutation threw, or returned something that cannot be sent.', { cause },
     );

@@ -33,6 +33,12 @@ export const joinSpaces: JoinSpaces = (spaces) => {
     }),
     isNeeded: (space) => hasWaitingPart(spaces.get(space))
       || [...spaces.values()].some((other) => hasWaitingPart(other, space)),
+    endTurn: (tabs) => {
+      for (const { space, replica, forbidden } of spaces.values()) {
+        const isForbidden = (forbidden ?? tabs?.stallOf(space))?.code === 'forbidden';
+        jointOf(replica)?.setForbidden(isForbidden, replica.insides.settler.change);
+      }
+    },
     offerAgain: (peers) => {
       const waiting = [...spaces].filter(([, { replica }]) => replica.unsettledCount > 0);
       for (const peer of peers) for (const [space] of waiting) peer.changed(space);
@@ -46,8 +52,7 @@ export const joinSpaces: JoinSpaces = (spaces) => {
  */
 function hasWaitingPart(open: OpenSpace | undefined, madeIn?: SpaceId): boolean {
   const parts = (open && jointOf(open.replica)?.log.parts) ?? [];
-  return parts.some(({ whole, home, dueCsn }) => whole.isAwaited && (madeIn ?? home) === home
-    && (dueCsn === undefined || open?.forbidden === undefined));
+  return parts.some(({ whole, home }) => whole.isAwaited && (madeIn ?? home) === home);
 }
 
 function jointOf({ insides: { state } }: SpaceReplica): JointSpace | undefined {
@@ -55,11 +60,11 @@ function jointOf({ insides: { state } }: SpaceReplica): JointSpace | undefined {
   return neighbours instanceof JointSpace ? neighbours : undefined;
 }
 
-function neighbour(joint: JointSpace, { insides }: SpaceReplica): Neighbour {
+function neighbour(joint: JointSpace, { insides, isLoaded }: SpaceReplica): Neighbour {
   const { state, settler } = insides;
   const { ground, csn, lamport, kept } = state;
   return {
-    joint, ground, csn, lamport,
+    joint, ground, csn, lamport, isLoaded, isForbidden: joint.isForbidden,
     committed: (of) => kept.since(of - 1).find(({ entry }) => entry.csn === of),
     saw: (seen) => { state.lamport = Math.max(state.lamport, seen); },
     wrote: (changes) => {

@@ -77,6 +77,8 @@ export interface JointSpaces {
   closed(space: SpaceId): void;
   /** True if closing the space would hide a part of an own update that is not settled there. */
   isNeeded(space: SpaceId): boolean;
+  /** Must be called before the listeners of a turn. `tabs` knows what another tab was refused. */
+  endTurn(tabs: Companion | undefined): void;
   /**
    * Must be called when something has changed in a space. Updates of other spaces may have waited
    * for that, and can be sent now.
@@ -138,6 +140,8 @@ export interface Companion extends Extension {
   readonly isOnline: boolean;
   /** True if the space must stay open for another tab. */
   isWanted(space: SpaceId): boolean;
+  /** Why the space is stuck in the tab that talks to the server, if that is another tab. */
+  stallOf(space: SpaceId): Stall | undefined;
   /**
    * Updates that were made here in this space can no longer be committed under their present ids.
    */
@@ -210,6 +214,7 @@ implements SessionOwner, PeerOwner {
   endTurn(now: number, isLast = false): void {
     this.#nowMs = now;
     this.#reissue();
+    this.joint?.endTurn(this.#companion);
     // The user waits for the listeners, so call them before the records for the disk are encoded.
     for (const open of this.spaces.values()) {
       if (open.noteProgress(now)) this.#isHealthNew = true;

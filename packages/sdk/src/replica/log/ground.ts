@@ -5,7 +5,7 @@
  */
 import { refusalByNeeds, sameValue } from '../../model/index.js';
 import type {
-  Done, DoneThere, Execution, NamedSpaces, Reader, Standing, Tables,
+  Done, Execution, NamedSpaces, Reader, Standing, Tables,
 } from '../../model/index.js';
 import type { CommitEntry, Delays, Effect, Outcome, Row, UpdateId } from '../../protocol/index.js';
 import type { LogEntry, TentativeLog } from './log.js';
@@ -97,9 +97,7 @@ export interface Neighbours {
    * What the update has done in other spaces. Needed to undo it. `parts`: set if the update is
    * committed.
    */
-  done(
-    ground: Ground, entry: LogEntry, own: DoneThere, parts?: CommitEntry['parts'],
-  ): Done['others'];
+  done(ground: Ground, entry: LogEntry, parts?: CommitEntry['parts']): Done['others'];
   /**
    * Called when a server has sent all committed rows of the space, before removed updates are
    * dropped from the log. Returns a function to call after the remaining updates have run again.

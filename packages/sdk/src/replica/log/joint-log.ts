@@ -32,6 +32,10 @@ export interface Neighbour {
   readonly csn: number;
   /** The highest Lamport counter that was ever seen in that space. */
   readonly lamport: number;
+  /** True if a server has sent the rows of that space at least once. */
+  readonly isLoaded: boolean;
+  /** True if the server has said that the user may not read that space. */
+  readonly isForbidden: boolean;
   /** The commit with this number, if it is still kept. */
   committed(csn: number): KeptEntry | undefined;
   /**

@@ -3,9 +3,10 @@
  * committed such an update, it waits in the log of the space in which it was made, and the logs of
  * the other spaces have a *part* of it (joint-log.ts).
  */
-import type { Done, DoneThere, Execution } from '../../model/index.js';
+import type { Done, DoneThere, Execution, Reader } from '../../model/index.js';
 import { tablesWith } from '../../model/inverse.js';
 import { OtherSpaces } from '../../model/other-spaces.js';
+import { OxbowError } from '../../protocol/index.js';
 import type { CommitEntry, Delays, SpaceId, UpdateId } from '../../protocol/index.js';
 import { DelayedUpdates } from '../../protocol/delayed-updates.js';
 import type { Batch, ChangeLog, Ground, Neighbours } from './ground.js';
@@ -17,6 +18,7 @@ export class JointSpace implements Neighbours, Joint {
   readonly space: SpaceId;
   readonly log: JointLog;
   readonly find: Joint['find'];
+  #isForbidden = false;
 
   constructor(space: SpaceId, find: Joint['find']) {
     this.space = space;
@@ -64,15 +66,15 @@ export class JointSpace implements Neighbours, Joint {
     if (partsIn.size > 0) whole.partsIn = partsIn;
   }
 
-  done(
-    { runner: { app } }: Ground, whole: LogEntry, own: DoneThere, parts: CommitEntry['parts'] = {},
-  ): Done['others'] {
+  done({ runner: { app } }: Ground, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
     const { parsed } = whole;
     const spaces = parsed?.kind === 'ready' ? parsed.definition.spaces : undefined;
     if (spaces === undefined) return undefined;
-    const done = this.#doneBySpace(whole, own, parts);
     return (home, args, effectsOf) => {
-      const rowsOf = (space: SpaceId) => tablesWith(app, effectsOf(done.get(space) ?? NOTHING));
+      const rowsOf = (space: SpaceId): Reader => {
+        const done = this.#doneIn(space, whole, parts);
+        return done === undefined ? UNKNOWN_ROWS : tablesWith(app, effectsOf(done));
+      };
       const others = new OtherSpaces({ home: this.space, rowsOf });
       others.name(home, spaces, args);
       return others;
@@ -80,31 +82,24 @@ export class JointSpace implements Neighbours, Joint {
   }
 
   /**
-   * What the update has done in each open space. `own`: what it did in the space in which it was
-   * made. `parts`: if the update is committed, the numbers of its commits in the other spaces. A
-   * space whose commit has not arrived yet still has the part in its log.
+   * What the update has done in another space. Undefined if this device cannot know. `parts`: if
+   * the update is committed, the numbers of its commits in the other spaces. A space whose commit
+   * has not arrived yet still has the part in its log.
    */
-  #doneBySpace(
-    whole: LogEntry, own: DoneThere, parts: NonNullable<CommitEntry['parts']>,
-  ): ReadonlyMap<SpaceId, DoneThere> {
-    const done = new Map<SpaceId, DoneThere>([[this.space, own]]);
-    // reason: the keys are ids of spaces, but Object.keys returns plain strings.
-    const written = Object.keys(parts) as SpaceId[];
-    for (const space of new Set([...written, ...whole.partsIn ?? []])) {
-      const neighbour = this.find(space);
-      if (neighbour === undefined) continue;
-      const { entry, before } = neighbour.committed(parts[space] ?? 0) ?? {};
-      const { joint: { log }, ground: { overlay } } = neighbour;
-      const part = log.partOf(whole);
-      if (entry !== undefined && before !== undefined) {
-        done.set(space, { effects: entry.effects, before });
-      } else if (part !== undefined) {
-        const { rank, execution: { effects } } = part;
-        const below = effects.map(({ table, key }) => overlay.rowBelow(table, key, rank));
-        done.set(space, { effects, before: below });
-      }
-    }
-    return done;
+  #doneIn(space: SpaceId, whole: LogEntry, parts: CommitEntry['parts']): DoneThere | undefined {
+    const csn = parts?.[space];
+    if (parts !== undefined && csn === undefined) return NOTHING;
+    const neighbour = this.find(space);
+    if (neighbour === undefined) return undefined;
+    const { entry, before } = neighbour.committed(csn ?? 0) ?? {};
+    if (entry !== undefined && before !== undefined) return { effects: entry.effects, before };
+    const { joint: { log }, ground: { overlay }, isLoaded, isForbidden } = neighbour;
+    const part = log.partOf(whole);
+    // A device that has never met a server has no other rows than its own, in any space.
+    const isGuess = isForbidden || (!isLoaded && this.find(this.space)?.isLoaded === true);
+    if (part === undefined || isGuess) return undefined;
+    const { rank, execution: { effects } } = part;
+    return { effects, before: effects.map(({ table, key }) => overlay.rowBelow(table, key, rank)) };
   }
 
   replaced(csn: number, isNewHistory: boolean): (change: ChangeLog) => void {
@@ -133,11 +128,20 @@ export class JointSpace implements Neighbours, Joint {
 
   /** Must be called when that space was closed. Removes what its updates have written here. */
   closed(space: SpaceId, change: ChangeLog): void {
-    const parts = this.log.parts.filter(({ home }) => home === space);
-    if (parts.length === 0) return;
-    change((batch) => {
-      if (batch instanceof JointRebase) for (const part of parts) batch.dropPart(part);
-    });
+    dropParts(this.log.parts.filter(({ home }) => home === space), change);
+  }
+
+  get isForbidden(): boolean {
+    return this.#isForbidden;
+  }
+
+  /**
+   * A space that the user may not read gets no commits. So what a committed update has written here
+   * is a guess that nothing would ever correct, and it is removed.
+   */
+  setForbidden(isForbidden: boolean, change: ChangeLog): void {
+    this.#isForbidden = isForbidden;
+    if (isForbidden) dropParts(this.log.parts.filter(({ dueCsn }) => dueCsn !== undefined), change);
   }
 
   /** Runs these updates again. They were made in this space, or also write to it. */
@@ -172,6 +176,19 @@ export class JointSpace implements Neighbours, Joint {
 }
 
 const NOTHING: DoneThere = { effects: [], before: [] };
+
+const unknown = (): never => {
+  throw new OxbowError('undo-unknown', 'This device does not know the rows of that space.');
+};
+/** An inverse that took these rows for missing ones would delete or blank them. */
+const UNKNOWN_ROWS: Reader = { row: unknown, scan: unknown };
+
+function dropParts(parts: readonly PartEntry[], change: ChangeLog): void {
+  if (parts.length === 0) return;
+  change((batch) => {
+    if (batch instanceof JointRebase) for (const part of parts) batch.dropPart(part);
+  });
+}
 
 const isOverSpaces = ({ parsed }: LogEntry): boolean =>
   parsed?.kind === 'ready' && parsed.definition.spaces !== undefined;

@@ -134,7 +134,8 @@ export function takenOver(holding: Holding, { id, user, body }: CommitEntry): Lo
   const isOpen = holding.lost !== undefined || first.update.formerly === undefined;
   const { name, at, args } = first.update;
   const isSame = user === holding.user && name === body.name && at === body.at;
-  return isOpen && isSame && sameValue(args, body.args) ? first : undefined;
+  // The commit of an update over several spaces has no arguments.
+  return isOpen && isSame && (body.args === null || sameValue(args, body.args)) ? first : undefined;
 }
 
 /**

@@ -442,7 +442,9 @@ export class Settler<A extends AppDefinition> {
     if (shown !== entry.effects) for (const { row } of shown) state.row(row);
     const { effects, before } = batch.commit(shown, former ?? held, entry);
     state.lifting.laidIn(effects, shown, entry.effects);
-    const body = isHeld ? bodyOf(held.update) : entry.body;
+    // The server leaves out the arguments of some updates. Ours are needed if it loses the commit.
+    const told = former && entry.body ? { ...entry.body, args: former.update.args } : entry.body;
+    const body = isHeld ? bodyOf(held.update) : told;
     // Keep and pass on the entry as received, without migrations.
     const full = entryToKeep(entry, shown === entry.effects ? effects : entry.effects, body);
     const done = shown === entry.effects ? full : { ...full, effects };
@@ -487,8 +489,8 @@ export class Settler<A extends AppDefinition> {
     const { entry, before } = (isAgain ? kept.find(firstId) : settled) ?? {};
     if (before === undefined || entry?.body?.at !== at) return;
     try {
-      const { effects, parts } = entry;
-      const others = ground.neighbours?.done(ground, held, { effects, before }, parts);
+      const { effects, parts = {} } = entry;
+      const others = ground.neighbours?.done(ground, held, parts);
       const inverse = inverseOf(app, { parsed, outcome, effects, before, others, dev });
       if (inverse === undefined) return;
       const { name, args } = inverse;

@@ -46,7 +46,7 @@ function pending<A extends AppDefinition>(space: TakingBack<A>, entry: LogEntry)
   const { parsed, execution: { effects, outcome }, rank, update: { id } } = entry;
   if (outcome.kind === 'rejected' || lifting.isBehind) throw impossible(space, outcome);
   const before = effects.map(({ table, key }) => ground.overlay.rowBelow(table, key, rank));
-  const others = ground.neighbours?.done(ground, entry, { effects, before });
+  const others = ground.neighbours?.done(ground, entry);
   const inverse = inverseOf(app, { parsed, outcome, effects, before, others, dev });
   if (inverse === undefined) throw impossible(space, outcome);
   return space.write(inverse.name, inverse.args, { id, entry });
@@ -64,6 +64,6 @@ function impossible<A extends AppDefinition>(
   }
   return new OxbowError(
     'undo-unknown',
-    'Cannot undo this update: its mutation declares no inverse, or it was undone or settled long ago.',
+    'Cannot undo this update: its mutation declares no inverse, that needs rows which this device lacks, or it was undone or settled long ago.',
   );
 }

@@ -37,7 +37,7 @@ import {
   toldApplied, toldKept,
 } from './tab-side.js';
 import { bringShown } from '../space/unsynced.js';
-import type { KeeperStatus, TabWord } from './tab-word.js';
+import type { KeeperFacts, KeeperStatus, TabWord } from './tab-word.js';
 
 export interface TabConfig<A extends AppDefinition> {
   readonly machine: ReplicaMachine<A>;
@@ -151,10 +151,18 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
    * facts of this tab.
    */
   facts(own: SpaceFacts, space: SpaceId): SpaceFacts {
-    const told = this.#upstream && this.#status?.spaces?.find((one) => one.space === space);
+    const told = this.#toldOf(space);
     if (told === undefined) return own;
     const { csn, arriving = own.arriving, stalled = own.stalled } = told;
     return { ...own, arriving, stalled, behind: csn && Math.max(own.behind ?? 0, csn - own.csn) };
+  }
+
+  stallOf(space: SpaceId): Stall | undefined {
+    return this.#toldOf(space)?.stalled;
+  }
+
+  #toldOf(space: SpaceId): KeeperFacts | undefined {
+    return this.#upstream && this.#status?.spaces?.find((one) => one.space === space);
   }
 
   get deadlineMs(): number {

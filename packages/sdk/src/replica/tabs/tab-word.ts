@@ -32,7 +32,7 @@ export interface KeeperStatus {
 }
 
 /** How far the keeper has come with a space. */
-interface KeeperFacts extends Pick<SpaceFacts, 'arriving' | 'stalled'> {
+export interface KeeperFacts extends Pick<SpaceFacts, 'arriving' | 'stalled'> {
   readonly space: SpaceId;
   /**
    * The number of the last commit that is known to exist. Undefined until a server has named one.

@@ -83,6 +83,7 @@ export const testApp = defineApp({
         const other = tx.in(to);
         other.counter.put({ id: 'money', total: balanceOf(other) + amount });
       },
+      inverse: ({ to, amount }) => ({ name: 'give', args: { to, amount: -amount } }),
     }),
     /** Sets the amount of money in these spaces. */
     setMoney: mutation({
