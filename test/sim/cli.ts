@@ -13,7 +13,7 @@
  * --peers 1: the programs also sync with each other.
  * --sharing 1: users work across spaces that are not all open. With it, --rights 1: some have only
  * the right `w`. --rights 2: also, rights end. --erasure 1: spaces are deleted. --files 1: people
- * carry files of unsynced updates.
+ * carry files of unsynced updates. --closing 1: clients close spaces and open them again.
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
  * three servers), --world partitions (the same, with four partitions), --world clocks (the same,
@@ -28,12 +28,12 @@ import type { Scene } from './swarm.js';
 
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs | --bug NAME ' +
   '[--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
-  '[--sharing N] [--rights N] [--erasure N] [--files N] [--world NAME] [--trace]';
+  '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['servers', 1, 5], ['partitions', 0, 8], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1],
-  ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1],
+  ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
 ] as const;
 
 const WORLDS: Readonly<Record<string, Scene>> = {
@@ -69,6 +69,7 @@ function parsed() {
         rights: { type: 'string' },
         erasure: { type: 'string' },
         files: { type: 'string' },
+        closing: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
         bugs: { type: 'boolean', default: false },

@@ -4,7 +4,8 @@
  *
  * 1. `drawSwarm` draws from the seed how many there are of each, and which faults they suffer.
  * 2. Clients write and read while the faults happen. Each step is checked.
- * 3. The faults end. Within a limit of virtual time, every update must get its final outcome.
+ * 3. The faults end. Within a limit of virtual time, every update must get its final outcome, if its
+ *    author has the right to its space. Then all rights return, and so must the other updates.
  * 4. All replicas must be equal, and the whole order of commits is checked.
  *
  * All random numbers come from the seed, and the only clock is the virtual one. So a seed always
@@ -123,14 +124,17 @@ class Run {
   }
 
   play(): void {
-    const { world, network, swarm } = this.#setting;
+    const { world, network, swarm, rights } = this.#setting;
     for (const part of this.#parts) part.begin();
+    rights.begin([...new Set([...this.#programs.names, ...this.#browsers.names].map(userNamed))]);
     world.run(swarm.turmoilMs);
+    rights.freeze();
     this.#programs.gather();
     network.healAll();
     for (const part of this.#parts) part.heal();
     this.#settle();
     for (const part of this.#parts) part.lastActs();
+    rights.returnAll();
     this.#settle();
     if (swarm.sharing !== undefined) this.#setting.authors.check(hasRightClocks(swarm));
     for (const space of swarm.spaces) this.#checkOrder(space);

@@ -13,6 +13,8 @@ export interface SharingScene {
   readonly erasure?: number;
   /** 1: people carry files of unsynced updates, unless the app is upgraded. */
   readonly files?: number;
+  /** 1: programs and tabs close spaces, and open them again. */
+  readonly closing?: number;
 }
 
 /** Names that end in `EveryMs` give a mean time in ms. 0 means never. */
@@ -21,6 +23,8 @@ export interface Sharing {
   readonly posts: number;
   /** Probability that a program leaves a space closed, for each space and each start. */
   readonly unopened: number;
+  /** How often a program or a tab closes a space, or opens one. */
+  readonly closeEveryMs: number;
   /** Probability that a user has only the right `w` to one of the spaces. */
   readonly writeOnly: number;
   /** How often a user loses the right to a space. */
@@ -36,10 +40,12 @@ export function drawSharing(random: Random, scene: SharingScene): Sharing {
     rights = random.fork('rights').int(0, 3),
     erasure = Number(random.fork('erasure').chance(0.3)),
     files = Number(random.fork('files').chance(0.4)),
+    closing = Number(random.fork('closing').chance(0.5)),
   } = scene;
   return {
     posts: random.fork('posts').pick([0.3, 0.7]),
     unopened: random.fork('unopened').pick([0, 0.3, 0.5]),
+    closeEveryMs: closing > 0 ? random.fork('close').pick([200, 1_000]) : 0,
     writeOnly: rights > 0 ? 0.5 : 0,
     revokeEveryMs: rights > 1 ? random.fork('revoke').pick([1_000, 3_000]) : 0,
     eraseEveryMs: erasure > 0 ? random.fork('erase').pick([1_500, 4_000]) : 0,

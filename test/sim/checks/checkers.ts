@@ -628,14 +628,16 @@ export function checkLifts(rows: RowsByTable, isAllLifted: boolean): void {
  */
 export function checkUndos({ entries }: Truth, mayRepeat = false): void {
   const undone = new Map<string, string>();
-  for (const { id, body, effects, outcome } of entries) {
+  for (const entry of entries) {
+    const { id, body, effects, outcome } = entry;
     const undoes = body?.needs?.undoes;
-    if (undoes === undefined) continue;
-    if (outcome.kind === 'rejected' || (mayRepeat && effects.length === 0)) continue;
+    if (undoes === undefined || outcome.kind === 'rejected') continue;
     const other = undone.get(updateKey(undoes));
+    // The same undo may arrive again under a new id. That commit changes nothing either.
+    if (effects.length === 0 && (mayRepeat || other === firstIdOf(entry))) continue;
     must(other === undefined, 'an update is undone once', () =>
       `${updateKey(undoes)} by ${other} and ${updateKey(id)}`);
-    undone.set(updateKey(undoes), updateKey(id));
+    undone.set(updateKey(undoes), firstIdOf(entry));
   }
 }
 

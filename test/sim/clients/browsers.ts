@@ -110,8 +110,8 @@ export class Browsers implements Part {
       this.#tabs.every((tab) => tab.isClosing || tab.isSettled);
     if (!areTabs) return false;
     const asked = new Map([...this.#setting.truths].map(([space, truth]) => [space, everAskedIn(truth)]));
-    return this.#profiles.every(({ saved }) =>
-      [...saved].every(([key, space]) => asked.get(space)?.has(key)));
+    return this.#profiles.every(({ name, saved }) => [...saved].every(([key, space]) =>
+      asked.get(space)?.has(key) === true || this.#setting.rights.of(name, space) !== 'all'));
   }
 
   lastActs(): void {
@@ -156,6 +156,7 @@ export class Browsers implements Part {
     this.#openTab(profile);
     const anyTab = (which?: (tab: SimTab) => boolean): SimTab | undefined => this.#anyTab(profile, which);
     turmoil.every(this.#setting.swarm.mutateEveryMs, () => anyTab()?.write());
+    turmoil.every(this.#setting.swarm.sharing?.closeEveryMs ?? 0, () => anyTab()?.openOrClose());
     turmoil.every(swarm.openEveryMs, () => {
       if (profile.isAlone) this.#turnToAnother(profile);
       else if (this.#open(profile).length < swarm.tabsMax) this.#openTab(profile);

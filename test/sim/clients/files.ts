@@ -113,6 +113,12 @@ export class Drawer {
     this.#taken.delete(program);
   }
 
+  /** The same for the spaces that the program has closed. */
+  forgetClosed(program: SimProgram): void {
+    const open: ReadonlySet<string> = new Set(program.replicas.keys());
+    this.#taken.set(program, (this.#taken.get(program) ?? []).filter(({ space }) => open.has(space)));
+  }
+
   check(truths: ReadonlyMap<string, Truth>): void {
     for (const [program, all] of this.#taken) {
       for (const { space, updates, receipt } of all) {

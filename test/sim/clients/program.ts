@@ -48,8 +48,10 @@ export interface ProgramParts {
 
 interface ProgramSpace {
   readonly open: OpenSpace;
-  /** The csn (commit number) of the space when the program was started last. */
+  /** The csn (commit number) of the space when the program opened it last. */
   readonly openedCsn: number;
+  /** Ends the subscription to the space. */
+  readonly stop: () => void;
 }
 
 export class SimProgram implements Viewer {
@@ -89,6 +91,8 @@ export class SimProgram implements Viewer {
   #host: ReplicaHost<typeof app> | undefined;
   #isStarted = false;
   #spaces = new Map<string, ProgramSpace>();
+  /** The spaces that the program has closed since its start. They must not go back in time. */
+  readonly #closed = new Map<string, OpenSpace>();
   /** The spaces that are open or being opened. */
   #wanted = new Set<string>();
 
@@ -132,6 +136,7 @@ export class SimProgram implements Viewer {
     const { upgradeAtMs, newer } = swarm.app;
     this.version = world.now >= upgradeAtMs && random.chance(newer) ? 2 : 1;
     this.#spaces = new Map();
+    this.#closed.clear();
     const unopened = random.fork(`unopened-${world.now}`);
     this.#wanted = new Set(this.#parts.spaces.filter(() => !unopened.chance(swarm.sharing?.unopened ?? 0)));
     if (this.#wanted.size === 0) this.#wanted.add(unopened.pick(this.#parts.spaces));
@@ -181,6 +186,19 @@ export class SimProgram implements Viewer {
   withUnsettled(done: () => void): void {
     if (this.#parts.setting.swarm.sharing === undefined) return done();
     if (this.#isStarted) this.#host?.spacesWithUpdates(this.process.bound((spaces) => this.withSpaces(spaces, done)));
+  }
+
+  /** Closes one of the spaces, or opens it if it is closed. */
+  openOrClose(): void {
+    const name = this.#parts.random.pick(this.#parts.spaces);
+    const space = this.#spaces.get(name);
+    if (space === undefined) return this.withSpaces([name], () => undefined);
+    this.#trace(`closes ${name}`);
+    space.stop();
+    this.#spaces.delete(name);
+    this.#wanted.delete(name);
+    this.#closed.set(name, space.open);
+    this.#host?.closeSpace(spaceId(name));
   }
 
   /** Opens the spaces that this program has left out so far. */
@@ -237,6 +255,7 @@ export class SimProgram implements Viewer {
     // nobody could save them again.
     if ([...this.saved.values()].some((space) => !this.#spaces.has(space))) return;
     this.#deletions++;
+    this.#closed.clear();
     this.#trace('has its store deleted');
     this.#disk.delete();
   }
@@ -524,13 +543,15 @@ export class SimProgram implements Viewer {
       if (this.#spaces.has(name)) return done?.();
       const replica = result.value;
       const open = new OpenSpace(name, replica, { setting: this.#parts.setting, viewer: this });
-      const space = { open, openedCsn: replica.head.csn };
+      const former = this.#closed.get(name);
+      if (former?.truth === open.truth) open.session = former.session;
+      const stop = replica.subscribe(this.process.bound(() => this.#look(space)));
+      const space: ProgramSpace = { open, openedCsn: replica.head.csn, stop };
       this.#spaces.set(name, space);
       for (const pending of replica.pending()) {
         if (pending.own && pending.receipt !== undefined) this.#follow(name, pending.receipt);
       }
       this.#checkNothingSavedIsGone(open);
-      replica.subscribe(this.process.bound(() => this.#look(space)));
       this.#look(space);
       done?.();
     }));

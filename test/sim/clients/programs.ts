@@ -4,7 +4,6 @@
 import { rowsAfter } from '../checks/checkers.js';
 import type { Part, Setting } from '../setting.js';
 import type { ProgramSwarm } from '../swarm.js';
-import { userNamed } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import { Drawer } from './files.js';
@@ -61,7 +60,6 @@ export class Programs implements Part {
     const { turmoilMs, app } = this.#setting.swarm;
     if (this.#swarm.count === 0) return;
     this.nearby?.begin(this.#turmoil, () => this.names);
-    this.#setting.rights.begin(this.#turmoil, [...new Set(this.names.map(userNamed))]);
     for (const program of this.#programs) this.#run(program);
     if (this.#swarm.isCopied) this.#turmoil.at(this.#random.int(0, turmoilMs), () => this.#copy());
     this.#turmoil.every(this.#swarm.runs.everyMs, () => this.#runOnce());
@@ -105,13 +103,12 @@ export class Programs implements Part {
   }
 
   /**
-   * When nothing else is left to do, users get all rights and open all spaces. They read each of
-   * their files once more, which must not apply any update again. Programs repeat the calls of
-   * `transact` that got no answer. Then one program reads the newest state.
+   * When nothing else is left to do, users open all spaces. They read each of their files once
+   * more, which must not apply any update again. Programs repeat the calls of `transact` that got
+   * no answer. Then one program reads the newest state.
    */
   lastActs(): void {
     for (const program of this.#programs) program.checkUnreadable();
-    this.#setting.rights.returnAll();
     for (const program of this.#programs) program.openRest();
     this.#drawer.readAll(this.#programs);
     for (const program of this.#programs) program.repeatSwaps();
@@ -174,7 +171,7 @@ export class Programs implements Part {
 
   /** Starts the program, and plans its faults. */
   #run(program: SimProgram): void {
-    const { network, swarm: { mutateEveryMs, money } } = this.#setting;
+    const { network, swarm: { mutateEveryMs, money, sharing } } = this.#setting;
     const turmoil = this.#turmoil;
     const swarm = this.#swarm;
     program.start();
@@ -191,6 +188,10 @@ export class Programs implements Part {
       if (program.process.isAlive) program.count();
     });
     turmoil.every(swarm.files.everyMs, () => this.#drawer.use(program));
+    turmoil.every(sharing?.closeEveryMs ?? 0, () => {
+      program.openOrClose();
+      this.#drawer.forgetClosed(program);
+    });
     turmoil.every(swarm.crashEveryMs, () => this.#crash(program));
     turmoil.every(swarm.store.deletedEveryMs, () => program.deleteStore());
     turmoil.every(swarm.store.fullEveryMs, () => {

@@ -21,7 +21,7 @@ import { Process } from '../world/world.js';
 import { apps, type app, type Version } from './app.js';
 import type { Losses } from './losses.js';
 import type { Nearby } from './nearby.js';
-import { countIn, OpenSpace, shownBy, type Viewer } from './open-space.js';
+import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
 import type { ProfileDisk } from './profile-disk.js';
 import { CANNOT_UNDO, drawMutation } from './workload.js';
 
@@ -78,6 +78,8 @@ export interface TabParts {
 interface TabSpace {
   readonly open: OpenSpace;
   profileId: ReplicaId;
+  /** Ends the subscription to the space. */
+  readonly stop: () => void;
 }
 
 export class SimTab implements Viewer {
@@ -221,6 +223,23 @@ export class SimTab implements Viewer {
     }
   }
 
+  /** Closes one of the spaces, or opens it if it is closed. The last one stays open. */
+  openOrClose(): void {
+    if (!this.canWrite || !this.isReady) return;
+    const name = this.#parts.random.pick(this.#parts.setting.swarm.spaces);
+    const space = this.#spaces.get(name);
+    if (space === undefined) {
+      this.#wanted = [...this.#wanted, name];
+      return this.#open(name);
+    }
+    if (this.#spaces.size === 1) return;
+    this.#trace(`closes ${name}`);
+    space.stop();
+    this.#spaces.delete(name);
+    this.#wanted = this.#wanted.filter((other) => other !== name);
+    this.#host.closeSpace(spaceId(name));
+  }
+
   /** Opens the spaces that this tab has left out so far. */
   openRest(): void {
     const { spaces } = this.#parts.setting.swarm;
@@ -250,8 +269,10 @@ export class SimTab implements Viewer {
 
   write(): void {
     if (!this.canWrite) return;
-    const { random, setting: { swarm } } = this.#parts;
+    const { random, setting: { swarm, rights } } = this.#parts;
     const { open } = random.pick([...this.#spaces.values()]);
+    // An app offers no way to write in a space that its user cannot see.
+    if (rights.of(this.user, open.name) === 'w') return;
     for (let i = random.int(1, swarm.burst + 1); i > 0; i--) {
       const { name, args } = drawMutation(random, open.replica, swarm);
       this.#wrote(open, open.replica.mutate(name, args, this.process.clock.now()));
@@ -338,12 +359,16 @@ export class SimTab implements Viewer {
     this.#host.hurry();
   }
 
-  /** True if all updates of this tab have an outcome, and the tab has received all commits. */
+  /**
+   * True if all updates of this tab have an outcome, and the tab has received all commits. That is
+   * not expected in a space to which its user lacks a right.
+   */
   get isSettled(): boolean {
     if (this.process.isPaused || !this.isReady) return false;
+    const isLimited = (space: string): boolean => this.#parts.setting.rights.of(this.user, space) !== 'all';
     const areSpaces = [...this.#spaces.values()].every(({ open }) =>
-      open.replica.pending().length === 0 && open.isUpToDate);
-    return areSpaces && [...this.#receipts.keys()].every(({ stage }) => stage === 'committed');
+      isLimited(open.name) || (open.replica.pending().length === 0 && open.isUpToDate));
+    return areSpaces && [...this.#receipts].every(([{ stage }, { space }]) => stage === 'committed' || isLimited(space));
   }
 
   /**
@@ -389,14 +414,14 @@ export class SimTab implements Viewer {
       }
       const replica = result.value;
       const open = new OpenSpace(name, replica, { setting: this.#parts.setting, viewer: this });
-      const space = { open, profileId: replica.profile };
+      const stop = replica.subscribe(this.process.bound(() => this.#look(space)));
+      const space: TabSpace = { open, profileId: replica.profile, stop };
       this.#spaces.set(name, space);
       const firsts = new Map(replica.tentative.map(({ id, formerly }) => [updateKey(id), formerly ?? id]));
       for (const { own, id, receipt } of replica.pending()) {
         if (own && receipt !== undefined) this.#follow(name, receipt, firsts.get(updateKey(id)));
       }
       this.#checkNothingSavedIsGone(open);
-      replica.subscribe(this.process.bound(() => this.#look(space)));
       this.#look(space);
     }));
   }

@@ -1,11 +1,11 @@
 /**
- * The rights that the servers find in the tokens of programs. Some users may only write to one of
+ * The rights that the servers find in the tokens of clients. Some users may only write to one of
  * the spaces. Others lose the right to a space, for a while or until all other work is settled.
  */
 import type { Claims } from '../../../packages/server/src/node/outputs.js';
 import type { Swarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
-import type { Turmoil } from '../world/turmoil.js';
+import { Turmoil } from '../world/turmoil.js';
 import type { World } from '../world/world.js';
 
 type Right = 'none' | 'r' | 'w' | 'all';
@@ -24,15 +24,18 @@ export interface RightsParts {
 
 export class Rights {
   readonly #parts: RightsParts;
+  readonly #turmoil: Turmoil;
   /** For each user, the spaces to which they lack a part of the rights. */
   readonly #limited = new Map<string, Map<string, Right>>();
 
   constructor(parts: RightsParts) {
     this.#parts = parts;
+    this.#turmoil = new Turmoil(parts.world, parts.random);
   }
 
   /** Gives these users their first rights, and plans the changes. */
-  begin(turmoil: Turmoil, users: readonly string[]): void {
+  begin(users: readonly string[]): void {
+    const turmoil = this.#turmoil;
     const { random, swarm: { sharing, spaces } } = this.#parts;
     if (sharing === undefined) return;
     for (const user of users) {
@@ -47,6 +50,11 @@ export class Rights {
       change(random.pick(['none', 'none', 'r', 'w']));
       if (random.chance(RETURNS)) turmoil.later(RETURN_MS, () => change('all'));
     });
+  }
+
+  /** Ends the changes. The rights stay as they are. */
+  freeze(): void {
+    this.#turmoil.end();
   }
 
   /** Everybody gets all rights. */
