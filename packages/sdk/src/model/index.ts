@@ -28,7 +28,7 @@ export { compareTexts, fieldText, keyText, keyValue, prefixText } from './key.js
 export type { Key } from './key.js';
 export * as modelLimits from './limits.js';
 export { mutation, unchecked } from './mutation.js';
-export { neededBy, Refusals, refusalByNeeds } from './needs.js';
+export { neededBy, Refusals, refusalByNeeds, refusalByPredecessors } from './needs.js';
 export type { Standing } from './needs.js';
 export { OUTCOME_TABLE, outcomeEffect, outcomeIn } from './outcome-row.js';
 export type { SettledOutcome } from './outcome-row.js';

@@ -11,7 +11,7 @@
 import { byReplica, updateKey } from '../protocol/index.js';
 import { refusalsMax } from '../protocol/limits.js';
 import type {
-  CommitEntry, LedgerLine, Needs, Outcome, ReplicaId, UpdateId,
+  CommitEntry, LedgerLine, Needs, Outcome, Predecessor, ReplicaId, Update, UpdateId,
 } from '../protocol/index.js';
 
 /**
@@ -32,11 +32,28 @@ export function refusalByNeeds(
   if (needs === undefined) return undefined;
   for (const id of neededBy(needs)) {
     const standing = standingOf(id);
-    if (standing === 'stands') continue;
-    const code = standing === 'unknown' ? 'dependency-unknown' : CODES[needs.policy];
-    return { kind: 'rejected', code, detail: { replica: id.replica, seq: id.seq } };
+    if (standing !== 'stands') return refusal(needs, standing, id);
   }
   return undefined;
+}
+
+/** The same for needed updates of other spaces. An update that was overtaken is rejected, too. */
+export function refusalByPredecessors(
+  { order, needs }: Pick<Update, 'order' | 'needs'>, standingOf: (one: Predecessor) => Standing,
+): Outcome | undefined {
+  if (order?.isOvertaken === true) return { kind: 'rejected', code: 'overtaken' };
+  if (order === undefined || needs === undefined) return undefined;
+  for (const one of order.follows) {
+    const standing = one.isNeeded === true ? one.standing ?? standingOf(one) : 'stands';
+    if (standing !== 'stands') return refusal(needs, standing, one);
+  }
+  return undefined;
+}
+
+/** The detail leaves out the space of a predecessor, whose name not all readers may know. */
+function refusal({ policy }: Needs, standing: Standing, { replica, seq }: UpdateId): Outcome {
+  const code = standing === 'unknown' ? 'dependency-unknown' : CODES[policy];
+  return { kind: 'rejected', code, detail: { replica, seq } };
 }
 
 export function* neededBy({ seqs }: Needs): Generator<UpdateId, void, undefined> {

@@ -205,6 +205,7 @@ function readOpen(fields: Fields): Open {
     summary: readSummary(fields.summary),
     settledSeq: integer(fields.settledSeq, 'settledSeq'),
     ...(fields.newest === undefined ? {} : { newest: readMark(fields.newest) }),
+    ...(fields.keepsOrder === true && { keepsOrder: true }),
   };
 }
 

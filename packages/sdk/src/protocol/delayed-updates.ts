@@ -1,6 +1,6 @@
 /**
- * The updates that an exchange holds back, because their author waits for outcomes in other spaces.
- * Updates that build on them wait, too. All others are sent before them.
+ * The updates that an exchange holds back, for example because updates of other spaces must go
+ * first. Updates that build on them wait, too. All others are sent before them.
  *
  * Each replica has a queue. Only the first update of a queue is looked at, because the server takes
  * the updates of a replica in the order of their numbers. So thousands of updates can wait without
@@ -12,11 +12,13 @@ import type { Update } from './update.js';
 
 export class DelayedUpdates implements Delays {
   readonly #mustWait: (update: Update) => boolean;
+  readonly toSend: (update: Update) => Update;
   readonly #queues = new Map<ReplicaId, Update[]>();
 
   /** `mustWait` must return false for updates that have their outcome. */
-  constructor(mustWait: (update: Update) => boolean) {
+  constructor(mustWait: (update: Update) => boolean, toSend = (update: Update) => update) {
     this.#mustWait = mustWait;
+    this.toSend = toSend;
   }
 
   keep(update: Update): boolean {

@@ -139,7 +139,10 @@ export class ExchangeReceiver {
     this.#isOverdue = false;
     const settledSeq = peer === undefined ? 0 : holder.settledSeq(peer);
     const newest = peer === undefined ? undefined : holder.newestOf?.(peer);
-    const open: Open = { kind: 'open', space, round: this.#round, wants, summary, settledSeq };
+    const open: Open = {
+      kind: 'open', space, round: this.#round, wants, summary, settledSeq,
+      ...(holder.keepsOrder === true && { keepsOrder: true }),
+    };
     out(newest === undefined ? open : { ...open, newest });
   }
 

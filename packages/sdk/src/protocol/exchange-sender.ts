@@ -14,7 +14,7 @@
  */
 import type { CommitSender, PeerState } from './commit-sender.js';
 import type { Feed } from './exchange-receiver.js';
-import type { Delays, HolderSource } from './holder.js';
+import type { Delays, HolderSource, Sending } from './holder.js';
 import {
   byReplica, isForeign, type ReplicaId, type SpaceId, type Summary, type UpdateId,
 } from './ids.js';
@@ -38,6 +38,8 @@ export interface SenderConfig {
   readonly Commits?: typeof CommitSender | undefined;
   /** Whether the peer sends us commits, and with them the outcomes of our updates. */
   readonly feed: () => Feed;
+  /** Undefined: the link has no other spaces. */
+  readonly hasSent?: Sending['hasSent'] | undefined;
   /** Sends the message and returns the length of its frame in chars. */
   readonly out: (message: SpaceMessage) => number;
 }
@@ -133,6 +135,11 @@ export class ExchangeSender {
     this.#isIdle = false;
   }
 
+  /** True if the peer has the update, or will have it before what is sent next. */
+  hasSent({ replica, seq }: UpdateId): boolean {
+    return (this.#peer.seqs.get(replica) ?? 0) >= seq;
+  }
+
   stop(): void {
     this.#open = undefined;
     this.#commits = undefined;
@@ -188,9 +195,9 @@ export class ExchangeSender {
     const feed = open.wants === 'updates' ? this.#config.feed() : 'none';
     if (feed === 'awaited') return updates;
     const isPaced = feed === 'running';
-    if (isPaced) this.#dropSettled();
     let chars = 0;
     while (updates.length < limits.updatesPerMessageMax) {
+      if (isPaced && this.#isAhead) this.#dropSettled();
       if (isPaced && this.#isAhead) break;
       const update = this.#delays?.free() ?? this.#peekUpdate();
       if (update === undefined) break;
@@ -199,10 +206,11 @@ export class ExchangeSender {
           this.#takenFrom += 1;
           continue;
         }
-        const updateChars = encodeUpdate(update).length + 1;
+        const sent = this.#delays?.toSend(update) ?? update;
+        const updateChars = encodeUpdate(sent).length + 1;
         chars += updateChars;
         if (updates.length > 0 && chars > limits.messageCharsTarget) break;
-        updates.push(update);
+        updates.push(sent);
         this.#raise(update.id.replica, update.id.seq);
         if (isPaced) this.#bring({ id: update.id, chars: updateChars });
       }
@@ -260,8 +268,9 @@ export class ExchangeSender {
     this.#brought = [];
     this.#broughtChars = 0;
     this.#peer.seqs.clear();
-    const { holder, isAuthority, self } = this.#config;
-    this.#delays = open.wants === 'updates' ? holder.delays?.() : undefined;
+    const { holder, isAuthority, self, hasSent = () => false } = this.#config;
+    const link = { keepsOrder: open.keepsOrder === true, hasSent };
+    this.#delays = open.wants === 'updates' ? holder.delays?.(link) : undefined;
     for (const [replica, seq] of byReplica(open.summary.vector)) {
       // A peer can name any number of invented replicas. So a server remembers only those that it
       // knows.

@@ -9,8 +9,8 @@
  */
 import { ExchangeReceiver, type Wants } from './exchange-receiver.js';
 import { ExchangeSender } from './exchange-sender.js';
-import type { Holder } from './holder.js';
-import type { ReplicaId, SpaceId } from './ids.js';
+import type { Holder, Sending } from './holder.js';
+import type { ReplicaId, SpaceId, UpdateId } from './ids.js';
 import type { Fail, Opened, SpaceMessage } from './message.js';
 import { PageStaging } from './page-staging.js';
 import type { CommitSender } from './commit-sender.js';
@@ -40,6 +40,8 @@ export interface ExchangeConfig {
    * those may still arrive, and must not be taken for answers to this exchange.
    */
   readonly round?: number;
+  /** Undefined: the link has no other spaces. */
+  readonly hasSent?: Sending['hasSent'] | undefined;
   /** Sends the message now and returns the length of its frame in chars. */
   out(message: SpaceMessage): number;
   /**
@@ -77,7 +79,7 @@ export class Exchange {
     this.#config = config;
     this.#sender = new ExchangeSender({
       space, holder, self, peer, out, isAuthority: wants !== 'all',
-      Commits,
+      Commits, hasSent: config.hasSent,
       feed: () => this.#receiver.feed,
     });
     this.#receiver = new ExchangeReceiver({
@@ -103,6 +105,11 @@ export class Exchange {
   /** True if the peer answers an earlier exchange of the space on this link. */
   isLate({ round }: Opened): boolean {
     return round <= (this.#config.round ?? 0);
+  }
+
+  /** See `ExchangeSender.hasSent`. */
+  hasSent(id: UpdateId): boolean {
+    return this.#sender.hasSent(id);
   }
 
   /** Asks the peer for what we lack. Call it again after a refusal. */

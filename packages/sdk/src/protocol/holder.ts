@@ -3,7 +3,7 @@
  * data is called the holder: a client's replica, or a server. The exchange asks for data and passes
  * on what arrives. The holder decides what it accepts.
  */
-import type { ReplicaId, Summary } from './ids.js';
+import type { ReplicaId, SpaceId, Summary, UpdateId } from './ids.js';
 import type { CommitEntry, LedgerLine, Mark, Update } from './update.js';
 import type { PageRow } from './message.js';
 
@@ -50,11 +50,21 @@ export interface TentativeRun {
   readonly cursor: number;
 }
 
+/** A link to a server, as the updates of one space see it. */
+export interface Sending {
+  /** See `Open.keepsOrder`. */
+  readonly keepsOrder: boolean;
+  /** True if the server has got that update of another space, or will get it before the next. */
+  hasSent(space: SpaceId, id: UpdateId): boolean;
+}
+
 /**
- * Holds back updates whose author waits for outcomes in other spaces (delayed-updates.ts). Call
- * `changed` of the exchange when such outcomes have arrived.
+ * Holds back updates that must not go to the server yet (delayed-updates.ts). Call `changed` of the
+ * exchange when they may be free.
  */
 export interface Delays {
+  /** The form in which an update that need not wait is sent. */
+  toSend(update: Update): Update;
   /** Returns true if the update must wait. It is then kept here. */
   keep(update: Update): boolean;
   /** A kept update that need not wait any more. It stays here until `remove` is called. */
@@ -108,7 +118,7 @@ export interface HolderSource {
   /** Whether this side should send this update to a server. Default: every update. */
   isToBring?(update: Update): boolean;
   /** Finds updates that the server must not get yet. Default: no update has to wait. */
-  delays?(): Delays | undefined;
+  delays?(link: Sending): Delays | undefined;
   /**
    * All committed rows for a full transfer. Undefined if they cannot be read now; the exchange
    * tries again later. `theirHistory` is the history of the receiver. It is empty if the receiver
@@ -119,6 +129,8 @@ export interface HolderSource {
 
 /** The part of a holder that an exchange needs to receive. */
 export interface HolderSink {
+  /** See `Open.keepsOrder`. Default: false. */
+  readonly keepsOrder?: boolean;
   /**
    * Takes updates in order: each is the next one of its replica, and everything that its author had
    * seen is here already. After `ok` the summary includes the updates.

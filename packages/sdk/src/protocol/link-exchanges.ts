@@ -48,6 +48,8 @@ export class LinkExchanges {
   #ready = new Set<Exchange>();
   /** The highest `round` of all exchanges that one of the two sides has left. */
   #leftRound = 0;
+  /** For a space, the others whose next updates wait until it has sent more. */
+  readonly #behind = new Map<SpaceId, Set<SpaceId>>();
   #nowMs = 0;
 
   /** `Commits`: as for `Exchange`. */
@@ -88,6 +90,11 @@ export class LinkExchanges {
       ...offer,
       space,
       round: this.#leftRound,
+      hasSent: (other, id) => {
+        if (this.#exchanges.get(other)?.hasSent(id) === true) return true;
+        this.#behind.set(other, (this.#behind.get(other) ?? new Set<SpaceId>()).add(space));
+        return false;
+      },
       out: (message) => this.#send(message),
       ready: () => this.#enlist(exchange),
       failed: (fail) => this.#config.failed({ ...fail, space }),
@@ -167,6 +174,7 @@ export class LinkExchanges {
         const chars = roomChars > 0 ? exchange.pump(roomChars) : 0;
         doneChars += chars;
         if (roomChars <= 0 || chars > 0) this.#ready.add(exchange);
+        if (chars > 0) this.#wakeBehind(exchange.space);
       }
     }
     return doneChars;
@@ -228,6 +236,13 @@ export class LinkExchanges {
     if (!isKnown) this.#config.wanted(space);
   }
 
+  #wakeBehind(space: SpaceId): void {
+    const behind = this.#behind.get(space);
+    if (behind === undefined) return;
+    this.#behind.delete(space);
+    for (const other of behind) this.changed(other);
+  }
+
   #enlist(exchange: Exchange): void {
     if (this.#exchanges.get(exchange.space) !== exchange) return;
     this.#ready.add(exchange);
@@ -242,6 +257,7 @@ export class LinkExchanges {
   #forget(exchange: Exchange): void {
     this.#exchanges.delete(exchange.space);
     this.#ready.delete(exchange);
+    this.#behind.delete(exchange.space);
   }
 
   #send(message: Message): number {

@@ -60,6 +60,11 @@ export interface Open {
    * shows the receiver whether a copy of it exists.
    */
   readonly newest?: Mark;
+  /**
+   * True if the sender is a server that executes each update only after its predecessors in other
+   * spaces (`Order`). Otherwise the receiver must wait for their commits itself.
+   */
+  readonly keepsOrder?: boolean;
 }
 /**
  * The answer to `open`: what the sender holds, and how far the receiver's own updates are settled

@@ -12,8 +12,8 @@ import type { ReplicaId, UpdateId } from './ids.js';
 import * as limits from './limits.js';
 import type { PageRow } from './message.js';
 import type {
-  CommitEntry, Effect, LedgerLine, Mark, Needs, Outcome, PlaceOfUpdate, Row, Update,
-  UpdateBody,
+  CommitEntry, Effect, LedgerLine, Mark, Needs, Order, Outcome, PlaceOfUpdate, Predecessor, Row,
+  Update, UpdateBody,
 } from './update.js';
 import { decodeValue, encodeValue, isPlain, valueFields } from './value.js';
 
@@ -151,9 +151,12 @@ function remembered<T extends object>(
  * values are plain, one call of `JSON.stringify` does it, several times faster than joining parts.
  */
 export function updateText(update: Update): string {
-  const { id, lamport } = update;
-  if (isPlain(update.args)) return JSON.stringify({ id: idOf(id), lamport, ...bodyOf(update) });
-  return `{"id":${idText(id)},"lamport":${lamport},${bodyFields(update)}}`;
+  const { id, lamport, order } = update;
+  if (isPlain(update.args)) {
+    return JSON.stringify({ id: idOf(id), lamport, ...bodyOf(update), order });
+  }
+  const rest = order === undefined ? '' : `,"order":${JSON.stringify(order)}`;
+  return `{"id":${idText(id)},"lamport":${lamport},${bodyFields(update)}${rest}}`;
 }
 
 /**
@@ -239,6 +242,22 @@ export function readUpdate(value: unknown): Update {
     id: readId(fields.id, 'id'),
     lamport: integer(fields.lamport, 'lamport', 1, limits.lamportMax),
     ...readBody(fields, ''),
+    ...(fields.order !== undefined && { order: readOrder(fields.order) }),
+  };
+}
+
+function readOrder(value: unknown): Order {
+  const { follows, isOvertaken } = fieldsOf(value, 'order');
+  return {
+    follows: list(follows, 'order', limits.needsMax, (one): Predecessor => {
+      const { space, at, isNeeded, standing } = fieldsOf(one, '');
+      return {
+        space: spaceId(space, 'space'), ...readId(one, ''), at: integer(at, 'at', 0, limits.atMax),
+        ...(isNeeded === true && { isNeeded }),
+        ...((standing === 'refused' || standing === 'unknown') && { standing }),
+      };
+    }),
+    ...(isOvertaken === true && { isOvertaken }),
   };
 }
 

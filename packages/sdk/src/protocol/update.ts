@@ -49,6 +49,27 @@ export interface Needs {
   readonly undoes?: UpdateId | undefined;
 }
 
+/**
+ * An earlier update that this one must follow, although it was made in another space. `replica` and
+ * `seq` are its id there.
+ */
+export interface Predecessor extends UpdateId {
+  readonly space: SpaceId;
+  /** Its time (`Update.at`). After a crash, another update may have the same id. */
+  readonly at: number;
+  /** True if the update is rejected with its predecessor, as for `Needs`. */
+  readonly isNeeded?: boolean | undefined;
+  /** Set by the sender if the server must not wait for a needed update, and why. */
+  readonly standing?: 'refused' | 'unknown' | undefined;
+}
+
+/** The place of an update among those of its author in other spaces (replica/order/). */
+export interface Order {
+  readonly follows: readonly Predecessor[];
+  /** True if later updates have gone before this one. Then the server must reject it. */
+  readonly isOvertaken?: boolean | undefined;
+}
+
 export interface Update {
   readonly id: UpdateId;
   readonly lamport: number;
@@ -79,6 +100,11 @@ export interface Update {
    * must come from their authors, because a server knows only the user of the link.
    */
   readonly rescued?: boolean | undefined;
+  /**
+   * Set if the mutation can write to several spaces, or if the update has predecessors. Commits
+   * leave it out.
+   */
+  readonly order?: Order | undefined;
 }
 
 export type Outcome =

@@ -335,7 +335,7 @@ export class CertifiedClient implements Present {
       return by.user === user ? own : common(own, rightOf(by.user, other));
     };
     return {
-      replica, user, isCertified: true, afterAt, mayWrite: right(space) === 'rw',
+      replica, user, isCertified: true, afterAt, signature, mayWrite: right(space) === 'rw',
       hasUsedQuota: () => quotas.isUsedUp(by.user, turn.now),
       rightTo: right,
       hasAll: (other) => by.user === user && right(other) !== 'none' && hasAll(other, claims),

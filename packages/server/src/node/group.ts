@@ -17,7 +17,8 @@
  * commits. `forget` drops them, and the clients send their updates again.
  *
  * If an update also needs spaces of other groups, its execution takes several turns
- * (transactions/transactions.ts). Until then it waits at its connection.
+ * (transactions/transactions.ts). Until then it waits at its connection. So does an update that
+ * must follow one of another group (predecessors.ts).
  *
  * Connections, tokens, rights and quotas are handled in `machine.ts`.
  */
@@ -31,7 +32,7 @@ import type { Author, Executed, Intake, SpaceActor } from '../space/actor.js';
 import { SPACE_DELETED, type Erased, type Erasure } from '../space/erasure.js';
 import type { SpaceEntries, StoredSpace } from '../space/state-store.js';
 import type { Committed, PartCommitted, TransactionWord } from '../transactions/log-words.js';
-import type { TransactionMessage } from '../transactions/message.js';
+import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { Barriers, readerOf, type ClientAsk } from './barriers.js';
 import type { NodeParts } from './config.js';
@@ -39,6 +40,7 @@ import { GroupTransactions, type Wait } from './group-transactions.js';
 import { MapWriter, type MapChange } from './map-writer.js';
 import { PastReads } from './past-reads.js';
 import { Pipeline } from './pipeline.js';
+import { Predecessors } from './predecessors.js';
 import { SpaceDirectory } from './space-directory.js';
 
 /** Why a client is disconnected. */
@@ -106,6 +108,7 @@ export class Group {
   readonly past: PastReads;
   readonly #node: NodeParts;
   readonly #pipeline: Pipeline;
+  readonly #predecessors: Predecessors;
   /** Undefined: the node has only one group. */
   readonly #transactions: GroupTransactions | undefined;
   #phase: Phase = { kind: 'starting' };
@@ -147,6 +150,7 @@ export class Group {
         outdatedNodes: () => config.unreadableBy(PARTS_FORMAT),
       },
     }, (space) => this.isHeld(space));
+    this.#predecessors = new Predecessors(node, this.spaces);
     this.#transactions = config.hasSpace && new GroupTransactions({
       node, spaces: this.spaces, pipeline: this.#pipeline, barriers: this.barriers,
       add: (actor, executed, word, author) => {
@@ -159,9 +163,16 @@ export class Group {
   // What happens to an update, in order.
 
   /** Executes an update of a client at once. Its commit is written to the log later. */
-  execute(actor: SpaceActor, update: Update, author: Author): Taken {
+  execute(actor: SpaceActor, update: Update, sender: Author): Taken {
     const { turn, tally, config } = this.#node;
     if (config.lacksTime?.() === true) return lacksTime(update, config.limits.retryMs);
+    let author = sender;
+    if (update.order !== undefined && actor.isNext(update, sender)) {
+      const checked = this.#predecessors.check(actor.space, update, sender);
+      if (checked.kind !== 'ready') return checked;
+      if (checked.isAfterUnchosen) this.#pipeline.seal();
+      if (checked.refusal !== undefined) author = { ...sender, refusal: checked.refusal };
+    }
     const held = this.#transactions?.waitFor(actor.space, update);
     if (held !== undefined) return { kind: 'waits', wait: held };
     const intake = actor.intake(update, author, turn.now);
@@ -268,6 +279,7 @@ export class Group {
   told(): void {
     this.barriers.maybeAskLog();
     this.#answerReads();
+    this.#predecessors.tick();
     this.past.tick();
     for (const space of this.#changed) this.spaces.actor(space)?.releaseSnapshot();
     this.#changed = emptied(this.#changed);
@@ -344,7 +356,8 @@ export class Group {
 
   /** Called with a message of another group's leader. */
   heardOf(message: TransactionMessage): void {
-    this.#transactions?.receive(message);
+    if (!isOfOrder(message)) this.#transactions?.receive(message);
+    else if (this.#phase.kind === 'leading') this.#predecessors.receive(message);
   }
 
   /** Called with the transactions that `NodeOutputs.loadUnsettled` has found. */
@@ -356,7 +369,7 @@ export class Group {
 
   /** When the next turn must come at the latest, as a time of day. */
   get dueMs(): number {
-    return this.#transactions?.dueMs ?? Infinity;
+    return Math.min(this.#transactions?.dueMs ?? Infinity, this.#predecessors.dueMs);
   }
 
   /** Called when the database has everything up to `slot` on disk. */
@@ -468,6 +481,7 @@ export class Group {
     this.barriers.forget();
     this.past.forget();
     this.#pipeline.forget();
+    this.#predecessors.forget();
     this.spaces.forget();
     this.#forgetErasures();
     this.#waitingMapChanges = [];

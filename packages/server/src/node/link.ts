@@ -214,13 +214,15 @@ export class Link implements PastReader {
     const feed = this.#feeds.get(space);
     const { message, refused } = client.read(signed, (update, author) =>
       feed?.cannotSettle(update, author) === true);
-    if (refused.length > 0) {
-      this.#note('carried-refused', { space, updates: refused.length });
-      this.#send(encodePeerMessage({ kind: 'refused', space, signatures: refused }));
-      // The client would wait for the outcomes of these updates before it sends many more.
-      this.#exchanges.restart(space);
-    }
+    if (refused.length > 0) this.#giveBack(space, refused);
     this.#onSpaceMessage(message, chars);
+  }
+
+  #giveBack(space: SpaceId, signatures: readonly string[]): void {
+    this.#note('carried-refused', { space, updates: signatures.length });
+    this.#send(encodePeerMessage({ kind: 'refused', space, signatures }));
+    // The client would wait for the outcomes of these updates before it sends many more.
+    this.#exchanges.restart(space);
   }
 
   /** The replica asks again when it has the answer, so it cannot make the server send much. */
@@ -466,6 +468,7 @@ export class Link implements PastReader {
       authorOf: (update) => this.#certified?.authorOf(update),
       owns: (replica, user) => this.#certified?.owns(space, replica, user) ?? true,
       isCertified: () => this.#certified?.isCertified === true,
+      giveBack: (signature) => this.#giveBack(space, [signature]),
     });
     this.#feeds.set(space, holder);
     this.#guarded(() => {

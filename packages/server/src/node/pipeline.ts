@@ -45,6 +45,8 @@ interface Bundle {
   hasParts: boolean;
   /** True if it says something about transactions. Then `hasParts` is true, too. */
   hasWords: boolean;
+  /** True if later commits must go into another bundle (`seal`). */
+  isSealed?: boolean;
 }
 
 /** A commit that must be written to the log. */
@@ -172,7 +174,7 @@ export class Pipeline {
     // The commit may belong to an update of another group. Older programs would drop `of`, so the
     // slot needs a mark that stops them.
     if (entry.of !== undefined) return this.addTogether([{ space, entry, chars }], now);
-    const last = this.#bundles.at(-1);
+    const last = this.#unsealed;
     const isOpen = last !== undefined &&
       (!last.hasParts || (this.#hasRoom(last, chars, 1) && !isClosed(last, space)));
     this.#addTo(isOpen ? last : this.#newBundle(now), { space, entry, chars });
@@ -184,7 +186,7 @@ export class Pipeline {
    * It may also come without commits.
    */
   addTogether(commits: readonly NewCommit[], now: number, word?: TransactionWord): void {
-    const last = this.#bundles.at(-1);
+    const last = this.#unsealed;
     const news = word && { word, chars: encodeLogEntry({ words: [word], batches: [] }).length };
     const chars = commits.reduce((sum, commit) => sum + commit.chars, news?.chars ?? 0);
     const isOpen = last !== undefined && this.#hasRoom(last, chars, commits.length + 1) &&
@@ -194,6 +196,20 @@ export class Pipeline {
     bundle.hasParts = true;
     for (const commit of commits) this.#addTo(bundle, commit);
     if (news !== undefined) this.#addWord(bundle, news);
+  }
+
+  /**
+   * Makes sure that the next commit is not chosen before an earlier one of another space. A bundle
+   * without parts may be split over several slots, space by space.
+   */
+  seal(): void {
+    const last = this.#bundles.at(-1);
+    if (last?.hasParts === false) last.isSealed = true;
+  }
+
+  get #unsealed(): Bundle | undefined {
+    const last = this.#bundles.at(-1);
+    return last?.isSealed === true ? undefined : last;
   }
 
   #newBundle(now: number): Bundle {

@@ -17,6 +17,7 @@ import type { StateSnapshot } from '../space/given-snapshot.js';
 import type { AwaitedSpaces } from './awaited-spaces.js';
 import type { NodeParts } from './config.js';
 import type { Group } from './group.js';
+import { UPDATE_WAITS } from './predecessors.js';
 
 const OK: Reception = { kind: 'ok' };
 const GAP: Reception = { kind: 'gap' };
@@ -47,11 +48,14 @@ export interface FeedClient {
   owns(replica: ReplicaId, user: string | null): boolean;
   /** True if the client passes commits on to other replicas, and needs signatures for that. */
   isCertified(): boolean;
+  /** Tells the client that the author must bring the update with this signature. */
+  giveBack(signature: string): void;
   /** The other spaces that the client's next update needs. */
   readonly awaited: AwaitedSpaces;
 }
 
 export class SpaceFeed implements Holder {
+  readonly keepsOrder = true;
   readonly #actor: SpaceActor;
   readonly #group: Group;
   readonly #node: NodeParts;
@@ -153,7 +157,7 @@ export class SpaceFeed implements Holder {
         : refused('replica-cloned', `The client has not shown the key of '${replica}'. Write under a fresh replica id.`);
     }
     const refusal = this.#client.awaited.takeRefusal(this.#actor.space);
-    if (refusal !== undefined) return refusal;
+    if (refusal !== undefined) return this.#maybeGiveBack(refusal, author);
     const intake = this.#group.execute(this.#actor, update, author);
     switch (intake.kind) {
       case 'executed':
@@ -165,12 +169,23 @@ export class SpaceFeed implements Holder {
       case 'gap':
         return GAP;
       case 'refused':
-        return intake;
+        return this.#maybeGiveBack(intake, author);
       case 'spaces-missing':
         return this.#client.awaited.open(intake.spaces) ?? WAITS;
       case 'waits':
         return this.#client.awaited.wait(this.#actor.space, intake.wait) ?? WAITS;
     }
+  }
+
+  /**
+   * The client may only carry an update whose predecessor is missing. It cannot bring that one, and
+   * its own updates must not wait for the author.
+   */
+  #maybeGiveBack(refusal: Reception, { signature }: Author): Reception {
+    const isWaiting = refusal.kind === 'refused' && refusal.code === UPDATE_WAITS;
+    if (!isWaiting || signature === undefined) return refusal;
+    this.#client.giveBack(signature);
+    return GAP;
   }
 
   get givesWhole(): boolean {

@@ -381,8 +381,9 @@ export class PartitionedNode {
    */
   sayToSpace(to: SpaceId, message: TransactionMessage): void {
     const leader = this.#leaders.of(this.groupOf(to));
+    if (leader === undefined) return;
     if (leader === this.#parts.node) this.#parts.clock.soon(() => this.#heardOf(to, message));
-    else if (leader !== undefined && !this.#ports.say(leader, to, message)) {
+    else if (!this.#ports.say(leader, to, message) && 'transaction' in message) {
       const { transaction, space } = message;
       this.sayToSpace(transaction.home, { kind: 'refused', transaction, space, why: 'too-large' });
     }

@@ -11,8 +11,8 @@ import {
   encodeEffects, encodeEntry, invariant, limits as protocolLimits, MadeEntry, OxbowError,
 } from '@oxbow/sdk/protocol';
 import type {
-  CommitEntry, Effect, LedgerLine, Mark, Parts, PlaceOfUpdate, ReplicaId, SpaceId, Update, UpdateId,
-  VersionVector,
+  CommitEntry, Effect, LedgerLine, Mark, Outcome, Parts, PlaceOfUpdate, ReplicaId, SpaceId, Update,
+  UpdateId, VersionVector,
 } from '@oxbow/sdk/protocol';
 import { BATCH_HEAD_CHARS } from '../node/limits.js';
 import { includesWrite } from '../node/rights.js';
@@ -45,6 +45,10 @@ export interface Author {
   readonly isCertified?: boolean;
   /** For such an update: the time of the author's update before it, as the author has signed it. */
   readonly afterAt?: number | undefined;
+  /** For such an update: its signature, by which the replica that brings it knows it. */
+  readonly signature?: string;
+  /** Set if updates of other spaces have decided the outcome of this one (predecessors.ts). */
+  readonly refusal?: Outcome;
   /** Returns true if the user has written as much as is allowed at present. Default: false. */
   readonly hasUsedQuota?: () => boolean;
   /** Returns the right to another space to which the same update writes. Default: none. */
@@ -411,6 +415,11 @@ export class SpaceActor {
     const code = this.#rejectionOf(update, author);
     return code === undefined
       ? this.#execute(update, author, now) : this.#reject(update, code, author, now);
+  }
+
+  /** True if `intake` would give the update a commit, as far as this space is concerned. */
+  isNext(update: Update, author: Author): boolean {
+    return this.#objection(update, author) === undefined;
   }
 
   /** Why the update is not executed now. */
@@ -808,8 +817,9 @@ export class SpaceActor {
   }
 
   #run(
-    given: Update, { user, rightTo, hasAll }: Author, now: number, elsewhere?: Elsewhere,
+    given: Update, author: Author, now: number, elsewhere?: Elsewhere,
   ): Decision {
+    const { user, rightTo, hasAll, refusal: decided } = author;
     const { app, dev, neighbours } = this.#config;
     const guard = elsewhere?.isUnwatched === true ? undefined : this.#config.guard;
     const { formerly } = given;
@@ -822,7 +832,8 @@ export class SpaceActor {
     // author's may be wrong.
     if (isTransact) update = { ...update, at: Math.max(Math.trunc(now), this.#head.at) };
     const side = 'server';
-    const refusal = refusalByNeeds(update.needs, (id) => this.#standingOf(id, update));
+    const refusal = decided ??
+      refusalByNeeds(update.needs, (id) => this.standingOf(id, update) ?? 'unknown');
     const others = neighbours && new OtherSpaces({
       home: this.space,
       rowsOf: (space) => {
@@ -869,11 +880,12 @@ export class SpaceActor {
   /**
    * Returns whether an earlier update has applied, on which `neededBy` depends. The author may know
    * an update that has never arrived here, for example from a file, or from before the server was
-   * restored from a backup. Then it is not known yet whether that update will apply.
+   * restored from a backup. Then the result is undefined. `neededBy` is undefined for an update of
+   * another space.
    */
-  #standingOf(id: UpdateId, neededBy: Update): Standing {
+  standingOf(id: UpdateId, neededBy?: Update): Standing | undefined {
     const isHere = id.seq <= this.#ledger.executedSeq(id.replica) || this.#reissued.has(id);
-    if (!isHere) return 'unknown';
+    if (!isHere) return undefined;
     const standing = this.#refusals.standingOf(id);
     return standing === 'unknown' ? this.#outcomes.standingOf(id, neededBy) : standing;
   }

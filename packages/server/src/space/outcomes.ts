@@ -112,14 +112,15 @@ export class Outcomes {
    * is an update that depends on it. Its author did not know that commit yet, so if the update had
    * been rejected, the table would still have the result.
    */
-  standingOf(id: UpdateId, { id: { replica }, context }: Update): Standing {
+  standingOf(id: UpdateId, neededBy?: Update): Standing {
     const settled = outcomeIn(this.#tables, id);
     // A row with the result `applied` belongs to an update that was imported from a file. Another
     // update may have the same id.
     if (settled !== undefined && settled.outcome.kind !== 'applied') {
       return settled.outcome.kind === 'rejected' ? 'refused' : 'stands';
     }
-    return id.replica === replica && this.since <= context.csn ? 'stands' : 'unknown';
+    const wouldBeHere = id.replica === neededBy?.id.replica && this.since <= neededBy.context.csn;
+    return wouldBeHere ? 'stands' : 'unknown';
   }
 
   /** The result of the same update, if it was committed under another id long ago. */

@@ -5,6 +5,7 @@
  *
  * A message is a line of JSON. If it contains rows, they follow on a second line.
  */
+import type { Standing } from '@oxbow/sdk/model';
 import { decodeEffects, encodeEffects } from '@oxbow/sdk/protocol';
 import type { Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import type { NamedRows } from '@oxbow/sdk/several-spaces';
@@ -104,7 +105,17 @@ export type ToHome = About & (
   | { readonly kind: 'delivered' }
 );
 
-export type TransactionMessage = ToParticipant | ToHome;
+/** An update in `home` must follow the update `id` of `space` (node/predecessors.ts). */
+export type OrderMessage = { readonly space: SpaceId; readonly id: UpdateId } & (
+  | { readonly kind: 'awaits'; readonly home: SpaceId }
+  | { readonly kind: 'settled'; readonly standing: Standing }
+);
+
+export type TransactionMessage = ToParticipant | ToHome | OrderMessage;
+
+export const isOfOrder = (message: TransactionMessage): message is OrderMessage =>
+  message.kind === 'awaits' || message.kind === 'settled';
+
 export type Said<Kind extends TransactionMessage['kind']> =
   TransactionMessage & { readonly kind: Kind };
 
@@ -128,6 +139,8 @@ export function decodeTransactionMessage(text: string): TransactionMessage | und
   switch (message.kind) {
     case 'rows': return { ...message, rows: decodeEffects(rows) };
     case 'prepare': return { ...message, effects: decodeEffects(rows) };
+    case 'awaits':
+    case 'settled':
     case 'read':
     case 'outcome':
     case 'refused':
