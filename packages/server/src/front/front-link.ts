@@ -22,6 +22,7 @@ import { isTooDeep } from '../node/nesting.js';
 import type { Claims, LinkId, Refusal } from '../node/outputs.js';
 import { isExpired } from '../node/rights.js';
 import { SPACE_MOVED } from '../node/space-directory.js';
+import type { Turn } from '../node/turn.js';
 import { headOf, peerHeadOf, type FrameHead } from './frame-head.js';
 import type { FrontOutputs, PassedId } from './outputs.js';
 import { PassedFlow, type PassedTotals } from './passed-flow.js';
@@ -38,6 +39,8 @@ export interface FrontConfig {
 /** What a link needs of the front. */
 export interface FrontParts extends FrontConfig {
   readonly outputs: FrontOutputs;
+  /** Has the time of day. The `now` that a link is given is its `elapsedMs`. */
+  readonly turn: Turn;
   /** Returns the number of a new passed link. The front gives its frames to `link`. */
   readonly newPassed: (link: FrontLink, group: number) => PassedId;
   readonly forgetPassed: (id: PassedId) => void;
@@ -190,12 +193,12 @@ export class FrontLink {
   }
 
   /** Returns true if the client may stay. Then call `welcome`, or `refuse`. */
-  onVerified(result: Claims | Refusal, now: number): boolean {
+  onVerified(result: Claims | Refusal): boolean {
     if (this.#phase.kind !== 'verifying') return false;
     if ('code' in result) this.refuse(result);
     else {
       this.#phase = { kind: 'live', hello: this.#phase.hello, claims: result };
-      this.#checkToken(now);
+      this.#checkToken();
     }
     return this.client !== undefined;
   }
@@ -428,7 +431,7 @@ export class FrontLink {
       return;
     }
     if (now - this.#heardMs >= silentMs) return this.refuse(SILENT);
-    if (!this.#checkToken(now)) return;
+    if (!this.#checkToken()) return;
     for (const passage of this.#passages.values()) {
       if (passage.lost.size === 0) continue;
       if (passage.passed === undefined && now >= passage.retryMs) this.#connect(passage);
@@ -439,7 +442,8 @@ export class FrontLink {
     }
   }
 
-  #checkToken(now: number): boolean {
+  #checkToken(): boolean {
+    const { now } = this.#parts.turn;
     if (this.#phase.kind === 'live' && isExpired(this.#phase.claims, now)) this.refuse(EXPIRED);
     return this.#phase.kind === 'live';
   }

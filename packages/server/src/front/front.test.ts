@@ -4,6 +4,7 @@ import {
   encodeMessage, encodePeerMessage, encodeUpdate, signableKey, signableUpdate,
 } from '@oxbow/sdk/protocol';
 import type { CertificateMessage, PeerMessage } from '@oxbow/sdk/protocol';
+import { nodeLimits } from '../node/limits.js';
 import { keyNamed, replicaWith, testCertifier } from '../node/testing/test-certifier.js';
 import { spaceOf, TestServer } from '../node/testing/test-server.js';
 import { PassedFlow } from './passed-flow.js';
@@ -24,6 +25,16 @@ describe('the front of a node', () => {
     expect(bob.entries('b/1')).toHaveLength(1);
     expect(front.servers.get(1)?.store.stored(spaceOf('b/1'))).toBeUndefined();
     expect(front.machine.passedLinks).toBe(3);
+  });
+
+  it('keeps its clients when the wall clock jumps, and still notices one that is silent', () => {
+    const front = new TestFront();
+    const ann = front.client('r1');
+    front.now += 24 * 3_600_000;
+    front.pass(1_000);
+    expect(ann.closedWith).toBeUndefined();
+    front.pass(nodeLimits.silentMs);
+    expect(ann.closedWith).toBe('link-silent');
   });
 
   it('keeps the link when a group gets a new leader, and lets the client open its spaces again', () => {

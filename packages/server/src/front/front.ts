@@ -13,6 +13,7 @@ import type { Refused } from '../node/group.js';
 import type { Claims, LinkId, Refusal } from '../node/outputs.js';
 import { loggedRights, RightsMemory } from '../node/rights-memory.js';
 import { Shares } from '../node/shares.js';
+import { Turn } from '../node/turn.js';
 import { FrontLink, type FrontConfig, type FrontParts } from './front-link.js';
 import type { FrontOutputs, PassedId } from './outputs.js';
 
@@ -44,7 +45,7 @@ export class Front {
   constructor(config: FrontConfig, outputs: FrontOutputs) {
     this.#rights = new RightsMemory(config.limits.rememberedRightsMax);
     this.#parts = {
-      ...config, outputs,
+      ...config, outputs, turn: new Turn(config.limits),
       newPassed: (link, group) => {
         this.#lastPassed += 1;
         this.#passed.set(this.#lastPassed, { link, group });
@@ -67,7 +68,7 @@ export class Front {
 
   linkOpened(id: LinkId, now: number): void {
     invariant(!this.#links.has(id), 'link numbers are never used twice');
-    this.#links.set(id, new FrontLink(id, this.#parts, now));
+    this.#links.set(id, new FrontLink(id, this.#parts, this.#elapsed(now)));
     this.#parts.outputs.count('links_opened', 1);
     if (this.#links.size === 1) this.#wake(now);
   }
@@ -75,7 +76,7 @@ export class Front {
   /** Never throws, whatever the text is. */
   frame(id: LinkId, text: string, now: number): void {
     this.#parts.outputs.count('frames_received', 1);
-    this.#links.get(id)?.onFrame(text, now);
+    this.#links.get(id)?.onFrame(text, this.#elapsed(now));
   }
 
   linkClosed(id: LinkId): void {
@@ -84,8 +85,9 @@ export class Front {
 
   /** The answer to `FrontOutputs.verify`. */
   verified(id: LinkId, result: Claims | Refusal, now: number): void {
+    this.#parts.turn.pass(now);
     const link = this.#links.get(id);
-    if (link?.onVerified(result, now) !== true) return;
+    if (link?.onVerified(result) !== true) return;
     if (this.#letIn(link)) link.welcome();
     else link.refuse(TOO_MANY);
   }
@@ -94,13 +96,13 @@ export class Front {
 
   passedFrame(id: PassedId, text: string, now: number): void {
     const passed = this.#passed.get(id);
-    passed?.link.onPassedFrame(passed.group, text, now);
+    passed?.link.onPassedFrame(passed.group, text, this.#elapsed(now));
   }
 
   /** The group has no leader, or the connection to the leader is cut. */
   passedEnded(id: PassedId, now: number): void {
     const passed = this.#passed.get(id);
-    passed?.link.onPassedEnded(passed.group, now);
+    passed?.link.onPassedEnded(passed.group, this.#elapsed(now));
   }
 
   /** The group has a new leader, which this node can reach. */
@@ -110,11 +112,11 @@ export class Front {
 
   /** `FrontConfig.groupOf` has changed, because spaces have moved to other groups. */
   spacesMoved(now: number): void {
-    for (const link of [...this.#links.values()]) link.onSpacesMoved(now);
+    for (const link of [...this.#links.values()]) link.onSpacesMoved(this.#elapsed(now));
   }
 
   tick(now: number): void {
-    for (const link of [...this.#links.values()]) link.tick(now);
+    for (const link of [...this.#links.values()]) link.tick(this.#elapsed(now));
     this.#wake(now);
   }
 
@@ -122,6 +124,13 @@ export class Front {
   stop(): void {
     const stopping = { code: 'server-stopping', message: 'The server stops. Try again.', isPassing: true };
     for (const link of [...this.#links.values()]) link.refuse(stopping);
+  }
+
+  /** The time for the timeouts of links. Unlike `now`, the time of day, it never jumps. */
+  #elapsed(now: number): number {
+    const { turn } = this.#parts;
+    turn.pass(now);
+    return turn.elapsedMs;
   }
 
   #wake(now: number): void {
