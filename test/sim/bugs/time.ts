@@ -100,6 +100,20 @@ const bugs: readonly (Patch & Pick<PlantedBug, 'name' | 'what'>)[] = [
     put: '      samples.add(askedAt, answer.clockUs, now);\n      this.#clock?.jumpTo(answer.clockUs, now);\n',
   },
   {
+    name: 'clock-begins-at-its-own-guess',
+    what: 'after a restart of all nodes, a timekeeper begins at its own date',
+    file: `${time}/own-clock.ts`,
+    find: '    const reachedUs = said[majority - 1];',
+    put: '    const reachedUs = ownUs as number | undefined;',
+  },
+  {
+    name: 'jump-believed-at-once',
+    what: 'a node believes a wall clock that has just jumped',
+    file: `${time}/steady-date.ts`,
+    find: 'now - this.#jump.at < jumpDoubtedUs ?',
+    put: 'now - this.#jump.at < 0 * jumpDoubtedUs ?',
+  },
+  {
     name: 'timekeepers-change-quickly',
     what: 'the timekeepers change before all nodes know the last change',
     file: `${time}/timekeeper-change.ts`,

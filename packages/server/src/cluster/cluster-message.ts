@@ -253,8 +253,10 @@ function timeOf(fields: Fields): ClusterMessage | undefined {
   // reason: as above.
   const wall = wallAheadUs as number;
   const wallErrorUs = isCount(fields['wallErrorUs']) ? fields['wallErrorUs'] : undefined;
+  const guessUs = isCount(fields['guessUs']) ? fields['guessUs'] : undefined;
   return {
-    kind: 'time-answer', tag, clockUs, wallAheadUs: wall, wallErrorUs, listNumber: number, newerList,
+    kind: 'time-answer', tag, clockUs, guessUs, wallAheadUs: wall, wallErrorUs, listNumber: number,
+    newerList,
   };
 }
 

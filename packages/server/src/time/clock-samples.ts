@@ -24,6 +24,8 @@ export class ClockSamples {
   wall: Omit<WallClock, 'id'> = { aheadUs: 0, errorUs: undefined };
   /** When the timekeeper said last that its clock is silent. */
   #silentAt = -Infinity;
+  /** What it has guessed then. */
+  #guessUs = 0;
   readonly #limits: TimeLimits;
   #samples: Sample[] = [];
   #ignoredUntil = -Infinity;
@@ -46,13 +48,16 @@ export class ClockSamples {
     this.#ignoredUntil = now + this.#limits.sampleLifeUs;
   }
 
-  /** The timekeeper has answered that its clock is silent. */
-  addSilence(now: number): void {
+  /** The timekeeper has answered that its clock is silent. See `TimeAnswer.guessUs`. */
+  addSilence(guessUs: number, now: number): void {
     this.#silentAt = now;
+    this.#guessUs = guessUs;
   }
 
-  isSilent(now: number): boolean {
-    return now - this.#silentAt <= this.#limits.sampleLifeUs;
+  /** The time that the timekeeper guesses. Undefined: it has not said lately that it is silent. */
+  guess(now: number): number | undefined {
+    const ageUs = now - this.#silentAt;
+    return ageUs <= this.#limits.sampleLifeUs ? this.#guessUs + ageUs : undefined;
   }
 
   /** Returns undefined if there is no sample that still counts. */

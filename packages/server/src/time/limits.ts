@@ -27,8 +27,14 @@ export interface TimeLimits {
    * that the whole cluster has restarted. It does not wait if all others say that they are silent.
    */
   readonly othersUs: number;
-  /** A ceiling that is further ahead than this comes from a wrong date. */
+  /** How long it waits for the rest of them, if those that answer disagree about the date. */
+  readonly disputeUs: number;
+  /** A clock, a ceiling or a timestamp that is further ahead than this comes from a wrong date. */
   readonly wrongDateUs: number;
+  /** A wall clock that moves by more than this against the monotonic clock has jumped. */
+  readonly jumpUs: number;
+  /** How long a wall clock must stay where it has jumped, before a node believes it. */
+  readonly jumpDoubtedUs: number;
   /** A wider interval is useless, because commits would wait too long for it. */
   readonly widthMaxUs: number;
   /** A timekeeper that is further off than this sets its clock anew. Smaller errors are slewed. */
@@ -49,7 +55,8 @@ export function timeLimitsOf(choices: TimeChoices): TimeLimits {
   invariant(driftPpm <= 51_000, 'the silence and the ceiling allow for clocks that differ by 5 %');
   return {
     ...choices, samplesMax: 8, silenceUs: 1.06 * life, othersUs: 2 * life, wrongDateUs: 10 * life,
-    patienceUs: 5 * life, changeWaitMaxUs: 10 * life,
+    patienceUs: 5 * life, changeWaitMaxUs: 10 * life, disputeUs: 30 * life, jumpUs: 2 * life,
+    jumpDoubtedUs: 300 * life,
   };
 }
 

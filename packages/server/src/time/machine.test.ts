@@ -8,10 +8,11 @@ import { RandomClocks } from './testing/random-clocks.js';
 const SEEDS = 40;
 const S = 1_000_000;
 const WALL = 1_700_000_000 * S;
+const DAY = 86_400 * S;
 
 describe('nodes that crash, sleep, change and have wrong clocks', () => {
   it('give a commit a higher timestamp than every commit that anybody had been told about', () => {
-    const sum = { commits: 0, waited: 0, unbound: 0, changes: 0, lostDisks: 0 };
+    const sum = { commits: 0, waited: 0, unbound: 0, changes: 0, lostDisks: 0, jumps: 0, wrongStarts: 0 };
     for (let seed = 1; seed <= SEEDS; seed++) {
       const clocks = new RandomClocks(seed);
       expect(clocks.run(), `seed ${seed}`).toBeUndefined();
@@ -21,7 +22,9 @@ describe('nodes that crash, sleep, change and have wrong clocks', () => {
     expect(sum.commits).toBeGreaterThan(SEEDS * 500);
     expect(sum.waited).toBeGreaterThan(SEEDS * 20);
     expect(sum.unbound).toBeLessThan(sum.commits / 3);
-    expect(sum.changes).toBeGreaterThan(SEEDS * 2);
+    expect(sum.changes).toBeGreaterThan(SEEDS * 1.5);
+    expect(sum.jumps).toBeGreaterThan(SEEDS / 4);
+    expect(sum.wrongStarts).toBeGreaterThan(SEEDS / 10);
     expect(sum.lostDisks).toBeGreaterThan(SEEDS / 20);
   });
 });
@@ -33,12 +36,21 @@ describe('a single node', () => {
     expect(time.interval(5 * S)).toEqual({ earliest: WALL + 5 * S, latest: WALL + 5 * S });
   });
 
-  it('follows its wall clock forward, and never back', () => {
+  it('follows a jump of its wall clock only forward, and only if the clock stays there', () => {
     const { time } = lone({});
-    time.tick(WALL + 3_600 * S, S);
-    expect(time.interval(S)?.latest).toBe(WALL + 3_600 * S);
-    time.tick(WALL + 2 * S, 2 * S);
-    expect(time.interval(2 * S)?.latest).toBe(WALL + 3_601 * S);
+    const aheadAt = (now: number, wallAheadUs: number) => {
+      time.tick(WALL + now + wallAheadUs, now);
+      return (time.interval(now)?.latest ?? 0) - WALL - now;
+    };
+    expect([aheadAt(S, DAY), aheadAt(200 * S, DAY), aheadAt(201 * S, 0)]).toEqual([0, 0, 0]);
+    expect([aheadAt(400 * S, DAY), aheadAt(700 * S, DAY)]).toEqual([0, DAY]);
+    expect([aheadAt(701 * S, 0), aheadAt(2_000 * S, 0)]).toEqual([DAY, DAY]);
+  });
+
+  it('has the right time at once after its machine has slept', () => {
+    const { time } = lone({});
+    time.slept(WALL + DAY + S, S, DAY);
+    expect(time.interval(S)?.latest).toBe(WALL + DAY + S);
   });
 
   it('continues above the timestamps on its disk if its wall clock was set back', () => {
@@ -93,6 +105,56 @@ describe('a timekeeper that once started with a wrong date', () => {
     expect(answer?.kind === 'time-answer' && Math.abs((answer.clockUs ?? 0) - WALL - 1.5 * S)).toBeLessThan(10_000);
   });
 });
+
+describe('three timekeepers that were stopped together', () => {
+  const orders = [[0, 0, 0], [0, 0.1, 0.2], [0.2, 0.1, 0], [0, 8, 8], [0, 8, 16], [16, 8, 0], [8, 0, 16]];
+
+  it.each(orders)('ignore a clock that is a day off, if they start after %d, %d and %d s', (...startsS) => {
+    for (const wrongUs of [DAY, -DAY]) {
+      const errors = errorsAfterStart(startsS.map((startS, index) => ({ startS, wallErrorUs: index === 0 ? wrongUs : 0 })));
+      expect(Math.max(...errors)).toBeLessThan(S);
+    }
+  });
+
+  it.each(orders)('ignore a ceiling from a wrong date, if they start after %d, %d and %d s', (...startsS) => {
+    const errors = errorsAfterStart(startsS.map((startS, index) => ({ startS, ceilingUs: index === 0 ? WALL + DAY : undefined })));
+    expect(Math.max(...errors)).toBeLessThan(S);
+  });
+
+  it('take the earlier date if only two of them return, and those disagree', () => {
+    const errors = errorsAfterStart([{ startS: 0, wallErrorUs: DAY }, { startS: 0 }, { startS: Infinity }]);
+    expect(errors).toHaveLength(2);
+    expect(Math.max(...errors)).toBeLessThan(S);
+  });
+});
+
+/** Runs the timekeepers for 40 s. Returns how wrong the time of each is then. They stopped an hour ago. */
+function errorsAfterStart(plans: readonly { startS: number; wallErrorUs?: number; ceilingUs?: number | undefined }[]): number[] {
+  const ids = plans.map((_, index) => `node-${index}.1` as MemberId);
+  const nodes = new Map<MemberId, TimeMachine>();
+  const tasks: (() => void)[] = [];
+  let now = 0;
+  for (; now < 40 * S; now += S / 40) {
+    for (const [index, { startS, wallErrorUs = 0, ceilingUs = WALL - 3_600 * S }] of plans.entries()) {
+      const self = ids[index] as MemberId;
+      if (now < startS * S) continue;
+      if (!nodes.has(self)) {
+        const time: TimeMachine = new TimeMachine({ self, limits: timeLimits, ceilingUs, highestUs: 0 }, {
+          send: (to, message) => tasks.push(() => nodes.get(to)?.message(self, message, now)),
+          saveCeiling: (us) => tasks.push(() => time.ceilingSaved(us)),
+        }, WALL + wallErrorUs + now, now);
+        nodes.set(self, time);
+        time.configured({ number: 0, ids }, now);
+      }
+      if ((now - startS * S) % timeLimits.askEveryUs === 0) nodes.get(self)?.tick(WALL + wallErrorUs + now, now);
+      while (tasks.length > 0) tasks.shift()?.();
+    }
+  }
+  return [...nodes.values()].map((time) => {
+    const { earliest = 0, latest = 0 } = time.interval(now) ?? {};
+    return Math.max(Math.abs(earliest - WALL - now), Math.abs(latest - WALL - now));
+  });
+}
 
 // reason: `MemberId` is a branded string of this form.
 const SELF = 'a.1' as MemberId;

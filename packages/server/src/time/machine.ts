@@ -15,6 +15,7 @@ import type { TimeLimits } from './limits.js';
 import type { TimeAnswer, TimekeeperList, TimeMessage, TimeQuestion } from './message.js';
 import { OwnClock, timeIn } from './own-clock.js';
 import { slewFor } from './slewing.js';
+import { SteadyDate } from './steady-date.js';
 
 export interface TimeConfig {
   readonly self: MemberId;
@@ -59,6 +60,9 @@ export class TimeMachine {
   #watchedAt = -Infinity;
   /** How far the wall clock of this node is ahead of its monotonic clock. */
   #wallOffsetUs: number;
+  readonly #date: SteadyDate;
+  /** How long the machine is known to have slept, in all. */
+  #asleepUs = 0;
   /** See `TimeAnswer.wallErrorUs`. */
   #wallErrorUs: number | undefined;
   #patientUntil: number;
@@ -71,6 +75,7 @@ export class TimeMachine {
     this.#out = out;
     this.#ceiling = new Ceiling(config.limits, config.ceilingUs, (us) => out.saveCeiling(us));
     this.#wallOffsetUs = wallUs - now;
+    this.#date = new SteadyDate(config.limits, wallUs, now);
     this.#patientUntil = now + config.limits.patienceUs;
     this.#highestUs = config.highestUs;
   }
@@ -135,9 +140,9 @@ export class TimeMachine {
     }
     this.#patientUntil = Math.max(this.#patientUntil, now + this.#limits.sampleLifeUs);
     if (list.ids.includes(self)) {
-      const wallUs = this.#wallUs(now);
+      const dateUs = this.#dateUs(now);
       const firstUs = before
-        ? timeIn(before, wallUs, this.#limits) : Math.max(wallUs, this.#highestUs + 1);
+        ? timeIn(before, dateUs, this.#limits) : Math.max(dateUs, this.#highestUs + 1);
       this.#clock ??= new OwnClock(this.#limits, this.#ceiling, firstUs, now);
       this.#noteKnowing(self, now);
     } else this.#clock = undefined;
@@ -155,9 +160,11 @@ export class TimeMachine {
 
   /**
    * Call this when the machine may have slept, before anything else in the same turn. Nobody knows
-   * how long it slept, so all samples are worthless.
+   * exactly how long it slept, so all samples are worthless. `asleepUs`: how long it has slept since
+   * the start, as far as the system says.
    */
-  slept(wallUs: number, now: number): void {
+  slept(wallUs: number, now: number, asleepUs = 0): void {
+    this.#asleepUs = asleepUs;
     this.#wallOffsetUs = wallUs - now;
     this.#patientUntil = now + this.#limits.patienceUs;
     this.#questions.clear();
@@ -187,6 +194,10 @@ export class TimeMachine {
     return now + this.#wallOffsetUs;
   }
 
+  #dateUs(now: number): number {
+    return this.#date.read(this.#wallUs(now), now + this.#asleepUs);
+  }
+
   #ask(now: number): void {
     for (const [tag, askedAt] of this.#questions) {
       if (now - askedAt > this.#limits.sampleLifeUs) this.#questions.delete(tag);
@@ -208,6 +219,7 @@ export class TimeMachine {
     this.#out.send(from, {
       kind: 'time-answer', tag,
       clockUs: clockUs && Math.floor(clockUs),
+      guessUs: clockUs === undefined ? Math.floor(this.#clock.guess(this.#dateUs(now))) : undefined,
       wallAheadUs: clockUs === undefined ? 0 : Math.round(this.#wallUs(now) - clockUs),
       wallErrorUs: this.#wallErrorUs && Math.ceil(this.#wallErrorUs),
       listNumber: this.#list.number,
@@ -221,7 +233,8 @@ export class TimeMachine {
     if (answer.newerList !== undefined) this.configured(answer.newerList, now);
     const samples = this.#samples.get(from);
     if (samples === undefined) return;
-    if (answer.clockUs === undefined) samples.addSilence(now);
+    // Older programs do not tell their guesses. They count as agreeing with this node.
+    if (answer.clockUs === undefined) samples.addSilence(answer.guessUs ?? this.#dateUs(now), now);
     else {
       samples.add(askedAt, answer.clockUs, now);
       samples.wall = { aheadUs: answer.wallAheadUs, errorUs: answer.wallErrorUs };
@@ -235,19 +248,18 @@ export class TimeMachine {
   }
 
   #tendClock(now: number): void {
+    const dateUs = this.#dateUs(now);
     const clock = this.#clock;
     if (clock === undefined) return;
     const interval = this.interval(now);
     const clockUs = clock.read(now);
     if (clockUs === undefined) {
-      const others = [...this.#samples.values()];
-      clock.tend({
-        interval, timekeepers: this.#otherBounds(now), wallUs: this.#wallUs(now),
-        areSilent: others.every((samples) => samples.isSilent(now)),
-      }, now);
+      const guesses = [...this.#samples.values()].flatMap((samples) =>
+        (samples.bounds(now) === undefined ? samples.guess(now) ?? [] : []));
+      clock.tend({ interval, timekeepers: this.#otherBounds(now), guesses, dateUs }, now);
     } else if (this.#isUnwatched(now)) {
       // The logs of partitions are read after the clock has started.
-      clock.jumpTo(Math.max(this.#wallUs(now), this.#highestUs + 1), now);
+      clock.jumpTo(Math.max(dateUs, this.#highestUs + 1), now);
     } else {
       this.#ceiling.raise(clockUs);
       if (interval === undefined) return;

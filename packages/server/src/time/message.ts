@@ -20,6 +20,8 @@ export interface TimeAnswer {
   readonly tag: number;
   /** Microseconds since 1970, rounded down. Undefined: the clock is silent (own-clock.ts). */
   readonly clockUs: number | undefined;
+  /** Only if the clock is silent: the time at which it would begin if it were alone. */
+  readonly guessUs?: number | undefined;
   /** How far the timekeeper's wall clock is ahead of `clockUs`. 0 if the clock is silent. */
   readonly wallAheadUs: number;
   /**

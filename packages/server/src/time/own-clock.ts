@@ -6,6 +6,9 @@
  * while: nobody may read it, not even this node. During the silence the clock is set by the other
  * timekeepers, and earlier samples of it stop to count. The silence ends when the clock is also
  * above its ceiling (ceiling.ts). So the clock is never below a value that it showed earlier.
+ *
+ * If most timekeepers are silent, they tell each other their guesses, and all begin at the time that
+ * a majority has reached. So one wrong date cannot set the cluster ahead.
  */
 import type { Ceiling } from './ceiling.js';
 import { medianOf } from './civil-time.js';
@@ -18,9 +21,10 @@ export interface OtherClocks {
   readonly interval: Interval | undefined;
   /** The clock of each other timekeeper. Undefined: this one has not answered lately. */
   readonly timekeepers: readonly (Bounds | undefined)[];
-  /** True if the clocks of all other timekeepers are silent, too. */
-  readonly areSilent: boolean;
-  readonly wallUs: number;
+  /** The guesses of those whose clocks are silent, too. */
+  readonly guesses: readonly number[];
+  /** The date of this machine (steady-date.ts). */
+  readonly dateUs: number;
 }
 
 /**
@@ -72,32 +76,52 @@ export class OwnClock {
     if (us > this.#clock.read(now)) this.#clock = new SteadyClock(us, now);
   }
 
+  /** The time at which this clock would begin if it were alone. */
+  guess(dateUs: number): number {
+    return Math.max(dateUs, this.#ceiling.us ?? 0);
+  }
+
   /** Call this regularly while the clock is silent. */
   tend(others: OtherClocks, now: number): void {
     const silence = this.#silence;
     if (silence === undefined) return;
     if (others.interval !== undefined) {
-      this.#clock = new SteadyClock(timeIn(others.interval, others.wallUs, this.#limits), now);
+      this.#clock = new SteadyClock(timeIn(others.interval, others.dateUs, this.#limits), now);
       silence.isSet = true;
     }
     if (now < silence.endsAt) return;
     const ceilingUs = this.#ceiling.us ?? 0;
-    const hasOthers = others.timekeepers.length > 0;
-    if (!silence.isSet || !hasOthers) {
-      const isToWait = hasOthers && !others.areSilent;
-      if (isToWait && now < silence.endsAt + this.#limits.othersUs) return;
-      this.#clock = new SteadyClock(Math.max(this.#guess(others, now), ceilingUs), now);
+    if (!silence.isSet || others.timekeepers.length === 0) {
+      const agreedUs = this.#agreed(others, now - silence.endsAt, now);
+      if (agreedUs === undefined) return;
+      if (ceilingUs > agreedUs + this.#limits.wrongDateUs) return this.#leaveWrongDate(others, now);
+      this.#clock = new SteadyClock(Math.max(agreedUs, ceilingUs), now);
     } else if (ceilingUs > this.#clock.read(now) + this.#limits.wrongDateUs) {
-      this.#leaveWrongDate(others, now);
-      return;
+      return this.#leaveWrongDate(others, now);
     }
     if (this.#clock.read(now) >= ceilingUs) this.#silence = undefined;
   }
 
-  /** The time if no majority of the timekeepers answers, because most of them have restarted. */
-  #guess({ timekeepers, wallUs }: OtherClocks, now: number): number {
-    const known = timekeepers.filter((bounds) => bounds !== undefined).map(({ high }) => high);
-    return medianOf(known) ?? Math.max(wallUs, this.#clock.read(now));
+  /**
+   * The time if no majority of the timekeepers runs, because most of them have restarted.
+   * Undefined: wait for more of them. `waitedUs`: how long this clock has waited already.
+   */
+  #agreed(others: OtherClocks, waitedUs: number, now: number): number | undefined {
+    const { othersUs, disputeUs, wrongDateUs } = this.#limits;
+    const { timekeepers, guesses, dateUs } = others;
+    const running = timekeepers.filter((bounds) => bounds !== undefined).map(({ high }) => high);
+    const ownUs = this.guess(dateUs);
+    if (timekeepers.length === 0) return Math.max(ownUs, this.#clock.read(now));
+    if (guesses.length < timekeepers.length && waitedUs < othersUs) return undefined;
+    const said = [...running, ...guesses, ownUs].sort((a, b) => b - a);
+    const majority = Math.floor((timekeepers.length + 1) / 2) + 1;
+    const reachedUs = said[majority - 1];
+    if (reachedUs === undefined) return undefined;
+    const isAgreed = said.filter((us) => Math.abs(us - reachedUs) <= wrongDateUs).length >= majority;
+    const haveAllSpoken = said.length > timekeepers.length;
+    if (!isAgreed && !haveAllSpoken && waitedUs < disputeUs) return undefined;
+    // A clock that runs already is more exact than any guess.
+    return medianOf(running.filter((us) => Math.abs(us - reachedUs) <= wrongDateUs)) ?? reachedUs;
   }
 
   /**

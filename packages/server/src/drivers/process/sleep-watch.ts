@@ -7,6 +7,7 @@
  * the computer has slept, or somebody has set the clock. Both look the same from here. So the wall
  * clock is used only to notice sleep, and never to measure how long a lease lasts.
  */
+import { uptime } from 'node:os';
 
 /** The wall clock counts whole milliseconds, so a difference of up to this size means nothing. */
 const NOISE_MS = 2;
@@ -51,4 +52,15 @@ export function sharedSleepWatch(hasSlept: () => boolean): () => () => boolean {
       return isNews;
     };
   };
+}
+
+/**
+ * Returns a function that tells how long the computer has slept since this call, in milliseconds.
+ * The system's uptime goes on during sleep, and does not change when the wall clock is set. It is
+ * slow to read and only exact to a second, so ask only after `sleepWatch` has noticed something.
+ */
+export function sleepMeter(): () => number {
+  const difference = (): number => uptime() * 1_000 - performance.now();
+  const first = difference();
+  return () => Math.max(0, difference() - first);
 }

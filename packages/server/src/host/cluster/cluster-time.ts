@@ -21,6 +21,8 @@ export interface ClusterTimeParts {
   readonly monotonicMs: () => number;
   /** Returns true if the machine may have been asleep since the last call. */
   readonly hasSlept: () => boolean;
+  /** See `sleepMeter`. Default: a sleep cannot be told from a jump of the wall clock. */
+  readonly asleepMs?: () => number;
   readonly ceiling: CeilingFile;
   /** Default: nobody knows how exact the wall clock is. */
   readonly service?: Pick<TimeService, 'start' | 'errorUs' | 'stop'>;
@@ -113,11 +115,11 @@ export class ClusterTime implements NodeTime {
   }
 
   now(): number {
-    const { clock, hasSlept, monotonicMs } = this.#parts;
+    const { clock, hasSlept, asleepMs, monotonicMs } = this.#parts;
     const now = monotonicMs() * US;
     if (hasSlept()) {
       this.#last = undefined;
-      this.#machine?.slept(clock.now() * US, now);
+      this.#machine?.slept(clock.now() * US, now, (asleepMs?.() ?? 0) * US);
     }
     return now;
   }

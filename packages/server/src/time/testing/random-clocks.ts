@@ -1,14 +1,16 @@
 /**
  * A random test of the cluster's time. Six nodes lead four groups and give timestamps to commits,
  * while everything goes wrong that can go wrong with clocks: nodes crash, sleep, and start with
- * wrong dates; messages are lost or much slower in one direction; disks are slow or lost; leaders
- * and timekeepers change; all nodes lose power at once.
+ * wrong dates; wall clocks jump; messages are lost or much slower in one direction; disks are slow
+ * or lost; leaders and timekeepers change; all nodes lose power at once.
  *
- * It checks two things:
+ * It checks three things:
  *
  * - If anybody was told of commit A before commit B was submitted, in any group, then A has the
  *   lower timestamp. This need not hold while a leader says that its clocks are unbound.
  * - The timestamps in the log of each group rise.
+ * - If only one node ever starts with a wrong date, no timestamp has that date. Wall clocks that
+ *   jump for a few seconds do not count, however many they are.
  *
  * One step is a millisecond. Samples count for a shorter time than in the product, and the clocks
  * differ more in speed. So a short run shows what otherwise takes hours.
@@ -43,6 +45,9 @@ export interface Tally {
   changes: number;
   lostDisks: number;
   wrongDatesLeft: number;
+  jumps: number;
+  /** How often all nodes started together, and one timekeeper had a wrong date. */
+  wrongStarts: number;
 }
 
 class Node {
@@ -54,6 +59,8 @@ class Node {
   returnsAt = 0;
   sleepsUntil = 0;
   nextTickAt = 0;
+  /** How far the wall clock has jumped since the start. */
+  jumpedUs = 0;
   monotonicUs = 0;
   /** How fast the monotonic clock runs. */
   speed = 1;
@@ -96,11 +103,16 @@ interface Task {
 }
 
 export class RandomClocks {
-  readonly tally: Tally = { commits: 0, waited: 0, unbound: 0, changes: 0, lostDisks: 0, wrongDatesLeft: 0 };
+  readonly tally: Tally = {
+    commits: 0, waited: 0, unbound: 0, changes: 0, lostDisks: 0, wrongDatesLeft: 0, jumps: 0,
+    wrongStarts: 0,
+  };
   readonly #random: () => number;
   readonly #limits: TimeLimits;
   /** True if messages are so fast that the speed of the clocks matters more. */
   readonly #isNear: boolean;
+  /** The only node that starts with wrong dates, and it always does. Undefined: any node may. */
+  readonly #wrongIndex: number | undefined;
   readonly #nodes: Node[] = [];
   readonly #groups: readonly Group[];
   readonly #commits: Commit[] = [];
@@ -121,6 +133,7 @@ export class RandomClocks {
       driftPpm: this.#chance(0.5) ? 50_000 : 5_000,
     });
     this.#isNear = this.#chance(0.5);
+    this.#wrongIndex = seed % 4 === 2 ? Math.floor(this.#between(0, 3)) : undefined;
     const ids = Array.from({ length: NODES }, (_, index) => idOf(index, 0));
     this.#newestList = { number: 0, ids: ids.slice(0, 3) };
     for (const [index, id] of ids.entries()) {
@@ -148,6 +161,7 @@ export class RandomClocks {
     node.starts += 1;
     node.isUp = true;
     node.savingUs = undefined;
+    node.jumpedUs = 0;
     node.monotonicUs = Math.floor(this.#between(0, 1_000)) * MS;
     node.speed = this.#speed();
     node.nextTickAt = this.#now + this.#between(0, 20);
@@ -166,14 +180,15 @@ export class RandomClocks {
   }
 
   #wallUs(node: Node): number {
-    return BEGIN_US + this.#now * MS + Math.round(node.wallErrorUs);
+    return BEGIN_US + this.#now * MS + Math.round(node.wallErrorUs) + node.jumpedUs;
   }
 
   #live(node: Node): void {
     if (!node.isUp) {
       if (this.#now < node.returnsAt) return;
       const errorMs = this.#chance(0.3) ? this.#between(-3_000, 300) : this.#between(-5, 5);
-      node.wallErrorUs = this.#wallErrorUs + errorMs * MS + (this.#chance(0.15) ? WRONG_DATE_US : 0);
+      const isWrong = this.#wrongIndex === undefined ? this.#chance(0.15) : node.index === this.#wrongIndex;
+      node.wallErrorUs = this.#wallErrorUs + errorMs * MS + (isWrong ? WRONG_DATE_US : 0);
       node.time = this.#started(node);
     }
     if (node.sleepsUntil > this.#now) return;
@@ -201,12 +216,27 @@ export class RandomClocks {
   }
 
   #disturb(): void {
-    if (this.#chance(0.0001)) {
+    if (this.#chance(this.#wrongIndex === undefined ? 0.0001 : 0.0002)) {
       for (const node of this.#nodes) this.#crash(node);
       this.#wallErrorUs = this.#between(-3_000, 0) * MS;
+      const wrong = this.#nodes.find(({ index }) => index === this.#wrongIndex);
+      if (wrong !== undefined && this.#newestList.ids.includes(wrong.id)) this.tally.wrongStarts += 1;
+    }
+    if (this.#wrongIndex !== undefined && this.#chance(0.0003)) {
+      this.#jump(this.#chance(0.3) ? this.#nodes : [this.#pick(this.#nodes)]);
     }
     if (this.#chance(0.002)) this.#cuts.add(this.#pick(CUTS));
     if (this.#chance(0.004)) this.#cuts.clear();
+  }
+
+  /** The wall clocks of these nodes jump to a wrong date, or back from it. */
+  #jump(nodes: readonly Node[]): void {
+    this.tally.jumps += 1;
+    for (const node of nodes.filter((one) => this.#isAwake(one))) {
+      node.jumpedUs = node.jumpedUs === 0 ? WRONG_DATE_US : 0;
+      // To the node, a jump forward looks like a sleep.
+      if (node.jumpedUs > 0) node.time.slept(this.#wallUs(node), node.monotonicUs);
+    }
   }
 
   #send(from: Node, to: MemberId, message: TimeMessage): void {
@@ -325,6 +355,9 @@ export class RandomClocks {
     const timestampUs = timestamps.next(now);
     if (timestampUs === undefined) return;
     if (timestampUs <= group.lastUs) this.#violation = 'the timestamps in the log of one group do not rise';
+    if (this.#wrongIndex !== undefined && timestampUs > BEGIN_US + WRONG_DATE_US / 2) {
+      this.#violation = `one wrong clock has set the time ahead: a commit at ${this.#now} has timestamp ${timestampUs}`;
+    }
     group.lastUs = timestampUs;
     commit.timestampUs = timestampUs;
     commit.isStampBound = !timestamps.isUnbound(now);
