@@ -30,7 +30,8 @@ export const SERIES_MAX = 1_000;
  */
 export const PEOPLE_MAX = 30;
 
-const Id = z.string().min(1).max(200);
+export const ID_CHARS_MAX = 200;
+const Id = z.string().min(1).max(ID_CHARS_MAX);
 const Name = z.string().trim().min(1).max(80);
 const Colour = z.string().regex(/^#[0-9a-f]{6}$/);
 /**

@@ -206,6 +206,7 @@ function editOf(planned: Planned, standing: Booking): EditInput[] {
   const { booking, inFile } = planned;
   const { inFile: was } = standing;
   const isNew = (name: 'title' | 'notes'): boolean => {
+    if (inFile[name] === undefined) return false;
     if (booking[name].trim() === standing[name].trim()) return false;
     // An earlier version did not store this text. As in `hasMoved`, the later change counts.
     if (was?.[name] === undefined) return (inFile.changedAt ?? 0) > changeOf(standing);

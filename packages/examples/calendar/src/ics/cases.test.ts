@@ -30,6 +30,12 @@ function shown({ start, end, title }: CalendarEvent, zone = 'Europe/Berlin'): st
 
 const CASES: Readonly<Record<string, readonly string[]>> = {
   // Time zones
+  'zone-gmt-defined-with-summer-time': ['2027-07-14 11:00+02:00 to 12:00+02:00 "10 in London"'],
+  'zone-offset-without-sign': ['2027-01-12 09:00+01:00 to 10:00+01:00 "9 at the office"'],
+  'zone-of-vcalendar-1': ['2027-01-12 15:00+01:00 to 16:00+01:00 "9 in New York"'],
+  'zone-name-with-escaped-commas': ['2027-07-12 09:00+02:00 to 10:00+02:00 "9 in Vienna"'],
+  'zone-name-with-a-colon': ['2027-01-14 05:30+01:00 to 06:30+01:00 "10 in India"'],
+  'zone-with-blanks-at-line-ends': ['2027-07-12 09:00+02:00 to 10:00+02:00 "9 at the office"'],
   'zone-defined-for-one-year-only': [
     '2026-08-01 09:00+02:00 to 10:00+02:00 "Summer 2026 at 9"',
     '2027-12-01 09:00+01:00 to 10:00+01:00 "Winter 2027 at 9"',
@@ -73,6 +79,14 @@ const CASES: Readonly<Record<string, readonly string[]>> = {
   ],
   'zone-unknown': [],
   // Changed and cancelled dates
+  'moved-date-without-title-and-place': [
+    '2027-01-04 09:00+01:00 to 10:00+01:00 "Weekly"',
+    '2027-01-11 14:00+01:00 to 15:00+01:00 "Weekly"',
+    '2027-01-18 09:00+01:00 to 10:00+01:00 "Weekly"',
+  ],
+  'different-events-with-one-uid': ['2027-01-13 09:00+01:00 to 10:00+01:00 "Course C"'],
+  'proposal-of-another-time': [],
+  'two-files-joined': ['2027-01-13 09:00+01:00 to 10:00+01:00 "Takes place"'],
   'moved-date-with-copied-rrule': [
     '2027-01-04 10:00+01:00 to 11:00+01:00 "Weekly"',
     '2027-01-11 14:00+01:00 to 15:00+01:00 "Weekly (moved)"',
@@ -120,6 +134,13 @@ const CASES: Readonly<Record<string, readonly string[]>> = {
     '2027-01-18 10:00+01:00 to 11:00+01:00 "Weekly"',
   ],
   // Recurrence rules
+  'rules-with-empty-parts': [
+    '2027-01-04 09:00+01:00 to 10:00+01:00 "Once"',
+    '2027-01-05 09:00+01:00 to 10:00+01:00 "Twice"',
+    '2027-01-12 09:00+01:00 to 10:00+01:00 "Twice"',
+    '2027-01-06 09:00+01:00 to 10:00+01:00 "Until"',
+    '2027-01-13 09:00+01:00 to 10:00+01:00 "Until"',
+  ],
   'first-and-last-workday-of-the-week': [
     '2027-01-04 09:00+01:00 to 10:00+01:00 "First and last workday"',
     '2027-01-08 09:00+01:00 to 10:00+01:00 "First and last workday"',
@@ -212,6 +233,16 @@ const CASES: Readonly<Record<string, readonly string[]>> = {
     '2027-04-04 02:30+02:00 to 03:30+02:00 "Half past two"',
   ],
   // Dates, text and encodings
+  'whole-days-marked-by-outlook': [
+    '2027-01-12 00:00+01:00 to 2027-01-13 00:00+01:00 "Holiday"',
+    '2027-12-22 00:00+01:00 to 2027-12-24 00:00+01:00 "Away"',
+  ],
+  'length-with-a-fraction': ['2027-01-12 10:00+01:00 to 11:30+01:00 "An hour and a half"'],
+  'times-as-iso-8601-allows': [
+    '2027-01-12 22:00+01:00 to 2027-01-13 00:00+01:00 "Until midnight"',
+    '2027-01-13 09:00+01:00 to 10:00+01:00 "With offset"',
+    '2027-01-14 09:00+01:00 to 10:00+01:00 "With milliseconds"',
+  ],
   'whole-day-without-value-date': [
     '2027-01-12 00:00+01:00 to 2027-01-13 00:00+01:00 "Whole day"',
   ],
@@ -248,9 +279,40 @@ it.each(Object.entries(CASES))('%s.ics gives the right bookings', (name, expecte
   expect(inOrder(events.map((event) => shown(event)))).toEqual(inOrder(expected));
 });
 
-it('problems are reported only for the three files that have some', () => {
+it('problems are reported only for the files that have some', () => {
   const told = Object.keys(CASES).filter((name) => read(name).problems.length > 0);
-  expect(told.sort()).toEqual(['event-without-end', 'text-in-windows-1252', 'zone-unknown']);
+  expect(told.sort()).toEqual([
+    'different-events-with-one-uid', 'event-without-end', 'proposal-of-another-time',
+    'text-in-windows-1252', 'zone-unknown',
+  ]);
+});
+
+it('a moved date that names no room is in the room of its series', () => {
+  expect(read('moved-date-without-title-and-place').events.map(({ location }) => location))
+    .toEqual(['Kiln', 'Kiln', 'Kiln']);
+});
+
+it('different events with one uid are named if they are left out', () => {
+  expect(read('different-events-with-one-uid').problems.map(({ reason }) => reason)).toEqual([
+    '"Course A" is left out: the event in line 20 has the same UID',
+    '"Course B" is left out: the event in line 20 has the same UID',
+  ]);
+});
+
+it('days that are written from midnight to midnight count as whole days if they are marked', () => {
+  expect(read('whole-days-marked-by-outlook').events.map(({ isNote }) => isNote)).toEqual([true, true]);
+});
+
+it('the user is told that a proposal of another time is an answer to an invitation', () => {
+  expect(read('proposal-of-another-time')).toMatchObject({
+    calledOff: [], problems: [{ reason: expect.stringContaining('it is an answer to an invitation') }],
+  });
+});
+
+it('the user is told to unpack the ZIP file that Google exports', () => {
+  const bytes = readFileSync(new URL('export-of-google.zip', folder));
+  expect(readCalendar(bytes, { window, localZone: 'UTC' }).problems)
+    .toEqual([{ line: 1, reason: 'This is a ZIP file. Unpack it and choose a calendar in it.' }]);
 });
 
 it('the user is asked for an unknown time zone, and the event is left out until the answer', () => {
@@ -312,5 +374,6 @@ it('the import offers to remove a booking if a later file cancels all its events
 });
 
 it('this test covers every file in the folder', () => {
-  expect(readdirSync(folder).sort()).toEqual(Object.keys(CASES).map((name) => `${name}.ics`).sort());
+  const covered = [...Object.keys(CASES).map((name) => `${name}.ics`), 'export-of-google.zip'];
+  expect(readdirSync(folder).sort()).toEqual(covered.sort());
 });

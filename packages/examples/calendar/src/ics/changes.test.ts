@@ -82,7 +82,7 @@ it('the newest version of an event wins, by its number, then by when it was writ
 it('two events with the same uid are reported if neither is newer', () => {
   const result = read(['DTSTART:20270301T080000Z'], ['DTSTART:20270302T080000Z']);
   expect(starts(result)).toEqual(['03-02T08:00']);
-  expect(reasons(result)).toEqual(['This event is left out: the event in line 8 has the same UID']);
+  expect(reasons(result)).toEqual(['"Weekly" is left out: the event in line 8 has the same UID']);
 });
 
 it('a change of all later dates is reported if the series is missing', () => {

@@ -7,13 +7,18 @@ import ICAL from 'ical.js';
 import { isZone, type Wall } from '../time/zone.js';
 import { unquoted } from './encoding.js';
 import {
-  headOf, nameOf, NAMELESS, valueOf, type Block, type ContentLine, type Problem,
+  headOf, nameOf, NAMELESS, propertyOf, unescaped, valueOf,
+  type Block, type ContentLine, type Problem,
 } from './lines.js';
 import { plainText } from './plain-text.js';
 import { ruleOf, type Rule } from './rrule.js';
-import { IDS, idOfUid } from './uid.js';
+import {
+  DAY_MS, lengthOf, timeOf, writtenTimeOf, type Length, type WrittenTime,
+} from './times.js';
+import { IDS, idsIn, seriesOfUid } from './uid.js';
+import { dayNear, fillsDays, isMidnight, WHOLE_DAY_MARKS } from './whole-days.js';
 import { clean } from './written-event.js';
-import { iana, utc, type Zone, type Zones } from './zones.js';
+import { fixed, iana, utc, type Zone, type Zones } from './zones.js';
 
 /** A local time and its time zone. */
 export interface Moment {
@@ -22,15 +27,6 @@ export interface Moment {
 }
 
 export const instantOf = (moment: Moment): number => moment.zone(moment.wall);
-
-/**
- * The length of an event is the sum of both. A day may have 23 or 25 hours, so days are not
- * converted to milliseconds.
- */
-export interface Length {
-  readonly days: number;
-  readonly ms: number;
-}
 
 /** A date that RDATE adds to a series. If it is a period, it has its own length. */
 export interface ExtraDate extends Moment {
@@ -75,7 +71,23 @@ export interface ParsedEvent {
   readonly replaces: Moment | undefined;
   /** True if this event replaces all later occurrences, too. */
   readonly isForLater: boolean;
+  /** If this event replaces an occurrence: the fields for which it has no line. */
+  readonly unsaid: readonly Inherited[];
 }
+
+/**
+ * Outlook writes only what a changed date has different from its series. These fields come from the
+ * series if their lines are missing. An empty line counts as given.
+ */
+const INHERITED = [
+  ['title', 'SUMMARY'], ['notes', 'DESCRIPTION'], ['location', 'LOCATION'], ['cancelled', 'STATUS'],
+  ['isNote', 'TRANSP'], ['start', 'DTSTART'], ['length', 'DTEND', 'DURATION'],
+] as const;
+
+export type Inherited = typeof INHERITED[number][0];
+
+export const noEnd = (line: number): Problem =>
+  ({ line, reason: 'This event has no end in the file, so it is booked for one hour', isChoice: true });
 
 /** An event in a time zone that we cannot identify. We ask the user who imports the file. */
 export interface UnknownZone {
@@ -103,6 +115,11 @@ class UnknownZoneError extends Error {
   }
 }
 
+function mustBeKnown(tzid: string, zone: Zone | undefined): Zone {
+  if (zone === undefined) throw new UnknownZoneError(tzid);
+  return zone;
+}
+
 interface Parameters {
   readonly [name: string]: string | readonly string[] | undefined;
 }
@@ -110,6 +127,8 @@ interface Parameters {
 interface Property {
   readonly content: ContentLine;
   readonly parameters: Parameters;
+  /** True if the line says `VALUE=DATE`, whatever its value is. */
+  readonly isCalledDate: boolean;
 }
 
 /**
@@ -126,8 +145,15 @@ const TIMES: ReadonlyMap<string, string> = new Map([
   ['RECURRENCE-ID', 'the date that it changes'],
 ]);
 const DATES = new Set(['DTSTART', 'DTEND', 'RECURRENCE-ID', 'RDATE', 'EXDATE']);
+const STAMPS = new Set(['DTSTAMP', 'LAST-MODIFIED']);
+/** Files with these methods neither make nor move an event (RFC 5546 §3.2). */
+const NO_EVENTS: ReadonlyMap<string, string> = new Map([
+  ['REPLY', 'it is an answer to an invitation, and books or moves nothing'],
+  ['COUNTER', 'it is an answer to an invitation, and only proposes a change'],
+  ['DECLINECOUNTER', 'it is an answer to a proposal, and books or moves nothing'],
+  ['REFRESH', 'it is an answer to an invitation, and only asks for the newest version'],
+]);
 const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 
 class EventReader {
   readonly #block: Block;
@@ -141,6 +167,7 @@ class EventReader {
   #obstacle: Problem | undefined;
   #unknownZone: string | undefined;
   #start: Moment | undefined;
+  #isWholeDays = false;
 
   constructor(block: Block, zones: Zones) {
     this.#block = block;
@@ -148,12 +175,20 @@ class EventReader {
   }
 
   read(): EventRead {
+    const method = propertyOf(this.#block.calendar, 'METHOD').toUpperCase();
+    const why = NO_EVENTS.get(method);
+    if (why !== undefined) {
+      const problems = [{ line: this.#block.line, reason: `This event is left out: ${why}` }];
+      return { event: undefined, problems, unknownZone: undefined, leftOut: undefined };
+    }
     for (const content of this.#block.lines) this.#line(content);
+    this.#isWholeDays = this.#isMarkedAsWholeDays();
     // Read the start first: other times of the event may have no zone, and are then in the zone of
     // the start.
     this.#start = this.#datesOf('DTSTART')[0];
-    const [replaces] = this.#datesOf('RECURRENCE-ID');
-    const event = this.#event(replaces);
+    // METHOD:ADD adds a date to a series, so the event must not be taken for the series itself.
+    const [replaces = method === 'ADD' ? this.#start : undefined] = this.#datesOf('RECURRENCE-ID');
+    const event = this.#event(replaces, method);
     if (this.#obstacle !== undefined) {
       const { line, reason } = this.#obstacle;
       this.#problems.push({ line, reason: `This event is left out: ${reason}` });
@@ -164,7 +199,7 @@ class EventReader {
       event: this.#obstacle === undefined ? event : undefined,
       problems: this.#problems,
       unknownZone: this.#unknownZone === undefined ? undefined : {
-        name: this.#unknownZone, line: this.#block.line, title, wall: this.#writtenStart(),
+        name: this.#unknownZone, line: this.#block.line, title, wall: this.#written('DTSTART')?.wall,
       },
       leftOut: this.#obstacle && replaces && { uid, replaces },
     };
@@ -179,12 +214,15 @@ class EventReader {
     this.#attempt(name, content.line, () => {
       const text = unquoted(content.text);
       if (DATES.has(name)) {
-        const property = { content, parameters: parametersOf(text) };
+        const isCalledDate = /;VALUE="?DATE"?[;:]/i.test(headOf(text));
+        const property = { content, parameters: parametersOf(text), isCalledDate };
         this.#dates.set(name, [...(this.#dates.get(name) ?? []), property]);
       } else if (name === 'RRULE' || name === 'EXRULE') {
         const rule = ruleOf(valueOf(text), content.line);
-        this.#rules.set(name, [...(this.#rules.get(name) ?? []), rule]);
-      } else if (name === 'DURATION') this.#duration = durationOf(valueOf(text));
+        if (rule !== undefined) this.#rules.set(name, [...(this.#rules.get(name) ?? []), rule]);
+      } else if (name === 'DURATION') {
+        if (valueOf(text) !== '') this.#duration = lengthOf(valueOf(text));
+      } else if (STAMPS.has(name)) this.#texts.set(name.toLowerCase(), valueOf(text));
       else {
         const [, , , value] = jcalOf(text);
         // The library returns SEQUENCE as a number.
@@ -212,17 +250,22 @@ class EventReader {
     }
   }
 
-  #event(replaces: Moment | undefined): ParsedEvent | undefined {
-    const start = this.#start;
+  #event(replaces: Moment | undefined, method: string): ParsedEvent | undefined {
+    const start = this.#start ?? replaces;
     if (start === undefined) {
       this.#obstacle ??= { line: this.#block.line, reason: 'it has no start' };
       return undefined;
     }
-    const length = this.#length(start);
-    if (length === undefined) return undefined;
     const uid = this.#text('uid');
-    const isOwn = idOfUid(uid) !== undefined;
-    const { calendar, line } = this.#block;
+    const isOwn = seriesOfUid(uid) !== undefined;
+    const { line, lines } = this.#block;
+    const said = new Set(lines.map(nameOf));
+    // This calendar's own exports may have no line for empty notes.
+    if (isOwn) said.add('DESCRIPTION');
+    const unsaid = replaces === undefined ? [] : INHERITED
+      .filter(([, ...names]) => !names.some((name) => said.has(name))).map(([field]) => field);
+    const length = this.#length(start, unsaid.includes('length'));
+    if (length === undefined) return undefined;
     const changedAt = this.#instant('last-modified');
     const writtenAt = this.#instant('dtstamp');
     const notes = this.#text('description');
@@ -230,13 +273,12 @@ class EventReader {
       line,
       uid,
       version: [Number(this.#text('sequence')) || 0, writtenAt ?? 0, changedAt ?? 0],
-      ids: this.#text(IDS).split(',').filter((id) => id !== ''),
+      ids: idsIn(this.#text(IDS)),
       title: this.#text('summary'),
       notes: isOwn ? notes : plainText(notes),
       location: this.#text('location'),
       // RFC 5546 §3.2.5: METHOD:CANCEL cancels every event of the file.
-      cancelled: this.#text('status').toUpperCase() === 'CANCELLED'
-        || calendar.get('METHOD')?.toUpperCase() === 'CANCEL',
+      cancelled: this.#text('status').toUpperCase() === 'CANCELLED' || method === 'CANCEL',
       isNote: (start.wall.isDate && !isOwn) || this.#text('transp').toUpperCase() === 'TRANSPARENT',
       changedAt,
       writtenAt: isOwn ? writtenAt : undefined,
@@ -248,6 +290,7 @@ class EventReader {
       except: this.#datesOf('EXDATE'),
       replaces,
       isForLater: this.#isForLater(),
+      unsaid,
     };
   }
 
@@ -263,42 +306,48 @@ class EventReader {
   }
 
   #datesOf(name: string): ExtraDate[] {
-    return (this.#dates.get(name) ?? []).flatMap(({ content, parameters }) =>
-      this.#attempt(name, content.line, () =>
-        valueOf(content.text).split(',').filter((text) => text.trim() !== '')
-          .map((text) => this.#dateOf(text, parameters))) ?? []);
+    return (this.#dates.get(name) ?? []).flatMap((property) =>
+      this.#attempt(name, property.content.line, () =>
+        valueOf(property.content.text).split(',').filter((text) => text.trim() !== '')
+          .map((text) => this.#dateOf(name, text, property))) ?? []);
   }
 
-  #dateOf(text: string, parameters: Parameters): ExtraDate {
+  #dateOf(name: string, text: string, { parameters, isCalledDate }: Property): ExtraDate {
     const [from = '', to] = text.split('/');
-    const wall = wallOf(from);
-    const zone = /z$/i.test(from.trim()) ? utc : this.#zoneOf(wall, parameters);
+    const written = timeOf(from);
+    const isWholeDay = name === 'EXDATE' || name === 'RECURRENCE-ID'
+      ? (isCalledDate || this.#isWholeDays) && isMidnight(written)
+      : this.#isWholeDays && to === undefined;
+    const wall = isWholeDay ? dayNear(written) : written.wall;
+    const zone = this.#zoneOf({ ...written, wall }, parameters);
     if (to === undefined) return { wall, zone };
-    if (/^[+-]?P/i.test(to.trim())) return { wall, zone, length: durationOf(to) };
-    const end = wallOf(to);
-    return { wall, zone, length: { days: 0, ms: zone(end) - zone(wall) } };
+    if (/^[+-]?P/i.test(to.trim())) return { wall, zone, length: lengthOf(to) };
+    const end = timeOf(to);
+    const endsAt = (end.offset === undefined ? zone : fixed(end.offset))(end.wall);
+    return { wall, zone, length: { days: 0, ms: endsAt - zone(wall) } };
   }
 
-  #zoneOf(wall: Wall, { tzid, 'x-tzid': place }: Parameters): Zone {
+  #zoneOf({ wall, offset }: WrittenTime, { tzid, 'x-tzid': place }: Parameters): Zone {
     if (wall.isDate) {
       // This calendar's own exports name the zone of a whole day. In other files a whole day means
       // the reader's own day.
       return typeof place === 'string' && isZone(place) ? iana(place) : this.#zones.local;
     }
-    if (typeof tzid === 'string' && tzid !== '') return this.#find(tzid);
+    const { calendar } = this.#block;
+    const name = typeof tzid === 'string' ? unescaped(tzid).trim() : '';
+    const named = name === '' ? undefined : this.#zones.find(name, calendar);
+    if (offset === 0) return utc;
+    // If the zone agrees with the offset, a series follows the clock changes of that zone.
+    if (offset !== undefined) return named?.(wall) === fixed(offset)(wall) ? named : fixed(offset);
+    if (name !== '') return mustBeKnown(name, named);
     // An exception or an end without a zone is in the zone of the start.
     if (this.#start !== undefined && !this.#start.wall.isDate) return this.#start.zone;
-    const ofCalendar = this.#block.calendar.get('X-WR-TIMEZONE') ?? '';
-    return ofCalendar === '' ? this.#zones.local : this.#find(ofCalendar);
+    const usual = this.#zones.usualIn(calendar);
+    return mustBeKnown(usual.name, usual.zone);
   }
 
-  #find(tzid: string): Zone {
-    const zone = this.#zones.find(tzid);
-    if (zone === undefined) throw new UnknownZoneError(tzid);
-    return zone;
-  }
-
-  #length(start: Moment): Length | undefined {
+  /** `mayInherit`: the event changes a date of a series, whose length may count instead. */
+  #length(start: Moment, mayInherit: boolean): Length | undefined {
     const { line } = this.#block;
     const [end] = this.#datesOf('DTEND');
     const length = end === undefined ? this.#duration : lengthTo(end, start);
@@ -309,25 +358,32 @@ class EventReader {
     if (length !== undefined && length.days + length.ms > 0) return length;
     if (start.wall.isDate) return { days: 1, ms: 0 };
     // RFC 5545 §3.6.1: without an end, the event ends when it starts. A booking needs a length.
-    if (this.#obstacle === undefined) {
-      const reason = 'This event has no end in the file, so it is booked for one hour';
-      this.#problems.push({ line, reason, isChoice: true });
-    }
+    if (this.#obstacle === undefined && !mayInherit) this.#problems.push(noEnd(line));
     return { days: 0, ms: HOUR_MS };
   }
 
-  #writtenStart(): Wall | undefined {
-    const content = this.#dates.get('DTSTART')?.[0]?.content;
-    try {
-      return content && wallOf(valueOf(content.text));
-    } catch {
-      // The unreadable DTSTART has been reported already.
-      return undefined;
-    }
+  /** True if the event is marked as whole days, and its start and end are written as times. */
+  #isMarkedAsWholeDays(): boolean {
+    const start = this.#written('DTSTART');
+    if (start === undefined || start.wall.isDate) return false;
+    const isByLine = WHOLE_DAY_MARKS.some((name) => /^(?:TRUE|1)$/i.test(this.#text(name)));
+    const isMarked = isByLine || this.#dates.get('DTSTART')?.[0]?.isCalledDate === true;
+    return isMarked
+      && fillsDays({ start, end: this.#written('DTEND'), length: this.#duration, isByLine });
+  }
+
+  /** Undefined if the line is missing or cannot be read. `#datesOf` reports that. */
+  #written(name: string): WrittenTime | undefined {
+    return writtenTimeOf(valueOf(this.#dates.get(name)?.[0]?.content.text ?? ''));
   }
 
   #instant(name: string): number | undefined {
-    return Date.parse(this.#text(name)) || undefined;
+    const { wall, offset } = writtenTimeOf(this.#text(name)) ?? {};
+    if (wall === undefined) return undefined;
+    const zone = offset === undefined && !wall.isDate ? this.#zones.local : fixed(offset ?? 0);
+    const instant = zone(wall);
+    // Some programs write zeros for a time that they do not know.
+    return wall.year >= 1970 && instant > 0 ? instant : undefined;
   }
 
   #text(name: string): string {
@@ -355,43 +411,6 @@ function lengthTo({ wall, zone }: Moment, start: Moment): Length {
   if (!start.wall.isDate) return { days: 0, ms: zone(wall) - instantOf(start) };
   const dayOf = (w: Wall): number => Math.floor(Date.UTC(w.year, w.month - 1, w.day) / DAY_MS);
   return { days: dayOf(wall) - dayOf(start.wall), ms: 0 };
-}
-
-function durationOf(text: string): Length {
-  const d = ICAL.Duration.fromString(text.trim().toUpperCase());
-  const sign = d.isNegative ? -1 : 1;
-  const ms = (d.hours * 3600 + d.minutes * 60 + d.seconds) * 1000;
-  return { days: sign * (d.weeks * 7 + d.days), ms: sign * ms };
-}
-
-const DATE = /^(\d{4})-?(\d\d)-?(\d\d)(?:T(\d\d):?(\d\d)(?::?(\d\d))?Z?)?$/i;
-
-/** Throws if the text is not a valid date or time. */
-function wallOf(text: string): Wall {
-  const match = DATE.exec(text.trim());
-  if (match === null) throw new Error(`"${text.slice(0, 60)}" is not a date`);
-  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = match
-    .slice(1)
-    .map((part) => Number(part ?? 0));
-  const daysInMonth = new Date(Date.UTC(year, month, 0)).getUTCDate();
-  const valid =
-    month >= 1 &&
-    month <= 12 &&
-    day >= 1 &&
-    day <= daysInMonth &&
-    hour < 24 &&
-    minute < 60 &&
-    second <= 60;
-  if (!valid) throw new Error(`"${text.trim()}" is not a date`);
-  return {
-    year,
-    month,
-    day,
-    hour,
-    minute,
-    second: Math.min(second, 59),
-    isDate: match[4] === undefined,
-  };
 }
 
 export const parseEvent = (block: Block, zones: Zones): EventRead =>

@@ -42,3 +42,11 @@ it('a booking in a room that the user chose is updated later without choosing th
     count: 4, roomless: 0, todo: { fresh: [], gone: [], known: 4 },
   });
 });
+
+it('a mail that moves one date and says no title leaves the title of its booking as it is', () => {
+  const there = importing('blue').todo.fresh
+    .map(({ orElse: _, ...booking }): Booking => ({ ...booking, createdAt: 0 }));
+  const mail = 'BEGIN:VEVENT\nUID:b\nRECURRENCE-ID:20260506T080000Z\nDTSTART:20260506T120000Z\nDURATION:PT1H\nEND:VEVENT';
+  expect(importing('blue', there, readCalendar(mail, { window, localZone: 'UTC' })).todo)
+    .toMatchObject({ fresh: [], edits: [], gone: [], moves: [{ start: Date.UTC(2026, 4, 6, 12) }] });
+});

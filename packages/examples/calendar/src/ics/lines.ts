@@ -38,9 +38,20 @@ export interface Block {
   readonly lines: readonly ContentLine[];
   /** All lines from BEGIN to END, including the blocks inside. */
   readonly whole: readonly ContentLine[];
-  /** Properties of the whole calendar by name, such as METHOD and X-WR-TIMEZONE. */
-  readonly calendar: ReadonlyMap<string, string>;
+  readonly calendar: Calendar;
 }
+
+/**
+ * The values of the properties of one calendar by name, such as METHOD and X-WR-TIMEZONE. A file
+ * may have several calendars.
+ */
+export type Calendar = ReadonlyMap<string, readonly string[]>;
+
+export const propertyOf = (calendar: Calendar, name: string): string =>
+  calendar.get(name)?.at(-1) ?? '';
+
+/** Reads a value of the type TEXT that is a name, and so has no line breaks. */
+export const unescaped = (text: string): string => text.replace(/\\([\\,;:])/g, '$1');
 
 /** Everything before the value, including the colon. A quoted parameter may contain colons, too. */
 export const headOf = (text: string): string => /^(?:[^":]|"[^"]*")*:/.exec(text)?.[0] ?? '';
@@ -64,6 +75,27 @@ function tidy(text: string): string {
   return tidied + text.slice(head.length);
 }
 
+const BARE_ZONE =
+  /^([^":]{1,200};\s?TZID=)([^";:][^"]{0,200}?)(?=;\s?[\w-]+=|:\s?\d{4}-?\d\d-?\d\d)/i;
+
+/**
+ * Puts the name of a zone in quotes. Programs forget them even if the name has a colon or a comma:
+ * "DTSTART;TZID=GMT+05:30:20270114T100000". The name ends where the date or another parameter
+ * begins.
+ */
+const withQuotedZone = (text: string): string =>
+  text.replace(BARE_ZONE, (_, head: string, name: string) => `${head}"${name.trim()}"`);
+
+/**
+ * Splits a line where two files were joined and the first had no last line end. Each file may begin
+ * with a byte order mark, and `copy` of Windows ends a joined file with Ctrl-Z.
+ */
+function unjoined(line: string): readonly string[] {
+  const text = line.replace(/^[\uFEFF\u001A]+/, '');
+  const ends = /^(END:VCALENDAR)[\s\u001A]*(BEGIN:VCALENDAR\s*)?$/i.exec(text);
+  return ends === null ? [text] : [ends[1] ?? '', ends[2] ?? ''];
+}
+
 /**
  * Joins folded lines. A line that begins with a space or a tab continues the line before it. In
  * quoted-printable text (RFC 2045 §6.7), a line that ends with "=" continues on the next line,
@@ -71,14 +103,15 @@ function tidy(text: string): string {
  */
 export function unfold(text: string): ContentLine[] {
   const unfolded: Unfolding[] = [];
-  const physical = text.replace(/^\uFEFF/, '').split(/\r\n|\n|\r/);
-  physical.forEach((part, index) => {
+  text.split(/\r\n|\n|\r/).forEach((part, index) => {
     const last = unfolded.at(-1);
     if (last?.isOpen === true) append(last, part);
     else if (/^[ \t]/.test(part) && last !== undefined) append(last, part.slice(1));
-    else if (part.trim() !== '') {
-      const isQuoted = isQuotedPrintable(part);
-      unfolded.push(append({ line: index + 1, text: '', isQuoted, isOpen: false }, part));
+    else {
+      for (const each of unjoined(part).filter((one) => one.trim() !== '')) {
+        const isQuoted = isQuotedPrintable(each);
+        unfolded.push(append({ line: index + 1, text: '', isQuoted, isOpen: false }, each));
+      }
     }
   });
   return unfolded;
@@ -104,7 +137,7 @@ interface OpenBlock {
   line: number;
   lines: ContentLine[];
   whole: ContentLine[];
-  calendar: ReadonlyMap<string, string>;
+  calendar: Calendar;
 }
 
 /**
@@ -123,7 +156,7 @@ class BlockReader {
    */
   #isInside = false;
   #inner: string[] = [];
-  #calendar = new Map<string, string>();
+  #calendar = new Map<string, string[]>();
 
   line(content: ContentLine): void {
     const marker = /^(BEGIN|END):\s*([A-Za-z0-9-]+)\s*$/i.exec(content.text);
@@ -140,8 +173,11 @@ class BlockReader {
   #content(content: ContentLine): void {
     if (this.#top === undefined) {
       const name = nameOf(content);
-      if (name !== undefined) this.#calendar.set(name, valueOf(content.text));
-      else if (this.#isInside) this.#report(content.line, NAMELESS);
+      if (name !== undefined) {
+        const values = this.#calendar.get(name) ?? [];
+        values.push(valueOf(content.text));
+        this.#calendar.set(name, values);
+      } else if (this.#isInside) this.#report(content.line, NAMELESS);
       return;
     }
     this.#top.whole.push(content);
@@ -165,6 +201,7 @@ class BlockReader {
   }
 
   #end(name: string, content: ContentLine): void {
+    if (name === 'VCALENDAR') this.#calendar = new Map();
     if (this.#top === undefined) {
       if (TOP_LEVEL.has(name)) this.#report(content.line, `END:${name} has no matching BEGIN`);
       return;
@@ -207,7 +244,8 @@ export const describe = (name: string): string =>
 
 export function readBlocks(text: string): { blocks: Block[]; problems: Problem[] } {
   const reader = new BlockReader();
-  for (const { line, text: whole } of unfold(text)) reader.line({ line, text: tidy(whole) });
+  for (const { line, text: whole } of unfold(text))
+    reader.line({ line, text: tidy(withQuotedZone(whole)) });
   reader.finish();
   return { blocks: reader.blocks, problems: reader.problems };
 }

@@ -152,8 +152,8 @@ export function planBookings(events: readonly CalendarEvent[], options: PlanOpti
         end,
         ...(named === undefined ? {} : { room: named }),
         ...(event.changedAt === undefined ? {} : { changedAt: event.changedAt }),
-        title: digest(event.title),
-        notes: digest(event.notes),
+        ...(event.unsaid?.includes('title') ? {} : { title: digest(event.title) }),
+        ...(event.unsaid?.includes('notes') ? {} : { notes: digest(event.notes) }),
       };
       const booking = {
         id,

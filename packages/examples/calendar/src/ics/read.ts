@@ -7,7 +7,7 @@ import { TIME_MAX } from '../shapes.js';
 import { asIfUtc, wallOfUtc, type Wall } from '../time/zone.js';
 import { decodeFile } from './encoding.js';
 import {
-  instantOf, parseEvent, type Moment, type ParsedEvent, type UnknownZone,
+  instantOf, noEnd, parseEvent, type Inherited, type Moment, type ParsedEvent, type UnknownZone,
 } from './event.js';
 import { describe, readBlocks, type Block, type Problem } from './lines.js';
 import {
@@ -44,6 +44,8 @@ export interface CalendarEvent extends Span {
    * are often like that.
    */
   readonly isWithoutSeries?: boolean;
+  /** What the file does not say of such a date. The booking keeps what it has. */
+  readonly unsaid?: readonly Inherited[];
   /** When the event was last changed, if the file says so. */
   readonly changedAt: number | undefined;
   /** When the file was written. Only in files that this calendar has exported. */
@@ -141,25 +143,20 @@ function byUid(events: readonly ParsedEvent[]): (readonly ParsedEvent[])[] {
   return [...found.values()];
 }
 
-const NOTHING = { events: [], calledOff: [], unknownZones: [] };
+const refused = (reason: string): ReadResult =>
+  ({ events: [], calledOff: [], unknownZones: [], problems: [{ line: 1, reason }] });
 
 /** `file` is either the bytes of the file or its decoded text. */
 export function readCalendar(file: string | Uint8Array, options: ReadOptions): ReadResult {
   const { text, guessedLine } =
     typeof file === 'string' ? { text: file, guessedLine: undefined } : decodeFile(file);
-  if (text.length > TEXT_MAX) {
-    return {
-      ...NOTHING,
-      problems: [{ line: 1, reason: 'This file is too large to import' }],
-    };
-  }
+  // Google Calendar exports a ZIP file with one calendar file for each calendar.
+  if (text.startsWith('PK\u0003\u0004'))
+    return refused('This is a ZIP file. Unpack it and choose a calendar in it.');
+  if (text.length > TEXT_MAX) return refused('This file is too large to import');
   const { blocks, problems } = readBlocks(text);
-  if (blocks.length === 0 && problems.length === 0) {
-    return {
-      ...NOTHING,
-      problems: [{ line: 1, reason: 'This is not a calendar file, or it contains no events' }],
-    };
-  }
+  if (blocks.length === 0 && problems.length === 0)
+    return refused('This is not a calendar file, or it contains no events');
   if (guessedLine !== undefined)
     problems.push({ line: guessedLine, reason: GUESSED, isChoice: true });
   const zones = readZones(blocks, options, problems);
@@ -197,22 +194,60 @@ const isNewer = (a: ParsedEvent, b: ParsedEvent): boolean => {
 };
 
 /**
- * The newest version of an event replaces all others (RFC 5546 §2.1.5). If none is newer than the
- * others, they may be different events with the same uid. Then the events that are left out are
- * reported.
+ * True if these are probably two events, and not two versions of one. DTSTAMP alone proves little,
+ * because some programs write the present time into each event.
+ */
+function isOther(a: ParsedEvent, b: ParsedEvent): boolean {
+  const differences = [a.title !== b.title, instantOf(a.start) !== instantOf(b.start)];
+  if (a.version.join() === b.version.join()) return differences.includes(true);
+  return a.version[0] === b.version[0] && a.replaces === undefined && !differences.includes(false);
+}
+
+/**
+ * The newest version of an event replaces all others (RFC 5546 §2.1.5). Those that may be different
+ * events with the same uid are reported.
  */
 function newestOf(versions: readonly ParsedEvent[], problems: Problem[]): ParsedEvent | undefined {
   const newest = versions.reduce<ParsedEvent | undefined>(
     (best, event) => (best === undefined || isNewer(event, best) ? event : best), undefined);
   for (const event of versions) {
-    if (newest === undefined || event === newest) continue;
-    const isSame = event.title === newest.title
-      && instantOf(event.start) === instantOf(newest.start);
-    if (isSame || event.version.join() !== newest.version.join()) continue;
-    const reason = `This event is left out: the event in line ${newest.line} has the same UID`;
+    if (newest === undefined || !isOther(event, newest)) continue;
+    const name = event.title === '' ? 'This event' : `"${event.title.replace(/(?<=^.{60}).+/su, '…')}"`;
+    const reason = `${name} is left out: the event in line ${newest.line} has the same UID`;
     problems.push({ line: event.line, reason });
   }
   return newest;
+}
+
+/** Completes a changed date with what only its series says. Undefined if it then has no start. */
+function completed(
+  { event, original }: Change, series: ParsedEvent | undefined, problems: Problem[],
+): ParsedEvent | undefined {
+  const { unsaid, cancelled, isNote, line } = event;
+  let { start } = event;
+  if (unsaid.includes('start') && series !== undefined) {
+    const { zone, wall: { isDate } } = series.start;
+    start = { zone, wall: { ...wallBy(zone, original), isDate } };
+  } else if (unsaid.includes('start') && !cancelled) {
+    problems.push({ line, reason: 'This event is left out: it has no start' });
+    return undefined;
+  }
+  const isAlike = series?.start.wall.isDate === start.wall.isDate;
+  if (unsaid.includes('length') && !isAlike && !start.wall.isDate && !cancelled)
+    problems.push(noEnd(line));
+  if (series === undefined) return event;
+  const source = (field: Inherited): ParsedEvent => (unsaid.includes(field) ? series : event);
+  return {
+    ...event,
+    start,
+    title: source('title').title,
+    notes: source('notes').notes,
+    location: source('location').location,
+    cancelled: cancelled || source('cancelled').cancelled,
+    isNote: isAlike ? source('isNote').isNote : isNote,
+    length: isAlike ? source('length').length : event.length,
+    unsaid: [],
+  };
 }
 
 /**
@@ -229,9 +264,11 @@ function eventsOf(
     const original = originalStart(event.replaces, first?.start);
     versions.set(original, [...(versions.get(original) ?? []), event]);
   }
-  const changes = [...versions]
-    .map(([original, events]) => ({ original, event: newestOf(events, problems) }))
-    .filter((change): change is Change => change.event !== undefined);
+  const changes = [...versions].flatMap(([original, events]): Change[] => {
+    const newest = newestOf(events, problems);
+    const event = newest && completed({ original, event: newest }, first, problems);
+    return event === undefined ? [] : [{ original, event }];
+  });
   const isOfSeries = same.some(isSeries);
   const foundOf = (event: ParsedEvent, span: Span, original: number, id?: string): Found => {
     const { line, uid, title, notes, location, isNote, changedAt, writtenAt, start } = event;
@@ -244,6 +281,7 @@ function eventsOf(
         id,
         original: isFirst ? undefined : original,
         isWithoutSeries: first === undefined,
+        ...(event.unsaid.length > 0 && { unsaid: event.unsaid }),
         series: isOfSeries ? uid || title : undefined,
       },
     };

@@ -4,8 +4,9 @@
  */
 import { SERIES_MAX } from '../shapes.js';
 import { wallOfUtc, type Wall } from '../time/zone.js';
-import { instantOf, type Length, type Moment, type ParsedEvent } from './event.js';
+import { instantOf, type Moment, type ParsedEvent } from './event.js';
 import { datesOfRule, dayOfUtc, dayOfWall, type Rule, type Window } from './rrule.js';
+import type { Length } from './times.js';
 import { utc, type Zone } from './zones.js';
 
 export type { Window };

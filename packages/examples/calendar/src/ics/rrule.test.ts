@@ -2,6 +2,8 @@ import { expect, it } from 'vitest';
 import { asIfUtc, instantOf, type Wall } from '../time/zone.js';
 import { datesOfRule, ruleOf } from './rrule.js';
 
+const rule = (text: string) => ruleOf(text, 1) ?? expect.fail('The rule is empty.');
+
 /**
  * The examples of RFC 5545 §3.8.5.3: the first day, the rule, and the dates that it must give. All
  * are at nine in New York. A date without a year is in the same year as the date before it. A time
@@ -118,7 +120,7 @@ it.each(EXAMPLES)('RFC 5545, from %s: %s', (start, text, dates) => {
   const last = Date.parse(`${expected.at(-1)}Z`);
   // Look further than the last date: there must be no other dates in between or after it.
   const to = dates.endsWith(' ...') ? last + DAY_MS / 4 + 1 : last + 20 * 365 * DAY_MS;
-  const found = datesOfRule(ruleOf(text, 1), wallAtNine(start), newYork, { from, to }).map(shown);
+  const found = datesOfRule(rule(text), wallAtNine(start), newYork, { from, to }).map(shown);
   expect(found.slice(0, expected.length)).toEqual(expected);
   if (!dates.includes(':')) expect(found).toHaveLength(expected.length);
 });
@@ -127,7 +129,7 @@ it('the last day of a series of whole days may be given as a time in UTC', () =>
   const lastDayOf = (until: string): string | undefined => {
     const first = { ...wallAtNine('2027-02-15'), hour: 0, isDate: true };
     const window = { from: Date.UTC(2027, 0), to: Date.UTC(2028, 0) };
-    return datesOfRule(ruleOf(`FREQ=DAILY;UNTIL=${until}`, 1), first, newYork, window)
+    return datesOfRule(rule(`FREQ=DAILY;UNTIL=${until}`), first, newYork, window)
       .map(shown).at(-1)?.slice(0, 10);
   };
   // Midnight in Berlin, midnight in New York, the last second of the day, and the day itself.

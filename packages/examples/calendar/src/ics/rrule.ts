@@ -6,6 +6,7 @@
  */
 import { RRuleTemporal } from 'rrule-temporal';
 import { asIfUtc, wallOfUtc, type Wall } from '../time/zone.js';
+import { DAY_MS, writtenTimeOf } from './times.js';
 
 export interface Rule {
   readonly line: number;
@@ -64,20 +65,29 @@ function isValid(name: string, value: string): boolean {
 }
 
 function untilOf(value: string): Until | undefined {
-  const match = /^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)(\d\d)(Z)?)?$/.exec(value);
-  if (match === null) return undefined;
-  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] =
-    match.slice(1, 7).map((part) => Number(part ?? 0));
-  const wall = { year, month, day, hour, minute, second, isDate: match[4] === undefined };
-  return { wall, isUtc: match[7] !== undefined };
+  const written = writtenTimeOf(value);
+  if (written === undefined) return undefined;
+  const { wall, offset } = written;
+  return { wall: offset ? wallOfUtc(asIfUtc(wall) - offset) : wall, isUtc: offset !== undefined };
 }
 
 /**
- * Reads a rule. Throws if any part of it is not valid, because the library would ignore that part
- * and give wrong dates.
+ * The parts of a rule that say something. Programs that fill in a form write what is not given as
+ * "BYDAY=" or "COUNT=-1", and some escape the rule as if it were text.
  */
-export function ruleOf(text: string, line: number): Rule {
-  const parts = text.replace(/\s/g, '').toUpperCase().split(';').filter((part) => part !== '');
+function partsOf(text: string): readonly string[] {
+  const parts = text.replace(/[\s\\]/g, '').toUpperCase().split(';').map((part) => part.replace(/,$/, ''));
+  const hasUntil = parts.some((part) => /^UNTIL=./.test(part));
+  return parts.filter((part) => !/^(?:\w+=|COUNT=-1)?$/.test(part) && !(hasUntil && part === 'COUNT=0'));
+}
+
+/**
+ * Reads the rule of a line. Undefined if the line is empty. Throws if any part of it is not valid,
+ * because the library would ignore that part and give wrong dates.
+ */
+export function ruleOf(text: string, line: number): Rule | undefined {
+  const parts = partsOf(text);
+  if (parts.length === 0) return undefined;
   const kept: string[] = [];
   let until: Until | undefined;
   for (const part of parts) {
@@ -91,8 +101,6 @@ export function ruleOf(text: string, line: number): Rule {
   const hasEnd = until !== undefined || kept.some((part) => part.startsWith('COUNT='));
   return { line, text: kept.join(';'), until, hasEnd };
 }
-
-const DAY_MS = 86_400_000;
 
 /**
  * In a series of whole days, the last day or an exception may be given as a time in UTC. Returns

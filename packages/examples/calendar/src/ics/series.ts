@@ -6,7 +6,7 @@ import ICAL from 'ical.js';
 import { SERIES_MAX } from '../shapes.js';
 import { asIfUtc, fillsDay, instantsOf, wallAt, wallOfUtc, type Wall } from '../time/zone.js';
 import { ruled } from './rule.js';
-import { IDS, uidOf, uidOfSeries } from './uid.js';
+import { IDS, listOfIds, uidOf, uidOfSeries } from './uid.js';
 import {
   addWall, eventOf, isNamed, lastChangeOf, timedEventOf, type Exported,
 } from './written-event.js';
@@ -72,13 +72,15 @@ export function seriesOf(id: string, dates: readonly Exported[], at: number): IC
     else {
       const event = timedEventOf(date, written);
       addWall(event, 'recurrence-id', wallOn(day), zone);
-      event.addPropertyWithValue(IDS, date.id);
+      event.addPropertyWithValue(IDS, listOfIds([date.id]));
+      // Without this line, other calendars may show the notes of the series.
+      if (date.notes === '' && usual.notes !== '') event.addPropertyWithValue('description', '');
       changed.push(event);
     }
   }
   addWall(series, 'dtstart', wallOn(places[0]?.[0] ?? 0), zone);
   series.addPropertyWithValue('duration', isDate ? ONE_DAY : lengthOf(usual));
   series.addPropertyWithValue('rrule', ICAL.Recur.fromString(rule));
-  series.addPropertyWithValue(IDS, ids.join());
+  series.addPropertyWithValue(IDS, listOfIds(ids));
   return [series, ...changed];
 }

@@ -53,6 +53,51 @@ describe('exporting a file', () => {
     expect(text.replaceAll('\r\n', '')).not.toContain('\n');
   });
 
+  it('folds a long line of ASCII at 75 bytes, with the blank of the fold', () => {
+    const lines = writeCalendar(team, [{ ...booking, notes: 'a'.repeat(300) }]).split('\r\n');
+    expect(Math.max(...lines.map(({ length }) => length))).toBe(75);
+  });
+
+  it('escapes the name of the calendar', () => {
+    expect(writeCalendar({ ...team, name: 'A, B; C\\D\r\nMETHOD:CANCEL' }, []))
+      .toContain('X-WR-CALNAME:A\\, B\\; C\\\\D\\nMETHOD:CANCEL\r\n');
+  });
+
+  it.each([
+    'a\nSTATUS:CANCELLED', 'a\rSTATUS:CANCELLED', 'a\r\nEND:VEVENT', 'a,b', 'a;b\\n', ' a ', 'a\0\u0085\u2028',
+    '\uD83E', '🥐', '100%', '%u000A', 'series-s', 'x'.repeat(196),
+  ])('keeps the id %j of a booking or a series, and adds no line for it', (id) => {
+    const WEEK_MS = 7 * 86_400_000;
+    const dates = [1, 2, 3].map((week) => ({
+      ...booking, id: id + week + id.slice(-1), seriesId: id, title: week === 2 ? 'Other' : 'Usual',
+      start: booking.start + week * WEEK_MS, end: booking.end + week * WEEK_MS,
+    }));
+    const bookings = [{ ...booking, id: `${id}-` }, ...dates];
+    const text = writeCalendar(team, [...bookings, { ...booking, id: 'z', seriesId: 's' }]);
+    expect(text.replaceAll('\r\n', '')).not.toMatch(/[\p{Cc}\p{Cs}\u2028]/u);
+    const { events, problems } = readCalendar(new TextEncoder().encode(text), options);
+    expect(problems).toEqual([]);
+    const planned = planBookings(events, { rooms: [], fallbackRoom: 'blue', by: 'ada', localZone: 'UTC' });
+    expect(new Map(planned.map(({ booking: one }) => [one.id, one.seriesId])))
+      .toEqual(new Map([[`${id}-`, undefined], ...dates.map((one) => [one.id, id] as const), ['z', 's']]));
+  });
+
+  it('gives a booking and a series different uids, even if the id of the booking looks like a series', () => {
+    const text = writeCalendar(team, [{ ...booking, id: 'series-s' }, { ...booking, id: 'z', seriesId: 's' }]);
+    expect(readCalendar(text, options).events).toHaveLength(2);
+  });
+
+  it('says that a date of a series has no notes, so that it does not get those of the series', () => {
+    const dates = [0, 1, 2].map((day) => ({
+      ...booking, id: `d${day}`, seriesId: 's', notes: day === 1 ? '' : 'Agenda',
+      start: booking.start + day * 86_400_000, end: booking.end + day * 86_400_000,
+    }));
+    const text = writeCalendar(team, dates);
+    expect(text).toContain('DESCRIPTION:\r\n');
+    for (const file of [text, text.replace('DESCRIPTION:\r\n', '')])
+      expect(readCalendar(file, options).events.map(({ notes }) => notes).sort()).toEqual(['', 'Agenda', 'Agenda']);
+  });
+
   it('gives a file that reads back unchanged, whatever the text', () => {
     const instant = fc.integer({ min: 0, max: 4_000_000_000 }).map((seconds) => seconds * 1000);
     const text = fc.string({ unit: 'grapheme', maxLength: 120 });

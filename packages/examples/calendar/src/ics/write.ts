@@ -8,6 +8,9 @@ import { uidOf } from './uid.js';
 import { clean, isNamed, timedEventOf, type Exported } from './written-event.js';
 import { zoneRules } from './zone-rules.js';
 
+// A line has at most 75 bytes (RFC 5545 §3.1). The library does not count the blank of a fold.
+ICAL.foldLength = 74;
+
 /** About the file: the name of the calendar, and when the file is written. */
 export interface About {
   readonly name: string;
@@ -37,7 +40,8 @@ export function writeCalendar(
   root.addPropertyWithValue('version', '2.0');
   root.addPropertyWithValue('prodid', '-//Oxbow//Calendar//EN');
   root.addPropertyWithValue('calscale', 'GREGORIAN');
-  root.addPropertyWithValue('x-wr-calname', clean(name));
+  // The library escapes nothing in a property that it does not know.
+  root.addPropertyWithValue('x-wr-calname', clean(name).replace(/[\\,;]/g, '\\$&').replaceAll('\n', '\\n'));
   for (const zone of new Set(bookings.map((b) => b.zone).filter(isNamed))) {
     const times = bookings.filter((b) => b.zone === zone).flatMap((b) => [b.start, b.end]);
     root.addSubcomponent(zoneRules(zone, times));

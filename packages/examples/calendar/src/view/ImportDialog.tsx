@@ -280,7 +280,7 @@ function Choices({ rooms, room, onRoom, onFile }: ChoicesProps) {
         Calendar file (.ics) from Google, Outlook, Apple or others
         <input
           type="file"
-          accept=".ics,text/calendar"
+          accept=".ics,.ical,.vcs,.zip,text/calendar"
           data-testid="import-file"
           data-first
           onChange={(e) => onFile(e.target.files?.[0])}
