@@ -4,7 +4,7 @@ import type { Storage } from '../drivers/storage/storage.js';
 import type { Transport } from '../drivers/transport/transport.js';
 import type { AppDefinition, NewGuard } from '../model/index.js';
 import type { OxbowError } from '../protocol/index.js';
-import type { JoinSpaces, ReplicaMachine } from '../replica/machine.js';
+import type { JoinSpaces, MachineConfig, ReplicaMachine } from '../replica/machine.js';
 
 /** What an extension of the replica's machine needs of its host. */
 export interface ExtendedHost {
@@ -39,6 +39,8 @@ export interface HostConfig<A extends AppDefinition = AppDefinition> {
   /** Adds to the machine before it opens spaces and connects. */
   readonly extend?: ((host: ExtendedHost) => void) | undefined;
   readonly onReport?: ((error: OxbowError) => void) | undefined;
+  /** Called with each space that leaves the memory. */
+  readonly onDropped?: MachineConfig<A>['onDropped'];
   /** Called when the store was deleted on purpose, which closes the replica. */
   readonly onEnd?: (() => void) | undefined;
   /** Continue in memory if the store cannot be opened for any reason. Default: false. */

@@ -8,6 +8,9 @@ export const badSpace = (space: string): OxbowError =>
 export const tooManySpaces = (): OxbowError =>
   new OxbowError('too-many-spaces', `${limits.spacesOpenMax} spaces are open already. Call close() on those that are no longer used.`);
 
+export const spaceClosed = (space: string): OxbowError =>
+  new OxbowError('space-not-open', `Space '${space}' was closed. Open it again.`);
+
 export function evicted(unsynced: readonly string[]): OxbowError {
   const loss = unsynced.length === 0
     ? 'All of it was synced and is loaded again.'

@@ -10,7 +10,7 @@ import type { OxbowError, SpaceId } from '../protocol/index.js';
 import { newListeners } from '../replica/listeners.js';
 import { loadRescue } from './on-demand.js';
 import type { HostConfig } from './host-config.js';
-import type { ReplicaHost } from './replica-host.js';
+import type { ReplicaHost, Use } from './replica-host.js';
 
 export class PageHost<A extends AppDefinition> {
   readonly #config: HostConfig<A>;
@@ -25,15 +25,19 @@ export class PageHost<A extends AppDefinition> {
   #departures = 0;
   #awaitsStart: Done<void> | undefined;
   readonly #moved = newListeners();
-  /** The spaces that the app has opened. */
-  readonly spaces = new Set<SpaceId>();
+  /** How often each space is held open. */
+  readonly #holds: Readonly<Record<Use, Map<SpaceId, number>>> = { app: new Map(), call: new Map() };
   readonly #stopWatching: () => void;
 
   /** Called when the store was deleted on purpose. The replica sets this. */
   onEnd: (() => void) | undefined;
+  /** Called with each space that leaves the memory. The replica sets this. */
+  onDropped: HostConfig<A>['onDropped'];
 
   constructor(config: HostConfig<A>, newHost: (config: HostConfig<A>) => ReplicaHost<A>) {
-    this.#config = { ...config, onEnd: () => this.onEnd?.() };
+    this.#config = {
+      ...config, onEnd: () => this.onEnd?.(), onDropped: (open) => this.onDropped?.(open),
+    };
     this.#newHost = newHost;
     this.#present = newHost(this.#config);
     this.#stopWatching = onPageCache((isOver) => this.#leave(isOver), () => this.#comeBack());
@@ -71,6 +75,26 @@ export class PageHost<A extends AppDefinition> {
   }
 
   /**
+   * Like `ReplicaHost.open`, but calls are counted: the space stays open, also on later hosts,
+   * until the returned function is called once for each of them.
+   */
+  hold(space: SpaceId, use: Use, done: Done<unknown>): () => void {
+    const holds = this.#holds[use];
+    holds.set(space, (holds.get(space) ?? 0) + 1);
+    const stop = this.ask((host) => {
+      host.open(space, done, use);
+      return () => undefined;
+    });
+    return () => {
+      stop();
+      const left = (holds.get(space) ?? 0) - 1;
+      if (left > 0) return void holds.set(space, left);
+      holds.delete(space);
+      for (const host of [this.#present, this.#next]) host?.closeSpace(space, use);
+    };
+  }
+
+  /**
    * Like `ReplicaHost.close`. If the page is in the cache, this waits until the page is back and
    * has its store.
    */
@@ -104,7 +128,8 @@ export class PageHost<A extends AppDefinition> {
     loadRescue().then(({ comeBack }) => {
       if (departure !== this.#departures) return;
       comeBack({
-        former, config: this.#config, newHost: this.#newHost, spaces: () => this.spaces,
+        former, config: this.#config, newHost: this.#newHost,
+        spaces: () => this.#holds.app.keys(),
         isCurrent: () => departure === this.#departures,
         starting: (next) => { this.#next = next; },
         done: (next) => {

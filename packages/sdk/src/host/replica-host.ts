@@ -214,7 +214,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     else this.machine.endTurnSoon();
   }
 
-  protected isAsked(space: SpaceId): boolean {
+  /** True while the app or one of its calls has the space open. */
+  isAsked(space: SpaceId): boolean {
     return this.#asked.app.has(space) || this.#asked.call.has(space);
   }
 
@@ -480,6 +481,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     this.#machine = new ReplicaMachine({
       app, dev, newGuard, joinSpaces, user, profile, out: this.#outputs,
       isAsked: (space) => this.isAsked(space) || this.waiting.has(space),
+      onDropped: this.config.onDropped,
       seed: entropy.seed(),
       newId: () => entropy.id(),
       transports: transports.map(({ name, token, addresses = [] }) =>

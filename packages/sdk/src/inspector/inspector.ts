@@ -225,7 +225,13 @@ export class Inspector {
 
   #watchAll(): void {
     if (this.#isClosed) return;
-    for (const { space, replica } of this.#inspection.host.machine.spaces.values()) {
+    const { spaces } = this.#inspection.host.machine;
+    for (const [space, { stop }] of this.#watched) {
+      if (spaces.has(space)) continue;
+      stop();
+      this.#watched.delete(space);
+    }
+    for (const { space, replica } of spaces.values()) {
       const { state } = replica.insides;
       const known = this.#watched.get(space);
       if (known?.state === state) continue;

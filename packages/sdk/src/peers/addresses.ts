@@ -26,6 +26,11 @@ export class Addresses {
     saveLater(open, [putRecord(fixedAddressesKey(space), all)]);
   }
 
+  /** The space was closed. Its addresses stay on disk. */
+  forget(space: SpaceId): void {
+    this.#bySpace.delete(space);
+  }
+
   /** `meta`: the stored records of the space. */
   read(space: SpaceId, meta: Records): void {
     for (const [, all] of recordsOf<[ReplicaId, string][]>(meta, fixedAddressesKey(space))) {

@@ -114,6 +114,11 @@ export class Certificates {
     return this.#revoked !== undefined && isRevokedBy(this.#revoked.list, certificate);
   }
 
+  /** The space was closed. Its certificates stay on disk. */
+  forget(space: SpaceId): void {
+    this.#bySpace.delete(space);
+  }
+
   /** `meta`: the stored records of the space. */
   read(space: SpaceId, meta: Records): void {
     for (const [key, value] of recordsOf<Signed | string[]>(meta, certificatePrefix(space))) {

@@ -33,6 +33,7 @@ import { Peer, type PeerConfig } from '../replica/links/peer.js';
 import type { Session } from '../replica/links/session.js';
 import type { Extension, ReplicaMachine } from '../replica/machine.js';
 import type { LinkId, Token } from '../replica/outputs.js';
+import type { OpenSpace } from '../replica/space/open-space.js';
 import { Addresses } from './addresses.js';
 import { Certificates, mayWrite, type Certified } from './certificates.js';
 import { HandingOver, type HandOverStage, type VouchRequest } from './hand-over.js';
@@ -392,7 +393,23 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     for (const end of this.#ends.values()) this.#sayMembers(end);
   }
 
-  /** The space was closed here, and may be open again as another object. */
+  /** Others may rely on this replica to bring their updates to the server. */
+  isNeeded({ space, replica }: OpenSpace): boolean {
+    if (!replica.isKeeper || this.#isForbidden(space)) return false;
+    return replica.insides.state.ground.log.size > 0
+      || [...this.#ends.values()].some((end) => end.isChecking && end.memberOf(space));
+  }
+
+  onClosed(space: SpaceId): void {
+    this.#leave(space);
+    this.#addresses.forget(space);
+    // A peer shows each certificate only once on a link.
+    const isShared = [...this.#ends.values()].some((end) => end.memberOf(space));
+    if (!isShared) this.#certificates.forget(space);
+    for (const end of this.#ends.values()) this.#sayMembers(end);
+  }
+
+  /** The space was closed here, or is open again as another object. */
   #leave(space: SpaceId): void {
     if (!this.#spaces.delete(space)) return;
     for (const { peer } of this.#ends.values()) peer?.leave(space);
@@ -422,9 +439,6 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (!this.isKeeper) this.#cutAll('another tab has the connections');
     this.#servers.endTurn();
     this.#noteServers();
-    for (const { open } of this.#spaces.values()) {
-      if (this.#machine.spaces.get(open.space) !== open) this.#leave(open.space);
-    }
     for (const [space, signed] of this.#spaces) {
       const isDecided = signed.keepUp();
       if (isDecided) for (const end of this.#ends.values()) this.#memberTalk(end, space)?.compare();

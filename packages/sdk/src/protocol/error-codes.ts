@@ -165,7 +165,7 @@ export const errors: readonly CodeGroup[] = [
         'Call `mutate` again.',
       ],
       'live-closed': [
-        'The live query was closed.',
+        'The live query was closed, or its space was.',
         'Open a new one.',
       ],
       'too-many-queries': [
@@ -181,11 +181,11 @@ export const errors: readonly CodeGroup[] = [
         'Use another name.',
       ],
       'too-many-spaces': [
-        'The replica has 256 spaces open. With `tabs()`, those of all tabs count together. On a link between servers and clients the limit is 1,024.',
-        'Open fewer spaces. A space stays open until its replica closes, so close tabs that have other spaces open.',
+        'The app has 256 spaces open. With `tabs()`, those of all tabs count together. Calls such as `read` and `transact` can use 256 more: one call has named more, or has waited too long for other calls. On a link between servers and clients the limit is 1,024.',
+        'Call `space.close()` on spaces that are no longer used. Name fewer spaces in a call.',
       ],
       'space-not-open': [
-        '`inspect()` was asked about a space that is not open in this replica.',
+        'The space was closed before this call, or while it waited. Or `inspect()` was asked about a space that is not open in this replica.',
         'Open it first.',
       ],
       'replica-closed': [

@@ -1,5 +1,5 @@
 /** Replicas and spaces that are still opening. React waits for their promise (Suspense). */
-import { use } from 'react';
+import { use, useEffect, useInsertionEffect, useReducer } from 'react';
 import type { AppDefinition } from '../model/index.js';
 import type { Replica } from '../host/api/replica.js';
 import type { Space } from '../host/api/space.js';
@@ -16,11 +16,17 @@ export function useOpened<T extends object>(opening: Opening<T>): T | undefined 
   return use(opening as Promise<T>);
 }
 
+/** One `open` of a space, which all components that use the space share. */
 interface Asked {
-  readonly space: Promise<unknown>;
+  readonly space: Promise<{ close(): void }>;
   isRefused: boolean;
   /** When a component first received the error, by `performance.now()`. */
   toldAt: number | undefined;
+  /** How many mounted components use the space. */
+  users: number;
+  isClosed: boolean;
+  /** Closes the space after this time, unless a component uses it then. */
+  closeAfter(ms: number): void;
 }
 
 const spaces = new WeakMap<object, Map<string, Asked>>();
@@ -33,10 +39,20 @@ const spaces = new WeakMap<object, Map<string, Asked>>();
  */
 const STANDS_MS = 300;
 
+/** How long a space stays open after its last component. The next page may use it, too. */
+const LINGER_MS = 5_000;
+
+/**
+ * How long a space stays open for a component that has rendered but is not mounted. React does not
+ * tell whether it has thrown that render away, or still waits for other data.
+ */
+const UNMOUNTED_MS = 60_000;
+
 /**
  * Opens the space when the first component asks for it, and suspends until it is open. If `open`
  * fails, the error goes to the nearest error boundary, and a reset of the boundary tries again.
- * Undefined while `replica` is undefined.
+ * Undefined while `replica` is undefined. The space is closed five seconds after the last such
+ * component has gone. Call `replica.open` if other code needs it for longer.
  *
  * @example
  * const team = useSpace(replica, 'team-42');
@@ -51,23 +67,59 @@ export function useSpace<A extends AppDefinition>(
   replica: Opening<Replica<A>>, name: string,
 ): Space<A> | undefined {
   const opened = useOpened(replica);
-  return useOpened(opened && openedSpace(opened, name));
+  const asked = opened && askedFor(opened, name);
+  // reason: `asked` belongs to this replica, so the space has the type of its app.
+  const space = useOpened(asked?.space as Promise<Space<A>> | undefined);
+  // Other effects are undone while `Activity` hides a component, although it may still render.
+  useInsertionEffect(() => {
+    if (asked === undefined) return undefined;
+    asked.users += 1;
+    return () => {
+      asked.users -= 1;
+      asked.closeAfter(LINGER_MS);
+    };
+  }, [asked]);
+  const [, renderAgain] = useReducer((renders: number) => renders + 1, 0);
+  useEffect(() => {
+    if (asked?.isClosed === true) renderAgain();
+  }, [asked]);
+  return space;
 }
 
-function openedSpace<A extends AppDefinition>(
-  replica: Replica<A>, name: string,
-): Promise<Space<A>> {
-  let ofReplica = spaces.get(replica);
-  if (ofReplica === undefined) spaces.set(replica, (ofReplica = new Map()));
+function askedFor<A extends AppDefinition>(replica: Replica<A>, name: string): Asked {
+  const ofReplica = spaces.get(replica) ?? new Map<string, Asked>();
+  spaces.set(replica, ofReplica);
   let asked = ofReplica.get(name);
-  if (asked === undefined || isOver(asked)) ofReplica.set(name, (asked = ask(replica, name)));
-  // reason: the map belongs to one replica, so the space has the type of its app.
-  return asked.space as Promise<Space<A>>;
+  if (asked === undefined || isOver(asked)) {
+    asked = ask(replica.open(name), (closed) => {
+      if (ofReplica.get(name) === closed) ofReplica.delete(name);
+    });
+    ofReplica.set(name, asked);
+  }
+  if (asked.users === 0) asked.closeAfter(UNMOUNTED_MS);
+  return asked;
 }
 
-function ask<A extends AppDefinition>(replica: Replica<A>, name: string): Asked {
-  const asked: Asked = { space: replica.open(name), isRefused: false, toldAt: undefined };
-  asked.space.catch(() => (asked.isRefused = true));
+function ask(space: Asked['space'], forget: (closed: Asked) => void): Asked {
+  let cancel = (): void => undefined;
+  const close = (): void => {
+    if (asked.users > 0 || asked.isClosed) return;
+    asked.isClosed = true;
+    forget(asked);
+    // Components get the error of `open` from the promise itself.
+    space.then((opened) => opened.close(), () => undefined);
+  };
+  const asked: Asked = {
+    space, isRefused: false, toldAt: undefined, users: 0, isClosed: false,
+    closeAfter: (ms) => {
+      cancel();
+      const timer = setTimeout(close, ms);
+      // In Node, a program that renders once must not wait for this timer.
+      Object(timer).unref?.();
+      cancel = () => clearTimeout(timer);
+    },
+  };
+  space.catch(() => (asked.isRefused = true));
   return asked;
 }
 

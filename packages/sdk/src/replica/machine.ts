@@ -58,6 +58,8 @@ export interface MachineConfig<A extends AppDefinition = AppDefinition> {
    * Default: all spaces stay open.
    */
   readonly isAsked?: (space: SpaceId) => boolean;
+  /** Called with each space that leaves the memory. */
+  readonly onDropped?: ((open: OpenSpace<A>) => void) | undefined;
   /** Connects the open spaces (joint-spaces.ts). Needed if a mutation writes to several spaces. */
   readonly joinSpaces?: JoinSpaces | undefined;
   /** Connects the tabs of one browser, which share a store (tab-machine.ts). */
@@ -198,7 +200,10 @@ implements SessionOwner, PeerOwner {
       isSaved: (open) => this.saving.isSaved(open),
       attach: (open) => this.attach(open),
       detach: (open) => this.#detach(open),
-      drop: (open) => this.dropSpace(open),
+      drop: (open) => {
+        this.dropSpace(open);
+        config.onDropped?.(open);
+      },
     });
     this.#companion = config.companion?.(this);
     if (this.#companion !== undefined) this.extensions.push(this.#companion);

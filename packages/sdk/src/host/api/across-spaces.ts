@@ -4,12 +4,15 @@
  */
 import type { Clock } from '../../drivers/clock.js';
 import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../../model/index.js';
-import { invariant, isSpaceId, OxbowError } from '../../protocol/index.js';
-import type { PastOptions, Waiting } from '../closing.js';
+import { invariant, isSpaceId, OxbowError, type SpaceId } from '../../protocol/index.js';
+import type { PastOptions } from '../closing.js';
+import { badSpace } from '../host-errors.js';
+import type { SpaceFacts } from '../../replica/health.js';
 import { askPast } from '../../replica/links/past-questions.js';
 import type { ReplicaMachine } from '../../replica/machine.js';
 import type { RescueParts } from '../rescue/rescue.js';
 import { mustBeFunction, mustBeList, mustBeOptions } from './arguments.js';
+import { withSpaces } from './lending.js';
 import { readTogether, type ReadParts } from './moment.js';
 import { readPast } from './past.js';
 import {
@@ -18,6 +21,7 @@ import {
 
 interface Hosted<A extends AppDefinition> {
   readonly machine: ReplicaMachine<A>;
+  facts(space: SpaceId): SpaceFacts | undefined;
 }
 
 /** What the replica gives to code that is loaded on demand. */
@@ -28,7 +32,6 @@ export interface ReplicaInsides<A extends AppDefinition> extends RescueParts<A> 
     ask(ask: (host: Hosted<A>) => () => void): () => void;
   };
   readonly clock: Clock;
-  readonly open: (name: string, waiting?: Waiting) => ReturnType<RescueParts<A>['open']>;
 }
 
 export async function read<A extends AppDefinition, R>(
@@ -39,15 +42,18 @@ export async function read<A extends AppDefinition, R>(
   mustBeList(names, usage);
   mustBeFunction(fn, usage);
   mustBeOptions(options, usage);
-  const parts = await openAll(insides, names, options);
-  if (options.at === undefined) return readTogether(parts, options, fn);
+  const { at, signal, timeoutMs = 5_000 } = options;
   const { page } = insides;
-  return readPast({
-    ...parts,
-    askPast: (space, question, answered) =>
-      page.ask(({ machine }) => askPast(machine, space, question, answered)),
-    report: (error) => page.present.machine.out.report(error),
-  }, options.at, options, fn);
+  const parts = partsOf(insides, names);
+  return withSpaces(insides, parts.spaces, { signal, timeoutMs }, () => {
+    if (at === undefined) return readTogether(parts, options, fn);
+    return readPast({
+      ...parts,
+      askPast: (space, question, answered) =>
+        page.ask(({ machine }) => askPast(machine, space, question, answered)),
+      report: (error) => page.present.machine.out.report(error),
+    }, at, options, fn);
+  });
 }
 
 export async function transact<A extends AppDefinition, R>(
@@ -61,17 +67,21 @@ export async function transact<A extends AppDefinition, R>(
   mustBeFunction(fn, usage);
   const { app, user } = insides;
   // The first space remembers the id, so it must not depend on the order of the names.
-  const parts = await openAll(insides, [...names].sort(), options);
-  return transactIn({ ...parts, app, user }, options, fn);
+  const parts = partsOf(insides, [...names].sort());
+  const { signal, timeoutMs = 10_000 } = options;
+  return withSpaces(insides, parts.spaces, { signal, timeoutMs }, () =>
+    transactIn({ ...parts, app, user }, options, fn));
 }
 
-async function openAll<A extends AppDefinition>(
-  { page, clock, closing, open }: ReplicaInsides<A>, names: readonly string[], waiting: Waiting,
-): Promise<ReadParts<A>> {
+/** Errors: `bad-space`. */
+function partsOf<A extends AppDefinition>(
+  { page, clock, closing }: ReplicaInsides<A>, names: readonly string[],
+): ReadParts<A> {
   if (names.length === 0) throw new OxbowError('bad-space', 'Name at least one space.');
-  const spaces = [...new Set(names)].filter(isSpaceId);
-  // A name that is no id makes `open` reject.
-  await Promise.all(names.map((name) => open(name, waiting)));
+  const spaces = [...new Set(names)].map((name) => {
+    if (!isSpaceId(name)) throw badSpace(name);
+    return name;
+  });
   return {
     clock, closing, spaces,
     replicaOf: (space) => {
@@ -79,6 +89,10 @@ async function openAll<A extends AppDefinition>(
       invariant(replica, 'an open space has its replica');
       return replica;
     },
+    health: () => spaces.flatMap((space) => {
+      const facts = page.present.facts(space);
+      return facts === undefined ? [] : { ...facts, space };
+    }),
     whenCurrent: (space, ready) => page.ask((host) => host.machine.read(space, ready)),
   };
 }

@@ -31,20 +31,20 @@ export class Session {
 
   /**
    * Describes everything that the open spaces of this replica hold now, including the replica's own
-   * updates. The text contains no secrets.
+   * updates. It also describes the spaces that were closed last, up to 256 spaces in all. The text
+   * contains no secrets.
    *
    * Sometimes this replica must change its id and send an update again. The token still has the old
    * id. Another replica finds the update by it only as long as it stores that commit. Later its
    * `waitFor` fails with `session-behind`.
    */
   token(): string {
-    const spaces = this.#parts.openSpaces().map(([space, replica]) => [space, seenIn(replica)]);
-    return JSON.stringify({ oxbow: 'session', spaces: Object.fromEntries(spaces) });
+    return JSON.stringify({ oxbow: 'session', spaces: Object.fromEntries(this.#parts.seen()) });
   }
 
   /**
    * Resolves when the guarantees hold here for everything that the token describes. Opens its
-   * spaces if necessary. Offline it can only wait. Rejects with `session-behind` after the timeout,
+   * spaces meanwhile. Offline it can only wait. Rejects with `session-behind` after the timeout,
    * with `bad-session-token`, `part-unavailable`, `replica-closed`, the reason of the signal, and
    * those of `open`.
    */
@@ -54,7 +54,7 @@ export class Session {
   }
 }
 
-function seenIn(replica: Covering): Seen {
+export function seenIn(replica: Covering): Seen {
   const { history, csn } = replica.summary();
   const vector: Record<ReplicaId, number> = {};
   const wrote: Record<ReplicaId, number> = {};

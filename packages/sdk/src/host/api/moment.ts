@@ -7,9 +7,10 @@ import type { Clock } from '../../drivers/clock.js';
 import {
   queryAcross, type AppDefinition, type Reader, type ReadTx, type SpacesTx,
 } from '../../model/index.js';
-import { invariant, OxbowError, type SpaceId } from '../../protocol/index.js';
+import { invariant, type SpaceId } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { Closing, ReadOptions } from '../closing.js';
+import { unread, type AwaitedSpace } from './unanswered.js';
 
 export interface MomentParts<A extends AppDefinition> {
   readonly spaces: readonly SpaceId[];
@@ -24,13 +25,15 @@ export interface MomentParts<A extends AppDefinition> {
 export interface ReadParts<A extends AppDefinition> extends MomentParts<A> {
   readonly clock: Clock;
   readonly closing: Closing;
+  /** Tells why the server does not answer. */
+  health(): readonly AwaitedSpace[];
 }
 
 /** Carries out `replica.read` after the spaces are open. */
 export function readTogether<A extends AppDefinition, R>(
   parts: ReadParts<A>, options: ReadOptions, fn: (tx: SpacesTx<ReadTx<A>>) => R,
 ): Promise<R> {
-  const { clock, closing, spaces } = parts;
+  const { clock, closing } = parts;
   const { timeoutMs = 5_000 } = options;
   return closing.race<R>((resolve, reject) => {
     const stop = whenTogether(parts, () => {
@@ -40,10 +43,7 @@ export function readTogether<A extends AppDefinition, R>(
         reject(error);
       }
     });
-    const cancel = clock.after(timeoutMs, () => reject(new OxbowError(
-      'read-unavailable',
-      `Could not read ${spaces.length} spaces as of one moment within ${timeoutMs} ms. Go online, or wait longer.`,
-    )));
+    const cancel = clock.after(timeoutMs, () => reject(unread(parts.health(), timeoutMs)));
     return () => {
       stop();
       cancel();

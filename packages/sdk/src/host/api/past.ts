@@ -11,6 +11,7 @@ import type { PastAnswer } from '../../replica/links/past-questions.js';
 import { Lifting } from '../../replica/log/lifting.js';
 import type { PastOptions } from '../closing.js';
 import { queryRows, type MomentParts, type ReadParts } from './moment.js';
+import { unread } from './unanswered.js';
 
 export interface PastParts<A extends AppDefinition>
   extends Pick<MomentParts<A>, 'spaces' | 'replicaOf'> {
@@ -47,7 +48,8 @@ export function readPast<A extends AppDefinition, R>(
       },
       failed: reject,
     });
-    const cancel = clock.after(timeoutMs, () => reject(tooLate(timeoutMs, read.lastRefusal)));
+    const cancel = clock.after(timeoutMs, () =>
+      reject(read.lastRefusal === 'moment-ahead' ? notPassed(timeoutMs) : unread(parts.health(), timeoutMs)));
     read.begin();
     return () => {
       read.stop();
@@ -174,9 +176,7 @@ const tooLarge = (): OxbowError => new OxbowError(
   'transfer-too-large', 'The spaces have too many rows to read them at once. Read fewer spaces together.',
 );
 
-function tooLate(timeoutMs: number, refusal: string | undefined): OxbowError {
-  const why = refusal === 'moment-ahead'
-    ? 'The servers are not sure that this moment has passed. Read an earlier one, or wait longer.'
-    : 'Go online, or wait longer.';
-  return new OxbowError('read-unavailable', `Could not read the past within ${timeoutMs} ms. ${why}`);
-}
+const notPassed = (timeoutMs: number): OxbowError => new OxbowError(
+  'read-unavailable',
+  `Could not read the past within ${timeoutMs} ms. The servers are not sure that this moment has passed. Read an earlier one, or wait longer.`,
+);

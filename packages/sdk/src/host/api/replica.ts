@@ -1,13 +1,16 @@
 /** The replica of one browser profile or process, with all its spaces, as the app uses it. */
 import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../../model/index.js';
 import type { Clock } from '../../drivers/clock.js';
-import {
-  invariant, isSpaceId, OxbowError, type ReplicaId, type SpaceId,
-} from '../../protocol/index.js';
+import { isSpaceId, OxbowError, type ReplicaId, type SpaceId } from '../../protocol/index.js';
+import * as limits from '../../protocol/limits.js';
+import type { SpaceFacts } from '../../replica/health.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { Closing, type PastOptions, type Waiting } from '../closing.js';
 import type { ConnectedPeers, OpenedPeers } from '../peers/peers.js';
-import { Session } from './guarantees.js';
+import { seenIn, Session } from './guarantees.js';
+import { badSpace, spaceClosed } from '../host-errors.js';
+import type { Use } from '../replica-host.js';
+import type { Seen } from './session-wait.js';
 import { ReplicaHealth, SpaceHealth, type HealthSource } from './health.js';
 import { INSPECTION, type Inspection } from '../inspect/inspection.js';
 import { loadAcrossSpaces, loadRescue } from '../on-demand.js';
@@ -21,7 +24,7 @@ import type { Transacted, TransactOptions } from './transact.js';
 
 export interface ReplicaParts<A extends AppDefinition> {
   readonly app: A;
-  readonly page: Pick<PageHost<A>, 'present' | 'ask' | 'spaces' | 'close' | 'onEnd'>;
+  readonly page: Pick<PageHost<A>, 'present' | 'ask' | 'hold' | 'close' | 'onEnd' | 'onDropped'>;
   readonly clock: Clock;
   /** Undefined: the app does not use `peers()`. */
   readonly peers?: OpenedPeers | undefined;
@@ -29,10 +32,29 @@ export interface ReplicaParts<A extends AppDefinition> {
   readonly onReport: (error: OxbowError) => void;
 }
 
+/** A space that the app has open. */
+interface Held<A extends AppDefinition> {
+  readonly space: Space<A>;
+  /** How many calls of `open` were not undone yet. */
+  opens: number;
+  readonly release: () => void;
+}
+
+/** The health of a space that has left the memory. */
+const CLOSED: SpaceFacts = {
+  links: [], csn: 0, isLoaded: false, behind: undefined, arriving: undefined, pending: 0,
+  unsynced: 0, unsaved: 0, oldestPendingAt: undefined, stalled: undefined, damage: undefined,
+};
+
 export class Replica<A extends AppDefinition> {
   readonly #parts: ReplicaParts<A>;
   readonly #closing = new Closing();
-  readonly #spaces = new Map<SpaceId, Space<A>>();
+  readonly #spaces = new Map<SpaceId, Held<A>>();
+  /**
+   * The spaces that session tokens describe, the least recently opened first. For those that have
+   * left the memory, what they held then.
+   */
+  readonly #used = new Map<SpaceId, Seen | undefined>();
   readonly #source: HealthSource;
   #closed: Promise<void> | undefined;
   /** The state of the disk and the connections. */
@@ -45,6 +67,9 @@ export class Replica<A extends AppDefinition> {
     parts.page.onEnd = () => {
       this.#closing.begin();
       this.#closing.end();
+    };
+    parts.page.onDropped = ({ space, replica }) => {
+      if (this.#used.has(space)) this.#used.set(space, seenIn(replica));
     };
   }
 
@@ -92,33 +117,29 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Opens a space: loads its stored data and keeps it in sync from now on. Offline it opens with
-   * the stored data. The same name always gives the same object. Errors: `bad-space`,
-   * `too-many-spaces`, `store-newer`, `replica-closed`, and the reason of the signal. The space may
-   * open even if the signal was aborted.
+   * Opens a space: loads its stored data and keeps it in sync until `space.close()` was called as
+   * often as `open`. Offline it opens with the stored data. While the space is open, the same name
+   * gives the same object. Errors: `bad-space`, `too-many-spaces`, `store-newer`, `replica-closed`,
+   * and the reason of the signal.
    */
   async open(name: string, waiting?: Waiting): Promise<Space<A>> {
     this.#closing.check();
-    const { page } = this.#parts;
-    await this.#closing.race<void>((resolve, reject) => page.ask((host) => {
-      host.open(name, (opened) => {
-        if (!opened.ok) return reject(opened.error);
-        if (isSpaceId(name)) page.spaces.add(name);
-        resolve();
-      });
-      return () => undefined;
-    }), waiting);
-    invariant(isSpaceId(name), 'the space has a valid name');
-    const space = this.#spaces.get(name) ?? this.#spaceOf(name);
-    this.#spaces.set(name, space);
-    return space;
+    if (!isSpaceId(name)) throw badSpace(name);
+    const release = await this.#hold(name, 'app', waiting);
+    const known = this.#spaces.get(name);
+    const held = known ?? { space: this.#spaceOf(name, 'app'), opens: 0, release };
+    if (known !== undefined) release();
+    held.opens += 1;
+    this.#spaces.set(name, held);
+    return held.space;
   }
 
   /**
    * Reads several spaces as they were at one moment. It is a linearizable read, like `space.read`,
-   * of the committed rows of all these spaces. Opens the spaces. It takes two round trips to the
-   * server, and more while the spaces change. Rejects with `read-unavailable` after `timeoutMs`
-   * (default 5,000), and with the errors of `open`, of `space.read` and of `fn`.
+   * of the committed rows of all these spaces. Opens the spaces, at most 256, and closes them
+   * again. It takes two round trips to the server, and more while the spaces change. Rejects with
+   * `read-unavailable` or `forbidden` after `timeoutMs` (default 5,000), and with the errors of
+   * `open`, of `space.read` and of `fn`.
    *
    * With `at`, the rows are those of a moment in the past. The server must keep them. Then it also
    * rejects with `history-off`, `history-missing` and `bad-moment`.
@@ -232,16 +253,13 @@ export class Replica<A extends AppDefinition> {
    * same.
    */
   session(): Session {
-    const { clock } = this.#parts;
     return new Session({
-      clock,
-      closing: this.#closing,
-      openSpaces: () => [...this.#spaces.keys()]
-        .map((space) => [space, this.#mustReplica(space)] as const),
-      open: async (space, waiting) => {
-        await this.open(space, waiting);
-        return this.#mustReplica(space);
-      },
+      ...this.#insides(),
+      seen: () => [...this.#used].flatMap(([space, last]) => {
+        const replica = this.#parts.page.present.machine.space(space);
+        const seen = replica === undefined ? last : seenIn(replica);
+        return seen === undefined ? [] : [[space, seen] as const];
+      }),
     });
   }
 
@@ -266,43 +284,83 @@ export class Replica<A extends AppDefinition> {
 
   #insides(): ReplicaInsides<A> {
     const { app, page, clock, peers, onReport: report } = this.#parts;
-    const open: ReplicaInsides<A>['open'] = async (name, waiting) => {
-      const space = await this.open(name, waiting);
-      return { space, replica: this.#mustReplica(space.id) };
+    const open: ReplicaInsides<A>['open'] = async (id, waiting) => {
+      const close = await this.#hold(id, 'call', waiting);
+      return { space: this.#spaceOf(id, 'call'), replica: this.#mustReplica(id), close };
     };
     return { app, page, user: this.user, clock, closing: this.#closing, open, report, peers };
   }
 
+  /** Keeps the space open until the returned function is called. */
+  async #hold(space: SpaceId, use: Use, waiting: Waiting | undefined): Promise<() => void> {
+    this.#closing.check();
+    let release = (): void => undefined;
+    await this.#closing.race<void>((resolve, reject) => {
+      release = this.#parts.page.hold(space, use, (opened) => {
+        if (opened.ok) resolve();
+        else reject(opened.error);
+      });
+      return () => undefined;
+    }, waiting).catch((error: unknown) => {
+      release();
+      throw error;
+    });
+    this.#noteUse(space);
+    return release;
+  }
+
+  #noteUse(space: SpaceId): void {
+    this.#used.delete(space);
+    this.#used.set(space, undefined);
+    for (const oldest of this.#used.keys()) {
+      if (this.#used.size <= limits.spacesOpenMax) return;
+      if (!this.#spaces.has(oldest)) this.#used.delete(oldest);
+    }
+  }
+
+  /** Returns true if that was the last `open` of the space. */
+  #closeSpace(space: Space<A>): boolean {
+    const held = this.#spaces.get(space.id);
+    // An object that was closed must not undo the `open` of a later one.
+    if (held?.space !== space || --held.opens > 0) return false;
+    this.#parts.page.present.machine.space(space.id)?.closeQueries();
+    this.#spaces.delete(space.id);
+    held.release();
+    return true;
+  }
+
   #mustReplica(space: SpaceId): SpaceReplica<A> {
     const replica = this.#parts.page.present.machine.space(space);
-    invariant(replica, 'an open space has its replica');
+    if (replica === undefined) throw spaceClosed(space);
     return replica;
   }
 
-  #spaceOf(id: SpaceId): Space<A> {
+  #spaceOf(id: SpaceId, use: Use): Space<A> {
     const { app, page, clock } = this.#parts;
-    const mustReplica = (): SpaceReplica<A> => this.#mustReplica(id);
+    // Receipts outlive their `Space`, and work again whenever the app has a space of this name.
+    const mustReplica = (): SpaceReplica<A> => {
+      if (use === 'app' && !this.#spaces.has(id)) throw spaceClosed(id);
+      return this.#mustReplica(id);
+    };
     const health = new SpaceHealth({
-      ...this.#source,
-      now: () => clock.now(),
-      facts: () => {
-        const facts = page.present.facts(id);
-        invariant(facts, 'an open space has facts');
-        return facts;
-      },
+      ...this.#source, now: () => clock.now(), facts: () => page.present.facts(id) ?? CLOSED,
     });
-    const whenCurrent = (ready: () => void): (() => void) =>
-      page.ask((host) => host.machine.read(id, ready));
+    const whenCurrent = (ready: () => void): (() => void) => {
+      mustReplica();
+      return page.ask((host) => host.machine.read(id, ready));
+    };
     const onRefused = refusalWatch({
       refusal: () => page.present.machine.spaceRefusal(id),
       onChange: (fn) => this.#source.onChange(fn),
     });
-    return new Space({
+    const space: Space<A> = new Space({
       id, app, health, closing: this.#closing, clock, whenCurrent, onRefused,
+      close: () => this.#closeSpace(space),
       get replica() {
         return mustReplica();
       },
     });
+    return space;
   }
 
   #healthSource(): HealthSource {

@@ -2,7 +2,6 @@
  * Waits until a replica has everything that a session token describes (guarantees.ts). Few pages
  * need this, so it is loaded on demand.
  */
-import type { Clock } from '../../drivers/clock.js';
 import {
   isSpaceId, OxbowError,
   type Holder, type LedgerLine, type ReplicaId, type SpaceId, type Summary, type UpdateId,
@@ -11,7 +10,8 @@ import {
 import * as limits from '../../protocol/limits.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { issuedAnew } from '../../replica/tabs/tab-side.js';
-import type { Closing, Waiting } from '../closing.js';
+import type { Waiting } from '../closing.js';
+import { withSpace, type LendingParts } from './lending.js';
 
 /** The part of a space that the guarantees need. */
 export interface Covering extends Holding {
@@ -26,11 +26,9 @@ export interface Covering extends Holding {
   subscribe(fn: () => void): () => void;
 }
 
-export interface SessionParts {
-  readonly clock: Pick<Clock, 'after'>;
-  readonly closing: Closing;
-  readonly openSpaces: () => readonly (readonly [space: SpaceId, replica: Covering])[];
-  readonly open: (space: SpaceId, waiting: Waiting) => Promise<Covering>;
+export interface SessionParts extends LendingParts<{ readonly replica: Covering }> {
+  /** What the app has seen and written in the spaces that it has used last, open or not. */
+  readonly seen: () => readonly (readonly [space: SpaceId, seen: Seen])[];
 }
 
 /**
@@ -74,10 +72,9 @@ export async function waitForSeen(
   parts: SessionParts, token: string, options: WaitOptions,
 ): Promise<void> {
   const { timeoutMs = 10_000, guarantees = ALL, signal } = options;
-  await Promise.all(readToken(token).map(async ([space, seen]) => {
-    const replica = await parts.open(space, { signal });
-    await covered(parts, replica, { space, seen, timeoutMs, guarantees, signal });
-  }));
+  await Promise.all(readToken(token).map(([space, seen]) =>
+    withSpace(parts, space, { signal }, ({ replica }) =>
+      covered(parts, replica, { space, seen, timeoutMs, guarantees, signal }))));
 }
 
 function covered(

@@ -1,9 +1,7 @@
 /** A space, as the app uses it. */
 import type { Clock } from '../../drivers/clock.js';
 import type { AppDefinition, ArgsListOf, MutationName, ReadTx } from '../../model/index.js';
-import {
-  OxbowError, type BundleHeader, type SpaceId, type Summary, type UpdateId, type Value,
-} from '../../protocol/index.js';
+import type { BundleHeader, SpaceId, Summary, UpdateId, Value } from '../../protocol/index.js';
 import type { ConflictRecord } from '../../replica/outcomes/conflict.js';
 import type { LiveQuery } from '../../replica/space/live.js';
 import type { Receipt as HeldReceipt } from '../../replica/log/receipt.js';
@@ -14,9 +12,11 @@ import type { Closing, ReadOptions } from '../closing.js';
 import { mustBeFunction, mustBeOptions } from './arguments.js';
 import { Conflict, type ConflictOf } from './conflict.js';
 import type { SpaceHealth } from './health.js';
+import { spaceClosed } from '../host-errors.js';
 import { loadBundles } from '../on-demand.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
 import type { OnRefused } from './refusal-watch.js';
+import { unread } from './unanswered.js';
 
 /** One function for each mutation of the app. */
 export type Mutate<A> = {
@@ -31,7 +31,7 @@ export interface SpaceParts<A extends AppDefinition> {
   readonly app: A;
   /**
    * The data of the space. This is another object each time the page has returned from the
-   * back/forward cache.
+   * back/forward cache. Errors: `space-not-open`.
    */
   readonly replica: SpaceReplica<A>;
   readonly health: SpaceHealth;
@@ -44,6 +44,8 @@ export interface SpaceParts<A extends AppDefinition> {
    */
   readonly whenCurrent: (ready: () => void) => () => void;
   readonly onRefused: OnRefused;
+  /** Undoes one `open`. Returns true if that was the last one. */
+  readonly close: () => boolean;
 }
 
 /**
@@ -80,6 +82,8 @@ export class Space<A extends AppDefinition> {
   readonly health: SpaceHealth;
   readonly #parts: SpaceParts<A>;
   readonly #ofReceipts: ReceiptParts;
+  /** Each function ends a subscription or a read when the space is closed. */
+  readonly #ends = new Set<() => void>();
   #pending: Wrapped<HeldUpdate, PendingUpdate> | undefined;
   #conflicts: Wrapped<ConflictRecord, ConflictOf<A>> | undefined;
 
@@ -115,8 +119,9 @@ export class Space<A extends AppDefinition> {
    * A linearizable read. Runs `fn` on the committed view as soon as that contains every commit that
    * anybody, anywhere, had been told of when `read` was called. It needs a round trip to the
    * server, and does not see own updates that are still waiting. Offline it waits, for 5,000 ms
-   * unless `timeoutMs` says otherwise. Rejects with `read-unavailable` after the timeout, with
-   * `too-many-reads`, `replica-closed`, the reason of the signal, and the errors of `fn`.
+   * unless `timeoutMs` says otherwise. Then it rejects with `read-unavailable`, or with `forbidden`
+   * if the user has no right to read the space. Other errors: `too-many-reads`, `space-not-open`,
+   * `replica-closed`, the reason of the signal, and the errors of `fn`.
    *
    * @example
    * const isFree = await team.read((tx) => !tx.booking.has('b1'), { timeoutMs: 2_000 });
@@ -126,7 +131,7 @@ export class Space<A extends AppDefinition> {
     mustBeFunction(fn, usage);
     mustBeOptions(options, usage);
     const { timeoutMs = 5_000 } = options;
-    const { closing, clock, whenCurrent } = this.#parts;
+    const { id: space, closing, clock, whenCurrent, health } = this.#parts;
     return closing.race<R>((resolve, reject) => {
       const stop = whenCurrent(() => {
         try {
@@ -135,11 +140,14 @@ export class Space<A extends AppDefinition> {
           reject(error);
         }
       });
-      const cancel = clock.after(timeoutMs, () => reject(this.#unread(timeoutMs)));
-      return () => {
+      const cancel = clock.after(timeoutMs, () =>
+        reject(unread([{ space, stalled: health.stalled, links: health.links }], timeoutMs)));
+      return this.#untilClosed(() => {
         stop();
         cancel();
-      };
+        // This does nothing if the read has ended in another way.
+        reject(spaceClosed(space));
+      });
     }, options);
   }
 
@@ -215,7 +223,7 @@ export class Space<A extends AppDefinition> {
    */
   subscribe(fn: () => void): () => void {
     mustBeFunction(fn, 'space.subscribe(() => …)');
-    return this.#parts.replica.subscribe(fn);
+    return this.#untilClosed(this.#parts.replica.subscribe(fn));
   }
 
   /** What this replica has of the space, to compare it with another replica. */
@@ -246,20 +254,29 @@ export class Space<A extends AppDefinition> {
     return importBundle(this.#parts, bytes);
   }
 
+  /**
+   * Undoes one `replica.open` of this space. After the last one, its live queries and subscriptions
+   * end, and other calls fail with `space-not-open`. Nothing is lost: waiting updates are still
+   * saved and sent, and their receipts go on. Then the space leaves the memory, and is no longer
+   * kept up to date. Its data stays on the device.
+   */
+  close(): void {
+    if (this.#parts.close()) for (const end of this.#ends) end();
+  }
+
   #write(write: (now: number) => HeldReceipt): Receipt {
     const { closing, clock } = this.#parts;
     closing.check();
     return this.#receiptOf(write(clock.now()));
   }
 
-  #unread(timeoutMs: number): OxbowError {
-    const why = this.health.links.find(({ reason }) => reason !== undefined)?.reason;
-    const cause = why === undefined ? '' : ` (${why})`;
-    return new OxbowError(
-      'read-unavailable',
-      `No server has answered a read of '${this.id}' within ${timeoutMs} ms${cause}. ` +
-        'Go online, or read local data with query().',
-    );
+  /** Calls `end` when the space is closed, or when the returned function is called. */
+  #untilClosed(end: () => void): () => void {
+    const once = (): void => {
+      if (this.#ends.delete(once)) end();
+    };
+    this.#ends.add(once);
+    return once;
   }
 
   #receiptOf(held: HeldReceipt): Receipt {

@@ -13,6 +13,7 @@ import { OxbowError, type Value } from '../../protocol/index.js';
 import type { FinalOutcome, Receipt } from '../../replica/log/receipt.js';
 import type { Waiting } from '../closing.js';
 import { alone, whenAllCurrent, type MomentParts, type ReadParts } from './moment.js';
+import { missingRight, whyUnanswered, type AwaitedSpace } from './unanswered.js';
 
 export interface TransactOptions extends Waiting {
   /**
@@ -72,7 +73,8 @@ export function transact<A extends AppDefinition, R>(
     let isSent = false;
     const onSent = (): void => { isSent = true; };
     const stop = begin(parts, { id, fn, onSent, onDone: resolve, onFailed: reject });
-    const cancel = clock.after(timeoutMs, () => reject(tooLate(id, timeoutMs, isSent)));
+    const cancel = clock.after(timeoutMs, () =>
+      reject(tooLate(id, timeoutMs, isSent, parts.health())));
     return () => {
       stop();
       cancel();
@@ -166,9 +168,12 @@ function refusedBy({ code, detail }: Extract<FinalOutcome, { kind: 'rejected' }>
   return new OxbowError(code, `The server refused the work of \`transact\`. ${message}`);
 }
 
-const tooLate = (id: string, timeoutMs: number, isSent: boolean): OxbowError => new OxbowError(
-  'transact-unavailable',
-  isSent
+function tooLate(
+  id: string, timeoutMs: number, isSent: boolean, spaces: readonly AwaitedSpace[],
+): OxbowError {
+  const refusal = isSent ? undefined : missingRight(spaces);
+  const state = isSent
     ? `No server has answered within ${timeoutMs} ms. '${id}' may still be done. Call \`transact\` again with the same id.`
-    : `No server could be asked within ${timeoutMs} ms. '${id}' was not done. Go online, then call \`transact\` again.`,
-);
+    : `No server could be asked within ${timeoutMs} ms. '${id}' was not done. Call \`transact\` again.`;
+  return refusal ?? new OxbowError('transact-unavailable', `${state} ${whyUnanswered(spaces)}`);
+}

@@ -28,7 +28,7 @@ export interface PageReturn<A extends AppDefinition> {
    */
   readonly former: ReplicaHost<A>;
   readonly config: HostConfig<A>;
-  /** The spaces that the app has opened. */
+  /** The spaces that the app has open. */
   spaces(): Iterable<SpaceId>;
   /** Creates a host with the app's options: for one of several tabs, or for a page alone. */
   newHost(config: HostConfig<A>): ReplicaHost<A>;
@@ -49,6 +49,10 @@ export function comeBack<A extends AppDefinition>(page: PageReturn<A>): void {
   const { isOnline } = former.machine;
   const config: HostConfig<A> = { ...page.config, offline: !isOnline };
 
+  // Closed spaces move, too, if the app may still have receipts of their updates.
+  const moving = [...former.machine.spaces.values()]
+    .filter(({ space, hasWork }) => hasWork || former.isAsked(space)).map(({ space }) => space);
+
   const begin = (next: ReplicaHost<A>, failedWith: (error: OxbowError) => void): void => {
     page.starting(next);
     next.start((started) => {
@@ -57,7 +61,7 @@ export function comeBack<A extends AppDefinition>(page: PageReturn<A>): void {
       if (started.ok && before !== undefined && now !== undefined && before !== now) {
         return next.close(() => page.failed(storeDeleted()));
       }
-      if (started.ok) openAll(next, [...page.spaces()], failedWith);
+      if (started.ok) openAll(next, moving, failedWith);
       else failedWith(started.error);
     });
   };
@@ -71,11 +75,16 @@ export function comeBack<A extends AppDefinition>(page: PageReturn<A>): void {
       if (!page.isCurrent()) return;
       if (opened.ok) return openAll(next, rest, failedWith);
       next.close(() => failedWith(opened.error));
-    });
+    }, 'call');
   };
 
   const finish = (next: ReplicaHost<A>): void => {
-    for (const space of page.spaces()) handOver(former, next, space);
+    for (const open of former.machine.spaces.values()) {
+      if (moving.includes(open.space)) handOver(former, next, open.space);
+      else config.onDropped?.(open);
+    }
+    for (const space of page.spaces()) next.open(space, () => undefined);
+    for (const space of moving) next.closeSpace(space, 'call');
     // The app may have gone online or offline since the page is back.
     if (former.machine.isOnline !== isOnline) next[isOnline ? 'goOffline' : 'goOnline']();
     page.done(next);

@@ -8,15 +8,15 @@
  */
 import type { AppDefinition } from '../../model/index.js';
 import type { SignedPart } from '../../peers/signed-file.js';
-import type { Clock } from '../../drivers/clock.js';
 import { updatesIn } from '../../protocol/bundle.js';
 import {
   isForeign, OxbowError, updateKey, type SpaceId, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { CarriedUpdate } from './carried-update.js';
-import type { Closing, Waiting } from '../closing.js';
+import type { Waiting } from '../closing.js';
 import type { SpaceHealth } from '../api/health.js';
+import { withSpace, type LendingParts } from '../api/lending.js';
 import { Receipt, type ReceiptParts } from '../api/receipt.js';
 import { refusalWatch } from '../api/refusal-watch.js';
 import type { OpenedPeers } from '../peers/peers.js';
@@ -38,12 +38,9 @@ interface Opened<A extends AppDefinition> {
   };
 }
 
-export interface RescueParts<A extends AppDefinition> {
+export interface RescueParts<A extends AppDefinition> extends LendingParts<Opened<A>> {
   readonly app: A;
   readonly user: string | null;
-  readonly clock: Pick<Clock, 'after'>;
-  readonly closing: Closing;
-  readonly open: (space: SpaceId, waiting?: Waiting) => Promise<Opened<A>>;
   readonly report: (error: OxbowError) => void;
   readonly peers?: Pick<OpenedPeers, 'files'> | undefined;
 }
@@ -76,23 +73,21 @@ export type Imported = Readonly<Record<string, readonly Receipt[]>>;
  * read is reported and left out.
  */
 export async function exportUnsynced<A extends AppDefinition>(
-  { app, user, open, report, peers }: RescueParts<A>, spaces: readonly SpaceId[],
+  parts: RescueParts<A>, spaces: readonly SpaceId[],
 ): Promise<Uint8Array<ArrayBuffer>> {
+  const { app, user, report, peers } = parts;
   const failures: OxbowError[] = [];
-  const attempts = spaces.map(async (space) => {
-    try {
-      const { replica } = await open(space);
-      // The own updates must be saved even if the tab with the signatures does not answer.
-      const signed = await peers?.files?.write(space).catch((cause: unknown) => {
-        report(new OxbowError('peer-failed', `The file lacks the signed updates of '${space}'. Export it again.`, { cause }));
-        return undefined;
-      });
-      return unsyncedIn(space, replica, signed);
-    } catch (cause) {
-      failures.push(leftOut(space, cause));
+  const attempts = spaces.map((space) => withSpace(parts, space, {}, async ({ replica }) => {
+    // The own updates must be saved even if the tab with the signatures does not answer.
+    const signed = await peers?.files?.write(space).catch((cause: unknown) => {
+      report(new OxbowError('peer-failed', `The file lacks the signed updates of '${space}'. Export it again.`, { cause }));
       return undefined;
-    }
-  });
+    });
+    return unsyncedIn(space, replica, signed);
+  }).catch((cause: unknown) => {
+    failures.push(leftOut(space, cause));
+    return undefined;
+  }));
   const found = (await Promise.all(attempts)).filter((one) => one !== undefined);
   // Throw instead of returning an empty file, which would look as if nothing were unsynced.
   if (found.length === 0 && failures[0] !== undefined) throw failures[0];
@@ -117,7 +112,9 @@ export async function importUnsynced<A extends AppDefinition>(
   }
   const attempts = spaces.map(async (one) => {
     try {
-      return [[one.space, await importSpace(parts, one, user, options)] as const];
+      const receipts = await withSpace(parts, one.space, options, (opened) =>
+        importSpace(parts, opened, one, user, options));
+      return [[one.space, receipts] as const];
     } catch (error) {
       if (options.onFailed === undefined) throw error;
       options.onFailed(one.space, error);
@@ -139,10 +136,10 @@ function mustBeSameUser(writer: string | null, reader: string | null): void {
  * the user whom the file names.
  */
 async function importSpace<A extends AppDefinition>(
-  rescue: RescueParts<A>, one: UnsyncedSpace, writer: string | null, options: ImportOptions,
+  rescue: RescueParts<A>, { replica, space }: Opened<A>, one: UnsyncedSpace,
+  writer: string | null, options: ImportOptions,
 ): Promise<readonly Receipt[]> {
-  const { open, closing, peers, report } = rescue;
-  const { replica, space } = await open(one.space, { signal: options.signal });
+  const { closing, peers, report } = rescue;
   let updates: readonly Update[] = [];
   if (options.signedOnly === true) {
     if (one.signed === undefined || !hasUpdates(one.signed)) {

@@ -5,7 +5,6 @@
  */
 import type { SignedPart } from '../../peers/signed-file.js';
 import { isSpaceId, OxbowError, type SpaceId } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
 
 const FILE_VERSION = 1;
 
@@ -40,7 +39,7 @@ export function encodeUnsynced({ app, user, spaces }: UnsyncedFile): Uint8Array<
 export function decodeUnsynced(bytes: Uint8Array): UnsyncedFile {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-    const [first, ...rest] = text.trimEnd().split('\n', limits.spacesOpenMax + 1).map(fieldsOf);
+    const [first, ...rest] = text.trimEnd().split('\n').map(fieldsOf);
     const spaces = rest.map(spaceOf);
     if (first?.oxbow !== 'unsynced' || first.version !== FILE_VERSION) throw new Error('no such file');
     if (first.spaces !== spaces.length) throw new Error('spaces are missing');
