@@ -360,13 +360,32 @@ function mustBeSame(a: CommitEntry, b: CommitEntry, promise: string): void {
 
 /**
  * Checks a commit that a replica has received: it must be the one that the servers chose. Otherwise
- * an acknowledged commit was lost or changed.
+ * an acknowledged commit was lost or changed. Only the details of rejections may be left out.
  */
 export function checkLearned(truth: Truth, client: string, entry: CommitEntry): void {
   const known = truth.entries[entry.csn - 1];
   must(known !== undefined, 'no acknowledged commit is lost', () => `${client} knows csn ${entry.csn} of ${updateKey(entry.id)}`);
-  if (known !== undefined) mustBeSame(known, entry, 'no acknowledged commit is lost');
+  if (known !== undefined) mustBeSame(withoutDetails(known), withoutDetails(entry), 'no acknowledged commit is lost');
 }
+
+/** Checks that a client which has no peers has got the details of its own user's rejections, and no others. */
+export function checkDetail(truth: Truth, user: string, { csn, outcome }: CommitEntry): void {
+  const known = truth.entries[csn - 1];
+  if (known?.outcome.kind !== 'rejected') return;
+  const meant = known.user === user ? known.outcome : withoutDetail(known.outcome);
+  must(canonical(outcome) === canonical(meant), 'only its author gets the detail of a rejection', () =>
+    `${user} has ${JSON.stringify(outcome)} for csn ${csn} of ${known.user}`);
+}
+
+const withoutDetail = <T extends object>(fields: T): T =>
+  // reason: `detail` is optional wherever it occurs.
+  Object.fromEntries(Object.entries(fields).filter(([name]) => name !== 'detail')) as T;
+
+const withoutDetails = ({ csn, at, id, lamport, user, outcome, effects }: CommitEntry): CommitEntry => ({
+  csn, at, id, lamport, user, outcome: withoutDetail(outcome),
+  effects: effects.map((effect) =>
+    (effect.table === OUTCOME_TABLE && effect.row !== null ? { ...effect, row: withoutDetail(effect.row) } : effect)),
+});
 
 /**
  * Checks an update that wrote to several spaces: a client must show its effects in all of them

@@ -5,7 +5,7 @@
 import { updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import {
-  checkEqualRows, checkJoined, checkLearned, checkNoDoubleBooking, liftedRows, rowsAfter, SessionChecker,
+  checkDetail, checkEqualRows, checkJoined, checkLearned, checkNoDoubleBooking, liftedRows, rowsAfter, SessionChecker,
   type RowsByTable, type Truth,
 } from '../checks/checkers.js';
 import { checkViews, committedRows } from '../checks/oracle.js';
@@ -64,9 +64,11 @@ export class OpenSpace {
   }
 
   #learned(entry: CommitEntry): void {
-    const { name: client, csnOf } = this.#viewer;
+    const { name: client, user, csnOf } = this.#viewer;
     checkLearned(this.truth, client, entry);
     const { swarm, world: { now } } = this.#setting;
+    // Peers and files pass on commits as their own users have got them.
+    if (swarm.mesh === undefined && swarm.programs.files.everyMs === 0) checkDetail(this.truth, user, entry);
     if (csnOf === undefined || entry.csn <= this.#openedCsn || !keepsFrames(swarm)) return;
     // A peer may have the commits of only one of the spaces.
     if (swarm.mesh !== undefined) return;

@@ -11,10 +11,11 @@
  * arrives late never replaces newer rows.
  *
  * The caller gives each piece of work an id, so that it is done only once even if it is sent twice.
- * The server stores this id in the first space of the call (transacted-ids.ts).
+ * The server stores this id in the first space of the call (transacted-ids.ts). Each other space
+ * that the work changes stores it by itself (`workIdOf`).
  */
 import { encodeRow, invariant, OxbowError } from '../protocol/index.js';
-import type { KeyText, ReplicaId, Row, SpaceId, Value } from '../protocol/index.js';
+import type { KeyText, ReplicaId, Row, SpaceId, Update, Value } from '../protocol/index.js';
 import { lanesOf } from './chance.js';
 import type { AppDefinition, MutationDefinition } from './definition.js';
 import type { Tx } from './inference.js';
@@ -27,7 +28,7 @@ import { TRANSACT } from './parse-args.js';
 import { reject, Rejection } from './rejection.js';
 import { mustBeDone } from './synchronous.js';
 import { TableAccess } from './table-access.js';
-import { hasRun, remember } from './transacted-ids.js';
+import { hasRun, idElsewhere, remembering } from './transacted-ids.js';
 import { Transaction } from './transaction.js';
 import { TxCore, txClass } from './tx.js';
 
@@ -187,7 +188,7 @@ const workFrom = (args: Value): Work => args as Work;
 function misfitOf(
   app: AppDefinition, home: Transaction, { id, app: version, spaces }: Work,
 ): Rejection | undefined {
-  if (hasRun(home, id)) return reject(ALREADY_RUN);
+  if (hasRun(home.reader, id)) return reject(ALREADY_RUN);
   // If the backend runs an older version of the app, its rows lack what the migrations have added.
   if (version !== app.version) {
     const message = `It was written with version ${version} of the app, and the server runs ${app.version}. Install that version.`;
@@ -205,7 +206,21 @@ function misfitOf(
 
 function apply(app: AppDefinition, home: Transaction, { id, spaces }: Work): void {
   for (const { space, writes } of spaces) writeRows(app, partIn(home, space), writes);
-  remember(home, id, home.callNow().update.at);
+  for (const effect of remembering(home.reader, id, home.callNow().update.at)) {
+    home.stepToWrite();
+    home.addWrite(effect, effect.key.length);
+  }
+}
+
+/**
+ * The id that the other spaces of this update must look for, and store. Undefined if it is no work
+ * of `transact`. The mutation cannot do that: it would have to fetch all ids from other partitions.
+ */
+export function workIdOf(
+  home: SpaceId, { name, args }: Pick<Update, 'name' | 'args'>,
+): string | undefined {
+  const id = name === TRANSACT && args ? workFrom(args).id : undefined;
+  return typeof id === 'string' ? idElsewhere(home, id) : undefined;
 }
 
 function partIn(home: Transaction, space: SpaceId): Transaction {

@@ -6,10 +6,10 @@
  * is done on another date than the last. A jump of any size counts as one day. An id is deleted only
  * if both its date and the number of later generations say that it is old.
  */
-import type { KeyText, Row } from '../protocol/index.js';
+import type { Effect, KeyText, SpaceId } from '../protocol/index.js';
+import { lanesOf } from './chance.js';
 import { keyText, keyValue } from './key.js';
 import { ALL, PRIMARY, type Reader } from './reader.js';
-import type { Transaction } from './transaction.js';
 
 /** No app can have this table, because names of tables contain no dot. */
 export const TRANSACTED_TABLE = '.transacted';
@@ -33,34 +33,40 @@ interface Generation {
   readonly day: number;
 }
 
-export function hasRun({ reader }: Transaction, id: string): boolean {
+/**
+ * The id as the other spaces of a call store it, in case its first space is deleted. Calls with
+ * different first spaces may have the same id. The hash also keeps the id, which may name a person,
+ * from staying in other spaces after such a deletion.
+ */
+export const idElsewhere = (first: SpaceId, id: string): string =>
+  `.${lanesOf(`${first} ${id}`).map((lane) => (lane >>> 0).toString(36)).join('.')}`;
+
+export function hasRun(reader: Reader, id: string): boolean {
   return generationsIn(reader)
     .some(({ number }) => reader.row(TRANSACTED_TABLE, keyIn(number, id)) !== undefined);
 }
 
-/** Stores the id of work that was done at this time, and deletes some ids that are too old. */
-export function remember(space: Transaction, id: string, atMs: number): void {
-  const put = (key: KeyText, row: Row | null): void => {
-    space.stepToWrite();
-    space.addWrite({ table: TRANSACTED_TABLE, key, row }, key.length);
-  };
+/** The writes that store the id of work that was done at this time, and delete some old ids. */
+export function remembering(reader: Reader, id: string, atMs: number): readonly Effect[] {
+  const table = TRANSACTED_TABLE;
   const day = Math.min(Math.floor(atMs / DAY_MS), DAY_MAX);
-  const generations = generationsIn(space.reader);
+  const generations = generationsIn(reader);
   const [newest] = generations;
   if (newest?.day !== day) {
     generations.unshift({ number: Math.max(day, (newest?.number ?? -1) + 1), day });
   }
   const { number = day } = generations[0] ?? {};
-  put(keyIn(number, id), number === day ? {} : { day });
+  const effects: Effect[] = [{ table, key: keyIn(number, id), row: number === day ? {} : { day } }];
   const old = generations.slice(GENERATIONS_KEPT).findLast((one) => Math.abs(day - one.day) > DAYS);
-  if (old === undefined) return;
+  if (old === undefined) return effects;
   const range = { from: startOf(old.number), to: startOf(old.number + 1) };
-  const hits = space.reader.scan(TRANSACTED_TABLE, PRIMARY, range, false);
+  const hits = reader.scan(table, PRIMARY, range, false);
   for (let i = 0; i < DELETED_MAX; i++) {
     const hit = hits.take();
-    if (hit === undefined) return;
-    put(hit.key, null);
+    if (hit === undefined) break;
+    effects.push({ table, key: hit.key, row: null });
   }
+  return effects;
 }
 
 /** The newest comes first. Looks at one row of each. */

@@ -18,6 +18,7 @@ import type {
   Update, Updates,
 } from '@oxbow/sdk/protocol';
 import type { Author } from '../space/actor.js';
+import { publicEntry } from '../space/private-details.js';
 import type { Certifier } from './certifier.js';
 import type { NodeParts } from './config.js';
 import type { Present } from './introductions.js';
@@ -229,13 +230,19 @@ export class CertifiedClient implements Present {
 
   /**
    * Makes the frame of a message. Commits are signed if the client can pass them on. A very large
-   * one stays without a signature.
+   * one stays without a signature. If the client gets a detail that its peers must not see, it gets
+   * the signed commits without that detail separately.
    */
   encode(message: Message): string {
     if (message.kind !== 'commits' || !this.isCertified || !message.entries.every(isSignable)) {
       return encodeMessage(message);
     }
     const { space, history } = message;
+    const { app } = this.#node.config;
+    if (message.entries.some((entry) => publicEntry(entry, app) !== entry)) {
+      this.send(this.signaturesOf(space, message.entries));
+      return encodeMessage(message);
+    }
     const entries = message.entries.map((entry) => this.#signed(space, entry));
     return encodePeerMessage({ kind: 'signed-commits', space, history, entries });
   }
@@ -244,7 +251,7 @@ export class CertifiedClient implements Present {
   signaturesOf(space: SpaceId, entries: readonly CommitEntry[]): Signatures {
     const signed: Signed[] = [];
     let chars = 0;
-    for (const entry of entries) {
+    for (const entry of entries.map((one) => publicEntry(one, this.#node.config.app))) {
       if (!isSignable(entry)) continue;
       chars += encodeEntry(entry).length;
       if (signed.length > 0 && chars > limits.messageCharsTarget) break;

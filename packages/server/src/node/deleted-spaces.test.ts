@@ -93,3 +93,37 @@ it('an update is rejected if a space of another group is deleted after the mutat
   groups.settle();
   expect(ann.entries('home/ann').map(({ outcome }) => outcome)).toEqual([DELETED]);
 });
+
+describe.each([
+  ['of the same group', [['customer/7', 'customer/8', 'shop']]],
+  ['of another group', [['customer/7', 'customer/8'], ['shop']]],
+])('a space %s that the work of `transact` has changed', (_, spaces) => {
+  function afterPayment() {
+    const groups = new TestGroups(spaces);
+    let replicas = 0;
+    const pay = (customer: string, writes = [['counter', 'c', { id: 'c', total: 5 }]]) => {
+      const robot = groups.of(customer).client(`r${++replicas}`, 'robot', { spaces: { '*': 'all' } }).open(customer);
+      const parts = [customer, 'shop'].map((space) => ({ space, keys: [], ranges: [], digest: '', writes }));
+      const work = { id: 'monthly-fee', app: 2, isDeclined: false, spaces: parts };
+      robot.bring(customer, robot.update('.transact', work, { at: robot.server.now }));
+      groups.settle(500);
+      return groups.of(customer).store.stored(spaceOf(customer))?.entries.at(-1)?.outcome;
+    };
+    expect(pay('customer/7')).toEqual(APPLIED);
+    return { groups, pay };
+  }
+
+  it('knows its id after the first space of the call was deleted, whatever the work does now', () => {
+    const { groups, pay } = afterPayment();
+    const server = groups.of('customer/7');
+    server.machine.erase(spaceOf('customer/7'), 'space', 1, server.now);
+    groups.settle(500);
+    const repeated = { kind: 'rejected', code: '.already-run' };
+    expect([pay('customer/7'), pay('customer/7', [])]).toEqual([repeated, repeated]);
+    expect(JSON.stringify(groups.of('shop').store.stored(spaceOf('shop')))).not.toContain('monthly-fee');
+  });
+
+  it('accepts the same id from a call with another first space', () => {
+    expect(afterPayment().pay('customer/8')).toEqual(APPLIED);
+  });
+});

@@ -141,8 +141,8 @@ export class GroupTransactions {
       }),
       isOpen: (space) => this.#parts.spaces.actor(space) !== undefined,
       rowsOf: (space) => actorOf(space).rows,
-      whyNot: (space, effects, made) => actorOf(space).whyNot(effects, made, turn.now),
-      completed: (space, effects) => actorOf(space).completed(effects),
+      whyNot: (space, effects, visit) => actorOf(space).whyNot(effects, visit, turn.now),
+      completed: (space, effects, visit) => actorOf(space).partEffects(effects, visit, turn.now),
       nextCsn: (space) => actorOf(space).nextCsn,
       commitPart: (prepared, timestamp) => {
         this.#nextTimestamp(timestamp);

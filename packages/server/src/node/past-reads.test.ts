@@ -50,6 +50,17 @@ class Bench {
 }
 
 describe('questions about the past', () => {
+  it('are answered without the details of rejections, which are for their authors', () => {
+    const bench = new Bench();
+    const answers: unknown[] = [];
+    const reader = { pastFound: (_space, _id, found) => void answers.push(found) } as PastReader;
+    bench.past.ask({ space: TEAM, id: 1, atUs: 500, after: undefined, reader });
+    bench.confirm();
+    const stored = (more: object) => ({ kind: 'rows', rows: [{ table: '.outcome', key: 'r1/1', row: { code: 'no', ...more } }] } as const);
+    bench.past.found(1, stored({ detail: 'private' }));
+    expect(answers).toEqual([stored({})]);
+  });
+
   it('are refused as long as later commits could get the same time', () => {
     const bench = new Bench();
     bench.ask(1, 1_000);

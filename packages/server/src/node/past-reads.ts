@@ -14,6 +14,7 @@
  * rows, go to the database at once.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
+import { effectFor } from '../space/private-details.js';
 import type { PastAsk, PastFound } from '../space/state-store.js';
 import type { Barriers } from './barriers.js';
 import type { NodeOutputs } from './outputs.js';
@@ -103,7 +104,8 @@ export class PastReads {
     const { space, id, atUs, reader } = ask;
     if (found === undefined) return reader.pastFailed(space, id, 'store-busy');
     this.#noteSettled(space, atUs);
-    reader.pastFound(space, id, found);
+    const rows = found.kind === 'rows' && { rows: found.rows.map((row) => effectFor(row)) };
+    reader.pastFound(space, id, { ...found, ...rows });
   }
 
   #noteSettled(space: SpaceId, atUs: number): void {

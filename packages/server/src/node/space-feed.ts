@@ -4,6 +4,7 @@
  * client's updates. The server decides the order of commits itself, so it accepts no commits from
  * others.
  */
+import { OUTCOME_TABLE } from '@oxbow/sdk/model';
 import {
   byReplica, cutPages, isForeign, isSeatOf, limits as protocolLimits, profileOf, seatId,
 } from '@oxbow/sdk/protocol';
@@ -14,6 +15,7 @@ import type {
 import type { Author, SpaceActor } from '../space/actor.js';
 import { ANY_USER } from '../space/erasure.js';
 import type { StateSnapshot } from '../space/given-snapshot.js';
+import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/private-details.js';
 import type { AwaitedSpaces } from './awaited-spaces.js';
 import type { NodeParts } from './config.js';
 import type { Group } from './group.js';
@@ -61,6 +63,7 @@ export class SpaceFeed implements Holder {
   readonly #node: NodeParts;
   readonly #history: string;
   readonly #client: FeedClient;
+  readonly #addressee: Addressee;
   /**
    * Replicas whose updates the client has imported from a file. These updates are committed, but
    * the client does not know that: the server does not list replicas that have not written for
@@ -87,6 +90,8 @@ export class SpaceFeed implements Holder {
     this.#node = node;
     this.#history = node.config.history;
     this.#client = client;
+    const { user } = client.author();
+    this.#addressee = { user, owns: (replica) => actor.hasWritten(replica, user) };
   }
 
   /**
@@ -203,7 +208,15 @@ export class SpaceFeed implements Holder {
 
   entriesAfter(csn: number, maxEntries: number): readonly CommitEntry[] | 'trimmed' {
     if (this.#isBaseOwed && csn < this.#actor.chosenCsn) return 'trimmed';
-    return this.#actor.entriesAfter(csn, maxEntries);
+    const entries = this.#actor.entriesAfter(csn, maxEntries);
+    return entries === 'trimmed' ? entries : entries.map((entry) => this.#told(entry));
+  }
+
+  /** A certified client must get the same commit that the server signs, or more. */
+  #told(entry: CommitEntry): CommitEntry {
+    const { app } = this.#node.config;
+    if (this.#client.isCertified() && publicEntry(entry, app) === entry) return entry;
+    return entryFor(entry, this.#addressee);
   }
 
   newestOf(replica: ReplicaId): Mark | undefined {
@@ -238,7 +251,7 @@ export class SpaceFeed implements Holder {
     const retired = this.#actor.retiredLines(state, wanted)
       .filter((line) => !told.has(line.replica));
     const ledger = [...state.ledger, ...retired];
-    return baseOf({ ...state, ledger }, this.#history, author);
+    return baseOf({ ...state, ledger }, this.#history, author, this.#addressee);
   }
 
   receiveCommits(): Reception {
@@ -316,7 +329,7 @@ const refused = (code: string, message: string): Reception => ({ kind: 'refused'
 
 function baseOf(
   { head, ledger, tables, outcomesSince, deletedCsn }: StateSnapshot, history: string,
-  author: Author,
+  author: Author, to: Addressee,
 ): BaseSnapshot {
   return {
     ...head,
@@ -327,7 +340,8 @@ function baseOf(
     *pages(): Generator<SnapshotPage, void, undefined> {
       for (const table of tables.names()) {
         const rows: Iterable<PageRow> = tables.rows(table);
-        yield* cutPages(table, rows);
+        yield* cutPages(table, table !== OUTCOME_TABLE ? rows
+          : Array.from(rows, ([key, row]): PageRow => [key, outcomeRowFor(row, to)]));
       }
     },
   };

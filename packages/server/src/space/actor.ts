@@ -6,7 +6,9 @@
  */
 import { Refusals, Tables, execute, formIn, refusalByNeeds } from '@oxbow/sdk/model';
 import type { AppDefinition, Execution, Guard, Reader, Standing } from '@oxbow/sdk/model';
-import { OtherSpaces, TRANSACT, transactApp } from '@oxbow/sdk/several-spaces';
+import {
+  ALREADY_RUN, hasRun, OtherSpaces, remembering, TRANSACT, transactApp, workIdOf,
+} from '@oxbow/sdk/several-spaces';
 import {
   encodeEffects, encodeEntry, invariant, limits as protocolLimits, MadeEntry, OxbowError,
 } from '@oxbow/sdk/protocol';
@@ -17,7 +19,7 @@ import type {
 import { BATCH_HEAD_CHARS } from '../node/limits.js';
 import { includesWrite } from '../node/rights.js';
 import type { Right } from '../node/rights.js';
-import type { Rejection } from '../transactions/message.js';
+import type { Rejection, Visit } from '../transactions/message.js';
 import { ANY_USER, isMadeBefore, SPACE_DELETED } from './erasure.js';
 import type { Deletion, Made } from './erasure.js';
 import { GivenSnapshot } from './given-snapshot.js';
@@ -117,7 +119,7 @@ export interface Elsewhere {
   readonly rowsOf: (space: SpaceId) => Reader | undefined;
   /** Set if another group has refused the update for good. */
   readonly rejection?: Rejection | undefined;
-  /** True if the run may lack some of these rows. Then mistakes of the mutation are not reported. */
+  /** True if the run may lack some of these rows. Then its mistakes are not reported. */
   readonly isUnwatched?: boolean;
 }
 
@@ -128,8 +130,7 @@ export interface Trial {
   /** The spaces of this group that it has used, with its own. */
   readonly here: readonly SpaceId[];
   readonly elsewhere: ReadonlyMap<SpaceId, PartElsewhere>;
-  /** What a space of another group must know to tell whether it was deleted after the update. */
-  readonly madeFor: (space: SpaceId) => Made;
+  readonly visitTo: (space: SpaceId) => Visit;
   /**
    * Executes the update. None of the spaces in `here` may have changed since it ran. `parts` has
    * the numbers of the commits in other groups.
@@ -184,8 +185,8 @@ interface Decision extends Pick<CommitEntry, 'outcome' | 'effects'> {
   readonly parts?: readonly DecidedPart[] | undefined;
   /** If this is set, nothing is decided yet, because these spaces must be opened first. */
   readonly missing?: readonly SpaceId[] | undefined;
-  /** Another space of this group that the update has used, and that was deleted since it was made. */
-  readonly deleted?: SpaceId | undefined;
+  /** The other spaces of this group that the update has used. Each of them may still reject it. */
+  readonly visited?: readonly VisitedPart[] | undefined;
   /** The other spaces that a `Trial` has used, of this group and of others. */
   readonly here?: readonly SpaceId[] | undefined;
   readonly elsewhere?: Trial['elsewhere'] | undefined;
@@ -193,6 +194,9 @@ interface Decision extends Pick<CommitEntry, 'outcome' | 'effects'> {
 interface DecidedPart {
   readonly actor: SpaceActor;
   readonly effects: readonly Effect[];
+}
+interface VisitedPart extends DecidedPart {
+  readonly visit: Visit;
 }
 /** A commit that is prepared and has not changed any table yet. */
 interface Draft {
@@ -456,6 +460,10 @@ export class SpaceActor {
     return context.csn > 0 || this.#ledger.isFromBeforeDeletion(id.replica);
   }
 
+  #visitTo(space: SpaceId, update: Update): Visit {
+    return { made: this.#madeFor(space, update), workId: workIdOf(this.space, update) };
+  }
+
   /** Returns what shows when an update of this space was made, for another space that it uses. */
   #madeFor(space: SpaceId, { context, formerly, needs, at }: Update): Made {
     const { undoes } = needs ?? {};
@@ -473,13 +481,20 @@ export class SpaceActor {
     return this.#inFlight.findLast(isIt) ?? this.#kept.find(id);
   }
 
-  /** Why this space rejects an update of another group that writes these rows to it. */
+  /** Why this space rejects an update of another one. `effects`: the result of `partEffects`. */
   whyNot(
-    effects: readonly Effect[], made: Made | undefined, now: number,
+    effects: readonly Effect[], { made, workId }: Visit, now: number,
   ): Rejection['why'] | undefined {
-    const deleted = this.#deleted;
-    const isDeleted = deleted !== undefined && made !== undefined && isMadeBefore(deleted, made, now);
-    return isDeleted ? 'deleted' : this.#size.whyFull(effects);
+    if (workId !== undefined && hasRun(this.#tables, workId)) return 'repeated';
+    if (this.#deleted && made && isMadeBefore(this.#deleted, made, now)) return 'deleted';
+    return this.#size.whyFull(effects);
+  }
+
+  /** What the next commit writes if an update of another space has these effects here. */
+  partEffects(effects: readonly Effect[], { workId }: Visit, now: number): readonly Effect[] {
+    if (effects.length === 0) return effects;
+    const ids = workId === undefined ? [] : remembering(this.#tables, workId, now);
+    return this.#completed([...effects, ...ids]);
   }
 
   /**
@@ -701,7 +716,7 @@ export class SpaceActor {
     const parts = plan.isWhole ? used : withoutEffects(used);
     return {
       csn: plan.entry.csn, here: [this.space, ...here], elsewhere: parts,
-      madeFor: (space) => this.#madeFor(space, update),
+      visitTo: (space) => this.#visitTo(space, update),
       commit: (csns) => {
         if (this.#config.guard !== undefined) this.#decide(update, author, now, elsewhere);
         return { ...this.#commit(withParts(plan, csns)), charsElsewhere: charsWrittenIn(parts) };
@@ -712,7 +727,7 @@ export class SpaceActor {
   /** Prepares the commits of an update. All steps that can fail are here. */
   #plan(update: Update, user: string | null, decision: Decision, now: number): Plan {
     const drafts = this.#draftParts(update.id, decision, now);
-    const told = toldOf(update);
+    const told = toldOf(update, this.#config.app);
     const { steps = 0, elsewhere } = decision;
     const entry = this.#entryOf(told, { user, decision, now, parts: partsIn(drafts, elsewhere) });
     // With `...fitting` in the result, an update took a sixth more processor time.
@@ -736,7 +751,7 @@ export class SpaceActor {
    * Returns what the next commit writes if an update has these effects. The first commit of a space
    * also records the version of its rows, even if its update is rejected.
    */
-  completed(effects: readonly Effect[]): readonly Effect[] {
+  #completed(effects: readonly Effect[]): readonly Effect[] {
     if (this.nextCsn > 1 || formIn(effects) !== undefined) return effects;
     const birth = birthEffects(this.#config.app);
     return birth.length === 0 ? effects : [...effects, ...birth];
@@ -785,18 +800,19 @@ export class SpaceActor {
     if (update.name === TRANSACT && hasAll?.(this.space) !== true) return forbiddenIn(this.space);
     if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
     const decision = asApp(() => this.#run(update, author, now, elsewhere));
-    const { parts = [], missing, deleted } = decision;
+    const { parts = [], missing, visited = [] } = decision;
     if (missing !== undefined) return decision;
-    if (deleted !== undefined) return instead(decision, rejectedBy({ space: deleted, why: 'deleted' }));
     const readOnly = parts.find(({ actor }) => !mayWriteTo(actor.space, author))?.actor.space ??
       writtenIn(decision.elsewhere).find((space) => !mayWriteTo(space, author));
     if (readOnly !== undefined) return instead(decision, forbiddenIn(readOnly));
-    for (const { actor, effects } of [{ actor: this, effects: decision.effects }, ...parts]) {
-      const why = actor.#size.whyFull(effects);
-      if (why === undefined) continue;
-      return instead(decision, { steps: decision.steps, ...rejectedBy({ space: actor.space, why }) });
+    const refusedBy = ({ space }: SpaceActor, why: Rejection['why']): Decision =>
+      instead(decision, { steps: decision.steps, ...rejectedBy({ space, why }) });
+    for (const { actor, effects, visit } of visited) {
+      const why = actor.whyNot(effects, visit, now);
+      if (why !== undefined) return refusedBy(actor, why);
     }
-    return decision;
+    const full = this.#size.whyFull(decision.effects);
+    return full === undefined ? decision : refusedBy(this, full);
   }
 
   #entryOf(
@@ -808,7 +824,7 @@ export class SpaceActor {
   ): CommitEntry {
     const { id, lamport } = update;
     const csn = this.#head.csn + 1;
-    const effects = this.completed(decided);
+    const effects = this.#completed(decided);
     // The clock may be set back, but the times of commits never go back.
     const at = Math.max(Math.trunc(now), this.#head.at);
     return new MadeEntry({
@@ -851,23 +867,21 @@ export class SpaceActor {
     const asked = isTransact ? transactApp(app) : app;
     const { parts, ...decision } = execute(asked, this.#tables, invocation);
     if (parts === undefined) return decision;
-    const written: DecidedPart[] = [];
-    for (const [space, { effects }] of parts) {
+    // Any space of a `transact` may have its id, even one that the work does not touch this time.
+    const used = [...parts].filter(([, part]) => isTransact || isUsed(part));
+    const visited: VisitedPart[] = [];
+    for (const [space, { effects }] of used) {
       const actor = neighbours?.actorOf(space, elsewhere !== undefined);
-      if (actor !== undefined && effects.length > 0) written.push({ actor, effects });
+      if (actor === undefined) continue;
+      const visit = this.#visitTo(space, given);
+      visited.push({ actor, visit, effects: actor.partEffects(effects, visit, now) });
     }
-    const used = [...parts].filter(([, part]) => isUsed(part));
-    const [deleted] = used.find(([space]) => {
-      const actor = neighbours?.actorOf(space, elsewhere !== undefined);
-      const last = actor === undefined ? undefined : actor.#deleted;
-      return last !== undefined && isMadeBefore(last, this.#madeFor(space, given), now);
-    }) ?? [];
-    if (elsewhere === undefined) return { ...decision, parts: written, deleted };
-    const isHere = (space: SpaceId): boolean => neighbours?.actorOf(space, true) !== undefined;
+    const written = visited.filter(({ effects }) => effects.length > 0);
+    if (elsewhere === undefined) return { ...decision, parts: written, visited };
+    const here = visited.map(({ actor }) => actor.space);
     return {
-      ...decision, parts: written, deleted,
-      here: used.map(([space]) => space).filter(isHere),
-      elsewhere: new Map(used.filter(([space]) => !isHere(space))),
+      ...decision, parts: written, visited, here,
+      elsewhere: new Map(used.filter(([space]) => !here.includes(space))),
     };
   }
 
@@ -904,6 +918,7 @@ export class SpaceActor {
       for (const part of parts) chars += encodeEntry(part.entry).length + 1 + BATCH_HEAD_CHARS;
       for (const { effects } of elsewhere?.values() ?? []) {
         chars += encodeEffects(effects).length + ELSEWHERE_HEAD_CHARS;
+        if (update.name === TRANSACT) chars += ID_ROWS_CHARS;
       }
       if (chars > protocolLimits.entryCharsMax) throw TOO_LARGE;
       return { entry, chars: length, isWhole: true };
@@ -927,6 +942,8 @@ interface PartDraft extends Draft {
  * update and the transaction.
  */
 const ELSEWHERE_HEAD_CHARS = 2 * 1024;
+/** Room for the rows with which another group stores an id of `transact`, and deletes old ones. */
+const ID_ROWS_CHARS = 8 * 1024;
 
 /**
  * Returns the number of the commit in each of the other spaces. The update's own commit contains
@@ -990,6 +1007,7 @@ const forbiddenIn = (space: SpaceId): Decision => rejected({ code: 'forbidden', 
 /** One of the update's spaces has refused it for good. */
 function rejectedBy({ space, why }: Rejection): Decision {
   if (why === 'too-large') return rejected({ code: 'limit-exceeded' });
+  if (why === 'repeated') return rejected({ code: ALREADY_RUN });
   if (why === 'deleted') return rejected({ code: SPACE_DELETED, detail: { space } });
   const message = why === 'full' ? `'${space}' is full. Delete what is not needed, then try again.`
     : `'${space}' is full of the ids of \`transact\`, which the server keeps for seven days. ` +
@@ -1003,13 +1021,16 @@ const rejected = (why: { readonly code: string; readonly detail?: object }): Dec
 const TOO_LARGE = new Error('too large');
 
 /**
- * The update as its commit has it. The arguments of `transact` also contain rows of other spaces.
- * Users who can read this space may have no right to see them.
+ * The update as its commit has it. If it uses other spaces, its arguments may contain their rows.
+ * Users who can read this space may have no right to see these, and deleting such a space could not
+ * erase them here. An unknown mutation may be of this kind, and `transact` is.
  */
-function toldOf(update: Update): Update {
-  const { name, context: { csn, vector, spaces } } = update;
-  if (name !== TRANSACT && spaces === undefined) return update;
-  return { ...update, context: { csn, vector }, args: name === TRANSACT ? null : update.args };
+function toldOf(update: Update, app: AppDefinition): Update {
+  const { name, args, context: { csn, vector, spaces } } = update;
+  const mutation = app.definitions.get(name);
+  const isAlone = mutation !== undefined && mutation.spaces === undefined;
+  if (isAlone && spaces === undefined) return update;
+  return { ...update, context: { csn, vector }, args: isAlone ? args : null };
 }
 
 const withoutArgs = (

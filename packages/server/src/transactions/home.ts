@@ -155,7 +155,7 @@ export class Home {
       const seen = seenIn(rowsOf(work, space), part);
       this.#around.send(space, {
         kind: 'prepare', transaction, space, app, homeCsn: ran.csn, seen, effects: part.effects,
-        made: ran.madeFor?.(space),
+        ...ran.visitTo?.(space),
       });
     }
     if (ran.elsewhere.size === 0) this.#decide(work, stage);

@@ -32,6 +32,17 @@ export interface SeenRows extends NamedRows {
   readonly digest: string;
 }
 
+/**
+ * What a space must know of an update that uses it and has another home. Older versions of the
+ * server send none of this.
+ */
+export interface Visit {
+  /** Shows whether the space was deleted after the update was made. */
+  readonly made?: Made | undefined;
+  /** Set for the work of `transact`: the id under which the space remembers it. */
+  readonly workId?: string | undefined;
+}
+
 interface About {
   readonly transaction: TransactionId;
   /** The other space. */
@@ -55,9 +66,7 @@ export type ToParticipant = About & (
     readonly seen: SeenRows;
     /** The rows to write. */
     readonly effects: readonly Effect[];
-    /** When the update was made. Undefined if an older version of the server sends the message. */
-    readonly made?: Made | undefined;
-  }
+  } & Visit
   | {
     readonly kind: 'outcome';
     /** The number of the commit in this space. Undefined: there is nothing to commit here. */
@@ -82,12 +91,12 @@ export interface Rejection {
   /**
    * `full` and `full-of-ids`: the space has no room for the rows. `too-large`: no message has room
    * for everything that the mutation has read and written in the space. `deleted`: the space was
-   * deleted after the update was made.
+   * deleted after the update was made. `repeated`: the space has the id of this work of `transact`.
    */
   readonly why: (typeof FINAL)[number];
 }
 
-const FINAL = ['full', 'full-of-ids', 'too-large', 'deleted'] as const;
+const FINAL = ['full', 'full-of-ids', 'too-large', 'deleted', 'repeated'] as const;
 
 export const isFinal = (why: Refusal): why is Rejection['why'] => FINAL.some((one) => one === why);
 

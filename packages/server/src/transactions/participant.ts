@@ -103,7 +103,7 @@ export class Participant {
 
   /** The mutation has run. Holds the space if the rows that it has read are still the same. */
   prepare(message: Said<'prepare'>): void {
-    const { transaction, space, app, homeCsn, seen, effects, made } = message;
+    const { transaction, space, app, homeCsn, seen } = message;
     const key = keyOf(transaction);
     const known = this.#holds.get(space);
     if (known !== undefined && keyOf(known.prepared.transaction) === key) return this.#vote(known);
@@ -112,13 +112,14 @@ export class Participant {
     const digest = ifKnown(() => digestOf(this.#around.rowsOf(space), seen));
     if (digest === undefined) return this.#refuse(transaction, space, 'app-differs');
     if (digest !== seen.digest) return this.#refuse(transaction, space, 'changed');
-    const why = this.#around.whyNot(space, effects, made);
+    const effects = this.#around.completed(space, message.effects, message);
+    const why = this.#around.whyNot(space, effects, message);
     if (why !== undefined) return this.#refuse(transaction, space, why);
     this.#firm.delete(space);
     this.#held.hold(space, key);
     const prepared: Prepared = {
       word: 'prepared', transaction, space, csn: this.#around.nextCsn(space), homeCsn,
-      timestamp: this.#around.timestamp(0), effects: this.#around.completed(space, effects),
+      timestamp: this.#around.timestamp(0), effects,
     };
     this.#holds.set(space, { prepared, isChosen: false, dueMs: Infinity, sinceMs: Infinity });
     this.#around.propose(prepared);

@@ -1,10 +1,9 @@
 /** What the code of transactions needs from the leader of its group. */
 import type { Execution, Reader } from '@oxbow/sdk/model';
 import type { Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
-import type { Made } from '../space/erasure.js';
 import type { TransactionLimits } from './limits.js';
 import type { Committed, Prepared, TransactionWord } from './log-words.js';
-import type { Rejection, TransactionMessage } from './message.js';
+import type { Rejection, TransactionMessage, Visit } from './message.js';
 
 export interface Surroundings {
   readonly limits: TransactionLimits;
@@ -35,10 +34,12 @@ export interface Surroundings {
   readonly rowsOf: (space: SpaceId) => Reader;
   /** Why the space rejects an update that writes these rows. Undefined: it accepts the update. */
   readonly whyNot: (
-    space: SpaceId, effects: readonly Effect[], made: Made | undefined,
+    space: SpaceId, effects: readonly Effect[], visit: Visit,
   ) => Rejection['why'] | undefined;
   /** What the next commit in this space writes if an update has these effects. */
-  readonly completed: (space: SpaceId, effects: readonly Effect[]) => readonly Effect[];
+  readonly completed: (
+    space: SpaceId, effects: readonly Effect[], visit: Visit,
+  ) => readonly Effect[];
   /** The number of the next commit in this space. */
   readonly nextCsn: (space: SpaceId) => number;
   /** Commits what a transaction of another group has written to a space of this one. */
@@ -75,8 +76,7 @@ export interface Ran {
   readonly here: readonly SpaceId[];
   /** The spaces of other groups. */
   readonly elsewhere: ReadonlyMap<SpaceId, Part>;
-  /** When the update was made. Without it, a space cannot tell whether it was deleted since. */
-  readonly madeFor?: (space: SpaceId) => Made;
+  readonly visitTo?: (space: SpaceId) => Visit;
   /**
    * Commits the result in the spaces of this group. These commits and `word` must be in the same
    * entry of the log.

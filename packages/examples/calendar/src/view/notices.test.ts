@@ -58,6 +58,13 @@ describe('a notice', () => {
     expect(asked[0]).toEqual({ ...slot, self: 'x' });
   });
 
+  it('gives the reason in general words if a rejection has come without its detail', () => {
+    const args = { id: 'x', title: 'Sync', ...slot, people: ['ada'] };
+    const told = (code: string) => noticeOf({ name: 'book', args, outcome: { kind: 'rejected', code } }, names).text;
+    expect(['room-taken', 'people-busy'].map(told))
+      .toEqual(['The room is taken at that time.', 'Someone has another meeting at that time.']);
+  });
+
   it('says who was busy and when, also if the user is among them', () => {
     const told = (name: string, args: object, people: string[]) =>
       noticeOf({ name, args, outcome: { kind: 'rejected', code: 'people-busy', detail: { people } } }, names);

@@ -130,6 +130,10 @@ interface AskedArgs {
 }
 
 const REASONS: Readonly<Record<string, string>> = {
+  'room-taken': 'The room is taken at that time.',
+  'people-busy': 'Someone has another meeting at that time.',
+  'room-booked': 'That room still has bookings.',
+  'changed-since': 'It has been changed since.',
   'room-unknown': 'That room no longer exists.',
   'booking-gone': 'Someone has cancelled this booking meanwhile.',
   'booking-exists': 'This booking is in the calendar already.',
@@ -187,7 +191,7 @@ export const busyText = (people: readonly string[], names: PeopleNames): string 
 /** The people who were busy, if that is the reason for the refusal. */
 const busyOf = ({ outcome: { code, detail } }: ConflictFacts): readonly string[] | undefined =>
   // reason: the app's own `book`, `move` and `invite` give this detail with this code.
-  (code === 'people-busy' ? (detail as Busy).people : undefined);
+  (code === 'people-busy' ? (detail as Busy | undefined)?.people : undefined);
 
 function reasonText(
   facts: ConflictFacts, { asked, wanted }: { asked: AskedArgs; wanted: Slot | undefined },
@@ -196,6 +200,8 @@ function reasonText(
   const { code = facts.outcome.kind, detail } = facts.outcome;
   const others =
     (asked.orElse?.length ?? 0) > 0 ? ' None of your alternatives was free either.' : '';
+  // A rejection that another device has brought may lack its detail.
+  if (detail === undefined) return plainReason(code);
   if (code === 'room-taken') {
     // reason: the app's own `book` and `move` give this detail with this code.
     const by = detail as BlockedBy;
@@ -217,8 +223,10 @@ function reasonText(
     return by === names.me || by === null
       ? 'It has been changed since.' : `${names.personName(by)} has changed it since.`;
   }
-  return REASONS[code] ?? `The calendar refused it (${code}).`;
+  return plainReason(code);
 }
+
+const plainReason = (code: string): string => REASONS[code] ?? `The calendar refused it (${code}).`;
 
 /** "Ada", "Ada and Bo" or "Ada, Bo and Cid". */
 export const listed = (names: readonly string[]): string =>

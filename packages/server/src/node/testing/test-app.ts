@@ -138,6 +138,12 @@ export const testApp = defineApp({
         for (let i = 0; i < rows; i++) tx.in(within).blob.get(`${i}`.padEnd(390, '€'));
       },
     }),
+    /** The server rejects it, for a reason that only the server knows. */
+    borrow: mutation({
+      args: unchecked<unknown>(),
+      apply: () => undefined,
+      server: { check: () => reject('no-credit', { because: 'limit-of-the-bank' }) },
+    }),
     throws: mutation({
       args: unchecked<unknown>(),
       apply: () => {

@@ -1,0 +1,93 @@
+import { describe, expect, it } from 'vitest';
+import { encodePeerMessage, signableKey } from '@oxbow/sdk/protocol';
+import { keyNamed, replicaWith, testCertifier } from './testing/test-certifier.js';
+import { spaceOf, TestServer, type TestClient } from './testing/test-server.js';
+
+const SECRET = 'limit-of-the-bank';
+const framesTo = ({ server, link }: TestClient): string => server.frames.get(link)?.join('\n') ?? '';
+const outcomesAt = (client: TestClient) => client.entries('team').map(({ outcome }) => outcome);
+const borrow = (client: TestClient): void => {
+  client.bring('team', client.update('borrow', null));
+  client.server.settle();
+};
+
+function certified(server: TestServer, user: string): TestClient {
+  const key = keyNamed(user);
+  const replica = replicaWith(key);
+  const client = server.client(replica, user);
+  const signature = key.sign(signableKey({ app: 'test', replica, user }));
+  client.sayText(encodePeerMessage({ kind: 'certify', key: key.publicKey, signature }));
+  return client.open('team');
+}
+
+describe('the detail of a rejection', () => {
+  const TOLD = { kind: 'rejected', code: 'no-credit', detail: { because: SECRET } };
+  const UNTOLD = { kind: 'rejected', code: 'no-credit' };
+
+  it('goes to all devices of the author, and other readers get only the code', () => {
+    const server = new TestServer().start();
+    const [ann, bob] = [server.client('r1', 'ann').open('team'), server.client('r2', 'bob').open('team')];
+    borrow(ann);
+    const restarted = server.restarted();
+    const [annLater, bobLater] = ['ann', 'bob'].map((user) => restarted.client(`r-${user}`, user).open('team'));
+    expect([ann, annLater, bob, bobLater].map(outcomesAt)).toEqual([[TOLD], [TOLD], [UNTOLD], [UNTOLD]]);
+  });
+
+  it('is kept for an author who is offline, in a row that others get without it', () => {
+    const server = new TestServer({ limits: { keptEntriesMax: 6 } }).start();
+    const [ann, bob] = [server.client('r1', 'ann').open('team'), server.client('r2', 'bob').open('team')];
+    borrow(ann);
+    for (let i = 0; i < 12; i++) {
+      bob.bring('team', bob.update('add', { id: 'c', by: 1 }));
+      server.settle();
+    }
+    const rowsAt = (client: TestClient) => client.entries('team').flatMap(({ effects }) => effects)
+      .flatMap(({ row }) => (row?.['code'] === undefined ? [] : [row['detail']]));
+    expect([rowsAt(ann), rowsAt(bob)]).toEqual([[TOLD.detail], [undefined]]);
+    const [annLater, bobLater] = ['ann', 'bob'].map((user) => {
+      const client = server.client(`r-${user}`, user).open('team');
+      const [{ csn }] = client.all('transfer');
+      client.say({ kind: 'have', space: spaceOf('team'), csn, hashes: [] });
+      server.settle();
+      return framesTo(client);
+    });
+    expect(annLater).toContain(SECRET);
+    expect(bobLater).toContain('no-credit');
+    expect(bobLater).not.toContain(SECRET);
+  });
+
+  it('is in no signed commit, although the author gets a signature to pass the commit on', () => {
+    const server = new TestServer({ certifier: testCertifier() }).start();
+    const [ann, bob] = [certified(server, 'ann'), certified(server, 'bob')];
+    borrow(ann);
+    ann.sayText(encodePeerMessage({ kind: 'unsigned', space: spaceOf('team'), csn: 0 }));
+    const signedFor = ({ link }: TestClient) =>
+      server.certified.get(link)?.flatMap((message) => ('entries' in message ? message.entries : []));
+    expect([ann, bob].map(outcomesAt)).toEqual([[TOLD], [UNTOLD]]);
+    const [signed] = signedFor(bob);
+    expect(signedFor(ann)).toEqual([signed, signed]);
+    expect(signed.text).not.toContain(SECRET);
+  });
+
+  it('is signed if any reader could find it, so that it reaches its author through peers', () => {
+    const server = new TestServer({ certifier: testCertifier() }).start();
+    const [ann, bob] = [certified(server, 'ann'), certified(server, 'bob')];
+    ann.bring('team', ...['a', 'b'].map((id) => ann.update('book', { id, room: 'red', hour: 9 })));
+    server.settle();
+    expect(outcomesAt(bob)[1]).toMatchObject({ code: 'room-taken', detail: { room: 'red' } });
+  });
+});
+
+describe('the arguments of an update over several spaces', () => {
+  it('are neither stored nor sent with its commit, whether it is applied or rejected', () => {
+    const server = new TestServer().start();
+    const ann = server.client('r1', 'ann', { spaces: { team: 'rw', 'home/bob': 'w' } }).open('team');
+    const blow = (to: string) => ann.update('blowInto', { to, rows: 1, chars: 1, char: 'for-that-space' });
+    ann.bring('team', blow('home/bob'), blow('home/cal'));
+    server.settle();
+    const reader = server.client('r2', 'dan').open('team');
+    expect(outcomesAt(reader).map(({ kind }) => kind)).toEqual(['applied', 'rejected']);
+    expect(framesTo(reader)).not.toContain('for-that-space');
+    expect(JSON.stringify(server.store.stored(spaceOf('team')))).not.toContain('for-that-space');
+  });
+});
