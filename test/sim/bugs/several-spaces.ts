@@ -118,9 +118,9 @@ const bugs: readonly ListedBug[] = [
     name: 'work-done-twice',
     what: 'the server executes a `transact` call of a backend again if the backend repeats it with the same id',
     faults: BACKENDS,
-    file: `${sdk}/model/transact.ts`,
-    find: 'if (hasRun(home, id)) return reject(ALREADY_RUN);',
-    put: 'void hasRun;',
+    file: `${sdk}/model/transacted-ids.ts`,
+    find: '.some(({ number }) => reader.row(TRANSACTED_TABLE, keyIn(number, id)) !== undefined);',
+    put: '.some(() => id === undefined);',
   },
   {
     name: 'changed-rows-overwritten',
@@ -159,6 +159,43 @@ const bugsBetweenGroups: readonly ListedBug[] = [
   },
 ];
 
+/** An operator deletes spaces while programs write to them from other spaces. */
+const DELETIONS: Scene = {
+  servers: 1, programs: 3, browsers: 0, sharing: 1, rights: 0, erasure: 1, files: 0, closing: 0,
+};
+
+const bugsWithDeletions: readonly ListedBug[] = [
+  {
+    name: 'deleted-space-written-from-elsewhere',
+    what: 'an update writes to another space that was deleted after the update was made',
+    file: `${server}/space/actor.ts`,
+    find: "isMadeBefore(this.#deleted, made, now)) return 'deleted';",
+    put: 'isMadeBefore(this.#deleted, made, now)) void made;',
+  },
+  {
+    name: 'deletion-unknown-without-commits',
+    what: 'an update writes to a deleted space if its author had no commit of that space',
+    file: `${server}/space/erasure.ts`,
+    find: 'at < deleted.at && isPast(deleted.at)',
+    put: 'at < 0',
+  },
+  {
+    name: 'deletion-unknown-with-commits',
+    what: 'an update writes to a deleted space whose old rows its author still had',
+    file: `${server}/space/erasure.ts`,
+    find: ': csn < deleted.csn;',
+    put: ': false;',
+  },
+  {
+    name: 'detail-sent-to-all',
+    what: 'all readers of a space get the detail of a rejection',
+    file: `${server}/space/private-details.ts`,
+    find: 'return entry.user === to.user ? entry : withoutDetails(entry);',
+    put: 'return entry;',
+  },
+];
+
 export const SEVERAL_SPACES_BUGS: readonly PlantedBug[] = [
   ...inScene(GIFTS, bugs), ...inScene(PARTITIONS, bugsBetweenGroups),
+  ...inScene(DELETIONS, bugsWithDeletions),
 ];
