@@ -29,7 +29,7 @@ const castWithReason = {
 const honestFileName = {
   meta: { type: 'problem', messages: { name: 'Name the file for its one idea, not "{{name}}".' } },
   create(context) {
-    const name = context.filename.replace(/^.*\//, '').replace(/\.tsx?$/, '');
+    const name = context.filename.replace(/^.*\//, '').replace(/\.[cm]?[jt]sx?$/, '');
     const junk = new Set(['utils', 'util', 'helpers', 'helper', 'common', 'types', 'manager', 'impl', 'misc']);
     return { Program: (node) => junk.has(name) && context.report({ node, messageId: 'name', data: { name } }) };
   },
@@ -42,12 +42,17 @@ const pureFolders = [
   'packages/server/src/{node,space,log,paxos,cluster,placement,front,time,transactions}/**/*.ts',
 ];
 const tests = ['**/*.test.ts', '**/*.test-d.ts', '**/testing/**', 'test/**'];
+/** These scripts are not linted. All others are. */
+const plainScripts = [
+  'scripts/{api,browsers,build,check,cluster,packages,prepare,run,setup,size,start,test,way-of-a-mutate}.mjs',
+  'scripts/browsers.d.mts',
+];
 
 export default tseslint.config(
-  { ignores: ['**/dist/**', '**/dist-app/**', '**/node_modules/**', '**/.tmp/**', 'test/released/*/**'] },
+  { ignores: ['**/dist/**', '**/dist-app/**', '**/node_modules/**', '**/.tmp/**', 'test/released/*/**', ...plainScripts] },
   ...tseslint.configs.recommended,
   {
-    files: ['**/*.{ts,tsx}'],
+    files: ['**/*.{ts,tsx,mts,js,mjs,cjs}'],
     plugins: { house },
     rules: {
       'house/honest-file-name': 'error',
@@ -89,7 +94,7 @@ export default tseslint.config(
       'no-restricted-imports': ['error', { patterns: ['node:*'] }],
     },
   },
-  { files: ['packages/server/src/cli/**', 'test/**/cli.ts', 'test/bench/**'], rules: { 'no-console': 'off' } },
+  { files: ['packages/server/src/cli/**', 'test/**/cli.ts', 'test/bench/**', 'scripts/**', 'packages/examples/*/*.mjs'], rules: { 'no-console': 'off' } },
   {
     files: tests,
     rules: {

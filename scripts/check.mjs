@@ -1,24 +1,29 @@
 // npm run check: everything that a change must pass before you share it. It takes a few minutes.
+// With --source, as in CI, it leaves out the steps that concern tests, and stops at the first failure.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { ensureInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 ensureInstalled(root);
+const isSourceOnly = process.argv.includes('--source');
+const OF_TESTS = true;
 const steps = [
+  ['lint', ['node_modules/eslint/bin/eslint.js', 'packages', 'test', 'scripts', '--max-warnings', '0']],
   ['types of the packages (pure folders without timers, DOM and Node types)', ['node_modules/typescript/bin/tsc', '-b']],
-  ['types of tests and tools', ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.test.json']],
-  ['types of the calendar', ['node_modules/typescript/bin/tsc', '-p', 'packages/examples/calendar', '--noEmit']],
-  ['lint', ['node_modules/eslint/bin/eslint.js', 'packages', 'test', '--max-warnings', '0']],
+  ['types of the calendar', ['node_modules/typescript/bin/tsc', '-p', 'packages/examples/calendar/tsconfig.source.json']],
   ['import boundaries', ['node_modules/dependency-cruiser/bin/dependency-cruise.mjs', 'packages', '--config', '.dependency-cruiser.cjs', '--output-type', 'err']],
-  ['unit tests and transcripts', ['node_modules/vitest/vitest.mjs', 'run', 'packages', 'test/house', '--reporter=dot']],
-  ['a short simulation', ['scripts/run.mjs', 'test/sim/cli.ts', '--seeds', '1..60']],
   ['bundle size', ['scripts/size.mjs']],
   ['public API is the committed one', ['scripts/api.mjs']],
   ['packages as they would be published', ['scripts/packages.mjs']],
+  ['types of tests and tools', ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.test.json'], OF_TESTS],
+  ['types of the tests of the calendar', ['node_modules/typescript/bin/tsc', '-p', 'packages/examples/calendar'], OF_TESTS],
+  ['unit tests and transcripts', ['node_modules/vitest/vitest.mjs', 'run', 'packages', 'test/house', '--reporter=dot'], OF_TESTS],
+  ['a short simulation', ['scripts/run.mjs', 'test/sim/cli.ts', '--seeds', '1..60'], OF_TESTS],
 ];
 const failed = [];
-for (const [name, args] of steps) {
+for (const [name, args, isOfTests] of steps) {
+  if (isSourceOnly && (isOfTests || failed.length > 0)) continue;
   const started = Date.now();
   const run = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
   const seconds = ((Date.now() - started) / 1000).toFixed(1);

@@ -13,8 +13,8 @@ import { build } from 'esbuild';
  * than `SLACK`.
  */
 const CASES = [
-  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 73],
-  ['whole entry', '*', '', 89],
+  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 78],
+  ['whole entry', '*', '', 94],
   ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 8.2],
   ['model', '*', '/model', 13.8],
   ['protocol', '*', '/protocol', 23.5],

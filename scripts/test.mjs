@@ -6,10 +6,12 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { build } from './build.mjs';
 import { ensureBrowsers } from './browsers.mjs';
+import { findNode24 } from './node-24.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 build();
 const missing = ensureBrowsers();
+if (findNode24() === undefined) missing.push('Node 24');
 if (missing.length > 0 && process.env.CI) {
   console.log(`*** No ${missing.join(', no ')}: where CI is set, the tests must run in every engine. ***`);
   console.log('0 passed, 1 failed');

@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-const SOURCES = 'deb-src http://deb.debian.org/debian bookworm main\n';
+const LIBRARY = 'golang-etcd-server-dev';
 
 /**
  * Builds the tool in the folder `scratch` if it is not there yet, and returns its path. Returns
@@ -43,9 +43,9 @@ function build(folder: string, tool: string): void {
 
 /** Returns the folder in which Debian installs the sources of Go packages. */
 function goLibrary(): string {
-  const files = run('dpkg', ['-L', 'golang-etcd-server-dev']).split('\n');
+  const files = run('dpkg', ['-L', LIBRARY]).split('\n');
   const found = files.find((file) => file.endsWith('/src/go.etcd.io'));
-  if (found === undefined) throw new Error('golang-etcd-server-dev holds no sources');
+  if (found === undefined) throw new Error(`${LIBRARY} holds no sources`);
   return dirname(found);
 }
 
@@ -58,7 +58,7 @@ function fetchSource(folder: string): string {
   const lists = join(folder, 'lists');
   mkdirSync(join(lists, 'partial'), { recursive: true });
   mkdirSync(join(folder, 'cache/archives/partial'), { recursive: true });
-  writeFileSync(list, SOURCES);
+  writeFileSync(list, sourcesOf(LIBRARY));
   const options = [
     `Dir::Etc::sourcelist=${list}`, 'Dir::Etc::sourceparts=-', `Dir::State::lists=${lists}`,
     `Dir::Cache=${join(folder, 'cache')}`,
@@ -72,6 +72,15 @@ function fetchSource(folder: string): string {
   const unpacked = readdirSync(folder).find((name) => /^etcd-\d/.test(name));
   if (unpacked === undefined) throw new Error('the archive has another shape');
   return join(folder, unpacked);
+}
+
+/** Lines for `sources.list`: the sources of the archives in which this machine finds the package. */
+function sourcesOf(name: string): string {
+  // A line is `name | version | address suite/component architecture Packages`.
+  const found = run('apt-cache', ['madison', name]).matchAll(/\| (\S+) (\S+)\/(\S+) \S+ Packages$/gm);
+  const lines = new Set([...found].map(([, address, suite, component]) => `deb-src ${address} ${suite} ${component}\n`));
+  if (lines.size === 0) throw new Error(`apt knows no archive with ${name}: run apt-get update`);
+  return [...lines].join('');
 }
 
 const run = (command: string, args: readonly string[]): string =>

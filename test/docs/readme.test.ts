@@ -7,7 +7,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
 import { createServer } from '@oxbow/server';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { findNode24 } from '../../scripts/node-24.mjs';
+import { freePorts } from '../bench/free-ports.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const run = promisify(execFile);
@@ -75,6 +77,39 @@ test('the first app in the README books a room, and the second one rejects a boo
     expect(warning).toContain('oxbow: token-invalid: ');
   } finally {
     rmSync(folder, { recursive: true, force: true });
+  }
+});
+
+const node24 = findNode24();
+
+// `npm test` says if this test is left out, and fails then in CI. The test needs the built packages.
+test.runIf(node24 !== undefined)('under Node 24, the commands of the README serve its first app, and book a room twice', async () => {
+  const node = node24 ?? '';
+  mkdirSync(join(root, '.tmp'), { recursive: true });
+  const folder = mkdtempSync(join(root, '.tmp', 'readme-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const [port] = await freePorts(1);
+  for (const { name, code } of files().slice(0, 2)) {
+    writeFileSync(join(folder, `${name}.js`), transformSync(code.replace('8787', String(port)), { loader: 'ts', format: 'esm' }).code);
+  }
+  const [, serve = ''] = /^npx oxbow (serve .*)$/m.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? [];
+  // The second server and the second client find what the first ones have stored.
+  for (const bookings of [1, 2]) {
+    const oxbow = [join(root, 'packages/server/bin/oxbow.js'), ...serve.split(' '), '--port', String(port)];
+    const server = spawn(node, oxbow, { cwd: folder });
+    const ended = once(server, 'close');
+    onTestFinished(() => void server.kill('SIGKILL'));
+    let complaints = '';
+    server.stderr.on('data', (text) => (complaints += text));
+    await Promise.race([once(server.stdout, 'data'), ended]);
+    expect(server.exitCode, complaints).toBeNull();
+    await expect.poll(() => fetch(`http://127.0.0.1:${port}/readyz`).then(({ ok }) => ok)).toBe(true);
+    const { stdout, stderr } = await run(node, ['main.js'], { cwd: folder });
+    expect(stdout.match(/title: 'Planning'/g)).toHaveLength(bookings);
+    expect(stdout).toContain("{ kind: 'applied' }");
+    server.kill();
+    expect(await ended).toEqual([0, null]);
+    expect(stderr + complaints, 'Node warns of nothing').not.toMatch(/\(node:\d+\)/);
   }
 });
 
