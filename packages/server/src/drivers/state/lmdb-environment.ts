@@ -39,6 +39,11 @@ const INCOMING = 'incoming';
 const RUNNING = 'running';
 /** The free space that a new state needs at least. This is more than its first commit takes. */
 const FIRST_BYTES = 64 * 1024;
+/**
+ * How many read transactions LMDB allows at a time. Its default is 126, and a node with partitions
+ * may have a snapshot for each of 256 groups. Each takes 64 bytes of the lock file.
+ */
+export const READERS_MAX = 1024;
 
 export interface OpenState {
   readonly database: Database;
@@ -123,7 +128,7 @@ export function openDatabase(path: string, options: { readonly noSync?: boolean 
   // `permissionsMode`.
   const settings = {
     path, encoding: 'string', keyEncoding: 'binary', overlappingSync: false,
-    eventTurnBatching: false, ...options,
+    eventTurnBatching: false, maxReaders: READERS_MAX, ...options,
     // With LMDB_RESTORE=safe in the environment, lmdb-js would open the state before the last one.
     safeRestore: false,
     permissionsMode: fileModeIn(path),

@@ -3,17 +3,25 @@
  * transaction, so that LMDB does not overwrite its pages. All these transactions must end before
  * the database is closed, so `Snapshots` keeps a list of them.
  */
-import { mustBeSound, type Database, type RecordCheck } from './lmdb-environment.js';
+import { mustBeSound, READERS_MAX, type Database, type RecordCheck } from './lmdb-environment.js';
 import { PageFile } from './lmdb-walk.js';
 import { Pace } from './pace.js';
 import { damaged } from './store-records.js';
-import { storeClosed } from './store-refusals.js';
+import { storeBusy, storeClosed } from './store-refusals.js';
 
 /**
  * The regular check for damage works for 2 ms, and then rests for this long. So it takes a
  * twentieth of one core.
  */
 const SCRUB_REST_MS = 40;
+
+/**
+ * Snapshots of different moments each need one of LMDB's readers. The store must never run out of
+ * them, because it could then not read what it needs for the next write. Clients cause the reads of
+ * spaces, so these get only half, and backups and transfers of the state still begin.
+ */
+const FOR_SPACES_MAX = READERS_MAX / 2;
+const FOR_FILES_MAX = READERS_MAX - 16;
 
 /** A snapshot that can be read until `release` is called, or until the database is closed. */
 export interface Pin {
@@ -35,31 +43,44 @@ export class Snapshots {
   readonly #path: string;
   readonly #check: RecordCheck;
   readonly #pins = new Set<() => void>();
+  /** How many pins each transaction has. Pins share one if nothing was written between them. */
+  readonly #readers = new Map<Pin['transaction'], number>();
 
   constructor(path: string, check = mustBeSound) {
     this.#path = path;
     this.#check = check;
   }
 
-  pin(database: Database): Pin {
+  /** Errors: `store-busy`. */
+  pin(database: Database, readersMax = FOR_SPACES_MAX): Pin {
+    if (this.#readers.size >= readersMax) throw storeBusy();
     const transaction = database.useReadTransaction();
+    this.#count(transaction, 1);
     // The reader calls this, or the database that is being closed. Only the first call has an
     // effect.
     const release = (): void => {
-      if (this.#pins.delete(release)) transaction.done();
+      if (!this.#pins.delete(release)) return;
+      this.#count(transaction, -1);
+      transaction.done();
     };
     this.#pins.add(release);
     const isPinned = (): boolean => this.#pins.has(release);
     return { transaction, release, guard: (reading) => whilst(isPinned, reading) };
   }
 
+  #count(transaction: Pin['transaction'], more: number): void {
+    const pins = (this.#readers.get(transaction) ?? 0) + more;
+    if (pins > 0) this.#readers.set(transaction, pins);
+    else this.#readers.delete(transaction);
+  }
+
   /**
    * Opens a snapshot as a file. Call this while the store writes nothing. Otherwise the file may
    * already be newer than the snapshot. The snapshot can also be read after the file was replaced.
-   * Errors: `store-damaged`.
+   * Errors: `store-damaged`, `store-busy`.
    */
   open(database: Database): Snapshot {
-    const { release } = this.pin(database);
+    const { release } = this.pin(database, FOR_FILES_MAX);
     try {
       const file = PageFile.open(this.#path);
       if (file === undefined) throw damaged('its file is gone');

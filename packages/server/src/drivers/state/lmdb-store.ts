@@ -234,7 +234,7 @@ class LmdbStore implements ReadableStore {
           if (error instanceof SpaceTooLarge) return done(undefined, error);
           // The record is undamaged, but this version of the program cannot read its format. Every
           // node has the same record, so another node could not repair it.
-          if (isOfUnknownForm(error) || isClosed(error)) return done(undefined, error);
+          if (isOfUnknownForm(error) || isPassing(error)) return done(undefined, error);
           const damage = damaged(`space '${space}' cannot be read`, error);
           this.#options.onDamaged?.(damage);
           done(undefined, damage);
@@ -672,8 +672,8 @@ function* endedWhen<T>(isOver: () => boolean, reading: Reading<T>): Reading<T> {
 const givenUp = (): OxbowError =>
   new OxbowError('snapshot-given-up', 'Another state is taking the place of this one. Try again later.');
 
-const isClosed = (error: unknown): error is OxbowError =>
-  error instanceof OxbowError && error.code === 'store-closed';
+const isPassing = (error: unknown): error is OxbowError =>
+  error instanceof OxbowError && (error.code === 'store-closed' || error.code === 'store-busy');
 
 function writeError(path: string, cause: unknown): OxbowError {
   if (cause instanceof OxbowError) return cause;

@@ -25,5 +25,8 @@ export function mustBeNewer(slot: number, appliedSlot: number): void {
   );
 }
 
+export const storeBusy = (): OxbowError =>
+  new OxbowError('store-busy', 'The state store is read by too many at the same time. Try again later.');
+
 export const storeClosed = (): OxbowError =>
   new OxbowError('store-closed', 'The state store was closed before.');
