@@ -991,8 +991,12 @@ export const errors: readonly CodeGroup[] = [
         'Give the machine less other work, or more cores.',
       ],
       'versions-differ': [
-        'The nodes run different versions. This is normal during a rolling update.',
+        'The nodes run different builds. This is normal during a rolling update.',
         'Finish the update.',
+      ],
+      'together-ignored': [
+        '`--together` has no effect: the partitions were made without it or with other spaces, or `--partitions` is missing.',
+        'Leave the flag out. To keep other spaces together, restore a backup into a new cluster that has the flag from the start.',
       ],
       'disk-slow': [
         'The disk of the data directory is slow, and every commit waits for it.',

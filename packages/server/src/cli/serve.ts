@@ -68,6 +68,9 @@ async function oneProcess(flags: ServeFlags): Promise<OxbowServer> {
   const options = optionsOf(flags);
   const cluster = clusterOf(flags);
   const logger = createLogger({ level: flags.logLevel });
+  if (flags.together !== undefined && cluster?.partitions === undefined) {
+    logger.log('warn', 'together-ignored', { message: '--together has no effect without --partitions.' });
+  }
   surviveApp(flags.app, logger);
   return createServer({
     ...options,

@@ -17,6 +17,21 @@ test('a cluster that has spaces is divided into partitions while a client writes
   expect(GROUPS.filter((group) => cluster.spacesIn('a', group).length > 0).length).toBeGreaterThan(4);
 });
 
+test('a node that is started with another --together after the division says that this has no effect', () => {
+  const { cluster, writer } = beginDivision();
+  checkDivided(cluster, writer);
+  for (const [name, together] of [['a', ['rooms']], ['b', []], ['c', ['home/*']]] as const) {
+    cluster.kill(name);
+    cluster.together = together;
+    cluster.start(name);
+    cluster.pass(3_000);
+  }
+  expect(cluster.logged.filter((line) => line.includes('together'))).toEqual([expect.stringContaining(' c together-ignored')]);
+  expect(NODES.map((name) => cluster.statusOf(name)?.togetherIgnored)).toEqual([
+    undefined, undefined, expect.stringContaining("--together 'home/*' has no effect, because the partitions were made with --together 'rooms'"),
+  ]);
+});
+
 test('a space that moves into its partition does not wait for an election timeout', () => {
   const { cluster, writer } = beginDivision(['home/1']);
   const status = (): ReturnType<typeof cluster.statusOf> => cluster.statusOf('a');

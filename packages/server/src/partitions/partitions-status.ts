@@ -41,6 +41,8 @@ export interface PartitionsStatus {
   readonly moves: MovesStatus | undefined;
   /** The group with the worst problem. Undefined: this node has no groups. */
   readonly worst: GroupStatus | undefined;
+  /** Says why this node's `--together` has no effect. Undefined: it has, or it was not given. */
+  readonly togetherIgnored?: string | undefined;
 }
 
 export interface GroupStatus {
@@ -104,6 +106,21 @@ export function partitionsStatus(
     lagSlots: all.reduce((sum, { lagSlots }) => sum + lagSlots, 0),
     worst: all.filter(({ group }) => voting.has(group)).sort(byTrouble)[0] ?? all[0],
   };
+}
+
+/**
+ * See `PartitionsStatus.togetherIgnored`. Spaces never move between partitions, so the first map
+ * fixes which of them stay together. A node without the flag just follows the map.
+ */
+export function togetherIgnored(
+  given: readonly string[], fixed: readonly string[],
+): string | undefined {
+  const text = (patterns: readonly string[]): string =>
+    [...new Set(patterns)].sort().map((pattern) => `'${pattern}'`).join(' ');
+  if (given.length === 0 || text(given) === text(fixed)) return undefined;
+  const then = fixed.length === 0 ? 'without it' : `with --together ${text(fixed)}`;
+  return `--together ${text(given)} has no effect, because the partitions were made ${then}. ` +
+    'Leave the flag out, or restore a backup into a new cluster that has it from the start.';
 }
 
 const GROUPS_NAMED_MAX = 10;

@@ -37,7 +37,7 @@ import { ClusterData } from './cluster-data.js';
 import { Division, type MovingSpaces } from './division.js';
 import { EarlyLinks } from './early-links.js';
 import { PartitionedNode, type PartitionedNodeParts } from './partitioned-node.js';
-import { partitionsStatus, type PartitionsStatus } from './partitions-status.js';
+import { partitionsStatus, togetherIgnored, type PartitionsStatus } from './partitions-status.js';
 import { Placing, type PlacingView } from './placing.js';
 import type { GroupLinks } from './share-links.js';
 
@@ -323,7 +323,7 @@ export class Partitions implements GroupLinks {
 
   status(): PartitionsStatus {
     const { map } = this.#rows;
-    return partitionsStatus({
+    const status = partitionsStatus({
       node: this.#parts.node,
       count: map?.partitions ?? 0,
       isDivided: this.isDivided,
@@ -333,6 +333,12 @@ export class Partitions implements GroupLinks {
       disputed: this.#node.disputed,
       moves: this.#placing.status(),
     });
+    return { ...status, togetherIgnored: this.#togetherIgnored() };
+  }
+
+  #togetherIgnored(): string | undefined {
+    const { map } = this.#rows;
+    return map && togetherIgnored(this.#parts.together, map.together);
   }
 
   /** See `Arrange`. */
@@ -438,6 +444,8 @@ export class Partitions implements GroupLinks {
       this.#division.start();
       this.#placing.start();
       this.#parts.purging?.begin();
+      const message = this.#togetherIgnored();
+      if (message !== undefined) this.#parts.logger.log('warn', 'together-ignored', { message });
       return this.#parts.logger.log('info', 'partitions-started', { partitions: this.#rows.map?.partitions });
     }
     this.#zero?.moving.hasSpaces((hasSpaces = false) => (this.#isInUse ||= hasSpaces));

@@ -123,6 +123,9 @@ function partitionsOf({ partitions }: ClusterStatus): Finding[] {
       `voters and run with --partitions. Missing: ${awaited.join(', ')}.`;
     findings.push({ level: 'warning', code: 'waiting-for-nodes', message });
   }
+  if (partitions.togetherIgnored !== undefined) {
+    findings.push({ level: 'warning', code: 'together-ignored', message: partitions.togetherIgnored });
+  }
   if (lacking > 0) {
     const message = `This node waits for the state of ${lacking} of ${here} partitions. Other nodes send it.`;
     findings.push({ level: 'warning', code: 'node-behind', message });

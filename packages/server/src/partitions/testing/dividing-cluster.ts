@@ -48,6 +48,8 @@ interface Run {
 export class DividingCluster extends VirtualCluster {
   /** Where all nodes stand. */
   labels: NodeLabels | undefined;
+  /** The flag `--together` of the nodes that start next. */
+  together: readonly string[] = ['rooms'];
   /** How long nodes need to write copies of spaces, if it is not 5 ms. */
   readonly copyMs = new Map<string, number>();
   /** The events that the nodes have logged, as `node event`. */
@@ -187,7 +189,7 @@ export class DividingCluster extends VirtualCluster {
     const segments = new SegmentLog(machine.segments);
     const share = isPartitioned ? new LogShare({ wal: segments, groupOf: groupOfRecord }) : undefined;
     const partitions = share && new Partitions({
-      ...server, node: name, list, share, links: own, together: ['rooms'], partitions: PARTITIONS,
+      ...server, node: name, list, share, links: own, together: this.together, partitions: PARTITIONS,
       states: {
         store: storeOf,
         drop: (group, done) => later(() => {
