@@ -7,8 +7,11 @@ import { isAnswer, type Answer } from './answer.js';
 import { nodeUrl } from './node-url.js';
 
 export interface NodeFlags extends ProofFlags {
-  readonly server: string;
+  readonly url: string;
 }
+
+/** The flag of all commands that ask a running node. Both names give `NodeFlags.url`. */
+export const URL_FLAG = '--server, --url <url>';
 
 export interface Question {
   readonly path: string;
@@ -68,7 +71,7 @@ async function jsonIn(body: AsyncIterable<Uint8Array>): Promise<unknown> {
  * prepare a backup.
  */
 function reach(flags: NodeFlags, { path, method = 'GET', waitMs }: Question): Promise<NodeAnswer> {
-  const url = `${nodeUrl(flags.server).replace(/\/(sync\/?)?$/, '')}${path}`;
+  const url = `${nodeUrl(flags.url).replace(/\/(sync\/?)?$/, '')}${path}`;
   const headers = { authorization: `Bearer ${adminToken(flags)}` };
   const signal = waitMs === Infinity ? undefined : AbortSignal.timeout(waitMs ?? ANSWER_MS);
   const { request } = url.startsWith('https:') ? https : http;

@@ -6,7 +6,8 @@ import {
   backupName, saveBackup, verifyBackup, type BackupReport, type SavedBackup,
 } from '../drivers/backup/backup-file.js';
 import type { ProofFlags } from './admin-token.js';
-import { readNode } from './ask-node.js';
+import { readNode, URL_FLAG } from './ask-node.js';
+import { complain, say } from './terminal.js';
 
 interface BackupFlags {
   readonly to: string;
@@ -29,14 +30,14 @@ export function backupCommand(): Command {
     .description('Writes all state into one file, checked by reading it back: of a running server (--url) or a stopped one (--data).')
     .option('--to <path>', 'file to write (its name has an ending), or a folder to make one in; nothing is overwritten')
     .option('--data <folder>', 'data directory of a server that is stopped')
-    .option('--url <url>', 'a running server: http://127.0.0.1:8787')
+    .option(URL_FLAG, 'a running server: http://127.0.0.1:8787')
     .option('--admin-token-file <file>', 'the token of its operators, for --url')
     .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token')
     .action((flags: BackupFlags) => backup(flags))
     .addCommand(new Command('verify')
       .description('Reads a backup to its end and checks all of it.')
       .argument('<file>', 'the backup')
-      .action(async (file: string) => console.log(sentence(await verifyBackup(file)))));
+      .action(async (file: string) => say(sentence(await verifyBackup(file)))));
 }
 
 export function restoreCommand(): Command {
@@ -46,7 +47,7 @@ export function restoreCommand(): Command {
     .requiredOption('--data <folder>', 'a data directory without state; created if missing')
     .action(async (flags: RestoreFlags) => {
       const report = await restoreData(flags.from, flags.data);
-      console.log(`${sentence(report)}\nRestored into '${flags.data}'. Start one node on it; others join with empty directories.`);
+      say(`${sentence(report)}\nRestored into '${flags.data}'. Start one node on it; others join with empty directories.`);
     });
 }
 
@@ -56,11 +57,11 @@ async function backup(flags: BackupFlags): Promise<void> {
   if (flags.data !== undefined && flags.url === undefined) {
     const saved = await backupData(flags.data, flags.to, takenAt);
     tell(saved);
-    for (const name of saved.lost) console.error(`missing: ${name}`);
+    for (const name of saved.lost) complain(`missing: ${name}`);
     if (saved.report.caution === undefined) return;
     if (saved.partitionsElsewhere > 0) {
-      console.error('Start the nodes of the cluster, and make another backup with --url. It has all partitions.');
-    } else console.error('If the server still starts on these data, start it, stop it, and make another backup, which has all.');
+      complain('Start the nodes of the cluster, and make another backup with --url. It has all partitions.');
+    } else complain('If the server still starts on these data, start it, stop it, and make another backup, which has all.');
   } else if (flags.url !== undefined && flags.data === undefined) {
     const bytes = await fetchBackup(flags.url, flags);
     tell(await saveBackup(bytes, flags.to, backupName(takenAt)));
@@ -70,14 +71,14 @@ async function backup(flags: BackupFlags): Promise<void> {
 }
 
 function tell({ path, report }: SavedBackup): void {
-  console.log(`${sentence(report)}\n${path}`);
+  say(`${sentence(report)}\n${path}`);
   if (report.caution !== undefined) process.exitCode = EXIT_CAREFUL;
 }
 
 /** Errors: `backup-failed`, and those of the server, such as `backup-incomplete`. */
 async function fetchBackup(url: string, proof: ProofFlags): Promise<AsyncIterable<Uint8Array>> {
   try {
-    return await readNode({ server: url, ...proof }, { path: '/cluster/backup', waitMs: Infinity });
+    return await readNode({ ...proof, url }, { path: '/cluster/backup', waitMs: Infinity });
   } catch (cause) {
     // No node has answered. Released programs know only one code for that.
     const isAway = cause instanceof OxbowError && ['node-unreachable', 'not-found'].includes(cause.code);

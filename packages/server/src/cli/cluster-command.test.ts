@@ -31,6 +31,25 @@ test('`oxbow cluster status` prints the state of the cluster, and with --json th
   expect(JSON.parse(json.out)).toMatchObject({ node: 'a', isLeading: true, voters: 1 });
 });
 
+test('`--version`, `status` and `doctor` show the same build', async () => {
+  const build = (await runCommand(['--version'])).out.trim();
+  expect(build).toMatch(/^\d+\.\d+\.\d+\+[0-9a-f]{8}$/);
+  for (const command of ['status', 'doctor']) expect((await runCommand(['cluster', command, ...door])).out).toContain(build);
+});
+
+test.each(['--server', '--url'])('all commands that ask a running node take its address as %s', async (flag) => {
+  const commands = [['cluster', 'status'], ['space', 'list'], ['backup', '--to', join(folder, `backup${flag}`)]];
+  for (const command of commands) {
+    expect(await runCommand([...command, flag, ...door.slice(1)])).toMatchObject({ code: 0, err: '' });
+  }
+});
+
+test('`oxbow serve --help` begins with the flags that every server needs, and ends with those for clusters', async () => {
+  const flags = (await runCommand(['serve', '--help'])).out.match(/(?<=^ {2})--[a-z-]+/gm) ?? [];
+  expect(flags.slice(0, 5)).toEqual(['--app', '--data', '--port', '--host', '--dev-auth']);
+  expect(flags.indexOf('--cluster')).toBeGreaterThan(flags.indexOf('--processes'));
+});
+
 test('`oxbow cluster doctor` exits with 0 if it finds only warnings', async () => {
   const { code, out } = await runCommand(['cluster', 'doctor', ...door]);
   expect(out).toMatch(/^warning +The group is one node.*\(no-tolerance\)$/m);

@@ -12,8 +12,9 @@ import { groupsText, type PartitionsStatus } from '../partitions/partitions-stat
 import type { MovesStatus } from '../placement/moves.js';
 import { adminToken } from './admin-token.js';
 import type { Answer } from './answer.js';
-import { askNode, type NodeFlags } from './ask-node.js';
+import { askNode, URL_FLAG, type NodeFlags } from './ask-node.js';
 import { table } from './table.js';
+import { say } from './terminal.js';
 
 interface AdminFlags extends NodeFlags {
   readonly json?: boolean;
@@ -43,7 +44,7 @@ export function clusterCommand(): Command {
   command.addCommand(new Command('token')
     .description('Prints the admin token that belongs to a cluster\'s secret, for the page at /cluster.')
     .requiredOption('--cluster-secret-file <file>', 'the same file as of serve')
-    .action((flags: AdminFlags) => console.log(adminToken(flags))));
+    .action((flags: AdminFlags) => say(adminToken(flags))));
   return command;
 }
 
@@ -58,20 +59,20 @@ function moving(name: string, description: string): Command {
 function admin(name: string, description: string): Command {
   return new Command(name)
     .description(description)
-    .option('--server <url>', 'any node, by its own port: proxies pass on /sync alone', 'http://127.0.0.1:8787')
+    .option(URL_FLAG, 'any node, by its own port: proxies pass on /sync alone', 'http://127.0.0.1:8787')
     .option('--cluster-secret-file <file>', 'the cluster\'s secret')
     .option('--admin-token-file <file>', 'the token of --admin-token-file of serve');
 }
 
 async function status(flags: AdminFlags): Promise<void> {
   const seen = await askNode<ClusterStatus>(flags, { path: '/cluster/status' });
-  console.log(flags.json === true ? JSON.stringify(seen, undefined, 2) : statusText(seen));
+  say(flags.json === true ? JSON.stringify(seen, undefined, 2) : statusText(seen));
 }
 
 async function doctor(flags: AdminFlags): Promise<void> {
   const { status: seen, findings } = await askNode<Diagnosis>(flags, { path: '/cluster/doctor' });
-  if (flags.json === true) console.log(JSON.stringify({ status: seen, findings }, undefined, 2));
-  else for (const finding of findings) console.log(findingText(finding));
+  if (flags.json === true) say(JSON.stringify({ status: seen, findings }, undefined, 2));
+  else say([`'${seen.node}' runs Oxbow ${seen.version}.`, ...findings.map(findingText)].join('\n'));
   if (findings.some(({ level }) => level === 'error')) process.exitCode = 1;
 }
 
@@ -85,7 +86,7 @@ async function order(word: string, node: string, flags: AdminFlags): Promise<voi
     ? { path: `/cluster/preview?order=${word}&name=${name}` }
     : { path: `/cluster/${word}?name=${name}`, method: 'POST' });
   if (code !== 'done') throw new OxbowError(code, message);
-  console.log(message);
+  say(message);
 }
 
 export function statusText(seen: ClusterStatus): string {
@@ -99,11 +100,11 @@ export function statusText(seen: ClusterStatus): string {
       `the group survives ${survives} more failing.`;
   const moves = seen.partitions?.moves;
   const rows = seen.nodes.map((one) =>
-    [...rowOf(one), ...(moves === undefined ? [] : shareOf(one, moves))]);
+    [...rowOf(one), ...(moves === undefined ? [] : shareOf(one, moves)), one.version ?? '-']);
   const text = [head, ...(cluster === undefined ? [] : [group])];
   if (seen.partitions !== undefined) text.push(partitionsText(seen.partitions));
   if (seen.time !== undefined) text.push(timeText(seen.time));
-  text.push('', table(moves === undefined ? HEADS : [...HEADS, 'partitions', 'leads'], rows));
+  text.push('', table([...HEADS, ...(moves === undefined ? [] : ['partitions', 'leads']), 'version'], rows));
   for (const found of [advice, disputed]) {
     if (found !== undefined) text.push('', `${found.code}: ${found.message}`);
   }

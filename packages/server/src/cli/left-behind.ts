@@ -7,8 +7,10 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { inspect } from 'node:util';
 import { isAppWork } from '../drivers/process/app-work.js';
 import type { Logger } from '../drivers/process/log.js';
+import { complain } from './terminal.js';
 
 const OURS = new URL('../..', import.meta.url).href;
 
@@ -26,7 +28,7 @@ export function surviveApp(app: string, logger: Logger): void {
       logger.log('error', 'callback-failed', { reason: error, message: CURE });
       return;
     }
-    console.error(error);
+    complain(inspect(error));
     process.exit(1);
   });
 }

@@ -10,6 +10,7 @@ import { backupCommand, restoreCommand } from './backup.js';
 import { clusterCommand } from './cluster.js';
 import { serve, type ServeFlags } from './serve.js';
 import { spaceCommand } from './space.js';
+import { complain, say } from './terminal.js';
 import { mintToken, type TokenFlags } from './token.js';
 
 export async function main(argv: readonly string[]): Promise<void> {
@@ -25,7 +26,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   } catch (error) {
     if (error instanceof CommanderError && isAnswered(error)) process.exitCode = error.exitCode;
     else {
-      console.error(explain(error));
+      complain(explain(error));
       process.exitCode = 1;
     }
   }
@@ -46,34 +47,38 @@ const isAnswered = ({ code }: CommanderError): boolean =>
   code === 'commander.help' || code === 'commander.helpDisplayed' || code === 'commander.version';
 
 function serveCommand(): Command {
-  return withClusterOptions(new Command('serve'))
+  const command = new Command('serve')
     .description('Serves an app: its log and state in one folder, clients over WebSocket at /sync.')
     .requiredOption('--app <file>', 'module that exports what defineApp returned')
     .requiredOption('--data <folder>', 'folder for log and state, on a local disk')
     .option('--port <number>', 'port to listen on; 0 takes any', '8787')
     .option('--host <address>', 'interface to listen on; 0.0.0.0 for all', '127.0.0.1')
+    .optionsGroup('Tokens (give one of the first four):')
+    .option('--dev-auth', 'take the token dev:ann for user ann: for development only')
     .option('--jwt-secret-file <file>', 'secret that signs tokens (HS256), at least 32 bytes')
     .option('--jwt-public-key <file>', 'PEM public key that tokens are signed for (RSA, EC, Ed25519)')
     .option('--jwks <file-or-url>', 'key set that tokens are signed for')
     .option('--issuer <text>', 'the `iss` that tokens must have')
     .option('--audience <text>', 'the `aud` that tokens must have')
-    .option('--dev-auth', 'take the token dev:ann for user ann: for development only')
+    .optionsGroup('In production:')
     .option('--origin <origins...>', 'web origins whose pages may connect (default: any; with --dev-auth those of this machine)')
     .option('--behind-proxy', 'the proxy in front adds the client\'s address to X-Forwarded-For')
+    .option('--admin-token-file <file>', 'opens /cluster (default: made of the cluster\'s secret)')
+    .addOption(new Option('--log-level <level>', 'least level that is logged')
+      .choices(['debug', 'info', 'warn', 'error', 'silent']).default('info'))
     .option('--audit-log <file>', 'append who connected, wrote and ordered what, as JSON lines')
-    .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file')
     .option('--space-quota <MB>', 'memory that the rows of one space may take (default: by the memory that Node has)')
     .option('--user-quota <updates>', 'updates that one user may write in an hour (default: any number)')
     .option('--user-quota-mb <MB>', 'the same in megabytes')
     .option('--history <time>', 'how long the past of all rows can be read, such as 30d (default: not at all)')
-    .option('--processes <count>', 'use this many cores of the machine: starts as many processes behind the port')
-    .addOption(new Option('--log-level <level>', 'least level that is logged')
-      .choices(['debug', 'info', 'warn', 'error', 'silent']).default('info'))
-    .action((flags: ServeFlags) => serve(flags));
+    .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file')
+    .option('--processes <count>', 'use this many cores of the machine: starts as many processes behind the port');
+  return withClusterOptions(command).action((flags: ServeFlags) => serve(flags));
 }
 
 function withClusterOptions(command: Command): Command {
   return command
+    .optionsGroup('In a cluster:')
     .option('--cluster <list>', 'all nodes of the group, the same on each: a=host:port,b=host:port,c=host:port')
     .option('--node <name>', 'which of them this one is')
     .option('--peer <host:port>', 'instead of --cluster: starts alone, others can be added while it serves')
@@ -88,15 +93,14 @@ function withClusterOptions(command: Command): Command {
     .option('--partitions', 'spread the spaces over all nodes, so that they share the work; give it on all nodes')
     .option('--together <spaces...>', 'with --partitions or --processes: spaces that one node shall lead together, as home/*')
     .option('--label <labels...>', 'where the node stands: machine=…, zone=…; copies are kept apart by these')
-    .option('--config <file>', 'the same as JSON: nodes, node, secretFile or tls, quorumReads, strictTime')
-    .option('--admin-token-file <file>', 'opens /cluster (default: made of the cluster\'s secret)');
+    .option('--config <file>', 'the same as JSON: nodes, node, secretFile or tls, quorumReads, strictTime');
 }
 
 function peersKeyCommand(): Command {
   return new Command('peers-key')
     .description('Adds a key to the file of --peers, or creates the file. Prints the public half.')
     .argument('<file>', 'the same file on all nodes, outside the data folder')
-    .action((file: string) => console.log(addPeersKey(file)));
+    .action((file: string) => say(addPeersKey(file)));
 }
 
 function tokenCommand(): Command {
@@ -109,7 +113,7 @@ function tokenCommand(): Command {
     .option('--expires <time>', 'how long it is valid', '1h')
     .option('--issuer <text>', 'its `iss`')
     .option('--audience <text>', 'its `aud`')
-    .action(async (flags: TokenFlags) => console.log(await mintToken(flags)));
+    .action(async (flags: TokenFlags) => say(await mintToken(flags)));
 }
 
 /** The text for a user at a terminal: the message, the code, and the underlying cause. */

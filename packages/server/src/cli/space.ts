@@ -14,11 +14,13 @@ import { withStoppedStore } from '../drivers/backup/backup-data.js';
 import {
   detailsOf, listSpaces, readSpace, rowLines, spaceUnknown, type SpaceDetails, type SpaceFigures,
 } from '../drivers/http/space-figures.js';
+import { printable } from '../drivers/process/printable.js';
 import type { ClusterStatus } from '../host/cluster/cluster-status.js';
 import { setAsideIn } from '../host/composition.js';
 import { eraseOffline } from '../host/lone-node.js';
-import { askNode, readNode, type NodeFlags } from './ask-node.js';
+import { askNode, readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
 import { table } from './table.js';
+import { complain, say } from './terminal.js';
 
 interface SpaceFlags {
   readonly data?: string;
@@ -64,7 +66,7 @@ export function spaceCommand(): Command {
 const part = (name: string, description: string): Command => new Command(name)
   .description(description)
   .option('--data <folder>', 'data directory of a server that is stopped')
-  .option('--url <url>', 'a running server, any node: http://127.0.0.1:8787')
+  .option(URL_FLAG, 'a running server, any node: http://127.0.0.1:8787')
   .option('--admin-token-file <file>', 'the token of its operators, for --url')
   .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token');
 
@@ -78,7 +80,7 @@ async function list(flags: SpaceFlags): Promise<void> {
     ? await withStoppedStore(place.data, async ({ picture }) => listSpaces(await picture()))
     : await figuresFrom(place.node);
   if (flags.json === true) await print(linesOf(spaces));
-  else console.log(table(HEADS, spaces.map(rowOf)));
+  else say(table(HEADS, spaces.map(rowOf)));
 }
 
 async function figuresFrom(node: NodeFlags): Promise<readonly SpaceFigures[]> {
@@ -92,7 +94,7 @@ async function figuresFrom(node: NodeFlags): Promise<readonly SpaceFigures[]> {
 
 async function show(space: SpaceId, flags: SpaceFlags): Promise<void> {
   const details = await detailsIn(placeOf(flags), space);
-  console.log(flags.json === true ? JSON.stringify(details, undefined, 2) : textOf(details));
+  say(flags.json === true ? JSON.stringify(details, undefined, 2) : textOf(details));
 }
 
 function detailsIn(place: Place, space: SpaceId): Promise<SpaceDetails> {
@@ -116,7 +118,7 @@ async function exportRows(space: SpaceId, flags: SpaceFlags): Promise<void> {
     await write(rowLines(stored), flags.to);
     if (isWhole) return;
     process.exitCode = EXIT_CAREFUL;
-    console.error('CAREFUL: the server on these data was killed, or failed. What it acknowledged last may be missing: ' +
+    complain('CAREFUL: the server on these data was killed, or failed. What it acknowledged last may be missing: ' +
       'start the server, and export again with --url.');
   });
 }
@@ -127,15 +129,15 @@ async function erase(order: SpaceOrder, flags: SpaceFlags): Promise<void> {
   await mustBeSure(order, details, flags);
   if ('node' in place) await eraseOnline(place.node, order);
   else {
-    console.error('Erasing: the state is written anew, and the log goes on in a new file.');
+    complain('Erasing: the state is written anew, and the log goes on in a new file.');
     await eraseOffline(place.data, order);
     for (const folder of setAsideIn(place.data)) {
       process.exitCode = EXIT_CAREFUL;
-      console.error(`CAREFUL: '${folder}' holds a damaged state or log from before. Delete it if nobody needs it.`);
+      complain(`CAREFUL: '${folder}' holds a damaged state or log from before. Delete it if nobody needs it.`);
     }
   }
   const done = order.kind === 'delete-space' ? 'is deleted' : 'has forgotten its history';
-  console.log(`'${order.name}' ${done}. ${OTHER_COPIES}`);
+  say(`'${order.name}' ${done}. ${OTHER_COPIES}`);
 }
 
 async function mustBeSure(
@@ -169,7 +171,7 @@ async function eraseOnline(node: NodeFlags, order: SpaceOrder): Promise<void> {
     : askNode(node, { path: `/cluster/erased?group=${group}&slot=${slot}` }));
   const told = new Set<string>();
   const tell = (text: string): void => {
-    if (!told.has(text)) console.error(text);
+    if (!told.has(text)) complain(text);
     told.add(text);
   };
   for (;;) {
@@ -204,7 +206,7 @@ const pathOf = (what: string, space: SpaceId): string =>
 function placeOf({ data, url, adminTokenFile, clusterSecretFile }: SpaceFlags): Place {
   if (data !== undefined && url === undefined) return { data };
   if (url !== undefined && data === undefined) {
-    return { node: { server: url, adminTokenFile, clusterSecretFile } };
+    return { node: { url, adminTokenFile, clusterSecretFile } };
   }
   throw invalid('give either --data (a stopped server) or --url (a running one)');
 }
@@ -213,7 +215,7 @@ type Lines = AsyncIterable<Uint8Array> | Iterable<string>;
 
 async function write(lines: Lines, to: string | undefined): Promise<void> {
   if (to === undefined) return print(lines);
-  await pipeline(Readable.from(lines), createWriteStream(to, { flags: 'wx', mode: 0o600 }));
+  await pipeline(Readable.from(textIn(lines)), createWriteStream(to, { flags: 'wx', mode: 0o600 }));
 }
 
 /**
@@ -222,10 +224,17 @@ async function write(lines: Lines, to: string | undefined): Promise<void> {
  */
 async function print(lines: Lines): Promise<void> {
   try {
-    await pipeline(Readable.from(lines), process.stdout, { end: false });
+    await pipeline(Readable.from(textIn(lines)), process.stdout, { end: false });
   } catch (error) {
     const isUnread = error instanceof Error && 'code' in error && error.code === 'EPIPE';
     if (!isUnread) throw error;
+  }
+}
+
+async function* textIn(lines: Lines): AsyncGenerator<string> {
+  const decoder = new TextDecoder();
+  for await (const part of lines) {
+    yield printable(typeof part === 'string' ? part : decoder.decode(part, { stream: true }));
   }
 }
 

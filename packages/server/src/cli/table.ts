@@ -2,13 +2,16 @@
  * Prints a table for a terminal. Each column is as wide as its widest cell, and numbers are aligned
  * to the right.
  */
+import { printable } from '../drivers/process/printable.js';
 
-export function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
+export function table(heads: readonly string[], cells: readonly (readonly string[])[]): string {
+  const rows = cells.map((row) => row.map((cell) => printable(cell).replaceAll('\n', '\\n')));
   const widths = heads.map((head, i) =>
     Math.max(head.length, ...rows.map((row) => row[i]?.length ?? 0)));
-  const isFigure = heads.map((_, i) => rows.every((row) => /^(-|-?[\d.]+)$/.test(row[i] ?? '-')));
-  const line = (cells: readonly string[]): string =>
-    cells.map((cell, i) => pad(cell, widths[i] ?? 0, isFigure[i] === true)).join('  ').trimEnd();
+  const isFigure = heads.map((_, i) =>
+    rows.every((row) => /^(-|-?\d+(\.\d+)?)$/.test(row[i] ?? '-')));
+  const line = (row: readonly string[]): string =>
+    row.map((cell, i) => pad(cell, widths[i] ?? 0, isFigure[i] === true)).join('  ').trimEnd();
   return [line(heads), ...rows.map(line)].join('\n');
 }
 

@@ -4,6 +4,7 @@
  */
 import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Order } from '../../cluster/order.js';
 import { systemClock } from '../../drivers/process/host-clock.js';
@@ -11,6 +12,7 @@ import { createLogger, logWritten, type Logger } from '../../drivers/process/log
 import { createNode, type NodeServer } from '../../host/create-server.js';
 import { surviveApp } from '../left-behind.js';
 import { loadApp } from '../load-app.js';
+import { complain } from '../terminal.js';
 import type { MetricsText, FromProcess, Task, ToProcess } from './messages.js';
 
 /** How often the process looks whether it can serve clients. */
@@ -134,7 +136,7 @@ async function fail(error: unknown): Promise<void> {
   const known = error instanceof OxbowError ? error : undefined;
   const message = error instanceof Error ? error.message : String(error);
   const cause = known?.cause instanceof Error ? ` Cause: ${known.cause.message}` : '';
-  if (known === undefined) console.error(error);
+  if (known === undefined) complain(inspect(error));
   const code = known?.code ?? 'internal-error';
   await new Promise<void>((sent) => tell({ kind: 'failed', code, message: message + cause }, sent));
   await end(1);

@@ -12,6 +12,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import { pino } from 'pino';
 import type { SpaceEntries } from '../../space/state-store.js';
 import type { Logger } from './log.js';
+import { printable } from './printable.js';
 
 export interface AuditLog {
   committed(batches: readonly SpaceEntries[]): void;
@@ -53,7 +54,7 @@ export function openAuditLog(path: string, logger: Logger): { audit: AuditLog; l
     isFailing = false;
   });
   const write = (event: string, at: number, fields: Readonly<Record<string, unknown>>): void => {
-    file.write(`${JSON.stringify({ time: new Date(at).toISOString(), event, ...fields })}\n`);
+    file.write(`${printable(JSON.stringify({ time: new Date(at).toISOString(), event, ...fields }))}\n`);
   };
   return {
     audit: {

@@ -5,6 +5,7 @@
 import { fstatSync } from 'node:fs';
 import { pino, type DestinationStream } from 'pino';
 import type { LogLevel } from '../../node/outputs.js';
+import { printable } from './printable.js';
 
 /** What the server writes its log to. `event` is a stable name, `fields` are its facts. */
 export interface Logger {
@@ -31,7 +32,8 @@ export function createLogger(options: LoggerOptions): Logger {
     formatters: { level: (label: string) => ({ level: label }) },
     redact: { paths, censor: '[secret]' },
   };
-  const sink = pino(settings, write === undefined ? standardOutput() : { write });
+  const output = write === undefined ? standardOutput() : { write };
+  const sink = pino(settings, { write: (line) => output.write(printable(line)) });
   return { log: (level, event, fields) => sink[level]({ event, ...described(fields) }) };
 }
 
