@@ -1,11 +1,44 @@
-/** Reads the version of this package. Other servers and operators see it. */
-import { readFileSync } from 'node:fs';
+/**
+ * Names this build, for operators and other servers: the version of the package, and a hash of the
+ * source, as in `0.3.0+1a2b3c4d`. Two builds from git may have the same version, and then only the
+ * hash shows that a cluster is half updated. A commit would not do, because an installed package
+ * does not know its commit.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
-function versionOf(): string {
-  const text = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
-  const value: unknown = JSON.parse(text);
+/** `packages`: the folders of the server's package and of the SDK's. */
+export function buildOf(packages: readonly [server: string, sdk: string]): string {
+  const value: unknown = JSON.parse(readFileSync(join(packages[0], 'package.json'), 'utf8'));
   const version = typeof value === 'object' && value !== null && 'version' in value && value.version;
-  return typeof version === 'string' ? version : 'unknown';
+  if (typeof version !== 'string') return 'unknown';
+  const sources = packages.map((folder) => join(folder, 'src'));
+  // Tools that make images smaller delete the source.
+  if (!sources.every((folder) => existsSync(folder))) return version;
+  const hash = createHash('sha256');
+  for (const file of sources.flatMap(publishedIn)) {
+    // Git on Windows changes the line ends.
+    hash.update(readFileSync(file, 'latin1').replaceAll('\r', ''), 'latin1');
+  }
+  return `${version}+${hash.digest('hex').slice(0, 8)}`;
 }
 
-export const SERVER_VERSION = versionOf();
+/** Leaves out the tests, so that a clone and its package are the same build. */
+function publishedIn(folder: string): readonly string[] {
+  const entries = readdirSync(folder, { withFileTypes: true })
+    .sort((one, other) => (one.name < other.name ? -1 : 1));
+  return entries.flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return entry.name === 'testing' ? [] : publishedIn(path);
+    return /(?<!\.test|\.test-d)\.tsx?$/.test(entry.name) ? [path] : [];
+  });
+}
+
+/** Read at the start, because an update replaces the files while the old server still runs. */
+export const SERVER_VERSION = buildOf([
+  fileURLToPath(new URL('../..', import.meta.url)),
+  dirname(createRequire(import.meta.url).resolve('@oxbow/sdk/package.json')),
+]);
