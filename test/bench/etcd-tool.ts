@@ -74,7 +74,7 @@ function fetchSource(folder: string): string {
   return join(folder, unpacked);
 }
 
-/** Lines for `sources.list`: the sources of the archives in which this machine finds the package. */
+/** Lines for `sources.list`: the archives in which this machine finds the package. */
 function sourcesOf(name: string): string {
   // A line is `name | version | address suite/component architecture Packages`.
   const found = run('apt-cache', ['madison', name]).matchAll(/\| (\S+) (\S+)\/(\S+) \S+ Packages$/gm);

@@ -82,7 +82,7 @@ test('the first app in the README books a room, and the second one rejects a boo
 
 const node24 = findNode24();
 
-// `npm test` says if this test is left out, and fails then in CI. The test needs the built packages.
+// `npm test` says if this test is left out, and fails then in CI. It needs the built packages.
 test.runIf(node24 !== undefined)('under Node 24, the commands of the README serve its first app, and book a room twice', async () => {
   const node = node24 ?? '';
   mkdirSync(join(root, '.tmp'), { recursive: true });

@@ -2,7 +2,7 @@
  * The second app with which released builds have written data. It has a mutation over several
  * spaces, which build a0870e5 does not know. Never change it, because that data must still fit.
  */
-import { defineApp, mutation, reject, table, unchecked, type WriteTx } from '@oxbow/sdk';
+import { defineApp, mutation, reject, table, unchecked, type Tx } from '@oxbow/sdk';
 
 export interface Account {
   readonly id: 'money';
@@ -13,7 +13,7 @@ export interface Account {
 
 const tables = { account: table<Account>()({ key: 'id' }) };
 
-export function credit(tx: Pick<WriteTx<typeof tables>, 'account'>, euros: number, note: string): void {
+export function credit(tx: Pick<Tx<typeof tables>, 'account'>, euros: number, note: string): void {
   const before = tx.account.get('money') ?? { euros: 0, notes: [] };
   tx.account.put({ id: 'money', euros: before.euros + euros, notes: [...before.notes, note] });
 }

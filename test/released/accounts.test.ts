@@ -1,6 +1,6 @@
 /**
- * Today's code opens what released builds have stored of updates over several spaces, of `transact`,
- * of the past and of peers, on one server. Their clients and servers work with today's.
+ * Today's code opens what released builds have stored of updates over several spaces, of
+ * `transact`, of the past and of peers, on one server. Their programs work with today's.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

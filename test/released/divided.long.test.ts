@@ -15,7 +15,7 @@ import type { StateExport } from '../../packages/server/src/space/transfer/state
 import type { app } from './app.js';
 import { Author } from './author.js';
 import { unpackFolder } from './packed-folder.js';
-import { startCluster, statusOf, type Servers } from './servers.js';
+import { startCluster, statusOf } from './servers.js';
 
 const WAIT = { timeout: 60_000, interval: 100 };
 const SPACES = ['team', ...Array.from({ length: 8 }, (_, i) => `home/${i}`)];

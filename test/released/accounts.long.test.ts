@@ -1,0 +1,99 @@
+/**
+ * Today's servers go on with the data of released builds that had partitions: with transactions
+ * that are not settled, in the middle of a division, and with `--processes`.
+ */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { Nodes } from '../cluster/nodes.js';
+import { Served } from '../cluster/served.js';
+import { buildsWithAccounts, Scene, settled, WAIT } from './accounts-scene.js';
+import { ACCOUNTS_SERVER, bundledAccounts, heldSpaces, HISTORY_DAYS } from './accounts-servers.js';
+import { unpackFolder } from './packed-folder.js';
+import {
+  balancesAfter, balancesAt, commit, COMMITTED, DECIDED, EARNED, fill, grant, make, round, UNDECIDED, WAITING,
+} from './payments.js';
+import { startCluster, statusOf } from './servers.js';
+
+/** What `oxbow cluster doctor` prints about the first node, whatever its exit code is. */
+const doctor = (nodes: Nodes): Promise<string> => new Promise((resolve) => execFile(process.execPath, [
+  'packages/server/bin/oxbow.js', 'cluster', 'doctor', '--url', nodes.url(0), '--cluster-secret-file', nodes.secretFile,
+], (_, out, err) => resolve(out + err)));
+
+describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
+  test('of two prepared transactions, the decided one is completed and the other one is dropped', async () => {
+    const scene = new Scene(build).soonAfter();
+    const folder = scene.unpack('partitions.gz');
+    expect(await heldSpaces(join(folder, 'a'))).toEqual([DECIDED.to, UNDECIDED.to]);
+    const { urls } = await scene.running(startCluster(folder, true, undefined, ACCOUNTS_SERVER));
+    const bank = await scene.client(urls);
+    expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, DECIDED]));
+    expect(await grant(bank)).toBe('repeated');
+
+    const author = await scene.client(urls, { store: join(folder, 'replica') });
+    await settled(author);
+    await commit(await scene.client(urls, { isReleased: true }), round('later'));
+    expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, DECIDED, UNDECIDED, ...round('later')]));
+    expect(await balancesAt(bank, scene.times.earnedAt.partitions)).toEqual(balancesAfter(EARNED));
+  }, 180_000);
+
+  test('a division that is half done comes to its end, while a client of that build writes', async () => {
+    const scene = new Scene(build).soonAfter();
+    const servers = await scene.running(startCluster(scene.unpack('dividing.gz'), true, undefined, ACCOUNTS_SERVER));
+    await commit(await scene.client(servers.urls, { isReleased: true }), round('later'));
+    await expect.poll(async () => (await statusOf(servers)).partitions, WAIT).toMatchObject({ undivided: 0, isDivided: true });
+    const bank = await scene.client(servers.urls);
+    expect(await grant(bank)).toBe('repeated');
+    expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...round('dividing'), ...round('later')]));
+    // The past of a space begins again when it moves. That build has moved the first account.
+    await expect(balancesAt(bank, scene.times.earnedAt.dividing)).rejects.toMatchObject({ code: 'history-missing' });
+    const notes = await bank.read(['account/0'], (tx) => tx.in('account/0').account.get('money')?.notes, { at: scene.times.writtenAt });
+    expect(notes).toEqual(['earned', 'paid-0', 'paid-11', 'dividing-0', 'dividing-11']);
+  }, 180_000);
+
+  test('a server with two processes starts with its rows and its past, and goes on', async () => {
+    const scene = new Scene(build);
+    const served = await Served.prepare(bundledAccounts);
+    scene.atEnd(() => served.end());
+    unpackFolder(scene.stored('processes.gz'), served.data);
+    served.start('--processes', '2', '--history', `${HISTORY_DAYS}d`);
+    const bank = await scene.client([served.url]);
+    await commit(bank, round('later'));
+    expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...round('later')]));
+    expect(await balancesAt(bank, scene.times.earnedAt.processes)).toEqual(balancesAfter(EARNED));
+    expect(await served.stop()).toBe(0);
+  }, 180_000);
+
+  test('a cluster is updated node by node, while old and new clients write to several partitions', async () => {
+    const scene = new Scene(build);
+    const nodes = await Nodes.start({
+      folder: scene.folder, ...scene.releasedProgram(), flags: ['--partitions', '--history', '1d'],
+    });
+    scene.atEnd(() => nodes.stop());
+    const today = { command: 'packages/server/bin/oxbow.js', app: await bundledAccounts(scene.folder) };
+    const [old, fresh] = [await scene.client(nodes.urls, { isReleased: true }), await scene.client(nodes.urls)];
+    const earnedAt = await fill(old);
+    const done = [...COMMITTED];
+    for (const node of nodes.numbers) {
+      await nodes.signal(node, 'SIGTERM');
+      nodes.spawn(node, today);
+      await nodes.ready();
+      await commit(old, round(`old-${node}`));
+      const findings = await doctor(nodes);
+      if (node < 2) expect(findings).toMatch(/Versions differ: a \d+\.\d+\.\d+\+\w+, .*c 0\.1\.0\./);
+      else expect(findings).toMatch(/^'a' runs Oxbow (?![^]*versions-differ)/);
+      // The new client is connected to each kind of node in turn, and sends all updates at once.
+      const passing = await scene.client([nodes.url((node + 1) % 3)], { offline: true });
+      for (const payment of WAITING) await make(passing, payment);
+      await settled(passing);
+      await passing.close();
+      await commit(fresh, round(`new-${node}`));
+      done.push(...round(`old-${node}`), ...WAITING, ...round(`new-${node}`));
+      expect(await grant(fresh)).toBe('repeated');
+    }
+    for (const bank of [old, fresh]) {
+      expect(await balancesAt(bank)).toEqual(balancesAfter(done));
+      expect(await balancesAt(bank, earnedAt)).toEqual(balancesAfter(EARNED));
+    }
+  }, 300_000);
+});
