@@ -1,9 +1,9 @@
 /** What a replica does when another one lies to it. Mallory is a member, with a key of her own. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
-  decodeMessage, decodePeerMessage, decodeUpdate, encodeMessage, encodePeerMessage, encodeUpdate,
-  isPeerFrame, isSignedUpdate, limits, spaceTag, type Message, type SignedUpdates as UpdatesMessage,
-  type Update,
+  checksum, decodeMessage, decodePeerMessage, decodeUpdate, encodeMessage, encodePeerMessage,
+  encodeUpdate, isPeerFrame, isSignedUpdate, limits, spaceTag, type Message,
+  type SignedUpdates as UpdatesMessage, type Update,
 } from '../../packages/sdk/src/protocol/index.js';
 import { SignedUpdates } from '../../packages/sdk/src/peers/space/signed-updates.js';
 import { spaceOf } from '../../packages/server/src/node/testing/test-server.js';
@@ -32,6 +32,35 @@ const signedAnew = (liar: Member, change: (update: Update) => Update) => resigni
   updates: message.updates.map((one) =>
     (isSignedUpdate(one) ? liar.resigned(one, change(decodeUpdate(one.text))) : one)),
 }));
+
+/**
+ * Two updates in place of this one, whose texts have the same checksum. One adds 100, the other
+ * 200. Of four free chars, two give the first half of the checksum a fixed value. The other two are
+ * drawn until the second halves meet.
+ */
+function twinsOf(update: Update): readonly Update[] {
+  const turned = (a: number): number => (a << 15) | (a >>> 17);
+  const mixed = (a: number, pair: number): number => Math.imul(turned(a) ^ pair, 0x01000193);
+  const charsOf = (pair: number): string => String.fromCharCode(pair & 0xffff, pair >>> 16);
+  const sides = [100, 200].map((by) => {
+    const withNote = (note: string): Update => ({ ...update, args: { id: 'c', by, note } });
+    const odd = '-'.repeat(encodeUpdate(withNote('§')).indexOf('§') % 2);
+    const [head = '', tail = ''] = encodeUpdate(withNote(`${odd}§`)).split('§');
+    let a = 0x9e3779b9;
+    for (let i = 0; i < head.length; i += 2) a = mixed(a, head.charCodeAt(i) | (head.charCodeAt(i + 1) << 16));
+    return { a, head, tail, of: (free: string) => withNote(odd + free), seen: new Map<string, string>() };
+  });
+  for (let draw = 1; ; draw++) {
+    const pair = Math.imul(draw, 0x9e3779b1);
+    for (const side of sides) {
+      const free = charsOf(pair) + charsOf(turned(mixed(side.a, pair)));
+      if (JSON.stringify(free) !== `"${free}"`) continue;
+      const sum = checksum(side.head + free + side.tail);
+      side.seen.set(sum, free);
+      if (sides.every(({ seen }) => seen.has(sum))) return sides.map(({ of, seen }) => of(seen.get(sum) ?? ''));
+    }
+  }
+}
 
 function two(): { readonly world: World; readonly ann: Member; readonly mallory: Member } {
   const world = new World();
@@ -139,6 +168,37 @@ describe('a peer that lies', () => {
     expect(ann.total('committed')).toBe(bob.total('committed'));
     for (const user of ['ann', 'bob']) expect(world.commits.filter((by) => by === user)).toHaveLength(1);
     expect([ann, bob].map((member) => member.open('team').pending())).toEqual([[], []]);
+  });
+
+  it('cannot divide others by two updates with the same checksum', () => {
+    const world = new World();
+    const [ann, bob, mallory] = [world.member('ann'), world.member('bob'), world.member('mallory')];
+    for (let i = 0; i < 13; i++) mallory.add(1);
+    let twins: readonly Update[] | undefined;
+    for (const [i, honest] of [ann, bob].entries()) {
+      const change = signedAnew(mallory, (update) =>
+        (update.id.seq === 6 ? (twins ??= twinsOf(update))[i] ?? update : update));
+      mallory.lie = (frame) => (frame.startsWith('{"kind":"digests"') ? '{"kind":"pong"}' : change(frame));
+      world.connect(mallory, honest);
+      mallory.leavePeers();
+    }
+    expect(new Set(twins?.map((twin) => checksum(encodeUpdate(twin)))).size).toBe(1);
+    expect([ann.total(), bob.total()]).toEqual([112, 212]);
+    world.connect(ann, bob);
+    expect([ann.total(), bob.total()]).toEqual([5, 5]);
+  });
+
+  it('is found out by the checksums if an honest peer is too old to send hashes', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    for (const [i, honest] of [ann, bob].entries()) {
+      const copy = world.member('mallory');
+      copy.add(100 + i);
+      world.connect(copy, honest);
+      honest.lie = (frame) => frame.replaceAll(/,"hash":"\w+"/g, '');
+    }
+    world.connect(ann, bob);
+    expect([ann.total(), bob.total()]).toEqual([0, 0]);
   });
 
   it('has its updates hidden from the first of two under one number, also for those who meet only one', () => {

@@ -115,7 +115,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
     name: 'nearby-rivals-shown',
     what: 'peers do not compare the updates that both have, so each shows another of two rivals',
     file: 'packages/sdk/src/peers/space/rivals.ts',
-    find: 'else if (sum !== their.sum) {',
+    find: 'else if (areDifferent(ours, their)) {',
     put: 'else if (false) {',
     faults: { mesh: { ...HONEST, meetEveryMs: 1_000, aloneFromMs: 300, aloneEveryMs: 0, liars: 1, lies: ['rival'], isGathering: true } },
   },

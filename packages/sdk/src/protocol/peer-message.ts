@@ -169,8 +169,10 @@ export interface Digest {
   readonly replica: ReplicaId;
   readonly from: number;
   readonly to: number;
-  /** A sum of their checksums (peers/space/signed-updates.ts). */
+  /** A sum of their checksums. Older builds compare only this. */
   readonly sum: number;
+  /** A SHA-256 hash over their texts (peers/space/signed-updates.ts). Older builds send none. */
+  readonly hash?: string | undefined;
 }
 
 /** "Do you have the same updates under these numbers?" See peers/space/rivals.ts. */
@@ -400,5 +402,6 @@ function readDigest(value: unknown): Digest {
   return {
     replica: replicaId(fields.replica, 'replica'),
     from, to: integer(fields.to, 'to', from), sum: integer(fields.sum, 'sum'),
+    ...(fields.hash !== undefined && { hash: text(fields.hash, 'hash', 64) }),
   };
 }

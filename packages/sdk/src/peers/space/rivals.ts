@@ -5,7 +5,7 @@
  * log and are passed on, but change no row. The server's order decides between them.
  *
  * An exchange never sends an update whose number the other side knows, so it cannot find rivals.
- * Peers therefore compare *digests*: sums of the checksums of the updates in a range of numbers. If
+ * Peers therefore compare *digests*: cryptographic hashes of the updates in a range of numbers. If
  * two digests differ, they compare the halves of the range, until one update is left.
  */
 import {
@@ -26,6 +26,9 @@ export interface RivalPair {
 
 /** An update with these arguments runs like a call of a mutation that the app does not know. */
 const HIDDEN = { kind: 'unknown' } as const;
+
+const areDifferent = (a: Digest, b: Digest): boolean =>
+  (a.hash === undefined || b.hash === undefined ? a.sum !== b.sum : a.hash !== b.hash);
 
 export class Rivals {
   readonly #open: OpenSpace;
@@ -124,9 +127,9 @@ export class Rivals {
       left.set(replica, count - 1);
       const ours = count > 0 ? this.#within(their) : undefined;
       if (ours === undefined) continue;
-      const { from, to, sum } = ours;
+      const { from, to } = ours;
       if (from !== their.from || to !== their.to) digests.push(ours);
-      else if (sum !== their.sum) {
+      else if (areDifferent(ours, their)) {
         left.set(replica, 0);
         if (from === to) differing.push({ replica, seq: from });
         else digests.push(...this.#halvesOf(ours));

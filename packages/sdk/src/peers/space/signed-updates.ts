@@ -17,6 +17,7 @@ import {
 import type { LogEntry } from '../../replica/log/log.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import { deleteRecord, putRecord, recordsOf, saveLater } from '../records.js';
+import { sha256 } from './sha256.js';
 
 /** So many settled updates may stay in memory before they are dropped together. */
 export const SETTLED_KEPT = 1_024;
@@ -47,6 +48,11 @@ interface Known extends SignedOne {
   /** Running totals over the updates of one replica. With them, no range needs a loop. */
   readonly sumUpTo: number;
   readonly charsUpTo: number;
+  /**
+   * Nodes of a Merkle tree over the updates of one replica, made when they are needed. The node at
+   * index `n` covers the 2^n updates that end with this one.
+   */
+  nodes?: (string | undefined)[];
 }
 
 export class SignedUpdates {
@@ -170,7 +176,35 @@ export class SignedUpdates {
     const [first, last] = [from, to].map((seq) => this.#get({ replica, seq }));
     if (first === undefined || last === undefined) return undefined;
     const sum = (last.sumUpTo - first.sumUpTo + numberOf(first.signed) + SUM_MAX) % SUM_MAX;
-    return { replica, from, to, sum };
+    return { replica, from, to, sum, hash: this.#hashOf(replica, from, to) };
+  }
+
+  /**
+   * A liar can find updates with equal sums, even if each term is a strong hash. So the range is
+   * covered by the largest nodes that fit. Undefined: a signature in the range is missing.
+   */
+  #hashOf(replica: ReplicaId, from: number, to: number): string | undefined {
+    let nodes = '';
+    for (let seq = to; seq >= from;) {
+      let level = 0;
+      while (seq % 2 ** (level + 1) === 0 && seq - 2 ** (level + 1) >= from - 1) level += 1;
+      const node = this.#nodeOf({ replica, seq }, level);
+      if (node === undefined) return undefined;
+      nodes += node;
+      seq -= 2 ** level;
+    }
+    return sha256(nodes);
+  }
+
+  #nodeOf(id: UpdateId, level: number): string | undefined {
+    const last = this.#get(id);
+    if (last === undefined) return undefined;
+    const nodes = last.nodes ??= [sha256(last.signed.text)];
+    if (nodes[level] !== undefined) return nodes[level];
+    const left = this.#nodeOf({ ...id, seq: id.seq - 2 ** (level - 1) }, level - 1);
+    const right = left && this.#nodeOf(id, level - 1);
+    nodes[level] = right && sha256(`${left}${right}`);
+    return nodes[level];
   }
 
   /** The length of that replica's signed updates in the log. */

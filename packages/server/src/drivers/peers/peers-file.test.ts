@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -41,6 +41,16 @@ describe('the file of --peers', () => {
     expect(certifier.publicKeys).toEqual([first, second]);
     writeFileSync(path, '{');
     expect(certifier.publicKeys).toEqual([first, second]);
+  });
+
+  it('gives a list that is not older than the former one if the new file has an old date', () => {
+    addPeersKey(path);
+    const certifier = open();
+    const { madeAt } = certifier.revocations;
+    rewrite((fields) => ({ ...fields, revoked: [{ user: 'mallory', at: '2030-01-01T00:00:00Z' }] }));
+    utimesSync(path, 1, 1);
+    expect(certifier.revocations.revoked).toHaveLength(1);
+    expect(certifier.revocations.madeAt).toBeGreaterThanOrEqual(madeAt);
   });
 
   it('revokes the certificates that were issued before the given time', () => {

@@ -117,7 +117,8 @@ function readPeers(path: string): Peers {
   return {
     certificateMs: Math.trunc(days * DAY_MS),
     vouchers: new Set(vouchers.given?.list().map((user) => user.text())),
-    revocations: revocationsOf(revoked, Math.trunc(statSync(path).mtimeMs)),
+    // Devices ignore a list that is not newer than theirs, and a copied file may keep an old mtime.
+    revocations: revocationsOf(revoked, Math.trunc(statSync(path).ctimeMs)),
     ...keysOf(keys),
   };
 }
