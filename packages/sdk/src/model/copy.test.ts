@@ -81,6 +81,21 @@ describe('copyValue', () => {
     }
   });
 
+  it('names the class and the field of a value that cannot be sent', () => {
+    class Money {}
+    const cyclic: Record<string, unknown> = {};
+    cyclic['next'] = cyclic;
+    const named: readonly (readonly [unknown, RegExp])[] = [
+      [{ id: 1, lines: [{}, { note: undefined, price: new Money() }] }, /an instance of Money\..* field 'lines\[1\]\.price'\.$/],
+      [{ photo: new Uint8Array(2) }, /an instance of Uint8Array\..* field 'photo'\.$/],
+      [{ tags: new Set(['a', () => 1]) }, /a function\..* field 'tags\[1\]'\.$/],
+      [{ due: new Date(NaN) }, /an invalid date\..* field 'due'\.$/],
+      [cyclic, /in a cycle\..* field '(next\.){20}'\.$/],
+      [new (class {})(), /an instance of a class\. Use .* all else\.$/],
+    ];
+    for (const [value, message] of named) expect(() => copyValue(value)).toThrow(message);
+  });
+
   it('refuses a property with a symbol as its name, in development', () => {
     const value = { a: [{ [Symbol('s')]: 1 }] };
     expect(() => copyValue(value, true)).toThrow(expect.objectContaining({ code: 'bad-value' }));

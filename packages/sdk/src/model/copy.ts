@@ -7,14 +7,18 @@
 import { isForbiddenKey, OxbowError } from '../protocol/index.js';
 import * as limits from '../protocol/limits.js';
 import { isDate, isMap, isRecord, isSet } from '../protocol/any-realm.js';
-import { badValue } from '../protocol/value.js';
+import { badInstance, badValue } from '../protocol/value.js';
 import type { Value } from '../protocol/index.js';
 import * as modelLimits from './limits.js';
 
-// These two belong to the copy that is being made, or to the latest one. Copying is synchronous, so
+// These belong to the copy that is being made, or to the latest one. Copying is synchronous, so
 // only one copy is made at a time.
 let units = 0;
 let isStrict = false;
+/** The names and indexes that lead to a refused value. Filled only while the error passes them. */
+let trail = '';
+
+const TRAIL_CHARS_MAX = 100;
 
 /**
  * Makes a deep copy of null, booleans, numbers, strings, bigints, plain objects, arrays, `Date`,
@@ -28,9 +32,26 @@ let isStrict = false;
 export function copyValue(value: Value, strict = false): Value {
   units = 0;
   isStrict = strict;
-  const copy = copyAt(value, 0);
-  weigh(0);
-  return copy;
+  trail = '';
+  try {
+    const copy = copyAt(value, 0);
+    weigh(0);
+    return copy;
+  } catch (error) {
+    if (trail === '' || !(error instanceof OxbowError) || error.code !== 'bad-value') throw error;
+    const field = trail.replace(/^\./, '').slice(0, TRAIL_CHARS_MAX);
+    throw new OxbowError(error.code, `${error.message} It is in the field '${field}'.`);
+  }
+}
+
+/** Copies the field or item `key` of a value. */
+function copyPart(value: unknown, depth: number, key: string | number): unknown {
+  try {
+    return copyAt(value, depth);
+  } catch (error) {
+    trail = (typeof key === 'number' ? `[${key}]` : `.${key}`) + trail;
+    throw error;
+  }
 }
 
 /**
@@ -88,7 +109,7 @@ function copyRecord(source: object, depth: number): object {
     const item = copy[key];
     isClean &&= item !== undefined;
     if (typeof item === 'string') weigh(item.length + 1);
-    else copy[key] = copyAt(item, depth);
+    else copy[key] = copyPart(item, depth, key);
   }
   if (isClean) return copy;
   units = before;
@@ -104,7 +125,7 @@ function copyArray(items: readonly unknown[], depth: number): unknown[] {
   const copy: unknown[] = [];
   for (let i = 0; i < items.length; i++) {
     if (!(i in items)) throw badValue('an array with holes');
-    copy.push(copyAt(items[i], depth));
+    copy.push(copyPart(items[i], depth, i));
   }
   return copy;
 }
@@ -126,10 +147,10 @@ function copyBuiltIn(value: object, depth: number): object {
   }
   if (isSet(value)) {
     const copy = new Set<unknown>();
-    for (const item of value) copy.add(copyAt(item, depth));
+    for (const item of value) copy.add(copyPart(item, depth, copy.size));
     return copy;
   }
-  throw badValue('an instance of a class');
+  throw badInstance(value);
 }
 
 function weigh(chars: number): void {

@@ -1,5 +1,7 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { z } from 'zod';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Guard } from './guard.js';
 import { defineApp, execute, mutation, reject, table, Tables, unchecked } from './index.js';
 import type { OxbowError, ReplicaId } from '../protocol/index.js';
@@ -71,6 +73,24 @@ describe('the guard', () => {
   ];
   it.each(touches)('reports a mutation that uses %s', (touched, run) => {
     expect(reportsOf(run)).toContainEqual(touching('run', touched));
+  });
+
+  it('reports the clock, the zone and the locale of Temporal, but not its arithmetic', () => {
+    // Older versions of Node have Temporal only behind this flag.
+    if (!('Temporal' in globalThis)) setFlagsFromString('--harmony-temporal');
+    vi.stubGlobal('Temporal', runInNewContext('Temporal'));
+    const { Now, PlainDate } = Reflect.get(globalThis, 'Temporal') as {
+      Now: Record<string, () => unknown>;
+      PlainDate: { from(text: string): { add(length: object): unknown; toLocaleString(): string } };
+    };
+    onTestFinished(() => void vi.unstubAllGlobals());
+    for (const name of ['instant', 'plainDateISO', 'plainDateTimeISO', 'plainTimeISO', 'zonedDateTimeISO']) {
+      expect(reportsOf(() => Now[name]?.())).toContainEqual(touching('run', `Temporal.Now.${name}`));
+    }
+    const day = PlainDate.from('2026-12-24');
+    expect(reportsOf(() => day.toLocaleString()))
+      .toContainEqual(touching('run', 'Temporal.PlainDate.prototype.toLocaleString'));
+    expect(reportsOf(() => day.add({ days: 1 }))).toEqual([]);
   });
 
   it.each(touches)('leaves %s working', (_touched, run) => {

@@ -30,7 +30,7 @@ type Touch = (touched: string) => void;
 
 /**
  * The global functions that are replaced. `holder` is the object that has the function, such as
- * `Math`. It is empty if the function itself is global.
+ * `Temporal.Now`. It is empty if the function itself is global.
  */
 const WATCHED: readonly (readonly [holder: string, name: string])[] = [
   ['Math', 'random'],
@@ -42,9 +42,14 @@ const WATCHED: readonly (readonly [holder: string, name: string])[] = [
   ['crypto', 'randomUUID'],
   ['crypto', 'getRandomValues'],
   ['performance', 'now'],
+  ...['instant', 'plainDateISO', 'plainDateTimeISO', 'plainTimeISO', 'timeZoneId', 'zonedDateTimeISO']
+    .map((name) => ['Temporal.Now', name] as const),
+  ...['Duration', 'Instant', 'PlainDate', 'PlainDateTime', 'PlainMonthDay', 'PlainTime', 'PlainYearMonth', 'ZonedDateTime']
+    .map((kind) => [`Temporal.${kind}.prototype`, 'toLocaleString'] as const),
   ['Intl', 'Collator'],
   ['Intl', 'DateTimeFormat'],
   ['Intl', 'DisplayNames'],
+  ['Intl', 'DurationFormat'],
   ['Intl', 'ListFormat'],
   ['Intl', 'NumberFormat'],
   ['Intl', 'PluralRules'],
@@ -245,7 +250,8 @@ class Watch {
 }
 
 function watchFunction(holder: string, name: string, touch: Touch): Watch[] {
-  const owner = holder === '' ? world : world[holder];
+  const owner = holder === '' ? world : holder.split('.')
+    .reduce<unknown>((outer, inner) => outer && Reflect.get(outer, inner), world);
   if (typeof owner !== 'object' || owner === null) return [];
   return [watchMethod(owner, name, () => touch(holder === '' ? name : `${holder}.${name}`))];
 }

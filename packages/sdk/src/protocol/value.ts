@@ -79,7 +79,7 @@ function isRichObject(value: object, depth: number): boolean {
   } else if (isSet(value)) {
     for (const item of value) isRich(item, depth);
   } else {
-    throw badValue('an instance of a class');
+    throw badInstance(value);
   }
   return true;
 }
@@ -111,6 +111,12 @@ export const badValue = (what: string): OxbowError =>
     'bad-value',
     `Cannot store or send ${what}. Use plain data, Date, Map, Set or BigInt, and text for all else.`,
   );
+
+export function badInstance(value: object): OxbowError {
+  const { constructor: kind }: { readonly constructor?: unknown } = value;
+  const name = typeof kind === 'function' && kind !== Object ? kind.name : '';
+  return badValue(`an instance of ${name || 'a class'}`);
+}
 
 /**
  * Whether JSON is enough for the value. An undefined value counts as plain, because its field is
