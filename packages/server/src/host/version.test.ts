@@ -11,7 +11,7 @@ function buildWith(files: Record<string, string>): string {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), text);
   }
-  return buildOf([join(folder, 'server'), join(folder, 'sdk')]);
+  return buildOf(join(folder, 'server'), join(folder, 'sdk'));
 }
 
 const SOURCE = { 'server/src/log/a.ts': 'one\ntwo\n', 'sdk/src/b.ts': 'three\n' };

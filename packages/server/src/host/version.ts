@@ -7,15 +7,16 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** `packages`: the folders of the server's package and of the SDK's. */
-export function buildOf(packages: readonly [server: string, sdk: string]): string {
-  const value: unknown = JSON.parse(readFileSync(join(packages[0], 'package.json'), 'utf8'));
+/** `server` and `sdk` are the folders of the two packages. */
+export function buildOf(server: string, sdk: string | undefined): string {
+  const value: unknown = JSON.parse(readFileSync(join(server, 'package.json'), 'utf8'));
   const version = typeof value === 'object' && value !== null && 'version' in value && value.version;
   if (typeof version !== 'string') return 'unknown';
-  const sources = packages.map((folder) => join(folder, 'src'));
+  if (sdk === undefined) return version;
+  const sources = [server, sdk].map((folder) => join(folder, 'src'));
   // Tools that make images smaller delete the source.
   if (!sources.every((folder) => existsSync(folder))) return version;
   const hash = createHash('sha256');
@@ -37,8 +38,13 @@ function publishedIn(folder: string): readonly string[] {
   });
 }
 
+/** Looks where Node would. `resolve` would throw if the SDK is bundled with this file. */
+function sdkFolder(): string | undefined {
+  const places = createRequire(import.meta.url).resolve.paths('@oxbow/sdk') ?? [];
+  return places.map((place) => join(place, '@oxbow/sdk')).find((folder) => existsSync(folder));
+}
+
 /** Read at the start, because an update replaces the files while the old server still runs. */
-export const SERVER_VERSION = buildOf([
-  fileURLToPath(new URL('../..', import.meta.url)),
-  dirname(createRequire(import.meta.url).resolve('@oxbow/sdk/package.json')),
-]);
+export const SERVER_VERSION = buildOf(
+  fileURLToPath(new URL('../..', import.meta.url)), sdkFolder(),
+);
