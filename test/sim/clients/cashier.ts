@@ -7,7 +7,7 @@
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { queryRows, readCommitted, whenTogether, type MomentParts } from '../../../packages/sdk/src/host/api/moment.js';
 import { momentOf, PastRead } from '../../../packages/sdk/src/host/api/past.js';
-import { begin, type Transacted } from '../../../packages/sdk/src/host/api/transact.js';
+import { begin, reserveSpace, type Transacted } from '../../../packages/sdk/src/host/api/transact.js';
 import type { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import { askPast } from '../../../packages/sdk/src/replica/links/past-questions.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
@@ -144,6 +144,7 @@ export class Cashier {
     };
     return begin({
       ...this.#momentOf(host, spaces), app: host.machine.app, user: process.name, clock: process.clock,
+      reserve: (space, reserves) => reserveSpace(host.machine, space, reserves),
     }, {
       id,
       fn: (tx) => {

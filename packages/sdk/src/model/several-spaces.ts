@@ -4,6 +4,6 @@
  */
 export { OtherSpaces } from './other-spaces.js';
 export { TRANSACT } from './parse-args.js';
-export { ALREADY_RUN, digestOf, transactApp, workIdOf } from './transact.js';
+export { ALREADY_RUN, digestOf, ROWS_CHANGED, transactApp, workIdOf } from './transact.js';
 export type { NamedRows } from './transact.js';
 export { hasRun, remembering, TRANSACTED_TABLE } from './transacted-ids.js';

@@ -53,7 +53,7 @@ export interface NamedRows {
 }
 
 /** What the function did in one space. */
-interface SpaceWork extends NamedRows {
+export interface SpaceWork extends NamedRows {
   readonly space: SpaceId;
   /** A hash of all rows that `keys` and `ranges` name, as the backend had them. */
   readonly digest: string;
@@ -61,7 +61,7 @@ interface SpaceWork extends NamedRows {
 }
 
 /** The arguments of the update that a call of `transact` sends to the server. */
-interface Work {
+export interface Work {
   readonly id: string;
   /** The version of the app that runs on the backend. */
   readonly app: number;
@@ -87,7 +87,7 @@ export interface TransactCall {
  */
 export function work<A extends AppDefinition, R>(
   app: A, rows: ReadonlyMap<SpaceId, Reader>, call: TransactCall, fn: (tx: SpacesTx<Tx<A>>) => R,
-): { readonly result: R | Rejection; readonly args: Value } {
+): { readonly result: R | Rejection; readonly args: Work } {
   const spaces = [...rows.keys()];
   const [home] = spaces;
   const reader = home === undefined ? undefined : rows.get(home);

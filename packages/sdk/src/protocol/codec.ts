@@ -247,8 +247,10 @@ function readBarrier(kind: BarrierMessage['kind'], fields: Fields): BarrierMessa
     space: spaceId(fields.space, 'space'), id: integer(fields.id, 'id', 1), past: fields.past,
   };
   switch (kind) {
-    case 'barrier':
-      return { kind, ...head };
+    case 'barrier': {
+      const { reserves } = fields;
+      return { kind, ...head, ...(typeof reserves === 'boolean' && { reserves }) };
+    }
     case 'barrier-at':
       return { kind, ...head, csn: integer(fields.csn, 'csn') };
     case 'barrier-failed':

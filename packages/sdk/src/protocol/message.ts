@@ -228,6 +228,11 @@ export interface Barrier {
    * this field answer without one.
    */
   readonly past?: unknown;
+  /**
+   * True: "let the updates of others wait for a moment, because my `transact` keeps failing". False
+   * ends that. It needs the right `all`. The server may ignore it, and older servers do.
+   */
+  readonly reserves?: boolean | undefined;
 }
 export interface BarrierAt {
   readonly kind: 'barrier-at';

@@ -24,7 +24,8 @@
  */
 import { Guard } from '@oxbow/sdk/guard';
 import { isLinkUrl } from '@oxbow/sdk/protocol';
-import type { OxbowError, SpaceId, Update } from '@oxbow/sdk/protocol';
+import type { OxbowError, ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
+import { ROWS_CHANGED, TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { LogLeadership } from '../log/commit-log.js';
 import { PARTS_FORMAT } from '../log/log-format.js';
 import { MAP_SPACE } from '../placement/map-space.js';
@@ -41,6 +42,7 @@ import { MapWriter, type MapChange } from './map-writer.js';
 import { PastReads } from './past-reads.js';
 import { Pipeline } from './pipeline.js';
 import { Predecessors } from './predecessors.js';
+import { Reservations } from './reservations.js';
 import { SpaceDirectory } from './space-directory.js';
 
 /** Why a client is disconnected. */
@@ -106,6 +108,7 @@ export class Group {
   readonly spaces: SpaceDirectory;
   readonly barriers: Barriers;
   readonly past: PastReads;
+  readonly reservations = new Reservations(() => this.#node.turn.elapsedMs);
   readonly #node: NodeParts;
   readonly #pipeline: Pipeline;
   readonly #predecessors: Predecessors;
@@ -130,6 +133,8 @@ export class Group {
   /** See `tellWhenFree`. */
   readonly #toTell = new Set<SpaceId>();
   #leaderships = 0;
+  /** The replica whose update `execute` is running. */
+  #executing: ReplicaId | undefined;
 
   constructor(node: NodeParts) {
     const { config, outputs } = node;
@@ -146,7 +151,7 @@ export class Group {
       app, dev, limits, ...(dev ? { guard } : {}), ...(asApp === undefined ? {} : { asApp }),
       neighbours: {
         actorOf: (space, evenHeld) =>
-          (!evenHeld && this.isHeld(space) ? undefined : this.spaces.actor(space)),
+          (!evenHeld && this.#isBarred(space) ? undefined : this.spaces.actor(space)),
         outdatedNodes: () => config.unreadableBy(PARTS_FORMAT),
       },
     }, (space) => this.isHeld(space));
@@ -164,7 +169,7 @@ export class Group {
 
   /** Executes an update of a client at once. Its commit is written to the log later. */
   execute(actor: SpaceActor, update: Update, sender: Author): Taken {
-    const { turn, tally, config } = this.#node;
+    const { tally, config } = this.#node;
     if (config.lacksTime?.() === true) return lacksTime(update, config.limits.retryMs);
     let author = sender;
     if (update.order !== undefined && actor.isNext(update, sender)) {
@@ -173,24 +178,57 @@ export class Group {
       if (checked.isAfterUnchosen) this.#pipeline.seal();
       if (checked.refusal !== undefined) author = { ...sender, refusal: checked.refusal };
     }
-    const held = this.#transactions?.waitFor(actor.space, update);
+    const held = this.#transactions?.waitFor(actor.space, update)
+      ?? this.#reservationOf([actor.space], actor, update, sender);
     if (held !== undefined) return { kind: 'waits', wait: held };
-    const intake = actor.intake(update, author, turn.now);
+    const intake = this.#intake(actor, update, author);
     if (intake.kind === 'executed') {
       this.#spend(author, intake);
       this.#addExecuted(actor, intake);
     } else if (intake.kind === 'duplicate') tally.add('updates_duplicate');
     else if (intake.kind === 'spaces-missing') {
-      const wait = this.#transactions?.begin(actor, update, author, intake.spaces);
+      const wait = this.#reservationOf(intake.spaces, actor, update, sender)
+        ?? this.#transactions?.begin(actor, update, author, intake.spaces);
       if (wait !== undefined) return { kind: 'waits', wait };
     }
     return intake;
   }
 
+  #intake(actor: SpaceActor, update: Update, author: Author): Intake {
+    this.#executing = author.replica;
+    try {
+      return actor.intake(update, author, this.#node.turn.now);
+    } finally {
+      this.#executing = undefined;
+    }
+  }
+
+  /** True if the update that is being executed must not use this other space now. */
+  #isBarred(space: SpaceId): boolean {
+    const replica = this.#executing;
+    return this.isHeld(space)
+      || (replica !== undefined && this.reservations.waitFor(space, replica) !== undefined);
+  }
+
+  /** Set if the update must wait, because a backend has reserved one of these spaces. */
+  #reservationOf(
+    spaces: readonly SpaceId[], home: SpaceActor, update: Update, sender: Author,
+  ): Wait | undefined {
+    for (const space of spaces) {
+      const wait = this.reservations.waitFor(space, sender.replica);
+      if (wait !== undefined && home.isNext(update, sender)) return wait;
+    }
+    return undefined;
+  }
+
   /** Counts what the update has cost for its author. */
-  #spend({ user }: Author, { steps, chars, parts = [], charsElsewhere = 0 }: Executed): void {
+  #spend({ user }: Author, executed: Executed): void {
+    const { entry: { body, outcome }, steps, chars, parts = [], charsElsewhere = 0 } = executed;
     const { turn, budgets: { quotas } } = this.#node;
     turn.spend(user, steps);
+    // A run of `transact` that others have got ahead of has written nothing, and is repeated.
+    const isOvertaken = outcome.kind === 'rejected' && outcome.code === ROWS_CHANGED;
+    if (isOvertaken && body?.name === TRANSACT) return;
     const written = parts.reduce((sum, part) => sum + part.chars, chars + charsElsewhere);
     quotas.spend(user, written, turn.now);
   }

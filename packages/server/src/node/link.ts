@@ -534,7 +534,7 @@ export class Link implements PastReader {
    * The client asks which commit its data must include to be up to date. Its right to read was
    * checked when it opened the space.
    */
-  #onBarrier({ space, id, past }: Barrier): void {
+  #onBarrier({ space, id, past, reserves }: Barrier): void {
     const self = this.#phase;
     const isKnown = self.kind === 'live' && self.version >= BARRIERS_SINCE;
     if (!isKnown) return this.#unexpected('barrier');
@@ -545,6 +545,9 @@ export class Link implements PastReader {
       return this.barrierFailed(space, id, 'too-many-barriers');
     }
     if (past !== undefined) return this.#onPast(space, id, past);
+    if (reserves !== undefined && hasAll(space, self.claims)) {
+      this.#group.reservations[reserves ? 'reserve' : 'release'](space, self.hello.replica);
+    }
     this.#group.barriers.ask({ guest: this, space, id });
   }
 

@@ -16,7 +16,7 @@ import { withSpaces } from './lending.js';
 import { readTogether, type ReadParts } from './moment.js';
 import { readPast } from './past.js';
 import {
-  mustBeTransactId, transact as transactIn, type Transacted, type TransactOptions,
+  mustBeTransactId, reserveSpace, transact as transactIn, type Transacted, type TransactOptions,
 } from './transact.js';
 
 interface Hosted<A extends AppDefinition> {
@@ -65,12 +65,14 @@ export async function transact<A extends AppDefinition, R>(
   mustBeOptions(options, usage);
   mustBeTransactId(options.id);
   mustBeFunction(fn, usage);
-  const { app, user } = insides;
+  const { app, user, page } = insides;
+  const reserve = (space: SpaceId, reserves: boolean): void =>
+    reserveSpace(page.present.machine, space, reserves);
   // The first space remembers the id, so it must not depend on the order of the names.
   const parts = partsOf(insides, [...names].sort());
   const { signal, timeoutMs = 10_000 } = options;
   return withSpaces(insides, parts.spaces, { signal, timeoutMs }, () =>
-    transactIn({ ...parts, app, user }, options, fn));
+    transactIn({ ...parts, app, user, reserve }, options, fn));
 }
 
 /** Errors: `bad-space`. */

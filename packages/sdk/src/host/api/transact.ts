@@ -2,17 +2,20 @@
  * Carries out `replica.transact`, with which a backend reads and writes rows of several spaces
  * without a mutation. It brings the committed rows up to date, runs the backend's function on them,
  * and sends what the function has read and written (model/transact.ts). If somebody has changed
- * these rows in the meantime, it begins again.
+ * these rows in the meantime, it begins again. Calls of the same replica build on each other
+ * instead (own-runs.ts).
  */
 import type { Clock } from '../../drivers/clock.js';
 import { TRANSACT } from '../../model/index.js';
-import type { AppDefinition, SpacesTx, Tx } from '../../model/index.js';
+import type { AppDefinition, Reader, SpacesTx, Tx } from '../../model/index.js';
 import { Rejection } from '../../model/rejection.js';
-import { ALREADY_RUN, DECLINED, ROWS_CHANGED, work } from '../../model/transact.js';
-import { OxbowError, type Value } from '../../protocol/index.js';
+import { ALREADY_RUN, DECLINED, ROWS_CHANGED, work, type Work } from '../../model/transact.js';
+import { OxbowError, type SpaceId, type Value } from '../../protocol/index.js';
+import type { Asking } from '../../replica/links/past-questions.js';
 import type { FinalOutcome, Receipt } from '../../replica/log/receipt.js';
 import type { Waiting } from '../closing.js';
 import { alone, whenAllCurrent, type MomentParts, type ReadParts } from './moment.js';
+import { Run } from './own-runs.js';
 import { missingRight, whyUnanswered, type AwaitedSpace } from './unanswered.js';
 
 export interface TransactOptions extends Waiting {
@@ -42,6 +45,8 @@ export interface WorkParts<A extends AppDefinition> extends MomentParts<A> {
   readonly app: A;
   readonly user: string | null;
   readonly clock: Pick<Clock, 'now'>;
+  /** Begins or ends a reservation of the space (`Barrier.reserves`). It may be refused. */
+  reserve(space: SpaceId, reserves: boolean): void;
 }
 
 export type TransactParts<A extends AppDefinition> = WorkParts<A> & ReadParts<A>;
@@ -56,6 +61,8 @@ export interface Task<A extends AppDefinition, R> {
 }
 
 const ID_CHARS_MAX = 100;
+/** After so many failed runs, a call asks the server to hold back the updates of others. */
+const RESERVE_AFTER = 2;
 
 export function mustBeTransactId(id: unknown): void {
   if (typeof id === 'string' && id !== '' && id.length <= ID_CHARS_MAX) return;
@@ -89,28 +96,69 @@ export function transact<A extends AppDefinition, R>(
 export function begin<A extends AppDefinition, R>(
   parts: WorkParts<A>, task: Task<A, R>,
 ): () => void {
-  const { id, fn, onSent, onDone, onFailed } = task;
-  let stop = (): void => undefined;
-  const attempt = (): void => {
-    stop = whenAllCurrent(parts, () => {
-      try {
-        const { result, receipt } = send(parts, id, fn);
-        onSent?.();
-        stop = whenCommitted(receipt, () => {
-          const end = endOf(receipt.outcome, result);
-          // The rows have changed, or the outcome was lost. Then the id tells whether the work is
-          // done.
-          if (end === undefined) attempt();
-          else if (end instanceof OxbowError) onFailed(end);
-          else onDone(end);
-        });
-      } catch (error) {
-        onFailed(error);
-      }
-    });
+  const { spaces, replicaOf, app } = parts;
+  const { onSent, onDone, onFailed } = task;
+  let run: Run | undefined;
+  let stopWaiting = (): void => undefined;
+  let failures = 0;
+
+  const stop = (): void => {
+    stopWaiting();
+    run?.end();
+    if (failures >= RESERVE_AFTER) for (const space of spaces) parts.reserve(space, false);
+    failures = 0;
   };
+  const guarded = (step: () => void) => (): void => {
+    try {
+      step();
+    } catch (error) {
+      stop();
+      onFailed(error);
+    }
+  };
+
+  const attempt = guarded(() => {
+    run?.end();
+    if (failures >= RESERVE_AFTER) for (const space of spaces) parts.reserve(space, true);
+    stopWaiting = whenAllCurrent(parts, guarded(runOnCommitted));
+  });
+
+  function runOnCommitted(): void {
+    const own = run = new Run(new Map(spaces.map((space) => [space, replicaOf(space)])));
+    const done = runOn(parts, task, new Map(spaces.map((space) => [space, replicaOf(space).base])));
+    const earlier = own.enter(done.args.spaces, app);
+    if (earlier.length === 0) return send(own, done);
+    own.behind(earlier, guarded(() => {
+      let again: Done<R>;
+      try {
+        again = runOn(parts, task, own.expected);
+      } catch {
+        // These rows may never exist. The error counts only if committed rows cause it, too.
+        return own.after(earlier, attempt);
+      }
+      send(own, again);
+    }));
+  }
+
+  function send(own: Run, { result, args, at }: Done<R>): void {
+    const receipt = replicaOf(homeOf(spaces)).mutate(TRANSACT, args, at);
+    onSent?.();
+    stopWaiting = whenCommitted(receipt, () => {
+      const end = endOf(receipt.outcome, result);
+      // The rows have changed, or the outcome was lost. Then the id tells whether the work is done.
+      if (end === undefined) {
+        failures += 1;
+        return attempt();
+      }
+      stop();
+      if (end instanceof OxbowError) onFailed(end);
+      else onDone(end);
+    });
+    own.sent(args.spaces);
+  }
+
   attempt();
-  return () => stop();
+  return stop;
 }
 
 /**
@@ -129,18 +177,36 @@ function endOf<R>(
   return refusedBy(outcome);
 }
 
-function send<A extends AppDefinition, R>(
-  { spaces, replicaOf, app, user, clock }: WorkParts<A>, id: string,
-  fn: (tx: SpacesTx<Tx<A>>) => R,
-): { readonly result: R | Rejection; readonly receipt: Receipt } {
-  const [home] = spaces;
+/** What the unanswered question about each open space says. Many calls may ask the same. */
+const reserving = new WeakMap<object, boolean>();
+
+/** Carries out `WorkParts.reserve`. */
+export function reserveSpace({ spaces, reads }: Asking, space: SpaceId, reserves: boolean): void {
+  const open = spaces.get(space);
+  if (open === undefined || reserving.get(open) === reserves) return;
+  reserving.set(open, reserves);
+  reads.ask(open, () => reserving.delete(open), undefined, reserves);
+}
+
+/** What one run of the function has done. `at`: its `tx.now`. */
+interface Done<R> {
+  readonly result: R | Rejection;
+  readonly args: Work;
+  readonly at: number;
+}
+
+function runOn<A extends AppDefinition, R>(
+  { spaces, replicaOf, app, user, clock }: WorkParts<A>, { id, fn }: Task<A, R>,
+  rows: ReadonlyMap<SpaceId, Reader>,
+): Done<R> {
+  const home = replicaOf(homeOf(spaces));
+  const call = { id, at: clock.now(), user, dev: home.insides.state.runner.dev };
+  return { ...alone(home, () => work(app, rows, call, fn)), at: call.at };
+}
+
+function homeOf([home]: readonly SpaceId[]): SpaceId {
   if (home === undefined) throw new OxbowError('bad-space', 'Name at least one space.');
-  const { runner } = replicaOf(home).insides.state;
-  const at = clock.now();
-  const rows = new Map(spaces.map((space) => [space, replicaOf(space).base]));
-  const call = { id, at, user, dev: runner.dev };
-  const { result, args } = alone(replicaOf(home), () => work(app, rows, call, fn));
-  return { result, receipt: replicaOf(home).mutate(TRANSACT, args, at) };
+  return home;
 }
 
 /**

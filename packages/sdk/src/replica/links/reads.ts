@@ -120,14 +120,14 @@ export class Reads {
 
   /**
    * Sends a question about the space, and calls `ready` once: at once if no server can be asked
-   * now. `past`: see `Barrier`.
+   * now. `past` and `reserves`: see `Barrier`.
    */
-  ask(of: OpenSpace, ready: OnAnswer, past?: unknown): void {
+  ask(of: OpenSpace, ready: OnAnswer, past?: unknown, reserves?: boolean): void {
     for (const [link, peer] of this.#peers) {
       if (!this.#canAsk(link, peer, of)) continue;
       const id = ++this.#lastId;
       this.#questions.set(id, { link, ready });
-      peer.session.send({ kind: 'barrier', space: of.space, id, past });
+      peer.session.send({ kind: 'barrier', space: of.space, id, past, reserves });
       return;
     }
     ready();
