@@ -173,6 +173,11 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     });
   }
 
+  /** True if both ends of the link know who the other one is. */
+  isProved(link: LinkId): boolean {
+    return this.#ends.get(link)?.isProved === true;
+  }
+
   /** The server has certified this replica for at least one of its open spaces. */
   get isCertified(): boolean {
     return [...this.#spaces.keys()].some((space) => this.isCertifiedIn(space));
