@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cleanup } from 'node-datachannel';
-import { file, nodePeers, openReplica, server } from '@oxbow/sdk/node';
+import { file, nodePeers, openReplica, server, type Storage } from '@oxbow/sdk/node';
 import { createServer } from '@oxbow/server';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
@@ -31,10 +31,12 @@ it('programs find each other again through the office, although the server is aw
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const port = await freePort();
 
-  const open = async (user: string) => {
+  const reports: unknown[] = [];
+  const open = async (user: string, storage: Storage = file(join(folder, user))) => {
     const isOffice = user === 'office';
     const replica = await openReplica({
-      app: notes, storage: file(join(folder, user)), user, onReport: () => undefined,
+      app: notes, storage, user,
+      onReport: ({ code, cause }) => { if (isOffice && code === 'peer-failed') reports.push(cause); },
       sync: [
         server(url, { token: `dev:${user}` }),
         nodePeers(join(folder, `${user}-keys`), { host: '127.0.0.1', ...(isOffice && { port }) }),
@@ -62,8 +64,11 @@ it('programs find each other again through the office, although the server is aw
   // The office brings both together again after it was away, too.
   await office.replica.close();
   await expect.poll(() => ann.replica.peers.list.some(({ user }) => user === 'office'), PATIENCE).toBe(false);
-  office = await open('office');
+  // Its disk is slow, so that the others call before the replica has opened.
+  const disk = file(join(folder, 'office'));
+  office = await open('office', { open: (done) => { setTimeout(() => disk.open(done), 6_000); } });
   await expect.poll(() => office.replica.peers.list.map(({ user }) => user).sort(), PATIENCE)
     .toEqual(['ann', 'bob']);
   expect(office.team.query((tx) => tx.note.get('b'))).toEqual({ id: 'b', text: 'by Bob' });
+  expect(reports).toEqual([]);
 });

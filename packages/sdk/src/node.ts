@@ -10,6 +10,7 @@ import type { Transport } from './drivers/transport/transport.js';
 import { openPeers } from './host/peers/open-peers.js';
 import type { Peers } from './host/peers/peers.js';
 import type { IceServer } from './peers.js';
+import { OxbowError } from './protocol/index.js';
 import * as limits from './protocol/limits.js';
 
 export * from './index.js';
@@ -64,7 +65,11 @@ export function nodePeers(folder: string, options: NodePeersOptions = {}): Peers
     kind: 'peers',
     open: (_storage, report, entropy) => openPeers(async () => {
       const webRtc = await NodeWebRtc.load({ host, iceServers });
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
+      try {
+        mkdirSync(folder, { recursive: true, mode: 0o700 });
+      } catch (cause) {
+        throw new OxbowError('keys-unavailable', `Cannot make the folder '${folder}' for the keys. Check its path and its rights.`, { cause });
+      }
       const keys = await ReplicaKeys.open(keysFile(join(folder, 'keys.json')), report);
       const certificate = join(folder, 'certificate.pem');
       return {

@@ -1,5 +1,5 @@
 /** Lets replicas sync with each other while the server is away: `@oxbow/sdk/peers`. */
-import type { NewConnection } from './drivers/peers/rtc-link.js';
+import type { NewConnection, RtcConnection } from './drivers/peers/rtc-link.js';
 import { indexedDbKeys } from './drivers/peers/keys-indexeddb.js';
 import { ReplicaKeys, type KeyStore } from './drivers/peers/replica-keys.js';
 import type { Storage } from './drivers/storage/storage.js';
@@ -53,10 +53,16 @@ export function peers({ iceServers = [], connection, keys: given }: PeersOptions
     kind: 'peers',
     open: (storage, report, entropy) => openPeers(async () => ({
       keys: await ReplicaKeys.open(given ?? keysBeside(storage), report),
-      newConnection: connection ?? (() => new RTCPeerConnection({ iceServers: [...iceServers] })),
+      newConnection: connection ?? (() => browserConnection(iceServers)),
       sharedName: storage.sharedName,
     }), report, entropy),
   };
+}
+
+/** Errors: `peers-unsupported`. */
+function browserConnection(iceServers: readonly IceServer[]): RtcConnection {
+  if (typeof RTCPeerConnection === 'function') return new RTCPeerConnection({ iceServers: [...iceServers] });
+  throw new OxbowError('peers-unsupported', 'Cannot connect with other devices: there is no WebRTC here. Turn it on, or use another browser. In Node, use nodePeers().');
 }
 
 /** Errors: `peers-unsupported`. */

@@ -28,7 +28,7 @@ export interface Nearby {
   invite(): Promise<Said>;
   /**
    * Takes what the other device shows: its invitation, or its answer to ours. Returns the text that
-   * the other device needs next. Undefined: nothing more is needed, and the connection opens.
+   * the other device needs next. Undefined: the devices are connected.
    */
   enter(text: string): Promise<Said | undefined>;
 }
@@ -41,11 +41,15 @@ export type HandOver = { readonly replica: string } & (
 );
 
 /** A text for the other device, or the reason, in words for the user, why there is none. */
-export type Said = { readonly text: string } | { readonly problem: string };
+export type Said =
+  | { readonly text: string }
+  /** `invitation`: a new one, if the attempt has used up the former one. */
+  | { readonly problem: string; readonly invitation?: Said };
 
 const REASONS: Readonly<Record<string, string>> = {
   'no-address': 'This browser offers no way to other devices. Is this device in a network?',
   'invitation-invalid': 'This is not what the other device shows. Copy the whole text.',
+  'peers-unsupported': 'This browser cannot connect with other devices. Use another one.',
   'not-invited': 'This answers an older code. Show the other device the present one.',
 };
 
@@ -81,10 +85,11 @@ function handOverOf({ list, isCertified }: Peers): HandOver | undefined {
   return undefined;
 }
 
-function reasonOf(error: unknown): string {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-  return REASONS[code] ?? 'The devices could not connect. Try it again.';
-}
+const codeOf = (error: unknown): string =>
+  (error instanceof Error && 'code' in error ? String(error.code) : '');
+
+const reasonOf = (error: unknown): string =>
+  REASONS[codeOf(error)] ?? 'The devices could not connect. Try it again.';
 
 async function said(text: Promise<string>): Promise<Said> {
   try {
@@ -168,8 +173,14 @@ export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {
     invite: () => said(peers.invite()),
     enter: async (text) => {
       if (!ANSWER.test(text)) return said(peers.answer(text));
-      const result = await said(peers.connect(text).then(() => ''));
-      return 'problem' in result ? result : undefined;
+      try {
+        await peers.connect(text);
+        return undefined;
+      } catch (error) {
+        if (codeOf(error) !== 'peer-failed') return { problem: reasonOf(error) };
+        const problem = 'The devices could not connect. Are both in the same network? Begin again with this new code.';
+        return { problem, invitation: await said(peers.invite()) };
+      }
     },
   };
 }

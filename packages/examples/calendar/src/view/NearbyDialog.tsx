@@ -25,20 +25,31 @@ export function NearbyDialog({ nearby, scanned, onClose }: NearbyDialogProps) {
   const [shown, show] = useState<Said>();
   const [entered, enter] = useState('');
   const [problem, say] = useState<string>();
-  const met = people.filter((name) => !known.includes(name));
+  const [isBusy, beBusy] = useState(false);
+  const [hasConnected, beConnected] = useState(false);
+  const strangers = people.filter((name) => !known.includes(name));
+  // The name of a device whose page was loaded anew may never have left the list.
+  const met = hasConnected && strangers.length === 0 ? people : strangers;
   const take = useCallback(async (text: string): Promise<void> => {
     say(undefined);
+    beBusy(true);
     const next = await nearby.enter(textIn(text));
-    if (next !== undefined && 'problem' in next) return say(next.problem);
+    beBusy(false);
+    if (next !== undefined && 'problem' in next) {
+      if (next.invitation !== undefined) show(next.invitation);
+      return say(next.problem);
+    }
     enter('');
-    if (next !== undefined) show(next);
+    if (next === undefined) beConnected(true);
+    else show(next);
   }, [nearby]);
   useEffect(() => {
     void (scanned === undefined ? nearby.invite().then(show) : take(scanned));
   }, [nearby, scanned, take]);
+  const nextLabel = isBusy ? 'Connecting…' : 'Next';
   const submit = (): void => {
     if (met.length > 0) onClose();
-    else void take(entered);
+    else if (!isBusy) void take(entered);
   };
   // A hand-over that had ended before the dialog was opened must not hide the code.
   const [past, pass] = useState(handOver && hasEnded(handOver) ? handOver : undefined);
@@ -93,10 +104,10 @@ export function NearbyDialog({ nearby, scanned, onClose }: NearbyDialogProps) {
         <button
           type="submit"
           className="primary"
-          disabled={met.length === 0 && entered.trim() === ''}
+          disabled={met.length === 0 && (isBusy || entered.trim() === '')}
           data-testid="nearby-next"
         >
-          {met.length > 0 ? 'Close' : 'Next'}
+          {met.length > 0 ? 'Close' : nextLabel}
         </button>
       </footer>
     </Dialog>

@@ -7,14 +7,16 @@ import type { IceUdpMuxRequest } from 'node-datachannel';
 import { OxbowError } from '../../protocol/index.js';
 import * as limits from '../../protocol/limits.js';
 import { certificateFile } from './certificate-file.js';
-import type { FixedPort, RtcConnection } from './rtc-link.js';
+import { badIceServers, type FixedPort, type RtcConnection } from './rtc-link.js';
 
 type Package = Awaited<ReturnType<typeof load>>;
 
 export interface NodeWebRtcOptions {
   /** The IP address to listen on. Default: all addresses of this computer. */
   readonly host?: string | undefined;
-  readonly iceServers: readonly { readonly urls: string | string[] }[];
+  readonly iceServers: readonly {
+    readonly urls: string | string[]; readonly username?: string; readonly credential?: string;
+  }[];
 }
 
 export interface FixedPortOptions {
@@ -57,9 +59,18 @@ export class NodeWebRtc {
     return new NodeWebRtc(await load(), options);
   }
 
+  /** Errors: `bad-argument`. */
   connection(): RtcConnection {
-    const { iceServers } = this.#options;
-    return new this.#package.RTCPeerConnection({ iceServers: [...iceServers], ...this.#bound });
+    const { iceServers: given } = this.#options;
+    try {
+      // The package writes name and password into a URL as they are, and then parses that URL.
+      const iceServers = given.map(({ urls, username = '', credential = '' }) => ({
+        urls, username: encodeURIComponent(username), credential: encodeURIComponent(credential),
+      }));
+      return new this.#package.RTCPeerConnection({ iceServers, ...this.#bound });
+    } catch (error) {
+      throw given.length > 0 ? badIceServers() : error;
+    }
   }
 
   /** Errors: `port-in-use`. */

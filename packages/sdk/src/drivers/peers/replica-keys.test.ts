@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { replicaOfKeyHash, type OxbowError } from '../../protocol/index.js';
 import { areSigned, ReplicaKeys, type KeyStore, type ReplicaKey } from './replica-keys.js';
 
@@ -53,5 +53,14 @@ describe('the keys of a profile', () => {
     keys.newId();
     while (reports.length === 0) await new Promise((done) => { setTimeout(done, 1); });
     expect(reports).toMatchObject([{ code: 'keys-unavailable' }]);
+    expect(reports[0]?.message).toContain('private windows');
+    await expect.poll(() => keys.isReady).toBe(true);
+  });
+
+  it('name the browsers that have Ed25519 if this one has not', async () => {
+    const refused = new DOMException('Algorithm: Unrecognized name', 'NotSupportedError');
+    const spy = vi.spyOn(crypto.subtle, 'generateKey').mockRejectedValue(refused);
+    onTestFinished(() => spy.mockRestore());
+    await expect(open(new MemoryKeys())).rejects.toThrow('Chrome 137, Firefox 136 or Safari 17');
   });
 });

@@ -48,10 +48,14 @@ export class ReplicaKeys {
     }
     const keys = new ReplicaKeys(store, report);
     try {
-      for (const key of await store.read()) keys.#keys.set(key.replica, key);
       keys.#next = await newKey(store.isFile);
     } catch (error) {
-      throw unavailable(error);
+      throw cannotMake(error);
+    }
+    try {
+      for (const key of await store.read()) keys.#keys.set(key.replica, key);
+    } catch (error) {
+      throw cannotKeep(store, error);
     }
     return keys;
   }
@@ -63,10 +67,10 @@ export class ReplicaKeys {
     if (key === undefined) return undefined;
     this.#keys.set(key.replica, key);
     // If this fails, the id has no key after the next start. The replica then takes another one.
-    this.#store.add(key).then(() => newKey(this.#store.isFile)).then(
-      (next) => { this.#next = next; },
-      (error: unknown) => this.#report(unavailable(error)),
-    );
+    this.#store.add(key)
+      .catch((error: unknown) => this.#report(cannotKeep(this.#store, error)))
+      .then(() => newKey(this.#store.isFile))
+      .then((next) => { this.#next = next; }, (error: unknown) => this.#report(cannotMake(error)));
     return key.replica;
   }
 
@@ -77,7 +81,7 @@ export class ReplicaKeys {
     this.#store.read().then((keys) => {
       this.#isLooking = false;
       for (const key of keys) this.#keys.set(key.replica, key);
-    }, (error: unknown) => this.#report(unavailable(error)));
+    }, (error: unknown) => this.#report(cannotKeep(this.#store, error)));
   }
 
   get isReady(): boolean {
@@ -160,7 +164,15 @@ function toBytes(text: string): Uint8Array<ArrayBuffer> | undefined {
   return bytes;
 }
 
-const unavailable = (cause: unknown): OxbowError => new OxbowError(
-  'keys-unavailable', 'Cannot make or store a key to sign with, so this replica cannot sync with peers. Update the browser.',
+const cannotMake = (cause: unknown): OxbowError => new OxbowError(
+  'keys-unavailable',
+  'Cannot make an Ed25519 key, so this replica cannot sync with peers. Update to Chrome 137, Firefox 136 or Safari 17.',
   { cause },
 );
+
+function cannotKeep({ isFile }: KeyStore, cause: unknown): OxbowError {
+  const message = isFile
+    ? 'Cannot read or write the file with the keys for peers. Check the file, its folder and the free space.'
+    : 'This browser does not store the key for peers, as in some private windows. Use an ordinary window, and allow the page to store data.';
+  return new OxbowError('keys-unavailable', message, { cause });
+}

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { RtcEnd, type RtcChannel, type RtcConnection, type RtcEvent } from './rtc-link.js';
 
 /** Part of a browser's connection or channel. A test says when its events happen. */
@@ -23,12 +23,17 @@ class Channel extends Target implements RtcChannel {
 }
 
 class Connection extends Target implements RtcConnection {
-  readonly connectionState = 'new';
+  connectionState = 'new';
   readonly iceGatheringState = 'complete';
   readonly localDescription = { type: 'offer', sdp: 'ours' };
   remoteDescription: { readonly sdp: string } | null = null;
   readonly channel = new Channel();
   accepted: () => void = () => undefined;
+
+  become(state: string): void {
+    this.connectionState = state;
+    this.happen({ type: 'connectionstatechange' });
+  }
 
   createDataChannel(): RtcChannel {
     return this.channel;
@@ -66,4 +71,43 @@ it('a link whose channel opens too early waits for the description of the other 
   connection.accepted();
   await accepted;
   expect(seen).toEqual([['ours', 'theirs'], 'hello']);
+});
+
+/** An end that has taken the description of the other side. Time passes only by `vi`. */
+async function endAfter(type: 'offer' | 'answer') {
+  vi.useFakeTimers();
+  onTestFinished(() => { vi.useRealTimers(); });
+  const connection = new Connection();
+  const closed: string[] = [];
+  const end = new RtcEnd(connection, {
+    opened: () => undefined, received: () => undefined, closed: (reason) => closed.push(reason),
+  });
+  if (type === 'answer') await end.offer();
+  const theirs = { type, sdp: 'theirs' };
+  const taken = type === 'offer' ? end.answer(theirs, 300_000) : end.accept(theirs);
+  connection.accepted();
+  await taken;
+  return { connection, closed };
+}
+
+it('a connection that has failed ends only if it does not recover soon', async () => {
+  const { connection, closed } = await endAfter('answer');
+  connection.become('failed');
+  await vi.advanceTimersByTimeAsync(200);
+  connection.become('connected');
+  connection.channel.happen({ type: 'open' });
+  await vi.advanceTimersByTimeAsync(600_000);
+  expect(closed).toEqual([]);
+  connection.become('failed');
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(closed).toEqual(['the other device cannot be reached']);
+});
+
+it('an answer that nobody takes waits as long as it may, although it has failed, and then ends', async () => {
+  const { connection, closed } = await endAfter('offer');
+  connection.become('failed');
+  await vi.advanceTimersByTimeAsync(299_000);
+  expect(closed).toEqual([]);
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(closed).toEqual(['the other device does not answer']);
 });

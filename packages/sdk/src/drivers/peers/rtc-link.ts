@@ -1,6 +1,9 @@
 /**
  * One WebRTC connection with one data channel, as a link of text frames. A person carries the
  * invitation and the answer from one device to the other, or a server does.
+ *
+ * A person needs minutes for that, and browsers expect seconds. So the state `failed` does not end
+ * a connection at once, and the end that has answered is kept waiting (`#keepWaiting`).
  */
 import { OxbowError } from '../../protocol/index.js';
 import * as limits from '../../protocol/limits.js';
@@ -26,6 +29,8 @@ export interface RtcConnection {
   createDataChannel(label: string): RtcChannel;
   setLocalDescription(description?: object): Promise<void>;
   setRemoteDescription(description: RtcDescription): Promise<void>;
+  /** Only Firefox needs it. */
+  addIceCandidate?(candidate: { candidate: string; sdpMid: string }): Promise<void>;
   addEventListener(type: string, listener: (event: RtcEvent) => void): void;
   close(): void;
 }
@@ -65,8 +70,16 @@ const GATHER_MS = 5_000;
 const PIECE_CHARS = 16 * 1_024;
 /** A channel that is closed may lose what it has not sent, so it stays open a little longer. */
 const LINGER_MS = 1_000;
+/** How long the channel may take to open when both sides have both descriptions. */
+export const OPENING_MS = 20_000;
+/** Chromium says `failed` when it gets a late answer, and connects a moment later. */
+const RECOVERY_MS = 5_000;
+/** Firefox gives up after five seconds without an address that it can try. */
+const PLACEHOLDER_MS = 3_000;
 const MORE = '+';
 const LAST = '.';
+
+type Timer = ReturnType<typeof setTimeout>;
 
 export class RtcEnd {
   readonly #connection: RtcConnection;
@@ -80,14 +93,18 @@ export class RtcEnd {
   #pieces: string[] = [];
   #piecesChars = 0;
   #isClosed = false;
+  #isOpen = false;
+  /** True while the answer may still be on its way. Its maker cannot know when it arrives. */
+  #isWaiting = false;
+  #deadline: Timer | undefined;
+  #recovery: Timer | undefined;
+  #placeholders: Timer | undefined;
 
+  /** `events.closed` is also called if the channel never opens, but not after `close`. */
   constructor(connection: RtcConnection, events: LinkEvents) {
     this.#connection = connection;
     this.#events = events;
-    connection.addEventListener('connectionstatechange', () => {
-      const { connectionState: state } = connection;
-      if (state === 'failed' || state === 'closed') this.#closed(`the connection is ${state}`);
-    });
+    connection.addEventListener('connectionstatechange', () => this.#onState());
     connection.addEventListener('datachannel', ({ channel }) => {
       if (channel !== undefined) this.#use(channel);
     });
@@ -95,14 +112,24 @@ export class RtcEnd {
 
   /** Errors: `peer-failed`. */
   offer(): Promise<RtcDescription> {
-    this.#use(this.#connection.createDataChannel('oxbow'));
-    return this.#described();
+    return this.#step(async () => {
+      this.#isWaiting = true;
+      this.#use(this.#connection.createDataChannel('oxbow'));
+      await this.#connection.setLocalDescription();
+      await gathered(this.#connection);
+      return this.#own;
+    });
   }
 
-  /** Errors: `peer-failed`. */
-  async answer(offer: RtcDescription): Promise<RtcDescription> {
-    await this.accept(offer);
-    return this.#described();
+  /** `patienceMs`: see `accept`. Errors: `peer-failed`. */
+  answer(offer: RtcDescription, patienceMs = OPENING_MS): Promise<RtcDescription> {
+    return this.#step(async () => {
+      await this.accept(offer, patienceMs);
+      await this.#connection.setLocalDescription();
+      this.#keepWaiting();
+      await gathered(this.#connection);
+      return this.#own;
+    });
   }
 
   /**
@@ -110,21 +137,33 @@ export class RtcEnd {
    * first packet. `answerTo` returns the description of that side. Errors: those of `answerTo`, and
    * `peer-failed`.
    */
-  async dial(answerTo: (sdp: string) => Promise<RtcDescription>): Promise<void> {
-    this.#use(this.#connection.createDataChannel('oxbow'));
-    await this.#describe();
-    // Our own addresses are not needed. Browsers have none to offer in some networks.
-    await this.accept(await answerTo(this.#own.sdp));
+  dial(answerTo: (sdp: string) => Promise<RtcDescription>): Promise<void> {
+    return this.#step(async () => {
+      this.#use(this.#connection.createDataChannel('oxbow'));
+      await this.#connection.setLocalDescription();
+      // Our own addresses are not needed. Browsers have none to offer in some networks.
+      await this.accept(await answerTo(this.#own.sdp));
+    });
   }
 
-  /** Takes the description of the other side. Errors: `peer-failed`. */
-  async accept(description: RtcDescription): Promise<void> {
-    this.#accepted = this.#connection.setRemoteDescription(description);
-    try {
-      await this.#accepted;
-    } catch (cause) {
-      throw failed(cause);
-    }
+  /**
+   * Takes the description of the other side. The connection ends unless the channel opens within
+   * `patienceMs`. Errors: `peer-failed`.
+   */
+  accept(description: RtcDescription, patienceMs = OPENING_MS): Promise<void> {
+    return this.#step(() => {
+      if (this.#isClosed) throw failed(undefined);
+      this.#isWaiting = description.type === 'offer';
+      this.#accepted = this.#connection.setRemoteDescription(description);
+      this.closeUnlessOpenIn(patienceMs);
+      return this.#accepted;
+    });
+  }
+
+  closeUnlessOpenIn(ms: number): void {
+    clearTimeout(this.#deadline);
+    if (this.#isOpen || this.#isClosed) return;
+    this.#deadline = setTimeout(() => this.#closed('the other device does not answer'), ms);
   }
 
   /** The descriptions that both sides use. */
@@ -136,21 +175,51 @@ export class RtcEnd {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#stopTimers();
     setTimeout(() => this.#connection.close(), LINGER_MS);
   }
 
-  async #described(): Promise<RtcDescription> {
-    await this.#describe();
-    await gathered(this.#connection);
-    return this.#own;
+  /** Ends the connection if the task fails, and keeps the browser's own errors from the app. */
+  async #step<T>(task: () => Promise<T>): Promise<T> {
+    try {
+      return await task();
+    } catch (error) {
+      this.#closed('the connection cannot be prepared');
+      throw error instanceof OxbowError ? error : failed(error);
+    }
   }
 
-  async #describe(): Promise<void> {
-    try {
-      await this.#connection.setLocalDescription();
-    } catch (cause) {
-      throw failed(cause);
-    }
+  #onState(): void {
+    const { connectionState: state } = this.#connection;
+    clearTimeout(this.#recovery);
+    if (state === 'closed') this.#closed('the connection is closed');
+    if (state !== 'failed' || this.#isWaiting || this.#isClosed) return;
+    this.#recovery = setTimeout(() => this.#closed('the other device cannot be reached'), RECOVERY_MS);
+  }
+
+  /**
+   * Firefox fails for good as soon as it has no address of the other side left to try. So it gets
+   * a new placeholder every few seconds. Packets to 0.0.0.0 never leave the device, and port 9 is
+   * that of the discard service. Firefox would not try a loopback address.
+   */
+  #keepWaiting(): void {
+    const isFirefox = /^o=mozilla/m.test(this.#own.sdp);
+    if (!isFirefox || !this.#isWaiting || this.#isClosed) return;
+    let number = 100;
+    const add = (): void => {
+      const candidate = `candidate:${number++} 1 udp 1 0.0.0.0 9 typ host`;
+      // A browser that refuses placeholders can still connect if the answer is quick.
+      this.#connection.addIceCandidate?.({ candidate, sdpMid: '0' })
+        .catch(() => clearInterval(this.#placeholders));
+    };
+    this.#placeholders = setInterval(add, PLACEHOLDER_MS);
+    add();
+  }
+
+  #stopTimers(): void {
+    clearTimeout(this.#deadline);
+    clearTimeout(this.#recovery);
+    clearInterval(this.#placeholders);
   }
 
   /** Our description. Errors: `peer-failed`. */
@@ -168,7 +237,12 @@ export class RtcEnd {
       send: (frame) => this.#send(channel, frame),
       close: () => this.close(),
     };
-    const opened = (): void => this.#whenAccepted(() => this.#events.opened(link));
+    const opened = (): void => this.#whenAccepted(() => {
+      this.#isOpen = true;
+      this.#isWaiting = false;
+      this.#stopTimers();
+      this.#events.opened(link);
+    });
     if (channel.readyState === 'open') opened();
     else channel.addEventListener('open', opened);
     channel.addEventListener('message', ({ data }) => this.#whenAccepted(() => this.#received(data)));
@@ -213,6 +287,7 @@ export class RtcEnd {
   #closed(reason: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#stopTimers();
     this.#connection.close();
     this.#events.closed(reason);
   }
@@ -228,6 +303,39 @@ function gathered(connection: RtcConnection): Promise<void> {
     look();
   });
 }
+
+/**
+ * Makes a connection, and says in our words why the platform cannot. Errors: `bad-argument`,
+ * `no-address`, `peer-failed`, and those of `newConnection`.
+ */
+export function connectionBy(newConnection: NewConnection): RtcConnection {
+  try {
+    return newConnection();
+  } catch (cause) {
+    if (cause instanceof OxbowError) throw cause;
+    const name = cause instanceof Error ? cause.name : '';
+    // Firefox makes no connections while it believes that the network is down.
+    if (name === 'InvalidStateError') throw noAddress(cause);
+    if (name === 'SyntaxError' || name === 'InvalidAccessError') throw badIceServers();
+    throw new OxbowError(
+      'peer-failed',
+      'Cannot make another connection. Chrome allows a page 500 of them, and frees closed ones late. Load the page again.',
+      { cause },
+    );
+  }
+}
+
+/** It has no `cause`, because the platform's error may contain the password. */
+export const badIceServers = (): OxbowError => new OxbowError(
+  'bad-argument',
+  "Cannot use `iceServers`. Write { urls: 'stun:host:3478' }, or { urls: 'turn:host:3478', username, credential }.",
+);
+
+export const noAddress = (cause?: unknown): OxbowError => new OxbowError(
+  'no-address',
+  'The browser offers no address to connect to. Connect this device to a network. On a network without a way to the internet, the page also needs the permission to use the microphone.',
+  { cause },
+);
 
 const failed = (cause: unknown): OxbowError =>
   new OxbowError('peer-failed', 'Cannot connect to the other device. Make a new invitation.', { cause });

@@ -4,14 +4,13 @@
  */
 import { callProof } from '../../drivers/peers/call-proof.js';
 import type { ReplicaKeys } from '../../drivers/peers/replica-keys.js';
-import { RtcEnd, type FixedPort, type NewConnection } from '../../drivers/peers/rtc-link.js';
+import type { FixedPort, NewConnection } from '../../drivers/peers/rtc-link.js';
 import { addressText, offerOf, partsOf, type Call } from '../../peers/fixed-address.js';
-import { descriptionOf } from '../../peers/invitation.js';
 import type { OwnInFile, SignedPart } from '../../peers/signed-file.js';
 import { invariant, OxbowError, type ReplicaId, type SpaceId } from '../../protocol/index.js';
 import { newListeners } from '../../replica/listeners.js';
 import type { ExtendedHost } from '../host-config.js';
-import { PeerLinks, textOf } from './peer-links.js';
+import { PeerLinks } from './peer-links.js';
 import { PeerTabs, type PeerCommand, type SharedPeers } from './peer-tabs.js';
 import type { ConnectedPeers, PeerStatus, SignedFiles, WhyAlone } from './peers.js';
 
@@ -34,13 +33,12 @@ export class PeersHost implements ConnectedPeers {
   #state: SharedPeers = { list: [], isCertified: false, isPrepared: false };
   /** What the tab with the connections has said last. It may come before we know our own role. */
   #told: SharedPeers | undefined;
-  /** The connection whose invitation waits for an answer. */
-  #invited: RtcEnd | undefined;
 
   constructor(config: PeersHostConfig) {
     this.#config = config;
     const { sharedName, port } = config;
-    if (port !== undefined) this.#listen(port);
+    // Others could not use the port if this replica did not want connections.
+    if (port !== undefined) this.#state = { ...this.#state, isPrepared: true };
     if (sharedName === undefined || typeof BroadcastChannel === 'undefined') return;
     const state = (): SharedPeers | undefined =>
       (this.#isKeeper === true ? this.#state : undefined);
@@ -54,9 +52,8 @@ export class PeersHost implements ConnectedPeers {
     });
   }
 
-  /** Others could not use the port if this replica did not want connections. */
+  /** Callers repeat their first packet, so those that came before the replica had opened get in. */
   #listen(port: FixedPort): void {
-    this.#state = { ...this.#state, isPrepared: true };
     port.listen((call, connect) => {
       this.#onCall(call, port.password, connect).catch((cause: unknown) => {
         const problem = 'Cannot answer another device that calls this program.';
@@ -70,7 +67,7 @@ export class PeersHost implements ConnectedPeers {
     const { proof, about } = partsOf(call);
     const isMember = await callProof(password, about) === proof;
     if (!isMember || !this.#state.isPrepared) return;
-    await this.#links.newEnd(connect()).answer(offerOf(call));
+    await this.#links.newEnd(connect).answer(offerOf(call));
   }
 
   newId(): ReplicaId | undefined {
@@ -86,6 +83,7 @@ export class PeersHost implements ConnectedPeers {
     this.#present = new PeerLinks({ ...this.#config, host, address });
     host.machine.onHealthChange(() => this.#changed());
     if (this.#state.isPrepared) this.#present.prepare();
+    if (port !== undefined) this.#listen(port);
   }
 
   close(): void {
@@ -173,8 +171,7 @@ export class PeersHost implements ConnectedPeers {
   async #run(command: PeerCommand, text: string): Promise<string> {
     switch (command) {
       case 'prepare':
-        // A replica at a fixed address can be called even if the browser offers no address itself.
-        if (!this.#links.machine.canDial) await this.#tryToOffer();
+        await this.#mustBeAble();
         this.#links.prepare();
         this.#become({ ...this.#state, isPrepared: true });
         return '';
@@ -183,21 +180,13 @@ export class PeersHost implements ConnectedPeers {
         this.#links.leave();
         return '';
       case 'invite':
-        this.#invited?.close();
-        this.#invited = this.#links.newEnd();
-        return textOf(await this.#invited.offer());
+        return this.#links.invite();
       case 'answer':
-        return textOf(await this.#links.newEnd().answer(descriptionOf(text, 'offer')));
-      case 'connect': {
-        const description = descriptionOf(text, 'answer');
-        const end = this.#invited;
-        if (end === undefined) {
-          throw new OxbowError('not-invited', 'There is no invitation that this text could answer. Call `invite` first.');
-        }
-        this.#invited = undefined;
-        await end.accept(description);
+        return this.#links.answer(text);
+      case 'connect':
+        await this.#links.connect(text);
+        this.#changed();
         return '';
-      }
       case 'hand-over':
         this.#links.machine.handOver(text, this.#links.now);
         return '';
@@ -223,13 +212,14 @@ export class PeersHost implements ConnectedPeers {
     }
   }
 
-  /** Asks the user for a permission if necessary. Errors: `no-address`, `peer-failed`. */
-  async #tryToOffer(): Promise<void> {
-    const trial = new RtcEnd(this.#config.newConnection(), NO_EVENTS);
+  /** Errors: those of `invite`. */
+  async #mustBeAble(): Promise<void> {
+    if (!this.#links.machine.canDial) return this.#links.tryToOffer();
+    // A replica at a fixed address can be called even if the browser offers no address itself.
     try {
-      textOf(await trial.offer());
-    } finally {
-      trial.close();
+      this.#links.newEnd().close();
+    } catch (error) {
+      if (!(error instanceof OxbowError) || error.code !== 'no-address') throw error;
     }
   }
 
@@ -261,5 +251,3 @@ export class PeersHost implements ConnectedPeers {
     return this.#present;
   }
 }
-
-const NO_EVENTS = { opened: () => undefined, received: () => undefined, closed: () => undefined };

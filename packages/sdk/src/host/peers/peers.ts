@@ -29,24 +29,25 @@ export interface ConnectedPeers {
   subscribe(fn: () => void): () => void;
   /**
    * Keeps connections to other members ready, so that you go on together when the server is lost.
-   * The browser may ask the user for a permission. Errors: `no-address`, `peer-failed`.
+   * The browser may ask the user for a permission. Errors: those of `invite`.
    */
   prepare(): Promise<void>;
   /** Ends all connections to other replicas. None is made until you ask for one again. */
   leave(): void;
   /**
    * Makes a text for another device, such as a QR code. The former invitation is no longer valid.
-   * Errors: `no-address`, `peer-failed`.
+   * Errors: `no-address`, `peer-failed`, `peers-unsupported`, and `bad-argument` for `iceServers`.
    */
   invite(): Promise<string>;
   /**
-   * The other device answers an invitation with another text. Errors: `invitation-invalid`,
-   * `no-address`, `peer-failed`.
+   * The other device answers an invitation with another text, which is valid for three minutes.
+   * Errors: `invitation-invalid`, and those of `invite`.
    */
   answer(invitation: string): Promise<string>;
   /**
-   * Takes the answer to the last invitation. Errors: `invitation-invalid`, `not-invited`,
-   * `peer-failed`.
+   * Takes the answer to the last invitation, and resolves when the other device is in `list`.
+   * Errors: `invitation-invalid`, `not-invited`, and `peer-failed` if the devices do not reach each
+   * other. They need a new invitation then.
    */
   connect(answer: string): Promise<void>;
   /**
