@@ -368,7 +368,7 @@ export function checkLearned(truth: Truth, client: string, entry: CommitEntry): 
   if (known !== undefined) mustBeSame(withoutDetails(known), withoutDetails(entry), 'no acknowledged commit is lost');
 }
 
-/** Checks that a client which has no peers has got the details of its own user's rejections, and no others. */
+/** Checks that a client has got the details of its own user's rejections, and no others. */
 export function checkDetail(truth: Truth, user: string, { csn, outcome }: CommitEntry): void {
   const known = truth.entries[csn - 1];
   if (known?.outcome.kind !== 'rejected') return;

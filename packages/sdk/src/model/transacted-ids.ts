@@ -3,8 +3,8 @@
  *
  * The date alone must not end an id: if the server's clock jumped a year ahead, all work could be
  * done again. So the ids are stored in numbered generations, and a new generation begins when work
- * is done on another date than the last. A jump of any size counts as one day. An id is deleted only
- * if both its date and the number of later generations say that it is old.
+ * is done on another date than the last. A jump of any size counts as one day. An id is deleted
+ * only if both its date and the number of later generations say that it is old.
  */
 import type { Effect, KeyText, SpaceId } from '../protocol/index.js';
 import { lanesOf } from './chance.js';
