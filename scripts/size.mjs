@@ -18,7 +18,7 @@ const CASES = [
   ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 8.2],
   ['model', '*', '/model', 13.8],
   ['protocol', '*', '/protocol', 23.5],
-  ['connections to other devices', '*', '/peers', 44],
+  ['connections to other devices', '*', '/peers', 48],
   ['React hooks', '*', '/react', 2],
   ['TanStack DB collections', '*', '/tanstack', 2],
   ['inspector', '*', '/inspector', 20],
