@@ -42,6 +42,7 @@ test.each([
   ['{"tls":{"ca":"x","cert":"y"}}', /`tls.key` is missing/],
   ['{"secretFile":"C:\\oxbow\\secret"}', /write a backslash as \\\\/],
   ['{"secretFile":"C:\\temp\\new"}', /Write a backslash as \\\\/],
+  ['{"secretFile":"secret "}', /`secretFile` begins or ends with a blank/],
   ['{"quorumReads":"no"}', /`quorumReads` is neither true nor false/],
   ['{"strictTime":1}', /`strictTime` is neither true nor false/],
 ])('this configuration file is refused: %j', (text, why) => {

@@ -71,6 +71,7 @@ export class Setting {
     if (typeof value !== 'string' || value === '') throw this.#isNot('a text in double quotes');
     // In "C:\temp" and "CORP\ned", JSON reads the backslash and the next letter as one character.
     if (/[\b\f\n\r\t]/.test(value)) throw this.wrong('has a control character. Write a backslash as \\\\.');
+    if (value !== value.trim()) throw this.wrong('begins or ends with a blank. Remove it.');
     return value;
   }
 
