@@ -38,8 +38,10 @@ interface Rows {
   row(table: string, key: KeyText): Row | undefined;
 }
 
+export const formRowOf = (rows: Rows): Row | undefined => rows.row(FORM_TABLE, FORM_KEY);
+
 export function formOf(rows: Rows): Form {
-  return readForm(rows.row(FORM_TABLE, FORM_KEY)) ?? FIRST_FORM;
+  return readForm(formRowOf(rows)) ?? FIRST_FORM;
 }
 
 /**
@@ -55,7 +57,8 @@ function readForm(row: Row | null | undefined): Form | undefined {
   return { version, from, until: [table, key] };
 }
 
-export const formEffect = (form: Form): Effect =>
+/** `ran`: see steps-run.ts. */
+export const formEffect = (form: Form & { readonly ran?: object }): Effect =>
   ({ table: FORM_TABLE, key: FORM_KEY, row: { ...form } });
 
 /** Returns the form that these effects write, or undefined if they do not write one. */

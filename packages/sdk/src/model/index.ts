@@ -10,9 +10,10 @@ export type {
 export { execute } from './execute.js';
 export type { Execution, Invocation, NamedSpaces } from './execution.js';
 export {
-  FIRST_FORM, FORM_TABLE, formAt, formEffect, formIn, formOf, hasSteps, liftRow,
+  FIRST_FORM, FORM_TABLE, formAt, formEffect, formIn, formOf, formRowOf, hasSteps, liftRow,
 } from './form.js';
 export type { Form } from './form.js';
+export { droppedStep, stepsRunAfter } from './steps-run.js';
 export { freezeValue } from './freeze.js';
 // The class itself is imported from guard.js: pages load it only in development.
 export type { Guard, NewGuard, ReportMutation } from './guard.js';

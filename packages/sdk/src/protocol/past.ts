@@ -9,7 +9,7 @@ import { OxbowError } from './error.js';
 import * as limits from './limits.js';
 import type { BarrierAt } from './message.js';
 import { decodeEffects, encodeEffects } from './record-codec.js';
-import type { Effect } from './update.js';
+import type { Effect, Row } from './update.js';
 
 export interface PastQuestion {
   /** The moment, in microseconds since 1970. */
@@ -23,6 +23,8 @@ export interface PastPage {
   readonly rows: readonly Effect[];
   /** Undefined: these were the last rows. */
   readonly next?: string | undefined;
+  /** The row that records the present form of the space, if it has one (model/steps-run.ts). */
+  readonly form?: Row | undefined;
 }
 
 /** Undefined: this is no valid question. */
@@ -37,9 +39,11 @@ export function readPastQuestion(value: unknown): PastQuestion | undefined {
 }
 
 /** The text of the message that answers with a page. Errors: `message-too-large`. */
-export function encodePastPage(head: Omit<BarrierAt, 'past'>, { rows, next }: PastPage): string {
+export function encodePastPage(head: Omit<BarrierAt, 'past'>, page: PastPage): string {
+  const { rows, next, form } = page;
   const place = next === undefined ? '' : `"next":${JSON.stringify(next)},`;
-  return `${encodeMessage(head).slice(0, -1)},"past":{${place}"rows":${encodeEffects(rows)}}}`;
+  const present = form === undefined ? '' : `"form":${JSON.stringify(form)},`;
+  return `${encodeMessage(head).slice(0, -1)},"past":{${place}${present}"rows":${encodeEffects(rows)}}}`;
 }
 
 /** Also returns the length of the rows as text. Undefined: this is no valid page. */
@@ -47,9 +51,12 @@ export function readPastPage(
   value: unknown,
 ): (PastPage & { readonly chars: number }) | undefined {
   try {
-    const { rows, next } = fieldsOf(value, 'past');
+    const { rows, next, form } = fieldsOf(value, 'past');
     const string = JSON.stringify(rows ?? null);
-    return { rows: decodeEffects(string), next: placeIn(next), chars: string.length };
+    return {
+      rows: decodeEffects(string), next: placeIn(next), chars: string.length,
+      form: form === undefined ? undefined : fieldsOf(form, 'form'),
+    };
   } catch (error) {
     const isBad = error instanceof BadField ||
       (error instanceof OxbowError && error.code === 'bad-message');

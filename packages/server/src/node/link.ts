@@ -587,7 +587,8 @@ export class Link implements PastReader {
     this.#pastsWaiting -= 1;
     this.#barriersWaiting -= 1;
     if (this.#phase.kind === 'ended') return;
-    this.#send(encodePastPage({ kind: 'barrier-at', space, id, csn: 0 }, found));
+    const form = this.#feeds.get(space)?.formRow;
+    this.#send(encodePastPage({ kind: 'barrier-at', space, id, csn: 0 }, { ...found, form }));
   }
 
   pastFailed(space: SpaceId, id: number, code: string, since?: number): void {

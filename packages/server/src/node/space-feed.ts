@@ -4,12 +4,12 @@
  * client's updates. The server decides the order of commits itself, so it accepts no commits from
  * others.
  */
-import { OUTCOME_TABLE } from '@oxbow/sdk/model';
+import { formRowOf, OUTCOME_TABLE } from '@oxbow/sdk/model';
 import {
   byReplica, cutPages, isForeign, isSeatOf, limits as protocolLimits, profileOf, seatId,
 } from '@oxbow/sdk/protocol';
 import type {
-  BaseSnapshot, CommitEntry, Holder, LedgerLine, Mark, PageRow, Reception, ReplicaId,
+  BaseSnapshot, CommitEntry, Holder, LedgerLine, Mark, PageRow, Reception, ReplicaId, Row,
   SnapshotPage, Summary, TentativeRun, Told, Update,
 } from '@oxbow/sdk/protocol';
 import type { Author, SpaceActor } from '../space/actor.js';
@@ -100,6 +100,11 @@ export class SpaceFeed implements Holder {
    */
   get isClientAhead(): boolean {
     return this.#isClientAhead;
+  }
+
+  /** The row that says how the present rows were migrated. Undefined if they never were. */
+  get formRow(): Row | undefined {
+    return formRowOf(this.#actor.rows);
   }
 
   /** Returns true if the client's replica has written here for another user. */

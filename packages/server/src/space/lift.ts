@@ -6,7 +6,9 @@
  * Each commit also records which rows are converted. So no row is converted twice, and if the
  * server fails, the next one can continue.
  */
-import { formAt, formEffect, formOf, hasSteps, liftRow, modelLimits } from '@oxbow/sdk/model';
+import {
+  formAt, formEffect, formOf, formRowOf, hasSteps, liftRow, modelLimits, stepsRunAfter,
+} from '@oxbow/sdk/model';
 import type { AppDefinition, Form, Tables } from '@oxbow/sdk/model';
 import { encodeRow, OxbowError } from '@oxbow/sdk/protocol';
 import type { Effect, ReplicaId, Row } from '@oxbow/sdk/protocol';
@@ -67,6 +69,7 @@ function* lifted(
   { app, tables, charsMax, failed }: LiftParts, form: Form, to: number,
 ): Generator<readonly Effect[], void, undefined> {
   const { version, from = version } = form;
+  const ran = stepsRunAfter(formRowOf(tables), app, from, to);
   let effects: Effect[] = [];
   let chars = 0;
   // Read from a copy of the tables, because the caller changes them between the parts.
@@ -80,12 +83,12 @@ function* lifted(
       effects.push({ table: name, key, row: fresh });
       chars += length;
       if (chars < charsMax && effects.length < modelLimits.writesMax - 1) continue;
-      yield [...effects, formEffect({ version: to, from, until: [name, key] })];
+      yield [...effects, formEffect({ version: to, from, until: [name, key], ran })];
       effects = [];
       chars = 0;
     }
   }
-  yield [...effects, formEffect({ version: to })];
+  yield [...effects, formEffect({ version: to, ran })];
 }
 
 function tryLift(lift: () => Row, failed: (error: OxbowError) => void): Row | undefined {

@@ -4,8 +4,10 @@
  * never change, so the spaces are asked one after the other, page by page, and still fit together.
  */
 import type { Clock } from '../../drivers/clock.js';
-import { Tables, type AppDefinition, type ReadTx, type SpacesTx } from '../../model/index.js';
-import { OxbowError, type PastQuestion, type SpaceId } from '../../protocol/index.js';
+import {
+  droppedStep, formOf, Tables, type AppDefinition, type Reader, type ReadTx, type SpacesTx,
+} from '../../model/index.js';
+import { OxbowError, type PastQuestion, type Row, type SpaceId } from '../../protocol/index.js';
 import * as limits from '../../protocol/limits.js';
 import type { PastAnswer } from '../../replica/links/past-questions.js';
 import { Lifting } from '../../replica/log/lifting.js';
@@ -25,7 +27,7 @@ export interface PastParts<A extends AppDefinition>
 
 export interface PastEvents {
   /** All rows are here. */
-  found(rows: ReadonlyMap<SpaceId, Tables>): void;
+  found(rows: ReadonlyMap<SpaceId, Reader>): void;
   failed(error: OxbowError): void;
 }
 
@@ -70,12 +72,17 @@ export function momentOf(at: Date | number): number {
   );
 }
 
+/** The rows of a space as the server sent them, and the row with its present form. */
+interface Sent {
+  readonly rows: Tables;
+  readonly form: Row | undefined;
+}
+
 export class PastRead<A extends AppDefinition> {
   readonly #parts: PastParts<A>;
   readonly #atUs: number;
   readonly #events: PastEvents;
-  /** The rows as the server sent them. */
-  readonly #rows = new Map<SpaceId, Tables>();
+  readonly #rows = new Map<SpaceId, Sent>();
   #chars = 0;
   #isOver = false;
   #stopAsking = (): void => undefined;
@@ -104,8 +111,10 @@ export class PastRead<A extends AppDefinition> {
     const space = spaces.find((other) => !this.#rows.has(other));
     if (space !== undefined) return this.#ask(space, undefined, new Tables(this.#app));
     this.#isOver = true;
-    const shown = new Map<SpaceId, Tables>();
-    for (const [name, rows] of this.#rows) shown.set(name, lifted(this.#app, rows, report));
+    const shown = new Map<SpaceId, Reader>();
+    for (const [name, sent] of this.#rows) {
+      shown.set(name, withoutOldForms(this.#app, sent, lifted(this.#app, sent.rows, report)));
+    }
     this.#events.found(shown);
   }
 
@@ -128,7 +137,7 @@ export class PastRead<A extends AppDefinition> {
         if (this.#chars > limits.stagedCharsMax) return this.#fail(tooLarge());
         rows.apply(answer.rows);
         if (answer.next !== undefined) return this.#ask(space, answer.next, rows);
-        this.#rows.set(space, rows);
+        this.#rows.set(space, { rows, form: answer.form });
         return this.#next();
       }
       const error = refusalOf(space, answer);
@@ -154,6 +163,26 @@ function lifted(
   const shown = new Tables(app);
   for (const table of rows.names()) shown.load(table, lifting.rows(table, rows.rows(table)));
   return shown;
+}
+
+/** Reading a table fails if the app has dropped a step that its rows would need. */
+function withoutOldForms(app: AppDefinition, { rows, form }: Sent, shown: Reader): Reader {
+  const { version, from = version } = formOf(rows);
+  const dropped = new Map(rows.names().filter((table) => app.shapes.has(table))
+    .map((table) => [table, droppedStep(form, app, table, from)]));
+  const readerOf = (table: string): Reader => {
+    const step = dropped.get(table);
+    if (step === undefined) return shown;
+    throw new OxbowError(
+      'bad-migration',
+      `At that moment the rows of '${table}' were of version ${from} of the app, and its \`migrate\` ` +
+        `step to version ${step} is gone. Put the step back, or read a later moment.`,
+    );
+  };
+  return {
+    row: (table, key) => readerOf(table).row(table, key),
+    scan: (table, index, range, reverse) => readerOf(table).scan(table, index, range, reverse),
+  };
 }
 
 /** Undefined: ask again. */
