@@ -1,5 +1,5 @@
 // @vitest-environment happy-dom
-import { Component, createElement, StrictMode, Suspense, type ReactNode } from 'react';
+import { Activity, Component, createElement, StrictMode, Suspense, type ReactNode } from 'react';
 import { renderToString } from 'react-dom/server';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Receipt } from '../host/api/receipt.js';
@@ -153,6 +153,42 @@ describe('useSpace', () => {
     await settled(open);
     expect(page.text()).toBe('"other""other"');
     expect(opened).toHaveBeenCalledTimes(1);
+    await page.unmount();
+  });
+
+  it('closes the space a while after its last component has gone, but not while one is hidden', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    let used: ShelfSpace | undefined;
+    const { element } = probe(() => (used = useSpace(replica, 'other')).id);
+    const shown = (mode: 'visible' | 'hidden') => createElement(StrictMode, null,
+      createElement(Activity, { mode, children: createElement(Suspense, null, element({})) }));
+    const page = newPage();
+    const count = () => used?.query((tx) => tx.item.all().length);
+    await page.show(shown('visible'));
+    await page.show(shown('hidden'));
+    await vi.advanceTimersByTimeAsync(120_000);
+    expect(count()).toBe(0);
+    await page.show(null);
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(count()).toBe(0);
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(count).toThrow(expect.objectContaining({ code: 'space-not-open' }));
+    await page.show(shown('visible'));
+    expect(count()).toBe(0);
+    await page.unmount();
+  });
+
+  it('closes a space that was opened for a render which React has thrown away', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    let used: ShelfSpace | undefined;
+    const { element } = probe(() => {
+      used = useSpace(replica, 'other');
+      throw new Error('broken');
+    });
+    const page = newPage();
+    await page.show(createElement(Boundary, null, createElement(Suspense, null, element({}))));
+    await vi.advanceTimersByTimeAsync(120_000);
+    expect(() => used?.revision).toThrow(expect.objectContaining({ code: 'space-not-open' }));
     await page.unmount();
   });
 

@@ -202,6 +202,16 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     return { ...browser, first, left, leaveWhileWriting };
   }
 
+  it('sends its last update and tells its receipt, even if it had closed the space', async () => {
+    const { server, first, left } = await leftWhileWriting('lost');
+    first.room.close();
+    first.page.comeBack();
+    first.replica.goOnline();
+    expect(await left.until('committed')).toEqual({ kind: 'applied' });
+    expect(server.space('room').primary.csn).toBe(2);
+    await first.replica.close();
+  });
+
   it('does not repeat its last update if another page has sent it, and made one of its own later', async () => {
     const { open, server, first, left, settleAll, comeBack } = await leftWhileWriting('unconfirmed');
     const second = await open();

@@ -807,6 +807,39 @@ describe('tabs of one profile', () => {
     expect([one.reports, three.reports]).toEqual([[], []]);
   });
 
+  test('keep a space open until the last of them has closed it, and can open it again', async () => {
+    const { start, pass, server } = profile();
+    const [one, two] = [await start(), await start()];
+    await one.open();
+    const room = await two.open();
+    one.host.closeSpace(ROOM);
+    const first = room.mutate('put', put('x'), 1);
+    await pass(1_000);
+    expect([first.stage, one.host.machine.spaceIds]).toEqual(['committed', ['room']]);
+    const last = room.mutate('put', put('y'), 2);
+    two.host.closeSpace(ROOM);
+    await pass(1_000);
+    expect([last.stage, one.host.machine.spaceIds, two.host.machine.spaceIds]).toEqual(['committed', [], []]);
+    expect(server.heard).toContainEqual({ kind: 'leave', space: 'room' });
+    const again = await two.open();
+    const next = again.mutate('put', put('z'), 3);
+    await pass(1_000);
+    expect([next.stage, next.id.seq, items(again)]).toEqual(['committed', 3, ['x@a', 'y@a', 'z@a']]);
+    expect([one.reports, two.reports]).toEqual([[], []]);
+  });
+
+  test('send the updates of a closed space even if the tab that has the disk crashes', async () => {
+    const { start, pass, server } = profile();
+    const [one, two] = [await start(), await start()];
+    const room = await two.open();
+    one.clock.freeze();
+    const receipt = room.mutate('put', put('x'), 1);
+    two.host.closeSpace(ROOM);
+    await one.crash();
+    await pass(3_000);
+    expect([receipt.stage, server.space('room').primary.csn, two.host.machine.spaceIds]).toEqual(['committed', 1, []]);
+  });
+
   test('keep only the spaces of their own app open after another tab has taken over the store', async () => {
     const { start, settle, pass } = profile();
     const [one, two] = [await start(), await start()];
