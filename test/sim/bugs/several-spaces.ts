@@ -110,9 +110,9 @@ const bugs: readonly ListedBug[] = [
     name: 'moment-asked-once',
     what: 'a read of several spaces sees each of them at a different moment',
     faults: { ...BACKENDS, spaces: ['team', 'other'] },
-    file: `${sdk}/host/api/moment.ts`,
-    find: 'if (now === before) found();',
-    put: 'if (now !== before) found();',
+    file: `${sdk}/host/api/cut.ts`,
+    find: 'if (haveStood(replicas, second))',
+    put: 'if (!haveStood(replicas, second))',
   },
   {
     name: 'work-done-twice',

@@ -5,7 +5,7 @@
  * moments in the past.
  */
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import { queryRows, readCommitted, whenTogether, type MomentParts } from '../../../packages/sdk/src/host/api/moment.js';
+import { queryRows, whenTogether, type Moment, type MomentParts } from '../../../packages/sdk/src/host/api/moment.js';
 import { momentOf, PastRead } from '../../../packages/sdk/src/host/api/past.js';
 import { begin, reserveSpace, type Transacted } from '../../../packages/sdk/src/host/api/transact.js';
 import type { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
@@ -61,13 +61,13 @@ export class Cashier {
     const { setting: { swarm, moments }, process } = this.#parts;
     const parts = this.#momentOf(host, swarm.spaces);
     const asked = moments.asked(process.name);
-    const stop = whenTogether(parts, process.bound(() => {
-      const found = readCommitted(parts, (tx) => swarm.spaces.map((space) =>
+    const stop = whenTogether(parts, process.bound(({ rows, csns }: Moment) => {
+      const found = queryRows(parts, rows, (tx) => swarm.spaces.map((space) =>
         ({ space, euros: moneyIn(tx.in(space)), values: valuesIn(tx.in(space), LIST) })));
       checkSum(found.map(({ euros }) => euros));
       asked.answered({
         lists: new Map(found.map(({ space, values }) => [listName(space, LIST), values])),
-        csns: Object.fromEntries(parts.spaces.map((space) => [space, parts.replicaOf(space).head.csn])),
+        csns: Object.fromEntries(csns),
       });
     }));
     process.clock.after(PATIENCE_MS, stop);

@@ -1,7 +1,8 @@
 /**
  * Reads several spaces as they were at one moment (`replica.read`). The server is asked for the
  * newest commit of each space, and then once more. If no space has got another commit in between,
- * all of them had these rows when the second question was asked. Otherwise it is asked again.
+ * all of them had these rows when the second question was asked. Otherwise it is asked a third
+ * time, and the newest commits are taken back until the spaces fit together (cut.ts).
  */
 import type { Clock } from '../../drivers/clock.js';
 import {
@@ -10,6 +11,7 @@ import {
 import { invariant, type SpaceId } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { Closing, ReadOptions } from '../closing.js';
+import { cutOf, headsOf, rowsAt, type Heads } from './cut.js';
 import { unread, type AwaitedSpace } from './unanswered.js';
 
 export interface MomentParts<A extends AppDefinition> {
@@ -36,9 +38,9 @@ export function readTogether<A extends AppDefinition, R>(
   const { clock, closing } = parts;
   const { timeoutMs = 5_000 } = options;
   return closing.race<R>((resolve, reject) => {
-    const stop = whenTogether(parts, () => {
+    const stop = whenTogether(parts, ({ rows }) => {
       try {
-        resolve(readCommitted(parts, fn));
+        resolve(queryRows(parts, rows, fn));
       } catch (error) {
         reject(error);
       }
@@ -68,35 +70,33 @@ export function whenAllCurrent<A extends AppDefinition>(
   };
 }
 
+/** The committed rows of several spaces at one moment. They may change after this turn. */
+export interface Moment {
+  readonly rows: ReadonlyMap<SpaceId, Reader>;
+  /** The last commit of each space that the rows include. */
+  readonly csns: ReadonlyMap<SpaceId, number>;
+}
+
 /**
- * Calls `found` when the committed views of all spaces show the same moment. The returned function
- * stops the wait.
+ * Calls `found` with a moment that lies between this call and that one. The returned function stops
+ * the wait.
  */
 export function whenTogether<A extends AppDefinition>(
-  parts: MomentParts<A>, found: () => void,
+  parts: MomentParts<A>, found: (moment: Moment) => void,
 ): () => void {
   const { spaces, replicaOf } = parts;
   let stop = (): void => undefined;
-  const state = (): string => JSON.stringify(spaces.map((space) => {
-    const { history, csn } = replicaOf(space).summary();
-    return [history, csn];
-  }));
-  const ask = (before: string | undefined): void => {
+  const ask = (first: Heads | undefined, second: Heads | undefined): void => {
     stop = whenAllCurrent(parts, () => {
-      const now = state();
-      if (now === before) found();
-      else ask(now);
+      const replicas = new Map(spaces.map((space) => [space, replicaOf(space)]));
+      const csns = second && cutOf(replicas, first, second);
+      if (csns === undefined) return ask(second, headsOf(replicas));
+      const rows = new Map(Array.from(csns, ([space, csn]) => [space, rowsAt(replicaOf(space), csn)]));
+      found({ rows, csns });
     });
   };
-  ask(undefined);
+  ask(undefined, undefined);
   return () => stop();
-}
-
-export function readCommitted<A extends AppDefinition, R>(
-  parts: MomentParts<A>, fn: (tx: SpacesTx<ReadTx<A>>) => R,
-): R {
-  const { spaces, replicaOf } = parts;
-  return queryRows(parts, new Map(spaces.map((space) => [space, replicaOf(space).base])), fn);
 }
 
 /** Runs `fn` over these rows of the spaces. Errors: those of `alone`. */

@@ -2,13 +2,30 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { memory } from '../../drivers/storage/storage-memory.js';
 import { systemClock } from '../../drivers/system-clock.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
+import { defineApp, mutation, table, unchecked } from '../../model/index.js';
 import { spacesOpenMax } from '../../protocol/limits.js';
-import { shelfApp as app } from '../../replica/testing/shelf-app.js';
 import { INSPECTION, type Inspection } from '../inspect/inspection.js';
 import { openReplica } from '../open-replica.js';
 import { TestServer } from '../testing/test-server.js';
-import { put } from '../testing/world.js';
 import type { Replica } from './replica.js';
+
+const app = defineApp({
+  name: 'items',
+  version: 1,
+  tables: { item: table<{ id: string }>()({ key: 'id' }) },
+  mutations: {
+    put: mutation({
+      args: unchecked<{ id: string }>(),
+      apply: (tx, item) => tx.item.put(item),
+      inverse: (args) => ({ name: 'remove', args }),
+    }),
+    remove: mutation({
+      args: unchecked<{ id: string }>(),
+      apply: (tx, { id }) => { tx.item.delete(id); },
+    }),
+  },
+});
+const put = (id: string) => ({ id });
 
 /** The machine may be busy. */
 const WAIT = { timeout: 20_000 };

@@ -1,0 +1,63 @@
+/**
+ * Finds a consistent cut through several spaces that keep changing: for each space a commit, such
+ * that all spaces were at these commits at one moment. The replica has asked the server up to three
+ * times for the newest commits, and has received them each time.
+ *
+ * - If nothing has come since the last time, the present commits are such a cut.
+ * - If only one space has changed since the first time, the commits of the second time are one: the
+ *   other spaces stood still around it.
+ * - Otherwise the timestamps decide. The cut ends with the latest commit that had come by the second
+ *   time. Every commit with a lower timestamp was made before the third question, so it is here.
+ */
+import type { AppDefinition, Tables } from '../../model/index.js';
+import type { SpaceId, Summary } from '../../protocol/index.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+
+type Replicas<A extends AppDefinition> = ReadonlyMap<SpaceId, SpaceReplica<A>>;
+
+/** The last commit of each space after one answer of the server. */
+export type Heads = ReadonlyMap<SpaceId, Pick<Summary, 'history' | 'csn'>>;
+
+export const headsOf = <A extends AppDefinition>(replicas: Replicas<A>): Heads =>
+  new Map(Array.from(replicas, ([space, replica]) => [space, replica.summary()]));
+
+/**
+ * Call it after an answer of the server. `first` and `second`: the heads after the two answers
+ * before. Undefined if the server must be asked again.
+ */
+export function cutOf<A extends AppDefinition>(
+  replicas: Replicas<A>, first: Heads | undefined, second: Heads,
+): ReadonlyMap<SpaceId, number> | undefined {
+  if (haveStood(replicas, second)) return csnsOf(headsOf(replicas));
+  if (first === undefined) return undefined;
+  const cut = csnsOf(second);
+  const changes = [];
+  for (const [space, replica] of replicas) {
+    const { history, csn = 0 } = first.get(space) ?? {};
+    const since = replica.insides.state.kept.since(csn);
+    // The server was restored, or has sent all rows at once. So commits cannot be taken back.
+    const isKept = since.length === replica.csn - csn && since.every(({ before }) => before);
+    if (!isKept || (history !== '' && history !== replica.summary().history)) return undefined;
+    if (since.length > 0) changes.push({ space, entries: since.map(({ entry }) => entry) });
+  }
+  if (changes.length === 1) return cut;
+  return undefined;
+}
+
+/** The committed rows as they were after this commit, which `cutOf` has returned. */
+export function rowsAt<A extends AppDefinition>(replica: SpaceReplica<A>, csn: number): Tables {
+  if (csn === replica.csn) return replica.base;
+  const rows = replica.base.clone();
+  for (const { entry, before } of replica.insides.state.kept.since(csn).toReversed()) {
+    const undone = entry.effects.map(({ table, key }, i) => ({ table, key, row: before?.[i] ?? null }));
+    rows.apply(undone.reverse());
+  }
+  return rows;
+}
+
+const csnsOf = (heads: Heads): Map<SpaceId, number> =>
+  new Map(Array.from(heads, ([space, { csn }]) => [space, csn]));
+
+const haveStood = <A extends AppDefinition>(replicas: Replicas<A>, heads: Heads): boolean =>
+  [...headsOf(replicas)].every(([space, { history, csn }]) =>
+    heads.get(space)?.history === history && heads.get(space)?.csn === csn);
