@@ -52,6 +52,17 @@ describe.each(buildsWithAccounts)('the accounts that build %s stored:', (build) 
     expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...WAITING]));
   });
 
+  test('exported updates are committed in their order, and once, although their author sends them, too', async () => {
+    const { scene, urls } = await withServer();
+    const elsewhere = await scene.client(urls);
+    await elsewhere.importUnsynced(readFileSync(scene.stored('accounts.oxbow')));
+    await settled(elsewhere);
+    expect(await balancesAt(elsewhere)).toEqual(balancesAfter([...COMMITTED, ...WAITING]));
+    const author = await scene.client(urls, { store: scene.unpack('accounts-replica.gz') });
+    await settled(author);
+    expect(await balancesAt(author)).toEqual(balancesAfter([...COMMITTED, ...WAITING]));
+  });
+
   test('a new update comes after the waiting updates of a store', async () => {
     const { scene, urls } = await withServer();
     const bank = await scene.client(urls, { store: scene.unpack('accounts-replica.gz'), offline: true });

@@ -48,6 +48,9 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   protected readonly waiting = new Map<SpaceId, Done<SpaceReplica<A>>[]>();
   /** Spaces that are not open yet although the store has unsettled updates of them. */
   #unopened = new Set<SpaceId>();
+  /** The spaces that `openFirst` has asked for, and what waits for them. */
+  readonly #first = new Set<SpaceId>();
+  readonly #afterFirst: (() => void)[] = [];
   readonly #asked: Readonly<Record<Use, Set<SpaceId>>> = { app: new Set(), call: new Set() };
   readonly #outputs: ReplicaOutputs;
   protected phase: Phase = 'new';
@@ -201,7 +204,10 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     this.#asked[use].add(space);
     // The space may be closing, and must return to its links then.
     if (this.machine.spaces.get(space)?.isDetached === true) this.machine.endTurnSoon();
-    this.want(space, done);
+    this.want(space, (opened) => {
+      if (!opened.ok || !this.#isOpeningFirst) return done(opened);
+      this.#afterFirst.push(() => this.want(space, done));
+    });
   }
 
   /**
@@ -256,6 +262,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     // Nobody may want the space any more.
     if (this.phase === 'running' && !this.isAsked(space)) this.machine.endTurnSoon();
     for (const done of waiting) done(result);
+    this.maybeEndFirst();
   }
 
   /**
@@ -279,11 +286,45 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * the spaces again. Calls `counted` as soon as the getter `unshared` includes these spaces.
    */
   protected openUnsettled(counted: () => void): void {
+    const release = this.machine.joint?.order.hold('all');
     this.spacesWithUpdates((spaces) => {
       this.#unopened = new Set(spaces.filter((space) => this.machine.space(space) === undefined));
-      this.#openNext([...this.#unopened]);
+      if (this.machine.joint === undefined) this.#openNext([...this.#unopened]);
+      else if (this.store !== undefined) this.openFirst([...this.#unopened]);
+      release?.();
       counted();
     });
+  }
+
+  /**
+   * If updates can write to several spaces, a new one must know all that wait, because it may have
+   * to follow them. So the app gets no space, and no update is sent, until these spaces are open.
+   */
+  protected openFirst(spaces: readonly SpaceId[]): void {
+    const release = this.machine.joint?.order.hold('all');
+    if (release === undefined) return;
+    this.#afterFirst.push(release);
+    for (const space of this.phase === 'running' ? spaces : []) {
+      this.#first.add(space);
+      this.want(space, (opened) => this.#reportIfFailed(opened));
+    }
+    this.maybeEndFirst();
+  }
+
+  get #isOpeningFirst(): boolean {
+    for (const space of this.#first) {
+      if (this.waiting.has(space)) return true;
+      this.#first.delete(space);
+    }
+    return false;
+  }
+
+  protected maybeEndFirst(): void {
+    if (!this.#isOpeningFirst) for (const task of this.#afterFirst.splice(0)) task();
+  }
+
+  #reportIfFailed(opened: Result<unknown>): void {
+    if (!opened.ok && this.phase === 'running') this.config.onReport?.(opened.error);
   }
 
   /**
@@ -295,7 +336,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     // Another tab may have taken over the store.
     if (space === undefined || this.phase !== 'running' || this.store === undefined) return;
     this.want(space, (opened) => {
-      if (!opened.ok && this.phase === 'running') this.config.onReport?.(opened.error);
+      this.#reportIfFailed(opened);
       this.#openNext(spaces);
     });
   }

@@ -1,5 +1,5 @@
 /** A space as a server sees it that settles signed updates, whoever brings them. */
-import type { Holder } from '../protocol/index.js';
+import type { Holder, Update } from '../protocol/index.js';
 import { DelayedUpdates } from '../protocol/delayed-updates.js';
 import type { OpenSpace } from '../replica/space/open-space.js';
 import type { SignedSpace } from './space/signed-space.js';
@@ -23,9 +23,12 @@ export const carrierView = (
   tentativeAfter: (cursor, max) => replica.tentativeAfter(cursor, max),
   isToBring: (update) =>
     replica.isToBring(update) || signed()?.updates.isBringable(update.id) === true,
-  delays: () => new DelayedUpdates((update) => !hasProved()
-    || signed()?.updates.mustWait(update, now()) === true
-    || replica.insides.state.ground.neighbours?.mustWait(update.id) === true),
+  delays: (link) => {
+    const mustWait = (update: Update): boolean =>
+      !hasProved() || signed()?.updates.mustWait(update, now()) === true;
+    const { neighbours } = replica.insides.state.ground;
+    return neighbours?.delays(link, mustWait) ?? new DelayedUpdates(mustWait);
+  },
   snapshot: () => replica.snapshot(),
   receiveUpdates: (updates) => replica.receiveUpdates(updates),
   receiveAgain: (update) => replica.receiveAgain(update),

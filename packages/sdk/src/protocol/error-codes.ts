@@ -149,7 +149,7 @@ export const errors: readonly CodeGroup[] = [
         'Connect to the server first.',
       ],
       'too-many-needed': [
-        'The update depends on more than 256 waiting updates, and its mutation declares `ifNeededIsRefused`.',
+        'The update depends on more than 256 waiting updates, usually because its mutation declares `ifNeededIsRefused`.',
         'Connect to the server first.',
       ],
       'undo-rejected': [
@@ -479,8 +479,12 @@ export const errors: readonly CodeGroup[] = [
         "Nothing: clients try again. The server's log has the cause under the same code.",
       ],
       'forbidden': [
-        'The token gives no right to the space. Or it gives only the right to read, and this replica has never written there.',
-        'Ask for the right. Call `receipt.undo()` for updates that are no longer wanted.',
+        'The token gives no right to read the space. Or it gives only the right to read, and this replica has never written there.',
+        'Ask for the right: waiting updates are kept until then. Call `receipt.undo()` for those that are no longer wanted.',
+      ],
+      'update-waits': [
+        'An update must follow an earlier one of its author in another space, which the server does not have yet. The message names that space.',
+        'Usually nothing. If it stays, look at `health.stalled` of that space.',
       ],
       'app-unknown': [
         'The server runs another app.',
@@ -1170,12 +1174,16 @@ export const rejections: CodeGroup = {
       'Look at it, then call `conflict.retry()`.',
     ],
     'dependency-unknown': [
-      'Nobody knows what became of an update that this one was built on. It was settled long ago, is known only from a file, or was forgotten by a restored server.',
+      'Nobody knows what became of an update that this one was built on. It was settled long ago, is known only from a file, never arrived, or was forgotten by a restored server.',
       'Look at the rows, then call `conflict.retry()`.',
     ],
     'forbidden': [
       '`server.authorize` said no, or the user has no right to write to the space. `detail.space` names another space of the same update.',
       'Ask for the right, then call `conflict.retry()`.',
+    ],
+    'overtaken': [
+      'The update waited in a space to which the user had no right, and later updates of the user went before it. `onReport` gets this code when that happens.',
+      'Look at the rows, then call `conflict.retry()`.',
     ],
     'space-deleted': [
       'An operator deleted the space before the author knew of it.',

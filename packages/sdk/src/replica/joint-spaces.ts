@@ -8,10 +8,17 @@ import { CommitsTogether } from './links/commits-together.js';
 import type { Neighbour } from './log/joint-log.js';
 import { JointSpace } from './log/joint-space.js';
 import type { JoinSpaces } from './machine.js';
+import { Predecessors } from './order/predecessors.js';
+import { SendOrder } from './order/send-order.js';
 import type { OpenSpace } from './space/open-space.js';
 import type { SpaceReplica } from './space/space.js';
 
-export const joinSpaces: JoinSpaces = (spaces) => {
+export const joinSpaces: JoinSpaces = (machine) => {
+  const { spaces } = machine;
+  const predecessors = new Predecessors(() => [...spaces].flatMap(([home, { replica }]) =>
+    replica.insides.state.ground.log.entries
+      .flatMap((entry) => (entry.isAwaited && !entry.removed ? [{ home, entry }] : []))));
+  const sending = new SendOrder(machine, predecessors);
   const find = (space: SpaceId): Neighbour | undefined => {
     const replica = spaces.get(space)?.replica;
     const joint = replica && jointOf(replica);
@@ -25,12 +32,19 @@ export const joinSpaces: JoinSpaces = (spaces) => {
   };
   return {
     newTogether: (csnOf, isTransferring) => new CommitsTogether(csnOf, isTransferring),
-    neighboursOf: (space) => new JointSpace(space, find),
-    opened: () => forEach((joint, { insides: { settler } }) => joint.opened(settler.change)),
-    closed: (space) => forEach((joint, { insides: { settler } }) => {
-      joint.closed(space, settler.change);
-      joint.rerun(joint.log.entries.filter(({ partsIn }) => partsIn?.has(space)), settler.change);
-    }),
+    neighboursOf: (space) => new JointSpace(space, find, { predecessors, sending }),
+    opened: () => {
+      predecessors.forget();
+      forEach((joint, { insides: { settler } }) => joint.opened(settler.change));
+    },
+    closed: (space) => {
+      predecessors.forget();
+      sending.closed(space);
+      forEach((joint, { insides: { settler } }) => {
+        joint.closed(space, settler.change);
+        joint.rerun(joint.log.entries.filter(({ partsIn }) => partsIn?.has(space)), settler.change);
+      });
+    },
     isNeeded: (space) => hasWaitingPart(spaces.get(space))
       || [...spaces.values()].some((other) => hasWaitingPart(other, space)),
     endTurn: (tabs) => {
@@ -38,11 +52,9 @@ export const joinSpaces: JoinSpaces = (spaces) => {
         const isForbidden = (forbidden ?? tabs?.stallOf(space))?.code === 'forbidden';
         jointOf(replica)?.setForbidden(isForbidden, replica.insides.settler.change);
       }
+      sending.endTurn();
     },
-    offerAgain: (peers) => {
-      const waiting = [...spaces].filter(([, { replica }]) => replica.unsettledCount > 0);
-      for (const peer of peers) for (const [space] of waiting) peer.changed(space);
-    },
+    order: sending,
   };
 };
 

@@ -30,6 +30,7 @@ import type { Neighbours } from './log/ground.js';
 import { Reads } from './links/reads.js';
 import { SessionPool } from './links/session-pool.js';
 import type { LinkHealth, Session, SessionOwner, Way } from './links/session.js';
+import type { JoinedMachine, SendOrder } from './order/send-order.js';
 import { Saving } from './saving.js';
 import { OpenSpace, type Place } from './space/open-space.js';
 import type { SpaceReplica } from './space/space.js';
@@ -81,14 +82,10 @@ export interface JointSpaces {
   isNeeded(space: SpaceId): boolean;
   /** Must be called before the listeners of a turn. `tabs` knows what another tab was refused. */
   endTurn(tabs: Companion | undefined): void;
-  /**
-   * Must be called when something has changed in a space. Updates of other spaces may have waited
-   * for that, and can be sent now.
-   */
-  offerAgain(peers: Iterable<Peer>): void;
+  readonly order: Pick<SendOrder, 'deadlineMs' | 'offerAgain' | 'stallOf' | 'hold'>;
 }
 
-export type JoinSpaces = (spaces: ReadonlyMap<SpaceId, OpenSpace>) => JointSpaces;
+export type JoinSpaces = (machine: JoinedMachine) => JointSpaces;
 
 /**
  * An extension of this state machine, which calls these methods when something happens. It has
@@ -207,7 +204,7 @@ implements SessionOwner, PeerOwner {
     });
     this.#companion = config.companion?.(this);
     if (this.#companion !== undefined) this.extensions.push(this.#companion);
-    this.joint = config.joinSpaces?.(this.spaces);
+    this.joint = config.joinSpaces?.(this);
     this.sessions.ensure(this.identity.replica, 0);
     out.endTurnSoon();
   }
@@ -236,7 +233,7 @@ implements SessionOwner, PeerOwner {
       for (const peer of this.#peersOf(way)) peer.changed(open.space);
       this.sessions.wanted(way, now);
     }
-    if (news.length > 0) this.joint?.offerAgain(this.peers.values());
+    this.joint?.order.offerAgain(news.length > 0);
     for (const peer of this.peers.values()) peer.pump(now);
     for (const extension of this.extensions) extension.endTurn(news);
     this.reads.endTurn(now);
@@ -303,7 +300,7 @@ implements SessionOwner, PeerOwner {
       links, lost, isOnline, saveStall,
       forbidden: peers.length > 0 ? undefined : forbidden,
       isWaiting: replica.awaitedCount > 0 || (behind ?? 0) > 0 || (isOnline && !isLoaded),
-      refusal: this.spaceRefusal(space),
+      refusal: this.joint?.order.stallOf(space) ?? this.spaceRefusal(space),
       idleMs: now - open.movedMs,
     });
     const { unsynced, unsaved } = replica.stages.unshared;
@@ -725,7 +722,7 @@ implements SessionOwner, PeerOwner {
   #arm(): void {
     let next = Math.min(
       this.saving.deadlineMs, this.sessions.deadlineMs, this.reads.deadlineMs,
-      this.#unasked.deadlineMs,
+      this.#unasked.deadlineMs, this.joint?.order.deadlineMs ?? Infinity,
     );
     for (const { deadlineMs } of this.extensions) next = Math.min(next, deadlineMs);
     for (const peer of this.peers.values()) next = Math.min(next, peer.deadlineMs);

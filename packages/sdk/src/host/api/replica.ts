@@ -288,7 +288,10 @@ export class Replica<A extends AppDefinition> {
       const close = await this.#hold(id, 'call', waiting);
       return { space: this.#spaceOf(id, 'call'), replica: this.#mustReplica(id), close };
     };
-    return { app, page, user: this.user, clock, closing: this.#closing, open, report, peers };
+    return {
+      app, page, user: this.user, clock, closing: this.#closing, open, report, peers,
+      holdImported: () => page.present.machine.joint?.order.hold('imported'),
+    };
   }
 
   /** Keeps the space open until the returned function is called. */

@@ -42,6 +42,8 @@ export interface RescueParts<A extends AppDefinition> extends LendingParts<Opene
   readonly app: A;
   readonly user: string | null;
   readonly report: (error: OxbowError) => void;
+  /** Sends no imported update until the result is called: it may follow one of another space. */
+  readonly holdImported?: () => (() => void) | undefined;
   readonly peers?: Pick<OpenedPeers, 'files'> | undefined;
 }
 
@@ -110,6 +112,7 @@ export async function importUnsynced<A extends AppDefinition>(
   else if (parts.peers?.files === undefined) {
     throw new OxbowError('peers-missing', '`signedOnly` needs peers() in `sync`. Add it from @oxbow/sdk/peers.');
   }
+  const release = parts.holdImported?.();
   const attempts = spaces.map(async (one) => {
     try {
       const receipts = await withSpace(parts, one.space, options, (opened) =>
@@ -123,6 +126,7 @@ export async function importUnsynced<A extends AppDefinition>(
   });
   // Wait for all spaces, so that one failure does not stop the others.
   await Promise.allSettled(attempts);
+  release?.();
   return Object.fromEntries((await Promise.all(attempts)).flat());
 }
 

@@ -292,6 +292,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       if (this.isAsked(space)) this.bring(space);
       else this.waiting.delete(space);
     }
+    this.maybeEndFirst();
   }
 
   #seatLost(): void {
@@ -458,6 +459,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #wordFromKeeper(word: TabWord): void {
     if (word.kind === 'seen') return this.#seen?.(word.view);
     this.#tabs?.wordFromKeeper(word, this.now);
+    if (word.kind === 'status' && word.waiting !== undefined) this.openFirst(word.waiting);
     this.#pursueClose();
   }
 

@@ -271,6 +271,12 @@ export class Peer {
     return this.#talks.get(space)?.refusal;
   }
 
+  /** The same, if it is the peer's answer to our last question, and not one from before. */
+  freshRefusalOf(space: SpaceId): Stall | undefined {
+    const talk = this.#talks.get(space);
+    return talk?.retryAtMs === undefined ? undefined : talk.refusal;
+  }
+
   /** True if we wait for the other side: own updates are not committed yet. */
   get isWaiting(): boolean {
     for (const { space } of this.#talks.values()) if (space.isWaiting) return true;

@@ -7,7 +7,9 @@ import { refusalByNeeds, sameValue } from '../../model/index.js';
 import type {
   Done, Execution, NamedSpaces, Reader, Standing, Tables,
 } from '../../model/index.js';
-import type { CommitEntry, Delays, Effect, Outcome, Row, UpdateId } from '../../protocol/index.js';
+import type {
+  CommitEntry, Delays, Effect, Outcome, Row, Sending, Update, UpdateId,
+} from '../../protocol/index.js';
 import type { LogEntry, TentativeLog } from './log.js';
 import type { Overlay } from './overlay.js';
 import type { Runner } from './runner.js';
@@ -103,10 +105,10 @@ export interface Neighbours {
    * dropped from the log. Returns a function to call after the remaining updates have run again.
    */
   replaced(csn: number, isNewHistory: boolean): (change: ChangeLog) => void;
-  /** True if the update may not be sent to the server yet. */
-  mustWait(id: UpdateId): boolean;
-  /** Finds updates that must not be sent yet. */
-  delays(): Delays;
+  /** Set if updates of other spaces decide that this one is rejected. */
+  refusalOf(entry: LogEntry): Outcome | undefined;
+  /** Holds back updates that may not go to the server yet, also those for which `mustWait` holds. */
+  delays(link: Sending, mustWait?: (update: Update) => boolean): Delays;
 }
 
 /** Runs `fill` on a new batch, finishes the batch, and tells the app what has changed. */
@@ -121,8 +123,8 @@ export function isMet({ onlyRead, execution, rank }: LogEntry, above: Touches): 
   return above.meetsRow(onlyRead.table, onlyRead.key, rank);
 }
 
-const refusalOf = ({ standingOf }: Ground, entry: LogEntry): Outcome | undefined =>
-  refusalByNeeds(entry.update.needs, (id) => standingOf(id, entry));
+const refusalOf = ({ standingOf, neighbours }: Ground, entry: LogEntry): Outcome | undefined =>
+  neighbours?.refusalOf(entry) ?? refusalByNeeds(entry.update.needs, (id) => standingOf(id, entry));
 
 /**
  * True if the update must run again, because an update that it depends on was refused since its

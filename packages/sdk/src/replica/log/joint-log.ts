@@ -80,19 +80,54 @@ export class PartEntry extends LogEntry {
 
 export class JointLog extends TentativeLog {
   readonly #space: SpaceId;
-  /** In the order of their stamps. Parts and updates share one sequence of ranks. */
+  readonly #onArrival: () => void;
+  /**
+   * In the order of their stamps. Parts and updates share one sequence of ranks. Removed parts stay
+   * until `compact`, like removed updates.
+   */
   #parts: PartEntry[] = [];
   readonly #partOf = new Map<LogEntry, PartEntry>();
+  /** The parts of committed updates, by `dueCsn`. */
+  readonly #due = new Map<number, PartEntry[]>();
   /** The last result of `all`. Undefined if it must be created again. */
   #all: LogEntry[] | undefined;
 
-  constructor(space: SpaceId) {
+  /** `onArrival` is called when updates of this device enter the log other than by `push`. */
+  constructor(space: SpaceId, onArrival: () => void) {
     super();
     this.#space = space;
+    this.#onArrival = onArrival;
   }
 
   get parts(): readonly PartEntry[] {
-    return this.#parts;
+    return this.#hasRemovedParts ? this.#parts.filter(({ removed }) => !removed) : this.#parts;
+  }
+
+  get #hasRemovedParts(): boolean {
+    return this.#parts.length > this.#partOf.size;
+  }
+
+  /** The update is committed, and the commit with this number will bring its rows here. */
+  setDue(part: PartEntry, csn: number): void {
+    part.dueCsn = csn;
+    this.#due.set(csn, [...this.dueAt(csn), part]);
+  }
+
+  /** There are two if the log of their home had the update under its first id and a new one. */
+  dueAt(csn: number): readonly PartEntry[] {
+    return this.#due.get(csn)?.filter(({ removed }) => !removed) ?? [];
+  }
+
+  /** The index of the entry in `all`, or -1. */
+  placeOf(entry: LogEntry): number {
+    const { all } = this;
+    let [low, high] = [0, all.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((all[middle]?.rank ?? Infinity) < entry.rank) low = middle + 1;
+      else high = middle;
+    }
+    return all[low] === entry ? low : all.indexOf(entry);
   }
 
   override get all(): readonly LogEntry[] {
@@ -106,23 +141,24 @@ export class JointLog extends TentativeLog {
 
   addPart(part: PartEntry): void {
     const top = this.all.at(-1);
+    if (top !== undefined && !this.isBelow(top, part)) return this.addParts([part]);
+    part.rank = top === undefined ? 0 : top.rank + 1;
     this.#partOf.set(part.whole, part);
-    if (top === undefined || this.isBelow(top, part)) {
-      part.rank = top === undefined ? 0 : top.rank + 1;
-      this.#parts.push(part);
-      this.#all?.push(part);
-      return;
-    }
-    const at = this.#parts.findLastIndex((other) => this.isBelow(other, part)) + 1;
-    this.#parts.splice(at, 0, part);
+    this.#parts.push(part);
+    this.#all?.push(part);
+  }
+
+  addParts(parts: readonly PartEntry[]): void {
+    for (const part of parts) this.#partOf.set(part.whole, part);
+    this.#parts = [...this.#parts, ...parts].sort((a, b) => (this.isBelow(a, b) ? -1 : 1));
     this.#rankAll();
   }
 
   removePart(part: PartEntry): void {
     part.removed = true;
     this.#partOf.delete(part.whole);
-    this.#parts = this.#parts.filter((other) => other !== part);
-    this.#all = undefined;
+    const { dueCsn = 0 } = part;
+    if (this.dueAt(dueCsn).length === 0) this.#due.delete(dueCsn);
   }
 
   override push(entry: LogEntry): void {
@@ -137,11 +173,14 @@ export class JointLog extends TentativeLog {
     if (arrived.length === 0) return;
     super.insert(arrived);
     this.#rankAll();
+    if (arrived.some(({ isAwaited }) => isAwaited)) this.#onArrival();
   }
 
   override compact(): void {
+    const { entries } = this;
     super.compact();
-    this.#all = undefined;
+    if (entries !== this.entries || this.#hasRemovedParts) this.#all = undefined;
+    if (this.#hasRemovedParts) this.#parts = [...this.parts];
   }
 
   #rankAll(): void {

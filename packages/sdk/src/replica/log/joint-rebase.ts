@@ -15,10 +15,10 @@
 import { OtherSpaces } from '../../model/other-spaces.js';
 import type { Execution, NamedSpaces, Reader } from '../../model/index.js';
 import { invariant } from '../../protocol/index.js';
-import type { CommitEntry, Effect, SpaceId } from '../../protocol/index.js';
+import type { CommitEntry, Effect, PlaceOfUpdate, SpaceId } from '../../protocol/index.js';
 import { isMet, isRefusalNew, lay, run } from './ground.js';
 import type { Committed, Ground, Rebased } from './ground.js';
-import { noRows, PartEntry, type Joint, type JointLog, type Neighbour } from './joint-log.js';
+import { noRows, PartEntry, type Joint, type Neighbour } from './joint-log.js';
 import type { LogEntry } from './log.js';
 import { Rebase, touchesOf } from './rebase.js';
 import type { Touches } from './touch.js';
@@ -56,16 +56,14 @@ export class JointRebase extends Rebase {
   override commit(
     effects: readonly Effect[], held: LogEntry | undefined, entry: CommitEntry,
   ): Committed {
-    const part = entry.of && partOf(this.#own.joint.log, entry);
+    const part = entry.of && partOf(this.#own.joint, entry.csn, entry.of);
     const committed = super.commit(effects, held ?? part, entry);
     if (part !== undefined) {
       // What the update has written in its own space stays until its commit arrives there, too.
       part.whole.isDecided = true;
       this.dropPart(part);
       // The update may be in the log twice, under its first id and a new one. Remove both.
-      for (const twin of this.#own.joint.log.parts) {
-        if (twin.dueCsn === entry.csn) this.dropPart(twin);
-      }
+      for (const twin of this.#own.joint.log.dueAt(entry.csn)) this.dropPart(twin);
     }
     return committed;
   }
@@ -86,7 +84,7 @@ export class JointRebase extends Rebase {
       const part = neighbour?.joint.log.partOf(whole);
       if (neighbour === undefined || part === undefined) continue;
       const csn = parts?.[space] ?? 0;
-      if (csn > neighbour.csn) part.dueCsn = csn;
+      if (csn > neighbour.csn) neighbour.joint.log.setDue(part, csn);
       else this.#removePart(this.#reach(space, part), part);
     }
   }
@@ -163,7 +161,7 @@ export class JointRebase extends Rebase {
     const neighbour = this.#find(space);
     const joint = known?.joint ?? neighbour?.joint;
     if (joint === undefined) return undefined;
-    const place = joint.log.all.indexOf(entry);
+    const place = joint.log.placeOf(entry);
     invariant(place >= 0, 'a batch reaches another log at one of its entries');
     const next = from === 'at' ? place : place + 1;
     if (known !== undefined) {
@@ -210,7 +208,7 @@ export class JointRebase extends Rebase {
         neighbour.saw(whole.update.lamport);
         // The new entry has moved all later ones by one place.
         const lane = this.#laneOf(space);
-        if (lane !== undefined) lane.next = log.all.indexOf(part) + 1;
+        if (lane !== undefined) lane.next = log.placeOf(part) + 1;
       }
       return overlay.readerAt(part.rank);
     };
@@ -241,9 +239,7 @@ export class JointRebase extends Rebase {
       above.touch(table, key);
       overlay.remove(table, key, part);
     }
-    const at = log.all.indexOf(part);
     log.removePart(part);
-    if (at < lane.next) lane.next -= 1;
   }
 }
 
@@ -275,6 +271,7 @@ function end({ joint: { log }, ground: { watch } }: Lane): void {
  * This commit belongs to an update that was made in another space. Returns the entry of that update
  * in this log.
  */
-const partOf = ({ parts }: JointLog, { csn, of }: CommitEntry): PartEntry | undefined =>
-  parts.find(({ home, dueCsn, whole: { update: { id } } }) => home === of?.space &&
-    (dueCsn === csn || (id.replica === of.id.replica && id.seq === of.id.seq)));
+function partOf({ log, find }: Joint, csn: number, of: PlaceOfUpdate): PartEntry | undefined {
+  const whole = find(of.space)?.joint.log.get(of.id);
+  return log.dueAt(csn).find(({ home }) => home === of.space) ?? (whole && log.partOf(whole));
+}

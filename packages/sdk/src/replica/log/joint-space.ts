@@ -3,26 +3,39 @@
  * committed such an update, it waits in the log of the space in which it was made, and the logs of
  * the other spaces have a *part* of it (joint-log.ts).
  */
+import { refusalByPredecessors } from '../../model/index.js';
 import type { Done, DoneThere, Execution, Reader } from '../../model/index.js';
 import { tablesWith } from '../../model/inverse.js';
 import { OtherSpaces } from '../../model/other-spaces.js';
 import { OxbowError } from '../../protocol/index.js';
-import type { CommitEntry, Delays, SpaceId, UpdateId } from '../../protocol/index.js';
-import { DelayedUpdates } from '../../protocol/delayed-updates.js';
+import type {
+  CommitEntry, Delays, Outcome, Sending, SpaceId, Update,
+} from '../../protocol/index.js';
+import { neededElsewhere } from '../order/needed-elsewhere.js';
+import { isOverSpaces, type Predecessors } from '../order/predecessors.js';
+import type { SendOrder } from '../order/send-order.js';
 import type { Batch, ChangeLog, Ground, Neighbours } from './ground.js';
 import { JointLog, noRows, PartEntry, type Joint } from './joint-log.js';
 import { JointRebase } from './joint-rebase.js';
 import type { LogEntry } from './log.js';
 
+/** Keeps the updates of this device in their order across spaces. All spaces share it. */
+export interface AuthorOrder {
+  readonly predecessors: Predecessors;
+  readonly sending: SendOrder;
+}
+
 export class JointSpace implements Neighbours, Joint {
   readonly space: SpaceId;
   readonly log: JointLog;
   readonly find: Joint['find'];
+  readonly #order: AuthorOrder;
   #isForbidden = false;
 
-  constructor(space: SpaceId, find: Joint['find']) {
+  constructor(space: SpaceId, find: Joint['find'], order: AuthorOrder) {
     this.space = space;
-    this.log = new JointLog(space);
+    this.log = new JointLog(space, () => order.predecessors.forget());
+    this.#order = order;
     this.find = find;
   }
 
@@ -44,6 +57,8 @@ export class JointSpace implements Neighbours, Joint {
       if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
     }
     if (run.parts !== undefined) entry.update = { ...entry.update, lamport, context };
+    const made = { home: this.space, entry };
+    this.#order.predecessors.record(made, run, neededElsewhere(made, run, this.find));
     return run;
   }
 
@@ -64,6 +79,7 @@ export class JointSpace implements Neighbours, Joint {
       neighbour.wrote(changes.filter(({ before, now }) => before !== now));
     }
     if (partsIn.size > 0) whole.partsIn = partsIn;
+    this.#order.predecessors.add({ home: this.space, entry: whole });
   }
 
   done({ runner: { app } }: Ground, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
@@ -123,7 +139,22 @@ export class JointSpace implements Neighbours, Joint {
 
   /** Must be called when another space was opened. Updates that may also write there run again. */
   opened(change: ChangeLog): void {
-    this.rerun(this.log.entries.filter(isOverSpaces), change);
+    const wholes = this.log.entries.filter(isOverSpaces);
+    // The runs would add their parts one by one, and each would move the rest of a log.
+    const lacking = new Map<SpaceId, PartEntry[]>();
+    for (const whole of wholes) {
+      for (const space of whole.isDecided === true ? [] : whole.execution.parts?.keys() ?? []) {
+        const neighbour = this.find(space);
+        if (neighbour === undefined || neighbour.joint.log.partOf(whole) !== undefined) continue;
+        const parts = lacking.get(space) ?? [];
+        lacking.set(space, parts);
+        parts.push(new PartEntry(whole, this.space));
+        whole.partsIn = new Set([...whole.partsIn ?? [], space]);
+        neighbour.saw(whole.update.lamport);
+      }
+    }
+    for (const [space, parts] of lacking) this.find(space)?.joint.log.addParts(parts);
+    this.rerun(wholes, change);
   }
 
   /** Must be called when that space was closed. Removes what its updates have written here. */
@@ -151,27 +182,18 @@ export class JointSpace implements Neighbours, Joint {
     change(() => undefined);
   }
 
-  delays(): Delays {
-    return new DelayedUpdates(({ id }) => this.mustWait(id));
+  refusalOf(entry: LogEntry): Outcome | undefined {
+    if (entry.update.order === undefined) return undefined;
+    return refusalByPredecessors(entry.update, (one) => {
+      const standing = this.find(one.space)?.ground.standingOf(one);
+      // The space of a refused update may have been closed since.
+      if (standing === undefined) return entry.refusal === undefined ? 'stands' : 'refused';
+      return standing === 'refused' ? standing : 'stands';
+    });
   }
 
-  /**
-   * True if the update may not be sent yet. Updates of one author must reach the server in their
-   * order. The server sees to that for all updates that were made in the same space. Between
-   * spaces, the author waits: an update over several spaces is sent when the earlier ones there are
-   * committed, and later ones there when it is committed itself.
-   */
-  mustWait(id: UpdateId): boolean {
-    const entry = this.log.get(id);
-    if (entry?.own !== true) return false;
-    if (hasOwnPartBelow(this.log, entry.rank, this.space)) return true;
-    for (const space of entry.partsIn ?? []) {
-      const other = this.find(space)?.joint.log;
-      const rank = other?.partOf(entry)?.rank;
-      if (other === undefined || rank === undefined) continue;
-      if (hasOwnBelow(other, rank) || hasOwnPartBelow(other, rank, this.space)) return true;
-    }
-    return false;
+  delays(link: Sending, mustWait?: (update: Update) => boolean): Delays {
+    return this.#order.sending.delays(this.space, link, mustWait);
   }
 }
 
@@ -188,23 +210,4 @@ function dropParts(parts: readonly PartEntry[], change: ChangeLog): void {
   change((batch) => {
     if (batch instanceof JointRebase) for (const part of parts) batch.dropPart(part);
   });
-}
-
-const isOverSpaces = ({ parsed }: LogEntry): boolean =>
-  parsed?.kind === 'ready' && parsed.definition.spaces !== undefined;
-
-/** True if the log has an uncommitted update of this browser or program below that rank. */
-function hasOwnBelow({ ownCount, entries }: JointLog, rank: number): boolean {
-  if (ownCount === 0) return false;
-  const first = entries.find(({ own, removed }) => own && !removed);
-  return first !== undefined && first.rank < rank;
-}
-
-/** The same for updates that also write to this space, but were made in another one than `home`. */
-function hasOwnPartBelow({ parts }: JointLog, below: number, home: SpaceId): boolean {
-  for (const { whole, dueCsn, rank, home: madeIn } of parts) {
-    if (rank >= below) return false;
-    if (madeIn !== home && dueCsn === undefined && whole.own && !whole.isDecided) return true;
-  }
-  return false;
 }

@@ -17,7 +17,7 @@
  */
 import { sameValue } from '../../model/index.js';
 import type { Execution, ParsedArgs } from '../../model/index.js';
-import { byReplica, invariant } from '../../protocol/index.js';
+import { byReplica, invariant, updateKey } from '../../protocol/index.js';
 import type {
   Effect, KeyText, Outcome, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
 } from '../../protocol/index.js';
@@ -219,6 +219,8 @@ export class TentativeLog {
   #entries: LogEntry[] = [];
   /** The updates of each replica, by sequence number. */
   readonly #held = new Map<ReplicaId, Held>();
+  /** The updates that have got new ids, by their first ones. */
+  readonly #renamed = new Map<string, readonly LogEntry[]>();
   /** Updates that may be passed on, ordered by `arrival`. */
   #outbox: LogEntry[] = [];
   #arrivals = 0;
@@ -262,6 +264,13 @@ export class TentativeLog {
 
   get(id: UpdateId): LogEntry | undefined {
     return this.#held.get(id.replica)?.get(id.seq);
+  }
+
+  /** The updates that had this id first. Copies of a replica give one id to several. */
+  withFirstId(id: UpdateId): readonly LogEntry[] {
+    const held = this.get(id);
+    const renamed = this.#renamed.get(updateKey(id)) ?? [];
+    return held === undefined || held.update.formerly ? renamed : [held, ...renamed];
   }
 
   /**
@@ -454,6 +463,7 @@ export class TentativeLog {
     this.#revision += 1;
     this.#removals += 1;
     this.#countOwn(entry, -1);
+    this.#noteRenamed(entry);
     const { replica, seq } = entry.update.id;
     const held = this.#held.get(replica);
     if (held === undefined) return;
@@ -485,8 +495,18 @@ export class TentativeLog {
     this.#ownAt[stage] += by;
   }
 
+  #noteRenamed(entry: LogEntry): void {
+    const { formerly } = entry.update;
+    if (formerly === undefined) return;
+    const key = updateKey(formerly);
+    const all = [...this.#renamed.get(key) ?? [], entry].filter(isLeft);
+    if (all.length === 0) this.#renamed.delete(key);
+    else this.#renamed.set(key, all);
+  }
+
   #hold(entry: LogEntry): void {
     this.#countOwn(entry, 1);
+    this.#noteRenamed(entry);
     const { replica, seq } = entry.update.id;
     let held = this.#held.get(replica);
     if (held === undefined) {

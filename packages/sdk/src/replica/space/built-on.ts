@@ -24,23 +24,23 @@ interface Met {
  * The tentative updates that a run has depended on, each once, in the order in which they run.
  * `rank`: position in that order of the update that ran.
  */
-export function builtOn(ground: Ground, { reads, effects }: Met, rank: number): LogEntry[] {
+export const builtOn = (ground: Ground, met: Met, rank: number): LogEntry[] =>
+  writersOf(ground, met, rank).filter(({ isPart }) => !isPart);
+
+/** The same, together with the parts of updates that were made in other spaces. */
+export function writersOf(ground: Ground, { reads, effects }: Met, rank: number): LogEntry[] {
   const { overlay } = ground;
   const found = new Set<LogEntry>();
-  // An update can only name updates that were made in the same space.
-  const add = (entry: LogEntry): void => {
-    if (!entry.isPart) found.add(entry);
-  };
   const meet = (table: string, key: string): void => {
     const version = overlay.written(table, key)?.below(rank);
-    if (version !== undefined) add(version.entry);
+    if (version !== undefined) found.add(version.entry);
   };
   for (const [table, keys] of reads.keys) for (const key of keys) meet(table, key);
   for (const { table, key } of effects) meet(table, key);
   for (const range of reads.ranges) {
     for (const row of overlay.tentative(range.table)) {
       const entry = writerWithin(ground, range, row, rank);
-      if (entry !== undefined) add(entry);
+      if (entry !== undefined) found.add(entry);
     }
   }
   return [...found].sort((a, b) => a.rank - b.rank);

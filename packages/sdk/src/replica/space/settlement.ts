@@ -703,11 +703,11 @@ export class Settler<A extends AppDefinition> {
     old: LogEntry, formerly: UpdateId | undefined, anew: (id: UpdateId) => UpdateId,
   ): LogEntry {
     const state = this.#state;
-    const { name, version, args, at, needs, app } = old.update;
+    const { name, version, args, at, needs, app, order } = old.update;
     const update: Update = {
       id: { replica: state.replica, seq: state.nextSeq }, lamport: state.nextLamport,
       context: state.context, name, version, args, at, app, ...(formerly && { formerly }),
-      ...(needs && { needs: needsAnew(needs, anew) }),
+      ...(needs && { needs: needsAnew(needs, anew) }), ...(order && { order }),
     };
     state.lamport = update.lamport;
     state.nextSeq += 1;

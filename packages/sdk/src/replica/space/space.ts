@@ -14,7 +14,8 @@ import type { AppDefinition, Observed, ReadTx, Tables } from '../../model/index.
 import { isForeign, OxbowError, updateKey } from '../../protocol/index.js';
 import type {
   BaseSnapshot, CommitEntry, Delays, Effect, Holder, LedgerLine, Mark, Outcome, PageRow,
-  ReceivedBase, Reception, ReplicaId, Row, Summary, TentativeRun, Told, Update, UpdateId, Value,
+  ReceivedBase, Reception, ReplicaId, Row, Sending, Summary, TentativeRun, Told, Update, UpdateId,
+  Value,
 } from '../../protocol/index.js';
 import { allBuiltOn, type Undone } from './built-on.js';
 import { PromisedPages } from './base-picture.js';
@@ -478,8 +479,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     return rescued === true || this.#state.isOurs(id.replica);
   }
 
-  delays(): Delays | undefined {
-    return this.#state.ground.neighbours?.delays();
+  delays(link: Sending): Delays | undefined {
+    return this.#state.ground.neighbours?.delays(link);
   }
 
   snapshot(): BaseSnapshot {

@@ -371,9 +371,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
 
   /** Finds the own update in the log that had this id first. */
   ownBy(firstId: UpdateId): LogEntry | undefined {
-    const key = updateKey(firstId);
-    return this.ground.log.entries.find(({ own, removed, firstId: id }) =>
-      own && !removed && updateKey(id) === key);
+    return this.ground.log.withFirstId(firstId).find(({ own }) => own);
   }
 
   firstOwns(): LogEntry[] {

@@ -14,7 +14,7 @@ import type { Peer } from '../links/peer.js';
 import type { OpenSpace } from '../space/open-space.js';
 import { appliedAfter } from '../space/settled-by-base.js';
 import { isBeingRenamed, issuedAnew, keptOf } from './tab-side.js';
-import { statusOf, type StorageStatus, type TabWord } from './tab-word.js';
+import { statusOf, waitingIn, type StorageStatus, type TabWord } from './tab-word.js';
 
 /** What the other tab was told last of a space. */
 interface Told {
@@ -99,7 +99,9 @@ export class ServedTab<A extends AppDefinition> {
     for (const [space, last] of this.#told) this.#tell(space, last);
     if (isLeaving) return;
     const status = statusOf(machine, out.storage(), [...this.#told.keys()]);
-    this.#sayNew('', { kind: 'status', ...status });
+    const isFirst = !this.#said.has('') && machine.joint !== undefined;
+    const waiting = isFirst ? waitingIn(machine) : [];
+    this.#sayNew('', { kind: 'status', ...status, ...(waiting.length > 0 && { waiting }) });
   }
 
   #tell(space: SpaceId, last: Told): void {

@@ -29,6 +29,11 @@ export interface KeeperStatus {
   readonly storage: StorageStatus;
   /** Older builds lack this field. They cannot serve a space again that the tab has left. */
   readonly closesSpaces?: true;
+  /**
+   * Only in the first status on a connection, and only if updates can write to several spaces: the
+   * spaces in which updates wait. The next updates of the other tab may have to follow these.
+   */
+  readonly waiting?: readonly SpaceId[];
 }
 
 /** How far the keeper has come with a space. */
@@ -51,6 +56,13 @@ export function statusOf<A extends AppDefinition>(
   const { isOnline } = sessions;
   return { profile, isOnline, links: sessions.health(), spaces, storage, closesSpaces: true };
 }
+
+/** The spaces of all tabs together are limited, so a tab is told only of a few. */
+const WAITING_MAX = 32;
+
+export const waitingIn = <A extends AppDefinition>({ spaces }: ReplicaMachine<A>): SpaceId[] =>
+  [...spaces.values()].filter(({ replica }) => replica.awaitedCount > 0)
+    .map(({ space }) => space).slice(-WAITING_MAX);
 
 export interface StorageStatus {
   readonly kind: string;

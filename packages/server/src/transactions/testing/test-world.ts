@@ -5,7 +5,7 @@
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import { seeded } from '../../paxos/testing/random-cluster.js';
 import type { TransactionLimits } from '../limits.js';
-import { decodeTransactionMessage, encodeTransactionMessage } from '../message.js';
+import { decodeTransactionMessage, encodeTransactionMessage, isOfOrder } from '../message.js';
 import type { TransactionMessage } from '../message.js';
 import type { Submitted } from './history.js';
 import type { Work } from './seen-app.js';
@@ -92,7 +92,7 @@ export class TestWorld {
     this.#flights = this.#flights.filter(({ dueMs }) => dueMs > this.now);
     for (const { to, text } of due) {
       const message = decodeTransactionMessage(text);
-      if (message === undefined) throw new Error(`cannot read ${text}`);
+      if (message === undefined || isOfOrder(message)) throw new Error(`cannot read ${text}`);
       this.groupOf(to).anyLeader.transactions.receive(message, this.now);
     }
     for (const group of this.groups) {

@@ -1,0 +1,361 @@
+/**
+ * Decides when an update may go to the server, given its predecessors (predecessors.ts).
+ *
+ * It goes right after them on the same link, without waiting for their commits. The server executes
+ * it only when it has executed them (server/src/node/predecessors.ts). So a change of direction
+ * between two spaces costs no round trip.
+ *
+ * No update waits for ever for a predecessor that cannot come:
+ *
+ * | the predecessor | the update |
+ * | --- | --- |
+ * | waits in a space that the user may no longer use | overtakes it after `forbiddenMs` |
+ * | is neither here nor at the server | goes without it after `missingMs` |
+ *
+ * An overtaken update is marked on disk first. If the right returns, the server rejects it, so it
+ * never overwrites what its author wrote later.
+ */
+import { DelayedUpdates } from '../../protocol/delayed-updates.js';
+import { OxbowError, updateKey } from '../../protocol/index.js';
+import type { Delays, Predecessor, Sending, SpaceId, Update } from '../../protocol/index.js';
+import type { Peer } from '../links/peer.js';
+import type { LogEntry } from '../log/log.js';
+import type { Saving } from '../saving.js';
+import type { OpenSpace } from '../space/open-space.js';
+import type { Stall } from '../stall.js';
+import { isOverSpaces, spacesOf, type Placed, type Predecessors } from './predecessors.js';
+
+/** A right that was just given needs a new token and a new connection. */
+export const forbiddenMs = 5_000;
+/** Another tab, the disk or an import may still bring a predecessor. */
+export const missingMs = 10_000;
+/** How often to look again at updates that wait. */
+const LOOK_MS = 1_000;
+
+/** What this file needs of the replica's machine. */
+export interface JoinedMachine {
+  readonly now: number;
+  readonly spaces: ReadonlyMap<SpaceId, OpenSpace>;
+  readonly peers: ReadonlyMap<number, Peer>;
+  readonly saving: Saving;
+  report(error: OxbowError): void;
+  onHealth(): void;
+}
+
+/** `waits`, `dropped`: the server need not be told of the predecessor. Else: what to tell it. */
+type Verdict = 'waits' | 'dropped' | Predecessor;
+
+/** Why the next update of a space is not sent. */
+interface Blocked {
+  readonly entry: LogEntry;
+  readonly by: SpaceId;
+  /** True if the predecessor is here and not sent. */
+  readonly isUnsent: boolean;
+}
+
+export class SendOrder {
+  readonly #machine: JoinedMachine;
+  readonly #predecessors: Predecessors;
+  readonly #blocked = new Map<SpaceId, Blocked>();
+  /** Since when the predecessor of an update has looked as if it might never come. */
+  readonly #doubts = new WeakMap<LogEntry, number>();
+  /** For a space, the others for which it has waited in vain. Later updates do not wait again. */
+  readonly #givenUp = new Map<SpaceId, Set<SpaceId>>();
+  /** Updates to overtake at the end of the turn. `isWhole`: also those that use only their home. */
+  #toOvertake: (Placed & { readonly isWhole: boolean })[] = [];
+  /** Updates that may be overtaken now, like all before them. The value is `isWhole`. */
+  readonly #overtaken = new WeakMap<LogEntry, boolean>();
+  /** Overtaken updates whose marks may not be on disk yet. */
+  readonly #unsaved = new Set<OpenSpace>();
+  /** Updates that go first, because their predecessors wait for them. */
+  readonly #outOfCircle = new WeakSet<LogEntry>();
+  /** See `hold`. */
+  readonly #holds = new Set<{ readonly what: 'all' | 'imported' }>();
+  /** When the links must be asked to send again. */
+  deadlineMs = Infinity;
+
+  constructor(machine: JoinedMachine, predecessors: Predecessors) {
+    this.#machine = machine;
+    this.#predecessors = predecessors;
+  }
+
+  /**
+   * Sends none of these updates until the returned function is called. Use it while the updates of
+   * several spaces are read one space after the other.
+   */
+  hold(what: 'all' | 'imported'): () => void {
+    const hold = { what };
+    this.#holds.add(hold);
+    return () => {
+      this.#holds.delete(hold);
+      this.deadlineMs = 0;
+      this.#machine.onHealth();
+    };
+  }
+
+  /** `mustWait`: another reason to hold an update back. */
+  delays(home: SpaceId, link: Sending, mustWait?: (update: Update) => boolean): Delays {
+    const toSend = (update: Update): Update | undefined => this.#toSend(home, update, link);
+    return new DelayedUpdates(
+      (update) => mustWait?.(update) === true || toSend(update) === undefined,
+      (update) => toSend(update) ?? update,
+    );
+  }
+
+  /** The update with the predecessors that the server must look at. Undefined: it must wait. */
+  #toSend(home: SpaceId, update: Update, link: Sending): Update | undefined {
+    const entry = this.#stateOf(home)?.held(update.id);
+    if (entry === undefined) return update;
+    const isImported = entry.update.rescued === true || entry.update.formerly !== undefined;
+    for (const { what } of this.#holds) if (what === 'all' || isImported) return undefined;
+    const recorded = this.#predecessors.of(entry);
+    if (recorded.length === 0) return entry.update;
+    const follows: Predecessor[] = [];
+    for (const one of recorded) {
+      const verdict = this.#verdict({ home, entry }, one, link);
+      if (verdict === 'waits') return undefined;
+      if (verdict !== 'dropped') follows.push(verdict);
+    }
+    if (this.#blocked.get(home)?.entry === entry) this.#blocked.delete(home);
+    return { ...entry.update, order: { ...entry.update.order, follows } };
+  }
+
+  #verdict(placed: Placed, one: Predecessor, link: Sending): Verdict {
+    const { space } = one;
+    const held = this.#find(one);
+    if (held === undefined) return this.#ofAbsent(placed, one, link);
+    if (held.isDecided === true) return 'dropped';
+    const isSent = link.hasSent(space, held.update.id);
+    if (isSent && link.keepsOrder) return { ...one, ...held.update.id };
+    if (!isSent && this.#isInVain(placed, { home: space, entry: held })) {
+      return without(one, held.isAwaited ? 'refused' : 'unknown');
+    }
+    return this.#waits(placed, space, !isSent);
+  }
+
+  /** The predecessor is in no log here. Usually it is settled. */
+  #ofAbsent(placed: Placed, one: Predecessor, link: Sending): Verdict {
+    const { space } = one;
+    // The signature covers the record of a peer's update. The server gives it back if it must.
+    if (!placed.entry.isAwaited) return one;
+    const state = this.#stateOf(space);
+    if (state !== undefined && this.#isSettled(one)) {
+      const standing = one.isNeeded === true ? state.refusals.standingOf(one) : 'stands';
+      if (standing === 'stands') return 'dropped';
+      if (standing === 'refused') return without(one, standing);
+    }
+    if (this.#hasGivenUp(placed, space)) return without(one, 'unknown');
+    // Only the server knows what is settled in a space that is closed here.
+    const isUnknown = state === undefined || this.#isSettled(one);
+    return isUnknown && link.keepsOrder ? one : this.#waits(placed, space, false);
+  }
+
+  /** True if the update may go before a predecessor that is here and was not sent. */
+  #isInVain(placed: Placed, before: Placed): boolean {
+    // A peer may have made up the record, or we may be unable to bring the predecessor.
+    if (!placed.entry.isAwaited || !before.entry.isAwaited) {
+      return this.#hasGivenUp(placed, before.home);
+    }
+    if (this.#isCircular(placed.home) && this.#hasWaited(placed.entry, missingMs)) {
+      this.#outOfCircle.add(placed.entry);
+    }
+    return this.#outOfCircle.has(placed.entry) || this.#mayOvertake(placed, before);
+  }
+
+  // ---- predecessors in a space that the user may no longer use
+
+  #mayOvertake(placed: Placed, before: Placed): boolean {
+    const { home } = before;
+    const open = this.#machine.spaces.get(home);
+    if (open === undefined || this.#refusalOf(home)?.code !== 'forbidden') return false;
+    const isWhole = spacesOf(placed).includes(home);
+    if (this.#isOvertaken(before.entry, isWhole)) return !this.#unsaved.has(open);
+    if (this.#givenUp.get(placed.home)?.has(home) === true ||
+      this.#hasWaited(placed.entry, forbiddenMs)) {
+      this.#giveUp(placed.home, home);
+      this.#toOvertake.push({ ...before, isWhole });
+      this.#machine.onHealth();
+    }
+    return false;
+  }
+
+  #isOvertaken(entry: LogEntry, isWhole: boolean): boolean {
+    const wasWhole = this.#overtaken.get(entry);
+    return wasWhole === true || (wasWhole === false && !isWhole);
+  }
+
+  /** Call it at the end of each turn, before the changes are saved. */
+  endTurn(): void {
+    for (const open of this.#unsaved) {
+      const { saving } = this.#machine;
+      if (!saving.isSaved(open) && saving.error === undefined) continue;
+      this.#unsaved.delete(open);
+      this.deadlineMs = 0;
+    }
+    if (this.#toOvertake.length > 0) {
+      for (const one of this.#toOvertake.splice(0)) this.#overtake(one, one.isWhole);
+    }
+    for (const home of this.#givenUp.keys()) {
+      if (this.#stateOf(home)?.ground.log.size) continue;
+      this.#givenUp.delete(home);
+    }
+  }
+
+  /**
+   * Marks the update and the earlier ones of its replica, oldest first. An update stops this while
+   * a predecessor of its own waits, because the one that overtakes it follows that one, too.
+   */
+  #overtake({ home, entry: last }: Placed, isWhole: boolean): void {
+    const open = this.#machine.spaces.get(home);
+    if (open === undefined) return;
+    const { state, settler, owner, changed } = open.replica.insides;
+    const entries: LogEntry[] = [];
+    for (let { replica, seq } = last.update.id; ; seq--) {
+      const entry = state.held({ replica, seq });
+      if (entry === undefined || this.#isOvertaken(entry, isWhole)) break;
+      entries.push(entry);
+    }
+    let count = 0;
+    for (const entry of entries.reverse()) {
+      const follows = this.#predecessors.of(entry);
+      if (!follows.every((one) => this.#isBehindUs(one))) break;
+      this.#overtaken.set(entry, isWhole);
+      this.deadlineMs = 0;
+      if (entry.update.order?.isOvertaken === true || !(isWhole || isOverSpaces(entry))) continue;
+      entry.update = { ...entry.update, order: { follows, isOvertaken: true } };
+      entry.stale = true;
+      owner.changes.updateAdded({ update: entry.update });
+      count += 1;
+    }
+    if (count === 0) return;
+    this.#unsaved.add(open);
+    settler.change(() => undefined);
+    changed();
+    this.#machine.report(new OxbowError('overtaken', `You may no longer write to '${home}'. ${count} of its waiting updates were taken back, so that later ones in other spaces can go on. They stay in its \`pending()\`. If the right returns, they are listed in its \`conflicts\`.`));
+  }
+
+  /** True if the predecessor is settled or overtaken. If it can be overtaken, that is planned. */
+  #isBehindUs(one: Predecessor): boolean {
+    const entry = this.#find(one);
+    if (entry?.isAwaited !== true || this.#isOvertaken(entry, false)) return true;
+    if (this.#refusalOf(one.space)?.code === 'forbidden') {
+      this.#toOvertake.push({ home: one.space, entry, isWhole: false });
+    }
+    return false;
+  }
+
+  // ---- waiting
+
+  /** Lets the links look again at updates that wait. `isNews`: some space has changed. */
+  offerAgain(isNews: boolean): void {
+    const { now, peers, spaces } = this.#machine;
+    const isDue = now >= this.deadlineMs;
+    if (!isNews && !isDue) return;
+    if (isDue) this.deadlineMs = Infinity;
+    for (const [home, { replica }] of spaces) {
+      if (replica.insides.state.ground.log.size === 0) continue;
+      for (const peer of peers.values()) peer.changed(home);
+    }
+    if (isDue) this.#machine.onHealth();
+  }
+
+  /** What a server has answered on its present connection, if it refuses the space. */
+  #refusalOf(space: SpaceId): Stall | undefined {
+    const open = this.#machine.spaces.get(space);
+    if (open?.isDetached === true) return open.forbidden;
+    for (const peer of this.#machine.peers.values()) {
+      const refusal = peer.freshRefusalOf(space);
+      if (refusal !== undefined) return refusal;
+    }
+    return undefined;
+  }
+
+  #isLoading(space: SpaceId): boolean {
+    const open = this.#machine.spaces.get(space);
+    if (open === undefined || open.isDetached || this.#refusalOf(space) !== undefined) return false;
+    return !open.replica.isLoaded || open.staging.rows !== undefined;
+  }
+
+  #waits({ home, entry }: Placed, by: SpaceId, isUnsent: boolean): 'waits' {
+    this.#blocked.set(home, { entry, by, isUnsent });
+    this.deadlineMs = Math.min(this.deadlineMs, this.#machine.now + LOOK_MS);
+    return 'waits';
+  }
+
+  #hasWaited(entry: LogEntry, ms: number): boolean {
+    const { now } = this.#machine;
+    const sinceMs = this.#doubts.get(entry) ?? now;
+    this.#doubts.set(entry, sinceMs);
+    return now - sinceMs >= ms;
+  }
+
+  #hasGivenUp({ home, entry }: Placed, space: SpaceId): boolean {
+    if (this.#givenUp.get(home)?.has(space) === true) return true;
+    // An import in another tab waits for the data of each space.
+    if (this.#isLoading(space)) this.#doubts.delete(entry);
+    if (!this.#hasWaited(entry, missingMs)) return false;
+    this.#giveUp(home, space);
+    return true;
+  }
+
+  #giveUp(home: SpaceId, space: SpaceId): void {
+    this.#givenUp.set(home, (this.#givenUp.get(home) ?? new Set<SpaceId>()).add(space));
+  }
+
+  /** What the space waits for, then what that one waits for, and so on. Each space at most once. */
+  #chainOf(home: SpaceId): readonly Blocked[] {
+    const chain = new Set<Blocked>();
+    let next = this.#blocked.get(home);
+    while (next !== undefined && !next.entry.removed && !chain.has(next)) {
+      chain.add(next);
+      next = this.#blocked.get(next.by);
+    }
+    return [...chain];
+  }
+
+  /** Records can wait for each other if imported updates have got new ids behind newer ones. */
+  #isCircular(home: SpaceId): boolean {
+    const chain = this.#chainOf(home);
+    return chain.at(-1)?.by === home &&
+      chain.every(({ by, isUnsent }) => isUnsent && this.#refusalOf(by) === undefined);
+  }
+
+  /** Why the updates of the space wait, if a server refuses a space for which they wait. */
+  stallOf(home: SpaceId): Stall | undefined {
+    for (const { by } of this.#chainOf(home)) {
+      const refusal = by === home ? undefined : this.#refusalOf(by);
+      if (refusal === undefined) continue;
+      return { code: 'update-waits', message: `An update waits for an earlier one in '${by}'. ${refusal.message}` };
+    }
+    return undefined;
+  }
+
+  closed(space: SpaceId): void {
+    this.#blocked.delete(space);
+  }
+
+  // ---- finding a predecessor
+
+  #stateOf(space: SpaceId): OpenSpace['replica']['insides']['state'] | undefined {
+    return this.#machine.spaces.get(space)?.replica.insides.state;
+  }
+
+  /** The time tells the update from a later one that has got the same number after a crash. */
+  #find(one: Predecessor): LogEntry | undefined {
+    return this.#stateOf(one.space)?.ground.log.withFirstId(one)
+      .findLast(({ update }) => update.at === one.at);
+  }
+
+  /** For a predecessor that is in no log: true if it has an outcome, under this id or a new one. */
+  #isSettled(one: Predecessor): boolean {
+    const state = this.#stateOf(one.space);
+    if (state === undefined) return false;
+    const { replica, seq } = one;
+    return seq <= Math.max(state.settledSeq(replica), state.anew[replica] ?? 0) ||
+      state.reissued.has(updateKey(one));
+  }
+}
+
+/** The update goes without this predecessor. If it is needed, the server rejects the update. */
+const without = (one: Predecessor, standing: 'refused' | 'unknown'): Verdict =>
+  (one.isNeeded === true ? { ...one, standing } : 'dropped');

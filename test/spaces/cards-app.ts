@@ -1,0 +1,50 @@
+/** An app whose updates build on each other across spaces. */
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+
+interface Card {
+  readonly id: string;
+  readonly title: string;
+}
+
+export const app = defineApp({
+  name: 'cards',
+  version: 1,
+  tables: { card: table<Card>()({ key: 'id' }), comment: table<Card>()({ key: 'id' }) },
+  mutations: {
+    put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
+    remove: mutation({ args: unchecked<{ id: string }>(), apply: (tx, { id }) => void tx.card.delete(id) }),
+    rename: mutation({
+      args: unchecked<Card>(),
+      check: (tx, { id }) => tx.card.has(id) || reject('no-card'),
+      apply: (tx, card) => tx.card.put(card),
+    }),
+    send: mutation({
+      args: unchecked<Card & { to: string }>(),
+      spaces: ({ to }) => [to],
+      apply: (tx, { to, id, title }) => tx.in(to).card.put({ id, title }),
+    }),
+    move: mutation({
+      args: unchecked<{ id: string; to: string }>(),
+      spaces: ({ to }) => [to],
+      check: (tx, { id }) => tx.card.has(id) || reject('no-card'),
+      apply: (tx, { id, to }) => {
+        tx.in(to).card.put({ id, title: tx.card.get(id)?.title ?? '' });
+        tx.card.delete(id);
+      },
+    }),
+    comment: mutation({
+      args: unchecked<{ id: string }>(),
+      ifNeededIsRefused: 'reject',
+      apply: (tx, { id }) => tx.comment.put({ id, title: tx.card.get(id)?.title ?? '' }),
+    }),
+    /** Comments on a card of another space. */
+    quote: mutation({
+      args: unchecked<{ id: string; from: string }>(),
+      spaces: ({ from }) => [from],
+      ifNeededIsRefused: 'review',
+      apply: (tx, { id, from }) => tx.comment.put({ id, title: tx.in(from).card.get(id)?.title ?? '' }),
+    }),
+  },
+});
+
+export default app;

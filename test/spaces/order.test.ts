@@ -1,0 +1,221 @@
+/** The order of one device's updates across spaces, if links are slow and predecessors do not come. */
+import { describe, expect, it } from 'vitest';
+import type { Update } from '../../packages/sdk/src/protocol/index.js';
+import type { Receipt } from '../../packages/sdk/src/replica/log/receipt.js';
+import { spaceOf, TestServer } from '../../packages/server/src/node/testing/test-server.js';
+import { World } from '../peers/world.js';
+import { Device, pass, settle } from './world.js';
+
+/** Ann has written to each of the spaces, and is offline now. */
+function scene(...spaces: string[]) {
+  const server = new TestServer().start();
+  const ann = new Device(server, 'ann', 1);
+  for (const space of spaces) ann.open(space).mutate('add', { id: 'c', by: 1 }, 1);
+  ann.online();
+  settle(server, [ann]);
+  ann.offline();
+  const allow = (...allowed: string[]) =>
+    server.tokens.set('ann', { user: 'ann', spaces: Object.fromEntries(allowed.map((space) => [space, 'rw'])) });
+  return { server, ann, allow };
+}
+
+const ends = (...receipts: Receipt[]) => receipts.map(({ stage, outcome }) =>
+  `${stage} ${outcome.kind === 'rejected' ? outcome.code : outcome.kind}`);
+const moneyAt = (server: TestServer, space: string) => {
+  const reader = new Device(server, 'reader', 9);
+  reader.open(space);
+  reader.online();
+  settle(server, [reader]);
+  return reader.money(space);
+};
+const stallOf = (server: TestServer, device: Device, space: string) =>
+  device.machine.facts(spaceOf(space), server.now)?.stalled;
+
+/** How often the device must hear from the server until the update is committed. */
+function roundTrips(server: TestServer, device: Device, last: Receipt): number {
+  for (let count = 0; count < 1_000; count++) {
+    if (last.stage === 'committed') return count;
+    while (device.step('turn') || device.step('disk') || device.step('send'));
+    server.settle();
+    while (device.step('receive'));
+  }
+  return Infinity;
+}
+
+describe('updates that wait for each other across spaces', () => {
+  it('need no more round trips if their direction changes each time', () => {
+    const trips = (homeOf: (i: number) => readonly [string, string]) => {
+      const { server, ann } = scene('a', 'b');
+      const gifts = Array.from({ length: 100 }, (_, i) =>
+        ann.open(homeOf(i)[0]).mutate('give', { to: homeOf(i)[1], amount: 0.01 }, 2));
+      ann.online();
+      return roundTrips(server, ann, gifts[99] as Receipt);
+    };
+    const oneWay = trips(() => ['a', 'b']);
+    expect(oneWay).toBeLessThan(10);
+    expect(trips((i) => (i % 2 === 0 ? ['a', 'b'] : ['b', 'a']))).toBeLessThanOrEqual(oneWay + 1);
+  });
+
+  it('name only the last update that has used a common space, however many homes there are', () => {
+    const homes = Array.from({ length: 50 }, (_, i) => `home/${i}`);
+    const { ann } = scene(...homes);
+    for (const home of homes) ann.open(home).mutate('setMoney', { shop: 1 }, 2);
+    expect(homes.slice(1).map((home) => ann.open(home).tentative[0]?.order?.follows.map(({ space }) => space)))
+      .toEqual(homes.slice(0, -1).map((home) => [home]));
+  });
+
+  it('leave the names of their predecessors out of their commits', () => {
+    const { server, ann } = scene('diary', 'team');
+    ann.open('diary').mutate('setMoney', { inbox: 1 }, 2);
+    ann.open('team').mutate('setMoney', { inbox: 2 }, 2);
+    ann.online();
+    settle(server, [ann]);
+    const reader = new Device(server, 'bob', 2);
+    reader.open('team');
+    reader.online();
+    settle(server, [reader]);
+    expect(reader.open('team').csn).toBe(2);
+    expect([...server.frames.values()].at(-1)?.join()).not.toContain('diary');
+  });
+
+  it('keep their order when they get new ids', () => {
+    const { server, ann } = scene('a', 'b');
+    ann.open('b').mutate('setMoney', { inbox: 1 }, 2);
+    ann.open('a').mutate('setMoney', { inbox: 2 }, 3);
+    const before = ann.open('b').replica;
+    for (const home of ['a', 'b']) ann.open(home).disown('cloned');
+    expect(ann.open('a').tentative[0]?.order?.follows).toMatchObject([{ space: 'b', seq: 2 }]);
+    ann.online();
+    pass(server, [ann], 5);
+    expect(ann.open('b').replica).not.toBe(before);
+    expect([ann.open('a').unsettledCount, moneyAt(server, 'inbox')]).toEqual([0, 2]);
+  });
+});
+
+describe('an update whose predecessor is missing', () => {
+  /** An update from a file, of which the part with the space `lost` could not be imported. */
+  function imported(isNeeded: boolean): Update {
+    const { ann } = scene('a');
+    ann.open('a').mutate('add', { id: 'c', by: 1 }, 2);
+    const [update] = ann.open('a').tentative as [Update];
+    const id = { replica: 'old-phone' as Update['id']['replica'], seq: 1 };
+    return {
+      ...update, id, rescued: true, ...(isNeeded && { needs: { policy: 'reject', seqs: {} } }),
+      order: { follows: [{ space: spaceOf('lost'), ...id, at: 1, isNeeded }] },
+    };
+  }
+
+  it.each([[false, { kind: 'applied' }], [true, { kind: 'rejected', code: 'dependency-unknown' }]])(
+    'is refused by the server for a while, and then goes without it (needed: %s)', (isNeeded, outcome) => {
+      const { server, ann } = scene('a');
+      ann.open('a').receiveUpdates([imported(isNeeded)]);
+      ann.online();
+      settle(server, [ann]);
+      expect(stallOf(server, ann, 'a')).toMatchObject({ code: 'update-waits', message: expect.stringContaining("'lost'") });
+      pass(server, [ann], 5);
+      expect(ann.open('a').csn).toBe(1);
+      pass(server, [ann], 15);
+      expect(server.store.stored(spaceOf('a'))?.entries[1]?.outcome).toMatchObject(outcome);
+    });
+
+  it('does not wait for ever if the records of two updates name each other', () => {
+    const { server, ann } = scene('a', 'b');
+    const update = imported(false);
+    for (const [home, other] of [['a', 'b'], ['b', 'a']] as const) {
+      const follows = [{ space: spaceOf(other), ...update.id, at: update.at }];
+      ann.open(home).receiveUpdates([{ ...update, order: { follows } }]);
+    }
+    ann.online();
+    pass(server, [ann], 20);
+    expect([ann.open('a').csn, ann.open('b').csn]).toEqual([2, 2]);
+  });
+});
+
+describe('a user who has lost the right to a space in which an update waits', () => {
+  function removed() {
+    const { server, ann, allow } = scene('home', 'team');
+    const plain = ann.open('team').mutate('add', { id: 'c', by: 1 }, 2);
+    const older = ann.open('team').mutate('setMoney', { home: 1 }, 2);
+    const newer = ann.open('home').mutate('add', { id: 'money', by: 5 }, 3);
+    allow('home');
+    ann.online();
+    return { server, ann, allow, plain, older, newer };
+  }
+
+  it('is told why the other space waits, and can go on there after some seconds', () => {
+    const { server, ann, older, newer } = removed();
+    pass(server, [ann], 1);
+    expect(stallOf(server, ann, 'home')).toMatchObject({ code: 'update-waits', message: expect.stringContaining("'team'") });
+    pass(server, [ann], 10);
+    expect(ends(older, newer)).toEqual(['saved overtaken', 'committed applied']);
+    expect([stallOf(server, ann, 'home'), stallOf(server, ann, 'team')?.code]).toEqual([undefined, 'forbidden']);
+    expect(ann.reports.map(({ code }) => code)).toEqual(['overtaken']);
+    expect([ann.money('home'), ann.open('team').pending().length]).toEqual([5, 2]);
+  });
+
+  it('finds the overtaken update among the conflicts when the right returns, and the newer rows stay', () => {
+    const { server, ann, allow, plain, older } = removed();
+    pass(server, [ann], 10);
+    allow('home', 'team');
+    pass(server, [ann], 40);
+    expect(ends(plain, older)).toEqual(['committed applied', 'committed overtaken']);
+    expect(ann.open('team').conflicts().map(({ name }) => name)).toEqual(['setMoney']);
+    expect(moneyAt(server, 'home')).toBe(5);
+  });
+
+  it('loses nothing if the right is back within a few seconds', () => {
+    const { server, ann, allow, older, newer } = removed();
+    pass(server, [ann], 1);
+    allow('home', 'team');
+    pass(server, [ann], 10);
+    expect(ends(older, newer)).toEqual(['committed applied', 'committed applied']);
+    expect(moneyAt(server, 'home')).toBe(6);
+  });
+
+  it('keeps the order of the updates before and after the overtaken one', () => {
+    const { server, ann, allow } = scene('a', 'team', 'z');
+    ann.open('z').mutate('setMoney', { inbox: 1 }, 2);
+    ann.open('team').mutate('setMoney', { inbox: 2 }, 3);
+    ann.open('a').mutate('setMoney', { inbox: 3 }, 4);
+    allow('a', 'z', 'inbox');
+    ann.online();
+    pass(server, [ann], 12);
+    expect([ann.open('z').unsettledCount, moneyAt(server, 'inbox')]).toEqual([0, 3]);
+  });
+});
+
+describe('a peer that brings the updates of another author', () => {
+  /** Ann has set the money of `team` from her diary, then in `team` itself. Bob got them from her. */
+  function carried(bobsSpaces: readonly string[]) {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    for (const [member, spaces] of [[ann, ['diary']], [bob, bobsSpaces]] as const) {
+      for (const space of spaces) member.open(space);
+      member.online();
+      world.settle();
+      member.offline();
+    }
+    world.pass(3);
+    ann.open('diary').mutate('setMoney', { team: 1 }, world.server.now);
+    ann.open('team').mutate('add', { id: 'money', by: 5 }, world.server.now);
+    world.connect(ann, bob);
+    ann.leavePeers();
+    bob.add(1);
+    bob.online();
+    world.pass(15);
+    return { world, ann, bob };
+  }
+
+  it('brings them in their order if it has both spaces', () => {
+    const { world, bob } = carried(['diary']);
+    expect([moneyAt(world.server, 'team'), bob.total('committed')]).toEqual([6, 1]);
+  });
+
+  it('leaves an update to its author if it lacks the predecessor, and its own updates go on', () => {
+    const { world, ann, bob } = carried([]);
+    expect([moneyAt(world.server, 'team'), bob.total('committed')]).toEqual([10, 1]);
+    ann.online();
+    world.pass(10);
+    expect([moneyAt(world.server, 'team'), ann.open('team').unsettledCount]).toEqual([6, 0]);
+  });
+});
