@@ -13,6 +13,7 @@ import { isEntryOf } from '../../replica/log/kept-log.js';
 import type { LogEntry } from '../../replica/log/log.js';
 import type { FinalOutcome, Receipt as Held, Stage } from '../../replica/log/receipt.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
+import type { SpaceState } from '../../replica/space/state.js';
 
 type Reader<A extends AppDefinition> = Pick<SpaceReplica<A>, 'insides' | 'subscribe' | 'askedFor'>;
 
@@ -104,8 +105,8 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
     const { state } = this.#replica.insides;
     const held = state.held(id);
     if (held !== undefined && this.#isSame(held.update)) return held;
-    return state.ground.log.entries.find(({ own, firstId, update }) =>
-      own && isSameId(firstId, formerly) && this.#isSame(update));
+    return state.ground.log.withFirstId(formerly)
+      .find(({ own, update }) => own && this.#isSame(update));
   }
 
   /** The id under which the update was settled, as long as its commit is kept. */
@@ -116,7 +117,9 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
   /** The kept commits whose present or first id is that of this update. */
   get #bearers(): readonly CommitEntry[] {
     const { id, formerly = id } = this.#update;
-    return this.#replica.insides.state.kept.entries().filter(({ id: of, body }) =>
+    const byId = keptById(this.#replica.insides.state);
+    const found = new Set([id, formerly].flatMap((one) => byId.get(updateKey(one)) ?? []));
+    return [...found].sort((a, b) => a.csn - b.csn).filter(({ id: of, body }) =>
       isSameId(of, id) || isSameId(body?.formerly ?? of, formerly));
   }
 
@@ -140,6 +143,25 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
     if (id.seq > state.settledSeq(id.replica) || isForgotten(this.#update, state)) return undefined;
     return UNKNOWN;
   }
+}
+
+type ById = ReadonlyMap<string, readonly CommitEntry[]>;
+const indexes = new WeakMap<object, { readonly at: string; readonly byId: ById }>();
+
+/** The kept commits by their present and first ids. All updates of a file share this index. */
+function keptById(state: Pick<SpaceState<AppDefinition>, 'kept' | 'history' | 'csn'>): ById {
+  const at = `${state.csn} ${state.history}`;
+  const known = indexes.get(state);
+  if (known?.at === at) return known.byId;
+  const byId = new Map<string, CommitEntry[]>();
+  for (const entry of state.kept.entries()) {
+    const { id, body: { formerly } = {} } = entry;
+    for (const key of (formerly ? [id, formerly] : [id]).map(updateKey)) {
+      byId.set(key, [...byId.get(key) ?? [], entry]);
+    }
+  }
+  indexes.set(state, { at, byId });
+  return byId;
 }
 
 const isSameId = (a: UpdateId, b: UpdateId): boolean => a.seq === b.seq && a.replica === b.replica;

@@ -25,6 +25,8 @@ export class UpdatePacks {
    * take a good part of the time of each mutation.
    */
   #added: Update[] = [];
+  /** For updates that were removed since the last write: how long `#added` was then. */
+  readonly #removed = new Map<string, number>();
   /** Records from which some updates were removed. The next write stores the rest again. */
   #torn = new Set<Pack>();
 
@@ -52,11 +54,9 @@ export class UpdatePacks {
   }
 
   remove(id: UpdateId): void {
-    const isIt = (one: Update): boolean =>
-      one.id.seq === id.seq && one.id.replica === id.replica;
-    const at = this.#added.findIndex(isIt);
-    if (at >= 0) this.#added.splice(at, 1);
-    this.#tear(updateKey(id));
+    const key = updateKey(id);
+    if (this.#added.length > 0) this.#removed.set(key, this.#added.length);
+    this.#tear(key);
   }
 
   /** Removes the update from its record. */
@@ -71,6 +71,12 @@ export class UpdatePacks {
   /** The records that the next write must store, by key. Undefined: delete the record. */
   take(profile: ReplicaId): ReadonlyMap<string, string | undefined> {
     const records = new Map<string, string | undefined>();
+    if (this.#removed.size > 0) {
+      const isLeft = ({ id }: Update, i: number): boolean =>
+        i >= (this.#removed.get(updateKey(id)) ?? 0);
+      this.#added = this.#added.filter(isLeft);
+      this.#removed.clear();
+    }
     // If another tab wrote to this store before, it may have stored some of these updates already.
     for (const { id } of this.#added) this.#tear(updateKey(id));
     const updates = new Map<string, Update>();
