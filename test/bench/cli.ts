@@ -10,6 +10,7 @@ import { measureCore } from './core.js';
 import { measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
 import { measureTransactions } from './transactions.js';
+import { measureTransfers } from './transfers.js';
 
 interface Flags extends ClientFlags {
   readonly before?: string | undefined;
@@ -20,6 +21,7 @@ const benches: Readonly<Record<string, (flags: Flags) => Promise<Record<string, 
   commit: measureCommit,
   processes: measureProcesses,
   transactions: measureTransactions,
+  transfers: measureTransfers,
   checkouts: measureCheckouts,
   client: measureClient,
   peers: measurePeers,

@@ -83,7 +83,7 @@ describe('updates that wait for each other across spaces', () => {
     ann.open('b').mutate('setMoney', { inbox: 1 }, 2);
     ann.open('a').mutate('setMoney', { inbox: 2 }, 3);
     const before = ann.open('b').replica;
-    for (const home of ['a', 'b']) ann.open(home).disown('cloned');
+    for (const home of ['a', 'b']) ann.machine.spaces.get(spaceOf(home))?.forceReissue();
     expect(ann.open('a').tentative[0]?.order?.follows).toMatchObject([{ space: 'b', seq: 2 }]);
     ann.online();
     pass(server, [ann], 5);
