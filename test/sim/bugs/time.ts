@@ -143,7 +143,7 @@ export const TIME_BUGS: readonly PlantedBug[] = [
     home: { servers: 3, partitions: 2, browsers: 0, clocks: 1 },
     what: 'a server that restarts does not look for the last timestamp in its state',
     file: 'packages/server/src/host/node-host.ts',
-    find: '        timestampUs: Math.max(timestampUs, base === undefined ? 0 : timestampIn(base)),',
+    find: '        timestampUs: timestampUs || (base === undefined ? 0 : timestampIn(base)),',
     put: '        timestampUs: 0 * timestampUs * (base === undefined ? 0 : timestampIn(base)),',
   },
 ];

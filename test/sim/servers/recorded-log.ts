@@ -48,6 +48,8 @@ export const recordedLog = (
   },
   timestamp: (leastUs) => log.timestamp?.(leastUs),
   hasPassed: (timestampUs) => log.hasPassed?.(timestampUs),
+  awaitsTime: () => log.awaitsTime?.() === true,
+  isDateAhead: () => log.isDateAhead?.() === true,
   lacksTime: () => log.lacksTime?.() === true,
   stop: (done) => log.stop(done),
 });

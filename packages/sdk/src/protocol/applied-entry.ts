@@ -7,6 +7,7 @@ import type { KeyText, LedgerLine } from './update.js';
 export interface AppliedEntry {
   readonly csn: number;
   readonly at: number;
+  readonly timestampUs?: number | undefined;
   readonly lamport: number;
   /**
    * The author's line in the ledger after this commit. It contains the number of the author's last

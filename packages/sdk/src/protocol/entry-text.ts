@@ -34,6 +34,7 @@ export const entryOfText = (text: string): CommitEntry =>
   text.startsWith(BEGINNING) ? new TextEntry(text) : decodeEntry(text);
 
 const BEGINNING = '{"csn":';
+const TIMED = '{"us":';
 
 class TextEntry implements CommitEntry {
   readonly #text: string;
@@ -59,6 +60,10 @@ class TextEntry implements CommitEntry {
 
   get at(): number {
     return this.applied.at;
+  }
+
+  get timestampUs(): number | undefined {
+    return this.applied.timestampUs;
   }
 
   get lamport(): number {
@@ -107,10 +112,11 @@ class TextEntry implements CommitEntry {
 }
 
 function applied(entry: CommitEntry): AppliedEntry {
-  const { csn, at, lamport, effects } = entry;
+  const { csn, at, timestampUs, lamport, effects } = entry;
   const rows = effects.map(({ table, key, row }) =>
     ({ table, key, text: row === null ? null : encodeRow([key, row]) }));
-  return { csn, at, lamport, ledgerLine: ledgerLineOf(entry), rows, text: encodeEntry(entry) };
+  const ledgerLine = ledgerLineOf(entry);
+  return { csn, at, timestampUs, lamport, ledgerLine, rows, text: encodeEntry(entry) };
 }
 
 /**
@@ -133,7 +139,10 @@ function scan(from: TextScan, text: string): AppliedEntry {
   const seq = from.after(',"seq":').integer();
   const lamport = from.after('},"lamport":').integer();
   const user = from.after(',"user":').stringOrNull();
-  from.after(',"outcome":').skip();
+  const outcome = from.after(',"outcome":').skip();
+  const timestampUs = outcome.startsWith(TIMED)
+    ? Number.parseInt(outcome.slice(TIMED.length), 10) : undefined;
+  if (!Number.isSafeInteger(timestampUs ?? 0)) throw UNEXPECTED;
   const rows = scanRows(from.after(',"effects":['));
   const madeAt = from.after(',"madeAt":').integer();
   // Only clients use these fields.
@@ -144,7 +153,7 @@ function scan(from: TextScan, text: string): AppliedEntry {
   else if (!text.endsWith('}}')) throw UNEXPECTED;
   if (!isReplicaId(replica) || csn < 1 || seq < 1 || lamport < 1) throw UNEXPECTED;
   const ledgerLine = { replica, seq, user, lamport, madeAt };
-  return { csn, at, lamport, ledgerLine, rows, text };
+  return { csn, at, timestampUs, lamport, ledgerLine, rows, text };
 }
 
 function scanRows(from: TextScan): AppliedRow[] {

@@ -21,6 +21,7 @@ export interface Decided extends CommitEntry {
 export class MadeEntry implements CommitEntry {
   readonly csn: number;
   readonly at: number;
+  readonly timestampUs: number | undefined;
   readonly id: CommitEntry['id'];
   readonly lamport: number;
   readonly user: string | null;
@@ -33,9 +34,11 @@ export class MadeEntry implements CommitEntry {
   /** The length of the text without the update itself (the body) and the closing brace. */
   #bareChars = 0;
 
-  constructor({ csn, at, id, lamport, user, outcome, effects, body, parts, of }: Decided) {
+  constructor(decided: Decided) {
+    const { csn, at, id, lamport, user, outcome, effects, body, parts, of } = decided;
     this.csn = csn;
     this.at = at;
+    this.timestampUs = decided.timestampUs;
     this.id = id;
     this.lamport = lamport;
     this.user = user;
@@ -56,10 +59,10 @@ export class MadeEntry implements CommitEntry {
   }
 
   get applied(): AppliedEntry {
-    const { csn, at, lamport, id: { replica, seq }, user, body, effects } = this;
+    const { csn, at, timestampUs, lamport, id: { replica, seq }, user, body, effects } = this;
     const ledgerLine = { replica, seq, user, lamport, madeAt: body.at };
     const rows = effects.map((effect) => new ChangedRow(effect));
-    return { csn, at, lamport, ledgerLine, rows, text: this[OWN_TEXT] };
+    return { csn, at, timestampUs, lamport, ledgerLine, rows, text: this[OWN_TEXT] };
   }
 
   #encoded(): string {
@@ -78,6 +81,7 @@ export class MadeEntry implements CommitEntry {
 class BareEntry implements CommitEntry {
   readonly csn: number;
   readonly at: number;
+  readonly timestampUs: number | undefined;
   readonly id: CommitEntry['id'];
   readonly lamport: number;
   readonly user: string | null;
@@ -92,6 +96,7 @@ class BareEntry implements CommitEntry {
     const { csn, at, id, lamport, user, outcome, effects, body, parts, of } = made;
     this.csn = csn;
     this.at = at;
+    this.timestampUs = made.timestampUs;
     this.id = id;
     this.lamport = lamport;
     this.user = user;

@@ -51,8 +51,10 @@ export function bareEntry(entry: CommitEntry & { readonly [OWN_BARE]?: CommitEnt
   if (entry.body === undefined) return entry;
   let bare = bareEntries.get(entry);
   if (bare === undefined) {
-    const { csn, at, id, lamport, user, outcome, effects, body, parts, of } = entry;
-    bare = { csn, at, id, lamport, user, outcome, effects, madeAt: body.at, parts, of };
+    const { csn, at, timestampUs, id, lamport, user, outcome, effects, body, parts, of } = entry;
+    bare = {
+      csn, at, timestampUs, id, lamport, user, outcome, effects, madeAt: body.at, parts, of,
+    };
     bareEntries.set(entry, bare);
   }
   return bare;
@@ -181,18 +183,22 @@ type BareFields = Omit<CommitEntry, 'body' | 'madeAt'> & { readonly madeAt?: num
 /**
  * Makes the text of a commit without the update itself (the body). The fields always have the same
  * order, whatever their order in the object is, because entry-text.ts relies on it.
+ *
+ * The timestamp is written into the outcome. Older servers keep that part of the text as it is. A
+ * field of its own would be dropped by them, and the nodes of a cluster would have different data.
  */
 export function bareText(fields: BareFields): string {
-  const { csn, at, id, lamport, user, outcome, effects, madeAt, parts, of } = fields;
+  const { csn, at, timestampUs: us, id, lamport, user, outcome, effects, madeAt, parts, of } = fields;
   if (isPlainOutcome(outcome) && effects.every(({ row }) => isPlain(row))) {
     return JSON.stringify({
-      csn, at, id: idOf(id), lamport, user, outcome: outcomeOf(outcome),
+      csn, at, id: idOf(id), lamport, user, outcome: { us, ...outcomeOf(outcome) },
       effects: effects.map(effectOf), madeAt, parts, of,
     });
   }
   const rest = JSON.stringify({ madeAt, parts, of }).slice(1);
+  const timed = us === undefined ? '' : `"us":${us},`;
   return `{"csn":${csn},"at":${at},"id":${idText(id)},"lamport":${lamport},` +
-    `"user":${JSON.stringify(user)},"outcome":${outcomeText(outcome)},` +
+    `"user":${JSON.stringify(user)},"outcome":{${timed}${outcomeText(outcome).slice(1)},` +
     `"effects":[${effects.map(effectText).join(',')}]${rest === '}' ? '' : ','}${rest}`;
 }
 
@@ -264,9 +270,11 @@ function readOrder(value: unknown): Order {
 export function readEntry(value: unknown): CommitEntry {
   const fields = fieldsOf(value, '');
   const { parts, of } = fields;
+  const { us } = fieldsOf(fields.outcome, 'outcome');
   const entry: CommitEntry = {
     csn: integer(fields.csn, 'csn', 1),
     at: integer(fields.at, 'at', 0, limits.atMax),
+    ...(us !== undefined && { timestampUs: integer(us, 'us') }),
     id: readId(fields.id, 'id'),
     lamport: integer(fields.lamport, 'lamport', 1, limits.lamportMax),
     user: readUser(fields.user, 'user'),

@@ -22,7 +22,7 @@ import { systemClock } from '../drivers/process/host-clock.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { Metrics } from '../drivers/process/metrics.js';
 import type { RecentSamples } from '../drivers/process/recent-samples.js';
-import { sharedSleepWatch, sleepWatch } from '../drivers/process/sleep-watch.js';
+import { sharedSleepWatch, sleepMeter, sleepWatch } from '../drivers/process/sleep-watch.js';
 import { TimeService } from '../drivers/process/time-service.js';
 import { GroupStates, partitionsIn } from '../drivers/state/group-states.js';
 import { openLmdbStore } from '../drivers/state/lmdb-store.js';
@@ -44,6 +44,7 @@ import { COMMAND_TAG } from '../space/transfer/state-command.js';
 import { ClusterNode, type Refill } from './cluster/cluster-node.js';
 import type { ResolvedCluster } from './cluster/cluster-options.js';
 import { ClusterTime } from './cluster/cluster-time.js';
+import { loneTime } from './lone-clock.js';
 import { NodeHost, type NodeHostEvents, type NodeHostParts } from './node-host.js';
 
 export interface CompositionParts {
@@ -52,6 +53,8 @@ export interface CompositionParts {
   readonly dev: boolean;
   readonly cluster: ResolvedCluster;
   readonly limits: NodeLimits;
+  /** See `ServerOptions.resetTime`. */
+  readonly resetTime?: boolean | undefined;
   /** The URL at which clients reach this server. */
   readonly clientUrl: string;
   readonly version: string;
@@ -116,8 +119,11 @@ export async function compose(parts: CompositionParts): Promise<Composition> {
   });
   const paxos = { ...paxosLimits, leaseReads: !quorumReads };
   const sleepViews = sharedSleepWatch(sleepWatch());
+  const isReset = parts.resetTime === true;
+  const keepsPast = parts.limits.historyMs > 0;
   const time = ceiling && new ClusterTime({
-    ceiling, logger, monotonicMs, isStrict, clock: systemClock, hasSlept: sleepViews(),
+    ceiling, logger, monotonicMs, isStrict, isReset, clock: systemClock, hasSlept: sleepViews(),
+    asleepMs: sleepMeter(),
     service: new TimeService({ clock: systemClock, monotonicMs }),
   });
   let hasFailed = false;
@@ -170,6 +176,8 @@ export async function compose(parts: CompositionParts): Promise<Composition> {
       if (partitions === undefined) maybeRefuse(store, failed);
     },
     logger, monotonicMs, wal, time,
+    loneTime: time ? undefined : loneTime(keepsPast && !isReset ? () => store.gaps : undefined, logger),
+    stampsEntries: time !== undefined || keepsPast,
     notes: memberNotes(data),
     purgeNote: purgeNote(data),
     erase: (order, done) => (partitions ?? host).erase(order, done),

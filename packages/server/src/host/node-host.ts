@@ -276,7 +276,7 @@ export class NodeHost {
         slot: appliedSlot,
         cluster: isBound ? history : undefined,
         base: base === undefined ? undefined : baseFromText(base),
-        timestampUs: Math.max(timestampUs, base === undefined ? 0 : timestampIn(base)),
+        timestampUs: timestampUs || (base === undefined ? 0 : timestampIn(base)),
       }, this.#logEvents(appliedSlot));
     } catch (error) {
       this.#fail(error);
@@ -329,6 +329,8 @@ export class NodeHost {
       unreadableBy: (format: number) => this.#parts.log.unreadableBy(format),
       timestamp: (leastUs: number) => this.#parts.log.timestamp?.(leastUs),
       hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
+      awaitsTime: () => this.#parts.log.awaitsTime?.() === true,
+      isDateAhead: () => this.#parts.log.isDateAhead?.() === true,
       lacksTime: () => this.#parts.log.lacksTime?.() === true,
       ...(asApp === undefined ? {} : { asApp }),
       ...(hasSpace === undefined ? {} : { hasSpace }),

@@ -124,7 +124,7 @@ export interface CommitLog {
    */
   unreadableBy(format: number): readonly string[];
   /**
-   * The highest timestamp of all entries that were reported, in microseconds since 1970. Store it
+   * The last timestamp of the entries that were reported, in microseconds since 1970. Store it
    * with the state, so that later entries never get a lower one. 0 or undefined: there is none.
    */
   readonly timestampUs?: number;
@@ -138,6 +138,14 @@ export interface CommitLog {
    * logs of other groups. Undefined: this log gets no timestamps.
    */
   hasPassed?(timestampUs: number): boolean | undefined;
+  /**
+   * True if this leader does not know the time now, but expects to within seconds: it has just
+   * started or slept. After an answer of false, `timestamp` returns only values above those of all
+   * commits that anybody knew of at that moment.
+   */
+  awaitsTime?(): boolean;
+  /** True if the timestamps are so far ahead of the date that a date names the wrong commits. */
+  isDateAhead?(): boolean;
   /**
    * True if new entries must wait because the nodes do not know the time, and the operator has
    * chosen `--strict-time`. The leader then refuses updates of clients.

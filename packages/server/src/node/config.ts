@@ -43,6 +43,10 @@ export interface NodeConfig {
   readonly timestamp?: (leastUs: number) => number | undefined;
   /** See `CommitLog.hasPassed`. Default: the log has no timestamps. */
   readonly hasPassed?: (timestampUs: number) => boolean | undefined;
+  /** See `CommitLog.awaitsTime`. Default: never. */
+  readonly awaitsTime?: () => boolean;
+  /** See `CommitLog.isDateAhead`. Default: never. */
+  readonly isDateAhead?: () => boolean;
   /** See `CommitLog.lacksTime`. Default: never. */
   readonly lacksTime?: () => boolean;
   readonly asApp?: AsApp;

@@ -127,7 +127,9 @@ export class GroupTransactions {
       },
       send: (to, message) => outputs.sayToSpace(to, message),
       timestamp: (least) => this.#nextTimestamp(least),
-      isToPropose: (spaces) => pipeline.isToPropose((space) => spaces.includes(space)),
+      // A leader that has slept would give too low a timestamp until it knows the time again.
+      isToPropose: (spaces) => pipeline.isToPropose((space) => spaces.includes(space)) ||
+        config.awaitsTime?.() === true,
       propose: (word) => {
         if (word.word === 'delivered') return this.#noteDelivered(word);
         if (word.word === 'dropped') this.#nextTimestamp(word.timestamp);
@@ -161,18 +163,19 @@ export class GroupTransactions {
   #nextTimestamp(least: number): number {
     const leader = this.#leader;
     invariant(leader !== undefined, 'only a leader gives timestamps');
-    const present = this.#parts.node.config.timestamp?.(least) ?? 0;
-    leader.timestamp = Math.max(least, leader.timestamp + 1, present);
+    leader.timestamp = this.#parts.node.config.timestamp?.(least)
+      ?? Math.max(least, leader.timestamp + 1);
     return leader.timestamp;
   }
 
   #commitPart(
     actor: SpaceActor, { transaction, space, homeCsn, effects }: Prepared, timestamp: number,
   ): void {
-    const { add, node: { turn } } = this.#parts;
+    const { add, node: { turn: { now }, config } } = this.#parts;
     const of = { space: transaction.home, csn: homeCsn, id: transaction.update };
     const word = { word: 'part', transaction, space, timestamp } as const;
-    add(actor, actor.commitPart(effects, of, turn.now), word);
+    const timestampUs = config.timestamp?.(0) === undefined ? undefined : timestamp;
+    add(actor, actor.commitPart(effects, of, { now, timestampUs }), word);
   }
 
   // Updates of clients.
@@ -252,7 +255,9 @@ export class GroupTransactions {
       for (const space of trial.spaces) this.#opener.open(space);
       return 'opening';
     }
-    return { ...trial, commit: (word) => add(actor, trial.commit(word.parts), word, author) };
+    return {
+      ...trial, commit: (word) => add(actor, trial.commit(word.parts, word.timestamp), word, author),
+    };
   }
 
   #hasSpace(space: SpaceId): boolean {

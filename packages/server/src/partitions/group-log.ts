@@ -68,6 +68,8 @@ export const groupLog = ({
   },
   timestamp: (leastUs) => log.timestamp?.(leastUs),
   hasPassed: (timestampUs) => log.hasPassed?.(timestampUs),
+  awaitsTime: () => log.awaitsTime?.() === true,
+  isDateAhead: () => log.isDateAhead?.() === true,
   lacksTime: () => log.lacksTime?.() === true,
   stop: (done) => log.stop(done),
 });

@@ -133,9 +133,9 @@ export interface Trial {
   readonly visitTo: (space: SpaceId) => Visit;
   /**
    * Executes the update. None of the spaces in `here` may have changed since it ran. `parts` has
-   * the numbers of the commits in other groups.
+   * the numbers of the commits in other groups, and `timestampUs` is the timestamp of them all.
    */
-  commit(parts: Parts): Executed;
+  commit(parts: Parts, timestampUs: number): Executed;
 }
 
 export interface ActorBounds extends KeptLogBounds, SizeBounds {
@@ -162,6 +162,8 @@ export interface ActorConfig {
   readonly guard?: Guard;
   readonly limits: ActorBounds;
   readonly asApp?: AsApp;
+  /** Returns the timestamp for a new commit. Default: commits have none. */
+  readonly timestamp?: () => number | undefined;
   /** If this is undefined, updates can write to this space only. */
   readonly neighbours?: Neighbours;
 }
@@ -197,6 +199,10 @@ interface DecidedPart {
 }
 interface VisitedPart extends DecidedPart {
   readonly visit: Visit;
+}
+/** When a commit is made: `now` by the wall clock in ms, and its timestamp. */
+interface CommitTime extends Pick<CommitEntry, 'timestampUs'> {
+  readonly now: number;
 }
 /** A commit that is prepared and has not changed any table yet. */
 interface Draft {
@@ -334,7 +340,7 @@ export class SpaceActor {
 
   /** Makes a commit that no client has asked for. */
   #commitOwn(name: string, effects: readonly Effect[], now: number): Executed {
-    return this.#executedOwn(this.#draftOwn(name, effects, now));
+    return this.#executedOwn(this.#draftOwn(name, effects, this.#timeOf(now)));
   }
 
   #executedOwn({ entry, update }: Draft): Executed {
@@ -342,17 +348,17 @@ export class SpaceActor {
   }
 
   #draftOwn(
-    name: string, effects: readonly Effect[], now: number, of?: PlaceOfUpdate,
+    name: string, effects: readonly Effect[], time: CommitTime, of?: PlaceOfUpdate,
   ): Draft {
     const seq = this.#ledger.executedSeq(LIFTER) + 1;
     const update: Update = {
       id: { replica: LIFTER, seq },
       lamport: Math.min(this.#head.lamport + 1, protocolLimits.lamportMax),
       context: { csn: this.#chosenCsn, vector: {} }, name, version: this.#config.app.version,
-      args: { part: seq }, at: Math.max(0, Math.trunc(now)),
+      args: { part: seq }, at: Math.max(0, Math.trunc(time.now)),
     };
     const decision: Decision = { outcome: { kind: 'applied' }, effects };
-    return { entry: this.#entryOf(update, { user: null, decision, now, of }), update };
+    return { entry: this.#entryOf(update, { user: null, decision, time, of }), update };
   }
 
   /** The number of the last commit that clients may know. */
@@ -516,7 +522,8 @@ export class SpaceActor {
     // another time, the copy does not take the commit for its own, and sends the update again.
     const update = code === REPLICA_CLONED ? { ...given, at: given.at === 0 ? 1 : 0 } : given;
     const decision: Decision = { outcome: { kind: 'rejected', code }, effects: NO_EFFECTS };
-    const entry = withoutArgs(this.#entryOf(update, { user, decision, now }), update);
+    const time = this.#timeOf(now);
+    const entry = withoutArgs(this.#entryOf(update, { user, decision, time }), update);
     const owner = code === SPACE_DELETED && update.context.csn === 0 ? ANY_USER : user;
     const done = { entry, chars: encodeEntry(entry).length, steps: 0 };
     return { kind: 'executed', ...this.#executed(done, update, owner) };
@@ -717,19 +724,20 @@ export class SpaceActor {
     return {
       csn: plan.entry.csn, here: [this.space, ...here], elsewhere: parts,
       visitTo: (space) => this.#visitTo(space, update),
-      commit: (csns) => {
+      commit: (csns, timestampUs) => {
         if (this.#config.guard !== undefined) this.#decide(update, author, now, elsewhere);
-        return { ...this.#commit(withParts(plan, csns)), charsElsewhere: charsWrittenIn(parts) };
+        return { ...this.#commit(decidedAs(plan, csns, timestampUs)), charsElsewhere: charsWrittenIn(parts) };
       },
     };
   }
 
   /** Prepares the commits of an update. All steps that can fail are here. */
   #plan(update: Update, user: string | null, decision: Decision, now: number): Plan {
-    const drafts = this.#draftParts(update.id, decision, now);
+    const time = this.#timeOf(now);
+    const drafts = this.#draftParts(update.id, decision, time);
     const told = toldOf(update, this.#config.app);
     const { steps = 0, elsewhere } = decision;
-    const entry = this.#entryOf(told, { user, decision, now, parts: partsIn(drafts, elsewhere) });
+    const entry = this.#entryOf(told, { user, decision, time, parts: partsIn(drafts, elsewhere) });
     // With `...fitting` in the result, an update took a sixth more processor time.
     const { entry: made, chars, isWhole } = this.#fitting(entry, update, drafts, elsewhere);
     return { entry: made, chars, isWhole, update, user, steps, parts: isWhole ? drafts : [] };
@@ -743,8 +751,8 @@ export class SpaceActor {
   }
 
   /** Commits what an update of another group has written to this space. */
-  commitPart(effects: readonly Effect[], of: PlaceOfUpdate, now: number): Executed {
-    return this.#executedOwn(this.#draftOwn(PART, effects, now, of));
+  commitPart(effects: readonly Effect[], of: PlaceOfUpdate, time: CommitTime): Executed {
+    return this.#executedOwn(this.#draftOwn(PART, effects, time, of));
   }
 
   /**
@@ -768,10 +776,10 @@ export class SpaceActor {
   }
 
   /** Prepares the commits in other spaces. */
-  #draftParts(id: UpdateId, { parts = [] }: Decision, now: number): readonly PartDraft[] {
+  #draftParts(id: UpdateId, { parts = [] }: Decision, time: CommitTime): readonly PartDraft[] {
     const of = { space: this.space, csn: this.#head.csn + 1, id };
     return parts.map(({ actor, effects }) =>
-      ({ actor, ...actor.#draftOwn(PART, effects, now, of) }));
+      ({ actor, ...actor.#draftOwn(PART, effects, time, of) }));
   }
 
   #executed(done: Executed, update: Update, user: string | null): Executed {
@@ -815,10 +823,14 @@ export class SpaceActor {
     return full === undefined ? decision : refusedBy(this, full);
   }
 
+  #timeOf(now: number): CommitTime {
+    return { now, timestampUs: this.#config.timestamp?.() };
+  }
+
   #entryOf(
     update: Update,
-    { user, decision: { outcome, effects: decided }, now, parts, of }: {
-      readonly user: string | null; readonly decision: Decision; readonly now: number;
+    { user, decision: { outcome, effects: decided }, time: { now, timestampUs }, parts, of }: {
+      readonly user: string | null; readonly decision: Decision; readonly time: CommitTime;
       readonly parts?: Parts | undefined; readonly of?: PlaceOfUpdate | undefined;
     },
   ): CommitEntry {
@@ -828,7 +840,7 @@ export class SpaceActor {
     // The clock may be set back, but the times of commits never go back.
     const at = Math.max(Math.trunc(now), this.#head.at);
     return new MadeEntry({
-      csn, at, id, lamport, user, outcome, effects, body: update, parts, of,
+      csn, at, timestampUs, id, lamport, user, outcome, effects, body: update, parts, of,
     });
   }
 
@@ -846,7 +858,7 @@ export class SpaceActor {
     const isTransact = given.name === TRANSACT;
     // The server must remember this id for a certain time. Use its own clock for that, because the
     // author's may be wrong.
-    if (isTransact) update = { ...update, at: Math.max(Math.trunc(now), this.#head.at) };
+    if (isTransact) update = { ...update, at: Math.trunc(now) };
     const side = 'server';
     const refusal = decided ??
       refusalByNeeds(update.needs, (id) => this.standingOf(id, update) ?? 'unknown');
@@ -961,15 +973,26 @@ function partsIn(
   return parts;
 }
 
-/** Replaces the numbers of commits that were not known yet. */
-function withParts(plan: Plan, known: Parts): Plan {
-  if (Object.keys(known).length === 0) return plan;
-  const { csn, at, id, lamport, user, outcome, effects, body, parts, of } = plan.entry;
-  invariant(body !== undefined, 'a commit that is being made has its update');
-  const entry = new MadeEntry({
-    csn, at, id, lamport, user, outcome, effects, body, parts: { ...parts, ...known }, of,
-  });
-  return { ...plan, entry, chars: encodeEntry(entry).length };
+/**
+ * Adds what the groups have decided together: the numbers of the commits in other groups, and the
+ * timestamp of all commits.
+ */
+function decidedAs(plan: Plan, known: Parts, decidedUs: number): Plan {
+  const remade = (entry: CommitEntry, parts: Parts | undefined): CommitEntry => {
+    const { csn, at, id, lamport, user, outcome, effects, body, of } = entry;
+    invariant(body !== undefined, 'a commit that is being made has its update');
+    // Without clocks, the groups only count. That is no timestamp.
+    const timestampUs = entry.timestampUs === undefined ? undefined : decidedUs;
+    return new MadeEntry({
+      csn, at, timestampUs, id, lamport, user, outcome, effects, body, parts, of,
+    });
+  };
+  const { parts } = plan.entry;
+  const entry = remade(plan.entry, Object.keys(known).length === 0 ? parts : { ...parts, ...known });
+  return {
+    ...plan, entry, chars: encodeEntry(entry).length,
+    parts: plan.parts.map((draft) => ({ ...draft, entry: remade(draft.entry, undefined) })),
+  };
 }
 
 const NOWHERE: readonly never[] = [];
@@ -1034,12 +1057,12 @@ function toldOf(update: Update, app: AppDefinition): Update {
 }
 
 const withoutArgs = (
-  { csn, at, id, lamport, user, outcome, effects }: CommitEntry, update: Update,
+  { csn, at, timestampUs, id, lamport, user, outcome, effects }: CommitEntry, update: Update,
 ): CommitEntry => {
   const { name, version, at: madeAt } = update;
   const context = { csn: update.context.csn, vector: update.context.vector };
   const body = { context, name, version, at: madeAt, args: null };
-  return { csn, at, id, lamport, user, outcome, effects, body };
+  return { csn, at, timestampUs, id, lamport, user, outcome, effects, body };
 };
 
 /**

@@ -65,9 +65,11 @@ function withoutDetails(entry: CommitEntry): CommitEntry {
 
 /** A spread would not do: some commits keep their own text, or have getters. */
 const copyOf = (
-  { csn, at, id, lamport, user, body, parts, of }: CommitEntry,
+  { csn, at, timestampUs, id, lamport, user, body, parts, of }: CommitEntry,
   outcome: CommitEntry['outcome'], effects: readonly Effect[],
-): CommitEntry => ({ csn, at, id, lamport, user, outcome, effects, ...(body && { body }), parts, of });
+): CommitEntry => ({
+  csn, at, timestampUs, id, lamport, user, outcome, effects, ...(body && { body }), parts, of,
+});
 
 const hasDetail = ({ outcome }: CommitEntry): boolean =>
   outcome.kind === 'rejected' && outcome.detail !== undefined;

@@ -9,6 +9,9 @@
  *
  * Other nodes tell nobody, so they get each entry at once.
  *
+ * If the time has gone back from a wrong date, the leader logs an empty entry. So all states learn
+ * of it, also in a group without commits.
+ *
  * An entry with a timestamp is `!5`, the timestamp as a 64-bit float, and the payload. Programs
  * that do not know timestamps stop at it with `log-newer` (log/log-format.ts).
  */
@@ -23,6 +26,8 @@ import { Timestamps, type CommonClock } from './timestamps.js';
 export const TIMESTAMP_FORMAT = 5;
 const MARK = [0x21, 0x35];
 const HEAD_BYTES = MARK.length + 8;
+/** The server uses tags from 1 on. */
+const EMPTY: Proposal = { payload: new Uint8Array(), tag: 0 };
 const NOBODY: readonly string[] = [];
 
 /** The common clock, with what the logs of a node tell about their timestamps. */
@@ -37,15 +42,19 @@ export interface NodeTime extends CommonClock {
    * be in the wrong order with those of other groups.
    */
   noteWait(waitedUs: number, isUnbound: boolean): void;
+  /** See `CommitLog.isDateAhead`. Default: never. */
+  isDateAhead?(): boolean;
 }
 
 export interface TimedLogParts {
   readonly log: Omit<CommitLog, 'timestampUs' | 'timestamp' | 'hasPassed' | 'unreadableBy'>;
-  /**
-   * Undefined: the server runs alone, so nobody could compare its timestamps with others. Then new
-   * entries have none, but entries from an earlier time in a cluster are still read.
-   */
+  /** Undefined: there are no new timestamps, but earlier entries that have one are still read. */
   readonly time: NodeTime | undefined;
+  /**
+   * False: only commits get timestamps, and the entries stay readable for the first release. This
+   * is enough for a server that runs alone and keeps no past. Default: true.
+   */
+  readonly stampsEntries?: boolean;
   readonly unreadableBy: CommitLog['unreadableBy'];
   /** Runs a task later. Returns a function that cancels it. */
   readonly after: (delayMs: number, task: () => void) => () => void;
@@ -81,6 +90,8 @@ export class TimedLog implements CommitLog {
   /** When it began, on the monotonic clock. */
   #ledAt = 0;
   #lastUs = 0;
+  /** The timestamp from a wrong date after which this leader has proposed an empty entry. */
+  #voidUs = 0;
   /** Entries that wait until the clocks are known. */
   #proposals: Proposal[] = [];
   /** Chosen entries of which the server does not know yet, in order. */
@@ -107,7 +118,8 @@ export class TimedLog implements CommitLog {
 
   /** Call this before the state is replaced by a copy whose log has timestamps up to this one. */
   noteTimestamp(timestampUs: number): void {
-    this.#lastUs = Math.max(this.#lastUs, timestampUs);
+    if (timestampUs === 0) return;
+    this.#lastUs = timestampUs;
     this.#parts.time?.noteTimestamp(timestampUs);
   }
 
@@ -120,12 +132,25 @@ export class TimedLog implements CommitLog {
   timestamp(leastUs: number): number | undefined {
     const { time } = this.#parts;
     if (time === undefined || this.#timestamps === undefined) return undefined;
+    // Members that cannot read timestamps do not tell their clocks either.
+    if (this.unreadableBy(TIMESTAMP_FORMAT).length > 0) return undefined;
     return this.#timestamps.next(time.now(), leastUs) ?? this.#timestamps.following(leastUs);
   }
 
   hasPassed(timestampUs: number): boolean | undefined {
     const { time } = this.#parts;
-    return time && this.#timestamps?.hasPassed(timestampUs, time.now()) === true;
+    if (time === undefined) return undefined;
+    return !this.#isLeavingWrongDate() && this.#timestamps?.hasPassed(timestampUs, time.now()) === true;
+  }
+
+  awaitsTime(): boolean {
+    const { time } = this.#parts;
+    if (time === undefined || this.#timestamps === undefined) return false;
+    return this.#timestamps.next(time.now()) === undefined && this.#isTimed;
+  }
+
+  isDateAhead(): boolean {
+    return this.#parts.time?.isDateAhead?.() === true;
   }
 
   lacksTime(): boolean {
@@ -173,7 +198,20 @@ export class TimedLog implements CommitLog {
 
   /** False while some members cannot read timestamps. */
   get #isTimed(): boolean {
-    return this.unreadableBy(TIMESTAMP_FORMAT).length === 0;
+    return this.#parts.stampsEntries !== false && this.unreadableBy(TIMESTAMP_FORMAT).length === 0;
+  }
+
+  /** True until the log says that the time has gone back. Makes sure that it will say so. */
+  #isLeavingWrongDate(): boolean {
+    const { time } = this.#parts;
+    if (time === undefined || this.#timestamps?.isVoid(this.#lastUs, time.now()) !== true) return false;
+    if (!this.#isTimed) return false;
+    if (this.#voidUs !== this.#lastUs) {
+      this.#voidUs = this.#lastUs;
+      this.#proposals.push(EMPTY);
+      this.#retry(0);
+    }
+    return true;
   }
 
   /** Returns false if the clocks are not known yet. Errors: those of `CommitLog.propose`. */
@@ -201,6 +239,7 @@ export class TimedLog implements CommitLog {
     this.#timestamps = undefined;
     this.#leading = undefined;
     this.#proposals = [];
+    this.#voidUs = 0;
     this.#events?.onLeadership(leadership);
     // The server has forgotten what it proposed, and tells nobody of these entries any more.
     for (const { slot, payload, timestampUs } of this.#held.splice(0)) {
@@ -231,6 +270,7 @@ export class TimedLog implements CommitLog {
       if (this.#lastUs > 0) time.noteWait(now - this.#ledAt, this.#timestamps.isUnbound(now));
       this.#leading = undefined;
       this.#events?.onLeadership(leading);
+      this.#isLeavingWrongDate();
     }
     for (let [next] = this.#held; next !== undefined; [next] = this.#held) {
       const { slot, payload, tag, timestampUs, at } = next;

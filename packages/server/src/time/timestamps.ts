@@ -25,6 +25,11 @@ export interface CommonClock {
    * leader refuses new updates while `Timestamps.isUnbound` is true.
    */
   readonly isStrict?: boolean;
+  /**
+   * True if the timestamp comes from a wrong date, which this clock has left. Then new timestamps
+   * are lower. Default: never.
+   */
+  isVoid?(timestampUs: number, present: Interval): boolean;
 }
 
 export class Timestamps {
@@ -57,7 +62,8 @@ export class Timestamps {
     // Without an interval, the timestamps go on as fast as the monotonic clock. The wall clock may
     // be years ahead, and then all later timestamps would have to be, too.
     const presentUs = interval?.latest ?? this.#lastUs + now - this.#lastAt;
-    this.#lastUs = Math.max(Math.ceil(presentUs), this.#lastUs + 1, leastUs);
+    const floorUs = this.#isVoid(leastUs, interval) ? 0 : leastUs;
+    this.#lastUs = Math.max(Math.ceil(presentUs), this.#lastUs + 1, floorUs);
     this.#lastAt = now;
     return this.#lastUs;
   }
@@ -69,6 +75,7 @@ export class Timestamps {
   waitUs(timestampUs: number, now: number): number {
     const interval = this.#interval(now);
     if (interval === undefined && this.#mustWait(now)) return this.#limits.askEveryUs;
+    if (this.#isVoid(timestampUs, interval)) return 0;
     if (interval !== undefined) {
       if (interval.earliest > timestampUs) return 0;
       const isToWait = this.#time.isStrict === true || !this.#isFarAhead(interval);
@@ -109,6 +116,15 @@ export class Timestamps {
     return interval === undefined ? !this.#time.isPatient(now) : this.#isFarAhead(interval);
   }
 
+  /** See `CommonClock.isVoid`. */
+  isVoid(timestampUs: number, now: number): boolean {
+    return this.#isVoid(timestampUs, this.#interval(now));
+  }
+
+  #isVoid(timestampUs: number, interval: Interval | undefined): boolean {
+    return interval !== undefined && this.#time.isVoid?.(timestampUs, interval) === true;
+  }
+
   /** Whether commits wait while there is no interval. */
   #mustWait(now: number): boolean {
     return this.#time.isStrict === true || this.#time.isPatient(now);
@@ -118,7 +134,13 @@ export class Timestamps {
   #interval(now: number): Interval | undefined {
     const interval = this.#time.interval(now);
     if (interval === undefined) return undefined;
-    return interval.latest - interval.earliest <= this.#limits.widthMaxUs ? interval : undefined;
+    if (interval.latest - interval.earliest > this.#limits.widthMaxUs) return undefined;
+    if (this.#isVoid(this.#lastUs, interval)) {
+      this.#lastUs = Math.floor(interval.earliest);
+      this.#lastAt = now;
+      this.#earlyUs = -Infinity;
+    }
+    return interval;
   }
 
   /** Whether the log has timestamps that will pass only after a long time. */

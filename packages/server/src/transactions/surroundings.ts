@@ -19,7 +19,10 @@ export interface Surroundings {
    * log has got.
    */
   readonly timestamp: (least: number) => number;
-  /** True if commits of these spaces wait, because the log is full. They have no timestamps yet. */
+  /**
+   * True if commits of these spaces wait, because the log is full or the leader does not know the
+   * time. Their log entries have no timestamps yet.
+   */
   readonly isToPropose: (spaces: readonly SpaceId[]) => boolean;
   /** Writes a word to the log, after everything that was proposed before. */
   readonly propose: (word: TransactionWord) => void;

@@ -10,9 +10,10 @@
  * At 11:00, the row had the first value that was replaced after 11:00: the red room. A row without
  * such a record has not changed since (past-rows.ts).
  *
- * The time is the timestamp of the log entry. An update over several groups has the same timestamp
- * in all of them. A server that runs alone has no timestamps, so it uses the time of its commits.
- * In a cluster, the first entries may have no timestamps. Then the past begins after them.
+ * The time is the timestamp of the commit, or else that of its log entry (past-timeline.ts). An
+ * update over several groups has the same timestamp in all of them. Older programs wrote no
+ * timestamps. On a server that runs alone, the `at` of such commits counts. In a cluster, the past
+ * begins after them.
  *
  * Each node keeps these records for itself. They are not part of the digests that nodes compare.
  */
@@ -20,6 +21,8 @@ import { appliedEntry, invariant, updateKey } from '@oxbow/sdk/protocol';
 import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 import { timestampIn } from '../../paxos/codec/base-text.js';
 import type { SpaceEntries, StorePlace } from '../../space/state-store.js';
+import { timeLimits } from '../../time/limits.js';
+import { PastTimeline, type SavedTimeline } from './past-timeline.js';
 import {
   FORMER, formerKey, metaKey, momentOf, pastStartKey, rowKey,
 } from './store-keys.js';
@@ -42,11 +45,9 @@ export interface PastRun {
 }
 
 /** The record that says what the other records cover. */
-interface Covered {
+interface Covered extends SavedTimeline {
   /** The last slot whose changes are in the records. */
   readonly slot: number;
-  readonly sinceUs: number;
-  readonly lastUs: number;
 }
 
 /** A row that the present transaction has changed. */
@@ -71,38 +72,43 @@ const SWEPT_FOR_EACH = 4;
 export interface FormerRowsOptions {
   /** How long former values are kept. 0: none are kept. */
   readonly keepMs: number;
-  /** True if the log entries get timestamps, because the server belongs to a cluster. */
+  /** True if only timestamps count, because the server belongs to a cluster. */
   readonly isTimed: boolean;
   /** The wall clock, in milliseconds since 1970. Default: that of the machine. */
   readonly now?: (() => number) | undefined;
+  /** Default: the monotonic clock of the machine. */
+  readonly monotonicMs?: (() => number) | undefined;
 }
 
 export class FormerRows {
   readonly #keepUs: number;
   readonly #isTimed: boolean;
   readonly #now: () => number;
-  #sinceUs = Infinity;
-  /** The time of the last log entry, or of the last read. Later entries get a higher one. */
-  #lastUs = 0;
+  readonly #monotonicMs: () => number;
+  #timeline = new PastTimeline({ sinceUs: Infinity, lastUs: 0 });
+  /** True if only the wall clock has said when the past begins, and no commit yet. */
+  #isSinceGuessed = false;
+  /** When the timeline was last told how long the server has run. */
+  #agedMs: number;
   /** Where to look for old records next. Undefined: all records were looked at. */
   #sweepFrom: Buffer | undefined;
 
-  constructor({ keepMs, isTimed, now = Date.now }: FormerRowsOptions) {
+  constructor(options: FormerRowsOptions) {
+    const { keepMs, isTimed, now = Date.now, monotonicMs = () => performance.now() } = options;
     this.#keepUs = keepMs * 1_000;
     this.#isTimed = isTimed;
     this.#now = now;
+    this.#monotonicMs = monotonicMs;
+    this.#agedMs = monotonicMs();
   }
 
   get isKept(): boolean {
     return this.#keepUs > 0;
   }
 
-  /**
-   * The state at this time and at every later one can be read, in microseconds since 1970.
-   * Infinity: this is not known before the next commit. Undefined: nothing is kept.
-   */
-  get sinceUs(): number | undefined {
-    return this.isKept ? this.#sinceUs : undefined;
+  /** Undefined: nothing is kept. */
+  get timeline(): PastTimeline | undefined {
+    return this.isKept ? this.#timeline : undefined;
   }
 
   /** Call this when the store has opened its file. Errors: `store-damaged`. */
@@ -116,13 +122,16 @@ export class FormerRows {
       this.#sweepFrom = covered === undefined ? undefined : FORMER.start;
       return;
     }
-    const baseUs = base === undefined ? 0 : timestampIn(base);
-    this.#lastUs = Math.max(covered?.lastUs ?? 0, timestampUs, baseUs);
+    const timeline = new PastTimeline(covered ?? { sinceUs: 0, lastUs: 0 });
+    this.#timeline = timeline;
+    const lastUs = timestampUs || (base === undefined ? 0 : timestampIn(base));
+    if (lastUs > 0) timeline.reach(lastUs + timeline.shiftUs);
     // If the slots differ, the store has written commits without these records.
-    if (covered?.slot === appliedSlot) this.#sinceUs = covered.sinceUs;
-    else if (appliedSlot === 0) this.#sinceUs = 0;
-    else if (!this.#isTimed) this.#sinceUs = Math.max(this.#lastUs, this.#now() * 1_000);
-    else this.#sinceUs = this.#lastUs || Infinity;
+    if (covered?.slot === appliedSlot) return;
+    this.#isSinceGuessed = appliedSlot > 0 && !this.#isTimed;
+    if (appliedSlot === 0) timeline.since = 0;
+    else if (this.#isTimed) timeline.since = timeline.last || Infinity;
+    else timeline.since = Math.max(timeline.last, this.#now() * 1_000 + timeline.shiftUs);
   }
 
   /**
@@ -130,7 +139,8 @@ export class FormerRows {
    * for a server that runs alone, whose clock may be set back.
    */
   noteRead(atUs: number): void {
-    this.#lastUs = Math.max(this.#lastUs, atUs);
+    const position = this.#timeline.positionOf(atUs);
+    if (typeof position === 'number') this.#timeline.reach(position);
   }
 
   /**
@@ -146,6 +156,9 @@ export class FormerRows {
     let done = 0;
     for (const { batches, timestampUs } of slots) {
       const slotUs = this.#timeOf(batches, timestampUs);
+      // If the entry had to be filed later than its timestamp says, so must all its commits.
+      const shiftUs = slotUs === timestampUs + this.#timeline.shiftUs
+        ? this.#timeline.shiftUs : undefined;
       const decided = decidedIn(batches);
       for (const { space, entries, erasure } of batches) {
         const number = numberOf(space);
@@ -155,40 +168,51 @@ export class FormerRows {
           const key = pastStartKey(number);
           put(key, sealBytes(key, String(slotUs ?? 0)));
         }
+        let changedUs: number | undefined;
         for (const entry of entries) {
           done += 1;
           if (done % AT_ONCE === 0) yield;
+          const ownUs = appliedEntry(entry).timestampUs ?? decided?.get(updateOf(space, entry));
+          const isOwn = ownUs !== undefined && ownUs < timestampUs && shiftUs !== undefined;
           // Nobody can read the past from before this entry if the entry has no time.
-          const changedUs = slotUs && (decided?.get(updateOf(space, entry)) ?? slotUs);
+          changedUs = slotUs && Math.max(isOwn ? ownUs + shiftUs : slotUs, changedUs ?? 0);
           written += keepFormer({ number, entry, changedUs, rows, former, put });
         }
       }
     }
     yield* this.#sweep(SWEPT_MIN + SWEPT_FOR_EACH * written, former, put);
-    const covered: Covered = { slot: last.slot, sinceUs: this.#sinceUs, lastUs: this.#lastUs };
+    const covered: Covered = { slot: last.slot, ...this.#timeline.saved };
     // JSON has no infinity. Without this record, the past begins anew after a restart.
-    const isKnown = this.#sinceUs !== Infinity;
+    const isKnown = covered.sinceUs !== Infinity;
     put(COVERED, isKnown ? sealBytes(COVERED, JSON.stringify(covered)) : null);
   }
 
-  /** From when on the log entry counts. Undefined: it should have a timestamp, but has none. */
+  /** The position of the log entry. Undefined: it should have a timestamp, but has none. */
   #timeOf(batches: readonly SpaceEntries[], timestampUs: number): number | undefined {
+    const timeline = this.#timeline;
     if (this.#isTimed && timestampUs === 0) {
-      if (batches.length > 0) this.#sinceUs = Infinity;
+      if (batches.length > 0) timeline.since = Infinity;
       return undefined;
     }
-    this.#lastUs = Math.max(timestampUs || latestMs(batches) * 1_000, this.#lastUs + 1);
-    if (this.#sinceUs === Infinity) this.#sinceUs = this.#lastUs;
-    return this.#lastUs;
+    const backUs = timestampUs && timeline.last - timeline.shiftUs - timestampUs;
+    if (backUs > timeLimits.wrongDateUs) timeline.returnTo(Math.min(timestampUs, earliestUs(batches)));
+    const us = timestampUs || latestMs(batches) * 1_000;
+    timeline.reach(Math.max(us + timeline.shiftUs, timeline.last + 1));
+    if (timeline.since === Infinity || (this.#isSinceGuessed && timestampUs > 0)) {
+      timeline.since = Math.min(timeline.since, timeline.last);
+      this.#isSinceGuessed = false;
+    }
+    return timeline.last;
   }
 
   /** Deletes records that are too old. */
   *#sweep(limit: number, former: Former, put: PutRecord): Generator<undefined, void> {
-    const oldestUs = this.#lastUs - this.#keepUs;
-    // Looking at all records costs time, so some are kept for one and a half times as long.
-    if (this.#sweepFrom === undefined && oldestUs > this.#sinceUs + this.#keepUs / 2) {
-      this.#sinceUs = oldestUs;
-      this.#sweepFrom = FORMER.start;
+    const nowMs = this.#monotonicMs();
+    const oldest = this.#timeline.age(Math.max(0, nowMs - this.#agedMs) * 1_000, this.#keepUs);
+    this.#agedMs = nowMs;
+    if (oldest !== undefined && oldest > this.#timeline.since) {
+      this.#timeline.since = oldest;
+      this.#sweepFrom ??= FORMER.start;
     }
     yield* this.#sweepSome(limit, former, put);
   }
@@ -211,7 +235,7 @@ export class FormerRows {
         return;
       }
       // The record that says when the past of a space begins is tiny, and stays.
-      const isOld = momentOf(key) <= this.#sinceUs && momentOf(key) > 0;
+      const isOld = momentOf(key) <= this.#timeline.since && momentOf(key) > 0;
       if (isOld || !this.isKept) put(Buffer.from(key), null);
       if (seen % SWEPT_AT_ONCE === 0) yield;
     }
@@ -255,6 +279,12 @@ export const NO_ROW = '';
 function textAt(key: Buffer, former: Former): string | null {
   const value = former.value(key);
   return value === undefined ? null : openRecord(key, value);
+}
+
+/** The lowest timestamp of these commits. Infinity: they have none. */
+function earliestUs(batches: readonly SpaceEntries[]): number {
+  return batches.flatMap(({ entries }) => entries)
+    .reduce((us, entry) => Math.min(us, appliedEntry(entry).timestampUs ?? us), Infinity);
 }
 
 /** The time of the newest commit or deletion, in milliseconds since 1970. */

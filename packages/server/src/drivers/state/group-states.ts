@@ -495,7 +495,7 @@ class GroupState implements StateStore {
     const { part } = this.#mustBeOpen();
     const { transaction, release, guard } = this.#states.snapshots.pin(this.#states.database);
     try {
-      return await inSlices(guard(readPast(part.viewOf(transaction), ask, this.#former.sinceUs)));
+      return await inSlices(guard(readPast(part.viewOf(transaction), ask, this.#former.timeline)));
     } finally {
       release();
     }

@@ -23,6 +23,7 @@ import {
   attachState, closeState, endedCleanly, isDamage, markShared, mustBeNew, nameHash, openState,
   reasonOf, replaceFile, viewOf, writeRecords, type Database, type OpenState,
 } from './lmdb-environment.js';
+import type { Gap } from '../../time/lone-time.js';
 import { FormerRows } from './former-rows.js';
 import { LmdbImport } from './lmdb-import.js';
 import { LmdbRewrite } from './lmdb-rewrite.js';
@@ -56,7 +57,7 @@ export interface LmdbStoreOptions {
   readonly keptCharsMax?: number;
   /** How long the past of each row can be read (former-rows.ts). Default: 0, not at all. */
   readonly historyMs?: number;
-  /** True if the log entries get timestamps. Default: false. */
+  /** See `FormerRowsOptions.isTimed`. Default: false. */
   readonly isTimed?: boolean;
   /**
    * How long commits wait for others, to share a transaction. A longer delay only needs more space
@@ -121,7 +122,9 @@ export type Reading<T> = Generator<undefined, T>;
  * Opens the store, or creates it. `opened` reports the errors: `store-newer`, `store-older`,
  * `store-damaged`, `data-unavailable`.
  */
-export function openLmdbStore(options: LmdbStoreOptions): ReadableStore {
+export function openLmdbStore(
+  options: LmdbStoreOptions,
+): ReadableStore & { readonly gaps: readonly Gap[] } {
   return new LmdbStore(options);
 }
 
@@ -270,7 +273,7 @@ class LmdbStore implements ReadableStore {
     const read = (): void => {
       this.#former.noteRead(ask.atUs);
       const reading = this.#read(
-        (view) => readPast(view, ask, this.#former.sinceUs), (steps) => inSlices(steps));
+        (view) => readPast(view, ask, this.#former.timeline), (steps) => inSlices(steps));
       this.#loads.add(reading);
       reading.finally(() => this.#loads.delete(reading)).catch(() => undefined);
       reading.then(
@@ -309,6 +312,11 @@ class LmdbStore implements ReadableStore {
     const isUrgent = this.#waitingEntries >= ENTRIES_PER_TRANSACTION_MAX ||
       batches.some(({ space }) => space === MAP_SPACE);
     this.#flushSoon(isUrgent ? 0 : this.#delayMs);
+  }
+
+  /** See `LoneTimeParts.gaps`. */
+  get gaps(): readonly Gap[] {
+    return this.#former.timeline?.gaps ?? [];
   }
 
   get keepsPast(): boolean {

@@ -9,6 +9,7 @@ import { decodeRows } from '@oxbow/sdk/protocol';
 import type { Effect } from '@oxbow/sdk/protocol';
 import type { PastAsk, PastFound } from '../../space/state-store.js';
 import { NO_ROW } from './former-rows.js';
+import type { PastTimeline } from './past-timeline.js';
 import {
   formerKey, pastStartKey, placeOfRow, rowAtPlace, rowOfFormer, spaceKey, spanOf, tableOf,
 } from './store-keys.js';
@@ -26,19 +27,22 @@ interface Found {
   readonly text: string;
 }
 
-/** `sinceUs`: see `FormerRows.sinceUs`. Errors: `store-damaged`. */
+/** `timeline`: see `FormerRows.timeline`. Errors: `store-damaged`. */
 export function* readPast(
-  view: RecordView, { space, atUs, after }: PastAsk, sinceUs: number | undefined,
+  view: RecordView, { space, atUs: askedUs, after }: PastAsk, timeline: PastTimeline | undefined,
 ): Generator<undefined, PastFound> {
-  if (sinceUs === undefined) return { kind: 'off' };
-  if (atUs < sinceUs) return { kind: 'missing', sinceUs };
+  if (timeline === undefined) return { kind: 'off' };
+  const atUs = timeline.positionOf(askedUs);
+  const sinceUs = timeline.timeOf(timeline.since);
+  if (typeof atUs !== 'number') return { kind: 'missing', sinceUs: Math.max(sinceUs, atUs.sinceUs) };
+  if (atUs < timeline.since) return { kind: 'missing', sinceUs };
   const value = view.get(spaceKey(space));
   const record = value === undefined ? undefined : readSpaceRecord(spaceKey(space), value);
   // Nobody has ever written to the space.
   if (record === undefined || record.isMoved === true) return { kind: 'rows', rows: [] };
   const { number } = record;
   const startUs = startOf(view, number);
-  if (atUs < startUs) return { kind: 'missing', sinceUs: startUs };
+  if (atUs < startUs) return { kind: 'missing', sinceUs: timeline.timeOf(startUs) };
   const { start, end } = spanOf('row', number);
   const from = after === undefined ? start : behind(rowAtPlace(number, after));
   const texts: string[] = [];

@@ -43,11 +43,11 @@ export function takeNext(waiting: WaitingSlot[], last: number): WaitingSlot[] {
   return waiting.splice(0, count);
 }
 
-/** The highest timestamp in the log up to these slots. `before`: the store without them. */
+/** The last timestamp in the log up to these slots. `before`: the store without them. */
 export const timestampOf = (group: readonly WaitingSlot[], before: StorePlace): number =>
-  group.reduce((most, { timestampUs }) => Math.max(most, timestampUs), before.timestampUs ?? 0);
+  group.reduce((last, { timestampUs }) => timestampUs || last, before.timestampUs ?? 0);
 
-/** Stores the highest timestamp if it has changed. */
+/** Stores the last timestamp if it has changed. */
 export function putTimestamp(
   timestampUs: number, before: StorePlace, put: (key: Buffer, value: Buffer) => void,
 ): void {

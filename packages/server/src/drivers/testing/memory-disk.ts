@@ -49,7 +49,7 @@ export class MemoryDisk {
 
   constructor(options: MemoryDiskOptions) {
     const { historyMs: keepMs = 0, isTimed = false, now } = options;
-    this.#former = new FormerRows({ keepMs, isTimed, now });
+    this.#former = new FormerRows({ keepMs, isTimed, now, monotonicMs: now });
     this.#firstHistory = options.history;
     this.history = options.history;
     this.#bounds = {
@@ -79,7 +79,7 @@ export class MemoryDisk {
     ended(this.#former.write({ slots, numberOf }, former, put));
     records.write(puts);
     this.appliedSlot = slot;
-    this.timestampUs = Math.max(this.timestampUs ?? 0, timestampUs) || undefined;
+    this.timestampUs = timestampUs || this.timestampUs;
   }
 
   get keepsPast(): boolean {
@@ -92,7 +92,7 @@ export class MemoryDisk {
 
   readPast(ask: PastAsk): PastFound {
     this.#former.noteRead(ask.atUs);
-    return ended(readPast(this.records, ask, this.#former.sinceUs));
+    return ended(readPast(this.records, ask, this.#former.timeline));
   }
 
   replace(records: MemoryRecords, { slot, cluster, base, isBound = true }: ImportHead): void {

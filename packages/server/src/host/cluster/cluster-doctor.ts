@@ -9,8 +9,9 @@ import type { DiskUse } from '../../drivers/process/disk-use.js';
 import { FILLING } from '../../node/space-directory.js';
 import { groupsText, type PartitionsStatus } from '../../partitions/partitions-status.js';
 import { paxosLimits } from '../../paxos/data/limits.js';
+import { clusterDateWrong, loneDateWrong } from '../wrong-date.js';
 import {
-  furthestMember, isLevel, spanText, votersThere, type ClusterStatus, type NodeStatus,
+  furthestMember, isLevel, votersThere, type ClusterStatus, type NodeStatus,
 } from './cluster-status.js';
 import { clockUnbound } from './cluster-time.js';
 
@@ -277,7 +278,8 @@ function clockOf({ name, clockOffsetMs = 0 }: NodeStatus): Finding[] {
 }
 
 /** The cluster's time, on which the timestamps of commits rest. */
-function timeOf({ time }: ClusterStatus): Finding[] {
+function timeOf({ time, loneAheadMs }: ClusterStatus): Finding[] {
+  if (loneAheadMs !== undefined) return [dateWrong(loneDateWrong(loneAheadMs))];
   if (time === undefined) return [];
   const findings: Finding[] = time.clocksOff.map((name) => {
     const message = `The clock of '${name}' differs from those of the other voters. It is set anew while all voters are linked. ` +
@@ -286,20 +288,13 @@ function timeOf({ time }: ClusterStatus): Finding[] {
   });
   const { isUnbound, isStrict, civil } = time;
   const { aheadMs = 0 } = civil ?? {};
-  if (Math.abs(aheadMs) > DATE_WRONG_MS) findings.push(dateWrong(aheadMs));
+  if (Math.abs(aheadMs) > DATE_WRONG_MS) findings.push(dateWrong(clusterDateWrong(aheadMs)));
   if (!isUnbound) return findings;
   const level = isStrict ? 'error' : 'warning';
   return [...findings, { level, code: 'clock-unbound', message: clockUnbound(isStrict) }];
 }
 
-function dateWrong(aheadMs: number): Finding {
-  const cure = aheadMs > 0
-    ? 'Correct the clocks of all nodes. This time never goes back, so it stays ahead until that date has come.'
-    : 'Correct the clocks of all nodes, stop all nodes, and start them together.';
-  const message = `The time of the cluster is ${spanText(aheadMs)} ${aheadMs > 0 ? 'ahead of' : 'behind'} UTC. Commits are in the right order, ` +
-    `but their timestamps are wrong by that much. ${cure}`;
-  return { level: 'warning', code: 'date-wrong', message };
-}
+const dateWrong = (message: string): Finding => ({ level: 'warning', code: 'date-wrong', message });
 
 function loopOf({ name, loopLagMs = 0 }: NodeStatus): Finding[] {
   if (loopLagMs < LOOP_LAG_MS) return [];

@@ -28,6 +28,7 @@ import { decodeMoved } from '../../space/moved-spaces.js';
 import type { StateStore } from '../../space/state-store.js';
 import type { CheckLimits, TransferLimits } from '../../space/transfer/limits.js';
 import type { StateExport } from '../../space/transfer/state-transfer.js';
+import type { LoneTime } from '../../time/lone-time.js';
 import { TimedLog } from '../../time/timed-log.js';
 import type { BackupPicture } from './backup-source.js';
 import { ClusterHost, type Arrange, type OtherVoters } from './cluster-host.js';
@@ -56,8 +57,12 @@ export interface ClusterNodeParts {
   readonly arrange?: Arrange | undefined;
   /** True if data that was deleted here may still be in the files of the partitions. */
   readonly hasDeletedCopies?: (() => boolean) | undefined;
-  /** Undefined: the server runs alone, and its commits get no timestamps. */
+  /** Undefined: the server runs alone. */
   readonly time?: ClusterTime | undefined;
+  /** The time of a server that runs alone. Without either, commits get no timestamps. */
+  readonly loneTime?: LoneTime | undefined;
+  /** See `TimedLogParts.stampsEntries`. */
+  readonly stampsEntries?: boolean;
   /** The spaces that this node leads and that wait for another group. Default: none. */
   readonly stuck?: (() => readonly StuckSpaceOfGroup[]) | undefined;
   readonly wal: WriteAheadLog;
@@ -157,7 +162,8 @@ export class ClusterNode {
     });
     this.#timed = new TimedLog({
       log: this.#paxos,
-      time: parts.time,
+      time: parts.time ?? parts.loneTime,
+      stampsEntries: parts.stampsEntries ?? true,
       unreadableBy: (format) =>
         this.#cluster.machine?.unreadableBy(format) ?? this.#paxos.unreadableBy(format),
       after: (delayMs, task) => clock.after(delayMs, task),
@@ -233,7 +239,7 @@ export class ClusterNode {
   }
 
   status(figures: ServerFigures): ClusterStatus {
-    const { node, version, list, links, clock, time } = this.#parts;
+    const { node, version, list, links, clock, time, loneTime } = this.#parts;
     const { machine, positions, loopLagMs } = this.#cluster;
     return clusterStatus({
       ...figures, node, version, list, machine, positions,
@@ -243,6 +249,7 @@ export class ClusterNode {
       own: { ...this.#position(), loopLagMs },
       wallMs: clock.now(),
       time: time?.figures(),
+      loneAheadMs: (loneTime?.aheadUs() ?? 0) / 1_000 || undefined,
     });
   }
 
@@ -403,6 +410,8 @@ export class ClusterNode {
       },
       timestamp: (leastUs) => log.timestamp(leastUs),
       hasPassed: (timestampUs) => log.hasPassed(timestampUs),
+      awaitsTime: () => log.awaitsTime(),
+      isDateAhead: () => log.isDateAhead(),
       lacksTime: () => log.lacksTime(),
       unreadableBy: (format) => log.unreadableBy(format),
       stop: (done) => log.stop(() => this.stop(done)),

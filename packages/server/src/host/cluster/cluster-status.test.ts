@@ -79,7 +79,12 @@ describe('the time of the cluster', () => {
     const messages = [-3 * 3_600_000, 9e9].map((aheadMs) =>
       diagnose(status(aheadMs), DISK).find(({ code }) => code === 'date-wrong')?.message);
     expect(messages[0]).toMatch(/3\.0 hours behind UTC.*stop all nodes, and start them together/);
-    expect(messages[1]).toMatch(/104\.2 days ahead of UTC.*never goes back/);
+    expect(messages[1]).toMatch(/104\.2 days ahead of UTC.*--reset-time/);
+  });
+
+  it('of a single server is reported with its cure if it is ahead of the clock', () => {
+    const findings = diagnose({ ...status(0), time: undefined, loneAheadMs: 3 * 3_600_000 }, DISK);
+    expect(findings.find(({ code }) => code === 'date-wrong')?.message).toMatch(/3\.0 hours ahead.*--reset-time/);
   });
 
   test('is reported as an error if updates are refused because it is not known', () => {

@@ -109,6 +109,8 @@ export interface ClusterStatus {
   readonly wallMs: number;
   /** Undefined: the server runs alone. */
   readonly time?: ClusterTimeStatus | undefined;
+  /** How far the time of a server that runs alone is ahead of its clock. Undefined: they agree. */
+  readonly loneAheadMs?: number | undefined;
 }
 
 export interface ClusterTimeStatus extends Omit<TimeFigures, 'clocksOff' | 'civil'> {
@@ -158,6 +160,7 @@ export interface StatusView {
   readonly commits: number;
   readonly wallMs: number;
   readonly time?: TimeFigures | undefined;
+  readonly loneAheadMs?: number | undefined;
 }
 
 export function clusterStatus(view: StatusView): ClusterStatus {
@@ -187,6 +190,7 @@ export function clusterStatus(view: StatusView): ClusterStatus {
     proposalsInFlight: view.proposalsInFlight,
     commits: view.commits,
     wallMs: view.wallMs,
+    loneAheadMs: view.loneAheadMs,
     time: view.time && timeStatus(view.time),
     stuck: [view.own, ...view.positions.values()].flatMap(({ stuck = [] }) => stuck),
   };

@@ -15,6 +15,7 @@ import { TimeMachine } from '../../time/machine.js';
 import type { TimekeeperList, TimeMessage } from '../../time/message.js';
 import type { NodeTime } from '../../time/timed-log.js';
 import { TimekeeperChange } from '../../time/timekeeper-change.js';
+import { clusterDateWrong, ownClockWrong, wentBack } from '../wrong-date.js';
 
 export interface ClusterTimeParts {
   readonly clock: HostClock;
@@ -30,6 +31,8 @@ export interface ClusterTimeParts {
   readonly limits?: TimeLimits;
   /** See `ClusterOptions.strictTime`. */
   readonly isStrict?: boolean;
+  /** See `ServerOptions.resetTime`. */
+  readonly isReset?: boolean;
 }
 
 /** What operators see. */
@@ -84,6 +87,8 @@ export class ClusterTime implements NodeTime {
   /** Since when the clocks are unknown or differ too much. Undefined: they are in order. */
   #unboundSince: number | undefined;
   #isUnboundLogged = false;
+  /** What the log has said last about the date. Undefined: it is right. */
+  #dateLogged: 'date-wrong' | 'clock-offset' | undefined;
   #cancelTick = (): void => undefined;
   #isOver = false;
 
@@ -133,7 +138,16 @@ export class ClusterTime implements NodeTime {
     return this.#machine?.isPatient(now) === true;
   }
 
-  noteTimestamp(timestampUs: number): void {
+  isVoid(timestampUs: number, { latest }: Interval): boolean {
+    return this.#parts.isReset === true && timestampUs - latest > this.limits.wrongDateUs;
+  }
+
+  isDateAhead(): boolean {
+    return -(this.#machine?.civil(this.now())?.aheadUs ?? 0) > this.limits.wrongDateUs;
+  }
+
+  noteTimestamp(givenUs: number): void {
+    const timestampUs = this.#afterReset(givenUs);
     this.#highestUs = Math.max(this.#highestUs, timestampUs);
     this.#machine?.noteTimestamp(timestampUs);
   }
@@ -183,6 +197,13 @@ export class ClusterTime implements NodeTime {
     this.#parts.service?.stop();
   }
 
+  /** After `--reset-time`, the wall clock replaces what the disk says about a date far ahead. */
+  #afterReset(us: number): number {
+    if (this.#parts.isReset !== true) return us;
+    const wallUs = this.#parts.clock.now() * US;
+    return us - wallUs > this.limits.wrongDateUs ? wallUs : us;
+  }
+
   /** A cluster whose log has no timestamps yet cannot have wrong ones. */
   #isUnbound(now: number): boolean {
     return now - this.#unboundAt < UNBOUND_SHOWN_US || this.#areClocksUnknown(now);
@@ -195,11 +216,13 @@ export class ClusterTime implements NodeTime {
   }
 
   #start(self: MemberId): void {
-    const { ceiling, clock, monotonicMs, service } = this.#parts;
+    const { ceiling, clock, logger, monotonicMs, service } = this.#parts;
     service?.start();
-    const config = {
-      self, limits: this.limits, ceilingUs: ceiling.read(), highestUs: this.#highestUs,
-    };
+    const savedUs = ceiling.read();
+    const ceilingUs = savedUs && this.#afterReset(savedUs);
+    const backUs = (savedUs ?? 0) - (ceilingUs ?? 0);
+    if (backUs > 0) logger.log('warn', 'time-reset', { message: wentBack(backUs / US) });
+    const config = { self, limits: this.limits, ceilingUs, highestUs: this.#highestUs };
     this.#machine = new TimeMachine(config, {
       send: (to, message) => this.#send(to, message),
       saveCeiling: (ceilingUs) => this.#save(ceilingUs),
@@ -214,6 +237,7 @@ export class ClusterTime implements NodeTime {
       const { clock, service } = this.#parts;
       this.#machine?.tick(clock.now() * US, now, service?.errorUs());
       this.#logUnbound(now);
+      this.#logDate(now);
       this.#tickLater();
     });
   }
@@ -227,6 +251,26 @@ export class ClusterTime implements NodeTime {
     const message = clockUnbound(this.isStrict);
     if (isUnbound) logger.log(this.isStrict ? 'error' : 'warn', 'clock-unbound', { message });
     else logger.log('info', 'clock-bound', {});
+  }
+
+  #logDate(now: number): void {
+    const interval = this.interval(now);
+    const civil = this.#machine?.civil(now);
+    const { wrongDateUs, widthMaxUs } = this.limits;
+    if (interval === undefined || civil === undefined) return;
+    if (interval.latest - interval.earliest > widthMaxUs) return;
+    const { clock, logger } = this.#parts;
+    const ownAheadUs = clock.now() * US - interval.latest;
+    let code: 'date-wrong' | 'clock-offset' | undefined;
+    if (Math.abs(ownAheadUs) > wrongDateUs) {
+      code = Math.abs(civil.aheadUs) > wrongDateUs ? 'date-wrong' : 'clock-offset';
+    }
+    if (code === this.#dateLogged) return;
+    this.#dateLogged = code;
+    if (code === undefined) return logger.log('info', 'date-right', {});
+    const message = code === 'date-wrong'
+      ? clusterDateWrong(-civil.aheadUs / US) : ownClockWrong(ownAheadUs / US);
+    logger.log('warn', code, { message });
   }
 
   #save(ceilingUs: number): void {

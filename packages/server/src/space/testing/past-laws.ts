@@ -2,6 +2,7 @@
  * The tests that every database implementation must pass if it keeps the past of its rows. The test
  * file of an implementation calls `pastLaws` with functions that open and delete a database.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Effect, Row, SpaceId } from '@oxbow/sdk/protocol';
@@ -142,9 +143,39 @@ export function pastLaws(name: string, make: () => PastStoreUnderTest, isTimed =
       const store = begin(1);
       for (let slot = 1; slot <= 10; slot++) {
         await apply(store, slot, [{ space: SPACE, entries: [entry(slot, { effects: [put('a', { n: slot })] })] }], FIRST + slot * 1_000);
+        // The past grows old only while the server runs.
+        await sleep(3);
       }
       expect(await readPast(store, SPACE, FIRST + 5_000)).toMatchObject({ kind: 'missing' });
       expect(await rowsAt(store, SPACE, FIRST + 9_500)).toEqual({ 'item/a': { n: 9 } });
+      await close(store);
+    });
+
+    test('a date that is years ahead deletes nothing, and the past goes on when the time has come back', async () => {
+      let store = begin();
+      const [hourUs, wrong] = [3_600e6, FIRST + 1_000 * DAY_MS * 1_000];
+      const times = [FIRST, FIRST + 10, wrong, wrong + 10, FIRST + hourUs, FIRST + hourUs + 10];
+      for (const [n, timestampUs] of times.entries()) {
+        const effects = [put('a', { n }), put(`of-${n}`, {})];
+        await apply(store, n + 1, [{ space: SPACE, entries: [entry(n + 1, { effects })] }], timestampUs);
+      }
+      await close(store);
+      store = under?.open() ?? store;
+      for (const n of [0, 1, 4, 5]) {
+        const rows = await rowsAt(store, SPACE, times[n] ?? 0);
+        expect([rows['item/a'], Object.keys(rows).length]).toEqual([{ n }, n + 2]);
+      }
+      // Two commits were made in this hour, and nobody knows when.
+      expect(await readPast(store, SPACE, FIRST + 11)).toEqual({ kind: 'missing', sinceUs: FIRST + hourUs });
+      await close(store);
+    });
+
+    test('each commit of a log entry counts from its own timestamp', async () => {
+      const store = begin();
+      const entries = [1, 2, 3].map((n) => ({ ...entry(n, { effects: [put('a', { n })] }), timestampUs: FIRST + n }));
+      await apply(store, 1, [{ space: SPACE, entries }], FIRST + 10);
+      expect(await rowsAt(store, SPACE, FIRST)).toEqual({});
+      for (const n of [1, 2, 3]) expect(await rowsAt(store, SPACE, FIRST + n)).toEqual({ 'item/a': { n } });
       await close(store);
     });
 
