@@ -188,7 +188,8 @@ type BareFields = Omit<CommitEntry, 'body' | 'madeAt'> & { readonly madeAt?: num
  * field of its own would be dropped by them, and the nodes of a cluster would have different data.
  */
 export function bareText(fields: BareFields): string {
-  const { csn, at, timestampUs: us, id, lamport, user, outcome, effects, madeAt, parts, of } = fields;
+  const { csn, at, id, lamport, user, outcome, effects, madeAt, parts, of } = fields;
+  const us = fields.timestampUs;
   if (isPlainOutcome(outcome) && effects.every(({ row }) => isPlain(row))) {
     return JSON.stringify({
       csn, at, id: idOf(id), lamport, user, outcome: { us, ...outcomeOf(outcome) },

@@ -126,8 +126,8 @@ export interface CommitEntry {
   /** The date of the commit, in ms since 1970. It never decreases within a space. */
   readonly at: number;
   /**
-   * The moment from which reads of the past show the commit, in microseconds since 1970. All commits
-   * of one update have the same. Undefined: an older server has made the commit.
+   * The moment from which reads of the past show the commit, in microseconds since 1970. All
+   * commits of one update have the same. Undefined: an older server has made the commit.
    */
   readonly timestampUs?: number | undefined;
   readonly id: UpdateId;

@@ -35,6 +35,7 @@ export interface ServeFlags extends ClusterFlags {
   readonly userQuota?: string;
   readonly userQuotaMb?: string;
   readonly history?: string;
+  readonly resetTime?: boolean;
   readonly processes?: string;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent';
 }
@@ -115,6 +116,7 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     ...(flags.auditLog === undefined ? {} : { auditLog: flags.auditLog }),
     ...(flags.peers === undefined ? {} : { peers: { file: flags.peers } }),
     behindProxy: flags.behindProxy === true,
+    resetTime: flags.resetTime === true,
     limits: { ...quotasOf(flags), ...historyOf(flags) },
   };
 }

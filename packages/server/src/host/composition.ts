@@ -121,6 +121,7 @@ export async function compose(parts: CompositionParts): Promise<Composition> {
   const sleepViews = sharedSleepWatch(sleepWatch());
   const isReset = parts.resetTime === true;
   const keepsPast = parts.limits.historyMs > 0;
+  const gaps = keepsPast && !isReset ? () => store.gaps : undefined;
   const time = ceiling && new ClusterTime({
     ceiling, logger, monotonicMs, isStrict, isReset, clock: systemClock, hasSlept: sleepViews(),
     asleepMs: sleepMeter(),
@@ -176,7 +177,7 @@ export async function compose(parts: CompositionParts): Promise<Composition> {
       if (partitions === undefined) maybeRefuse(store, failed);
     },
     logger, monotonicMs, wal, time,
-    loneTime: time ? undefined : loneTime(keepsPast && !isReset ? () => store.gaps : undefined, logger),
+    loneTime: time ? undefined : loneTime(gaps, logger),
     stampsEntries: time !== undefined || keepsPast,
     notes: memberNotes(data),
     purgeNote: purgeNote(data),

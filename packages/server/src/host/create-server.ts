@@ -86,6 +86,11 @@ export interface ServerOptions {
    */
   readonly dev?: boolean;
   /**
+   * Lets the timestamps go back to the wall clock, if a wrong date has set them ahead. Give it for
+   * one start. In a cluster, stop all nodes first, and give it to all. Default: false.
+   */
+  readonly resetTime?: boolean;
+  /**
    * The cluster to which this server belongs. Default: a cluster with only this server, to which
    * others can be added later.
    */
@@ -403,6 +408,7 @@ export class NodeServer implements OxbowServer {
     return compose({
       app, data, dev, cluster,
       limits: this.#limits,
+      resetTime: this.#options.resetTime,
       clientUrl: clientUrlOf(cluster, http),
       version: SERVER_VERSION,
       verifier: this.#verifier,

@@ -256,7 +256,8 @@ export class GroupTransactions {
       return 'opening';
     }
     return {
-      ...trial, commit: (word) => add(actor, trial.commit(word.parts, word.timestamp), word, author),
+      ...trial,
+      commit: (word) => add(actor, trial.commit(word.parts, word.timestamp), word, author),
     };
   }
 

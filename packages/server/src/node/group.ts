@@ -88,6 +88,9 @@ interface AskedErasure {
   isUnderWay: boolean;
 }
 
+/** How often updates that wait for the time ask whether it is known. */
+const ASK_TIME_MS = 10;
+
 const STARTING: Refused = {
   code: 'server-starting', message: 'The server is reading its log. Try again.', isPassing: true,
 };
@@ -133,6 +136,8 @@ export class Group {
   /** See `tellWhenFree`. */
   readonly #toTell = new Set<SpaceId>();
   #leaderships = 0;
+  /** When updates that wait for the time look again. */
+  #askTimeAtMs = 0;
   /** The replica whose update `execute` is running. */
   #executing: ReplicaId | undefined;
 
@@ -145,10 +150,12 @@ export class Group {
     this.past = new PastReads({
       outputs, barriers: this.barriers, pipeline: this.#pipeline,
       hasPassed: (atUs) => config.hasPassed?.(atUs) ?? atUs < node.turn.now * 1_000,
+      isDateAhead: () => config.isDateAhead?.() === true,
     });
     const guard = new Guard(app, (error, mutation) => outputs.log('warn', error.code, { mutation, error }));
     this.spaces = new SpaceDirectory(node, {
       app, dev, limits, ...(dev ? { guard } : {}), ...(asApp === undefined ? {} : { asApp }),
+      timestamp: () => config.timestamp?.(0),
       neighbours: {
         actorOf: (space, evenHeld) =>
           (!evenHeld && this.#isBarred(space) ? undefined : this.spaces.actor(space)),
@@ -171,6 +178,7 @@ export class Group {
   execute(actor: SpaceActor, update: Update, sender: Author): Taken {
     const { tally, config } = this.#node;
     if (config.lacksTime?.() === true) return lacksTime(update, config.limits.retryMs);
+    if (config.awaitsTime?.() === true) return { kind: 'waits', wait: this.#untilTimeIsKnown() };
     let author = sender;
     if (update.order !== undefined && actor.isNext(update, sender)) {
       const checked = this.#predecessors.check(actor.space, update, sender);
@@ -219,6 +227,17 @@ export class Group {
       if (wait !== undefined && home.isNext(update, sender)) return wait;
     }
     return undefined;
+  }
+
+  /** A commit would get too low a timestamp now, because this node has just started or slept. */
+  #untilTimeIsKnown(): Wait {
+    const { config, turn } = this.#node;
+    const isOver = (): boolean => {
+      const isKnown = config.awaitsTime?.() !== true;
+      if (!isKnown) this.#askTimeAtMs = turn.now + ASK_TIME_MS;
+      return isKnown;
+    };
+    return { get isOver() { return isOver(); } };
   }
 
   /** Counts what the update has cost for its author. */
@@ -407,7 +426,8 @@ export class Group {
 
   /** When the next turn must come at the latest, as a time of day. */
   get dueMs(): number {
-    return Math.min(this.#transactions?.dueMs ?? Infinity, this.#predecessors.dueMs);
+    const timeMs = this.#askTimeAtMs > this.#node.turn.now ? this.#askTimeAtMs : Infinity;
+    return Math.min(timeMs, this.#transactions?.dueMs ?? Infinity, this.#predecessors.dueMs);
   }
 
   /** Called when the database has everything up to `slot` on disk. */

@@ -19,6 +19,7 @@ class Bench {
     outputs: { readPast: (tag, ask) => void this.asked.push({ tag, ask }) },
     barriers: { ask: (ask) => void this.#barriers.push(ask) },
     pipeline: this.pipeline,
+    isDateAhead: () => false,
     hasPassed: (atUs) => atUs < this.nowUs,
   });
 

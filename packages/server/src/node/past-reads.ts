@@ -16,6 +16,7 @@
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { effectFor } from '../space/private-details.js';
 import type { PastAsk, PastFound } from '../space/state-store.js';
+import { isDate } from '../time/timestamps.js';
 import type { Barriers } from './barriers.js';
 import type { NodeOutputs } from './outputs.js';
 import type { Pipeline } from './pipeline.js';
@@ -40,6 +41,8 @@ export interface PastReadsParts {
   readonly pipeline: Pick<Pipeline, 'added' | 'hasChosen'>;
   /** True if all later commits in all groups get a time after this one. */
   readonly hasPassed: (atUs: number) => boolean;
+  /** See `CommitLog.isDateAhead`. */
+  readonly isDateAhead: () => boolean;
 }
 
 interface Waiting {
@@ -67,8 +70,14 @@ export class PastReads {
 
   ask(ask: ClientPastAsk): void {
     const { space, id, atUs, reader } = ask;
-    if (atUs <= (this.#settled.get(space) ?? -1)) return this.#read(ask, true);
-    const { barriers, pipeline, hasPassed } = this.#parts;
+    const { barriers, pipeline, hasPassed, isDateAhead } = this.#parts;
+    if (isDate(atUs) && isDateAhead()) return reader.pastFailed(space, id, 'date-wrong');
+    const settledUs = this.#settled.get(space) ?? -1;
+    if (atUs <= settledUs) {
+      if (hasPassed(settledUs)) return this.#read(ask, true);
+      // The time may have gone back from a wrong date.
+      this.#settled.delete(space);
+    }
     if (!hasPassed(atUs)) return reader.pastFailed(space, id, 'moment-ahead');
     const { added } = pipeline;
     barriers.ask({

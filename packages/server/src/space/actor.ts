@@ -726,7 +726,10 @@ export class SpaceActor {
       visitTo: (space) => this.#visitTo(space, update),
       commit: (csns, timestampUs) => {
         if (this.#config.guard !== undefined) this.#decide(update, author, now, elsewhere);
-        return { ...this.#commit(decidedAs(plan, csns, timestampUs)), charsElsewhere: charsWrittenIn(parts) };
+        return {
+          ...this.#commit(decidedAs(plan, csns, timestampUs)),
+          charsElsewhere: charsWrittenIn(parts),
+        };
       },
     };
   }
@@ -988,7 +991,8 @@ function decidedAs(plan: Plan, known: Parts, decidedUs: number): Plan {
     });
   };
   const { parts } = plan.entry;
-  const entry = remade(plan.entry, Object.keys(known).length === 0 ? parts : { ...parts, ...known });
+  const hasOthers = Object.keys(known).length > 0;
+  const entry = remade(plan.entry, hasOthers ? { ...parts, ...known } : parts);
   return {
     ...plan, entry, chars: encodeEntry(entry).length,
     parts: plan.parts.map((draft) => ({ ...draft, entry: remade(draft.entry, undefined) })),

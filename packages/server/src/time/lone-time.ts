@@ -120,7 +120,7 @@ export class LoneTime implements NodeTime {
 
   #mayGoBackTo(dateUs: number): boolean {
     const { gaps } = this.#parts;
-    return gaps === undefined || gaps().some(({ fromUs, toUs }) => fromUs < dateUs && dateUs < toUs);
+    return gaps?.().some(({ fromUs, toUs }) => fromUs < dateUs && dateUs < toUs) ?? true;
   }
 
   #compareWith(wallUs: number): void {

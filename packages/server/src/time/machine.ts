@@ -160,8 +160,8 @@ export class TimeMachine {
 
   /**
    * Call this when the machine may have slept, before anything else in the same turn. Nobody knows
-   * exactly how long it slept, so all samples are worthless. `asleepUs`: how long it has slept since
-   * the start, as far as the system says.
+   * exactly how long it slept, so all samples are worthless. `asleepUs`: how long it has slept
+   * since the start, as far as the system says.
    */
   slept(wallUs: number, now: number, asleepUs = 0): void {
     this.#asleepUs = asleepUs;
@@ -263,7 +263,9 @@ export class TimeMachine {
     } else {
       this.#ceiling.raise(clockUs);
       if (interval === undefined) return;
-      if (this.#isToBeginAgain(clockUs, interval, now)) clock.beginAgain(now);
+      // The only timekeeper follows its date forward. Others use its clock, so it must not jump.
+      const isBehind = this.#list.ids.length === 1 && dateUs - clockUs > this.#limits.wrongDateUs;
+      if (isBehind || this.#isToBeginAgain(clockUs, interval, now)) clock.beginAgain(now);
       else {
         const othersAheadUs = middleOf(interval) - clockUs;
         clock.slew(slewFor(othersAheadUs, this.civil(now)?.aheadUs ?? 0), now);

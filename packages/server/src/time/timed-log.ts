@@ -20,7 +20,7 @@ import type {
   AppliedState, CommitLog, CommitLogEvents, LogLeadership,
 } from '../log/commit-log.js';
 import type { TimeLimits } from './limits.js';
-import { Timestamps, type CommonClock } from './timestamps.js';
+import { isDate, Timestamps, type CommonClock } from './timestamps.js';
 
 /** The first format of the log with timestamps. */
 export const TIMESTAMP_FORMAT = 5;
@@ -134,13 +134,16 @@ export class TimedLog implements CommitLog {
     if (time === undefined || this.#timestamps === undefined) return undefined;
     // Members that cannot read timestamps do not tell their clocks either.
     if (this.unreadableBy(TIMESTAMP_FORMAT).length > 0) return undefined;
-    return this.#timestamps.next(time.now(), leastUs) ?? this.#timestamps.following(leastUs);
+    let us = this.#timestamps.next(time.now(), leastUs) ?? this.#timestamps.following(leastUs);
+    while (isDate(us)) us = this.#timestamps.following(0);
+    return us;
   }
 
   hasPassed(timestampUs: number): boolean | undefined {
     const { time } = this.#parts;
     if (time === undefined) return undefined;
-    return !this.#isLeavingWrongDate() && this.#timestamps?.hasPassed(timestampUs, time.now()) === true;
+    if (this.#isLeavingWrongDate()) return false;
+    return this.#timestamps?.hasPassed(timestampUs, time.now()) === true;
   }
 
   awaitsTime(): boolean {
@@ -204,8 +207,8 @@ export class TimedLog implements CommitLog {
   /** True until the log says that the time has gone back. Makes sure that it will say so. */
   #isLeavingWrongDate(): boolean {
     const { time } = this.#parts;
-    if (time === undefined || this.#timestamps?.isVoid(this.#lastUs, time.now()) !== true) return false;
-    if (!this.#isTimed) return false;
+    const isVoid = time !== undefined && this.#timestamps?.isVoid(this.#lastUs, time.now());
+    if (isVoid !== true || !this.#isTimed) return false;
     if (this.#voidUs !== this.#lastUs) {
       this.#voidUs = this.#lastUs;
       this.#proposals.push(EMPTY);

@@ -32,6 +32,13 @@ export interface CommonClock {
   isVoid?(timestampUs: number, present: Interval): boolean;
 }
 
+/**
+ * Apps name moments in milliseconds: a date is a whole number, and a timestamp has a fraction. A
+ * client asks for a date by the last microsecond of that millisecond. So no commit gets the first
+ * or the last microsecond as its timestamp.
+ */
+export const isDate = (us: number): boolean => us % 1_000 === 0 || us % 1_000 === 999;
+
 export class Timestamps {
   readonly #limits: TimeLimits;
   readonly #time: CommonClock;

@@ -195,7 +195,9 @@ export class FormerRows {
       return undefined;
     }
     const backUs = timestampUs && timeline.last - timeline.shiftUs - timestampUs;
-    if (backUs > timeLimits.wrongDateUs) timeline.returnTo(Math.min(timestampUs, earliestUs(batches)));
+    if (backUs > timeLimits.wrongDateUs) {
+      timeline.returnTo(Math.min(timestampUs, earliestUs(batches)));
+    }
     const us = timestampUs || latestMs(batches) * 1_000;
     timeline.reach(Math.max(us + timeline.shiftUs, timeline.last + 1));
     if (timeline.since === Infinity || (this.#isSinceGuessed && timestampUs > 0)) {
