@@ -157,8 +157,8 @@ export const errors: readonly CodeGroup[] = [
         'Nothing.',
       ],
       'undo-unknown': [
-        'The mutation declares no `inverse`, the update was undone before, it is not among the newest 1,024, or it was written elsewhere and came in a file.',
-        'Declare an `inverse`, or write an update that has the opposite effect.',
+        'The mutation declares no `inverse`, the update was undone before, it is not among the newest 1,024, or it came in a file. Or the `inverse` reads a space whose rows this device lacks.',
+        'Declare an `inverse`, keep its spaces open, or write an update that has the opposite effect.',
       ],
       'conflict-unknown': [
         'This conflict was retried, accepted or dismissed before.',
@@ -1186,7 +1186,7 @@ export const rejections: CodeGroup = {
       'Look at the rows, then call `conflict.retry()`.',
     ],
     'space-deleted': [
-      'An operator deleted the space before the author knew of it.',
+      'An operator deleted the space before the author knew of it. `detail.space` names another space of the same update.',
       'Write it again if it is still wanted.',
     ],
     'limit-exceeded': [

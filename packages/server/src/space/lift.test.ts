@@ -217,10 +217,10 @@ describe('a new space', () => {
 
 it('the first commit of a space records the version of the app once, even if another group has waited for it', () => {
   const actor = new SpaceActor(SPACE, { app: appOf(2), dev: true, limits: LIMITS }, undefined);
-  const written = actor.completed([{ table: 'note', key: 'a', row: { id: 'a', text: '' } }]);
+  const written = actor.partEffects([{ table: 'note', key: 'a', row: { id: 'a', text: '' } }], {}, 1);
   expect(written).toHaveLength(2);
   // reason: any text can be an id in a test.
   const of = { space: 'home' as SpaceId, csn: 1, id: { replica: ANN.replica, seq: 1 } };
   expect(actor.commitPart(written, of, 1).entry.effects).toEqual(written);
-  expect(actor.completed([])).toEqual([]);
+  expect(actor.partEffects([])).toEqual([], {}, 1);
 });
