@@ -8,6 +8,7 @@ import {
   checkDetail, checkEqualRows, checkJoined, checkLearned, checkNoDoubleBooking, liftedRows, rowsAfter, SessionChecker,
   type RowsByTable, type Truth,
 } from '../checks/checkers.js';
+import { userNamed } from '../world/network.js';
 import { checkViews, committedRows } from '../checks/oracle.js';
 import { truthOf, type Setting } from '../setting.js';
 import { keepsFrames } from '../swarm.js';
@@ -68,7 +69,8 @@ export class OpenSpace {
     checkLearned(this.truth, client, entry);
     const { swarm, world: { now } } = this.#setting;
     // Peers and files pass on commits as their own users have got them.
-    if (swarm.mesh === undefined && swarm.programs.files.everyMs === 0) checkDetail(this.truth, user, entry);
+    const isFromServer = swarm.mesh === undefined && swarm.programs.files.everyMs === 0;
+    if (isFromServer) checkDetail(this.truth, userNamed(user), entry);
     if (csnOf === undefined || entry.csn <= this.#openedCsn || !keepsFrames(swarm)) return;
     // A peer may have the commits of only one of the spaces.
     if (swarm.mesh !== undefined) return;

@@ -369,7 +369,9 @@ describe('an update over spaces of several groups', () => {
     robot.bring('home/ann', robot.update('.transact', { id: 't', app: 2, isDeclined: false, spaces }));
     groups.settle();
     expect(robot.entries('home/ann')).toMatchObject([{ outcome: { kind: 'applied' }, parts: { 'home/bob': 1 } }]);
-    expect(keysIn(groups, TWO)[1]).toEqual(['c']);
+    // The other space also keeps the id of the work.
+    const { entries = [] } = groups.of('home/bob').store.stored(spaceOf('home/bob')) ?? {};
+    expect(entries).toMatchObject([{ effects: [{ key: 'c' }, { table: '.transacted' }] }]);
   });
 });
 
