@@ -14,13 +14,13 @@ describe.runIf(chromium !== undefined)('the import of calendar files', () => {
   async function choose(who: Person, name: string): Promise<void> {
     await who.at('import').click();
     await who.at('import-room').selectOption('room-harbour');
-    await who.at('import-file').setInputFiles(join(example, `src/ics/fixtures/cases/${name}.ics`));
+    await who.at('import-file').setInputFiles(join(example, `src/ics/fixtures/cases/${name}`));
     await who.at('import-count').waitFor();
   }
 
   it('asks for an unknown time zone, and books the event only after the answer', async () => {
     const ann = await first('ann', { timezoneId: 'Europe/Berlin' });
-    await choose(ann, 'zone-unknown');
+    await choose(ann, 'zone-unknown.ics');
     const question = ann.at('import-zone');
     await expect.poll(() => question.textContent()).toContain('Which time zone is “Team time”?');
     expect(await question.locator('li').textContent()).toMatch(/^9 in an unknown zoneTue.* 12 Jan.*, 09:00$/);
@@ -35,6 +35,22 @@ describe.runIf(chromium !== undefined)('the import of calendar files', () => {
     await ann.at('go-to-date').fill('2027-01-12');
     const { start } = await ann.seesBooking('9 in an unknown zone', 'committed');
     expect(new Date(start).toISOString()).toBe('2027-01-12T00:00:00.000Z');
+    expect(ann.errors).toEqual([]);
+  });
+
+  it('says why a ZIP file, an answer to an invitation and events with one uid are not booked', async () => {
+    const ann = await first('ann', { timezoneId: 'Europe/Berlin' });
+    const told = [
+      ['export-of-google.zip', 'This is a ZIP file. Unpack it', true],
+      ['proposal-of-another-time.ics', 'it is an answer to an invitation', true],
+      ['different-events-with-one-uid.ics', '"Course A" is left out', false],
+    ] as const;
+    for (const [name, words, isEmpty] of told) {
+      await choose(ann, name);
+      expect(await ann.at('import-problem').first().textContent()).toContain(words);
+      expect(await ann.at('import-start').isDisabled()).toBe(isEmpty);
+      await ann.page.keyboard.press('Escape');
+    }
     expect(ann.errors).toEqual([]);
   });
 });
