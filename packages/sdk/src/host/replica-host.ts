@@ -22,7 +22,7 @@ import { HostLinks } from './host-links.js';
 import { SteadyClock } from './steady-clock.js';
 import { closeUnsaved, replicaClosed } from './closing.js';
 import { patience, storeSilent } from './patience.js';
-import { caught, readStoredProfile, type Result } from './stored-profile.js';
+import { caught, orFail, readStoredProfile, type Result } from './stored-profile.js';
 import { readSpacesWithUpdates, readStoredSpace } from './stored-space.js';
 
 /** The store was empty although there had been data, or it was deleted while it was open. */
@@ -473,7 +473,10 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
 
   protected openRead(space: SpaceId, read: Result<StoredRecords>): Result<SpaceReplica<A>> {
     if (!read.ok) return read;
-    return caught(() => this.machine.openSpace(space, read.value, this.#steady.now()));
+    return orFail(
+      () => caught(() => this.machine.openSpace(space, read.value, this.#steady.now())),
+      (error) => this.answer(space, failed(error)),
+    );
   }
 
   protected useStore(store: Store, done: Done<void>): void {
@@ -482,12 +485,13 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     this.watch(store);
     readStoredProfile(store, this.config, this.inTime((profile) => {
       if (this.phase === 'closed') return;
-      if (profile.ok) {
-        this.run(profile.value);
-        return this.openUnsettled(() => done(succeeded(undefined)));
-      }
-      this.phase = 'closed';
-      store.close(this.inTime(() => done(profile), 1));
+      const fail = (error: OxbowError): void => {
+        this.phase = 'closed';
+        store.close(this.inTime(() => done(failed(error)), 1));
+      };
+      if (!profile.ok) return fail(profile.error);
+      orFail(() => this.run(profile.value), fail);
+      this.openUnsettled(() => done(succeeded(undefined)));
     }));
   }
 

@@ -5,7 +5,7 @@
 import type { AppDefinition } from '../model/index.js';
 import { failed, succeeded } from '../drivers/storage/store-queue.js';
 import type { Done, Store } from '../drivers/storage/storage.js';
-import { OxbowError } from '../protocol/index.js';
+import { errorMessage, OxbowError } from '../protocol/index.js';
 import {
   otherApp, otherUser, PROFILE_KEY, readProfile, type Profile,
 } from '../replica/disk/profile.js';
@@ -44,5 +44,18 @@ export function caught<T>(task: () => T): Result<T> {
   } catch (error) {
     if (error instanceof OxbowError && error.code !== 'invariant') return failed(error);
     throw error;
+  }
+}
+
+/**
+ * For work in a callback of the store, on which a call of the app waits. An exception there would
+ * only reach the console, and the call would hang. So `fail` is told before it is thrown again.
+ */
+export function orFail<T>(task: () => T, fail: (error: OxbowError) => void): T {
+  try {
+    return task();
+  } catch (cause) {
+    fail(new OxbowError('invariant', `Could not open: ${errorMessage(cause)}`, { cause }));
+    throw cause;
   }
 }

@@ -38,7 +38,7 @@ import { ReplicaHost } from '../replica-host.js';
 import { closeUnsaved, replicaClosed } from '../closing.js';
 import { loadKeeperView } from '../on-demand.js';
 import { patience, storeSilent } from '../patience.js';
-import { caught, readStoredProfile, refusalOf, type Result } from '../stored-profile.js';
+import { caught, orFail, readStoredProfile, refusalOf, type Result } from '../stored-profile.js';
 import { readStoredSpace } from '../stored-space.js';
 import { TabWire, type FarEnd } from './tab-wire.js';
 
@@ -170,9 +170,18 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       }
       if (this.phase === 'running') return this.#readOpen(store, turn, profile.value);
       this.watch(store);
-      this.run(profile.value);
+      this.#runOrEnd(profile.value, store);
       this.#risen();
     }));
+  }
+
+  /** If the machine cannot be made, the start fails, and the store is left to other tabs. */
+  #runOrEnd(profile: Profile | undefined, store?: Store): void {
+    orFail(() => this.run(profile), (error) => {
+      this.phase = 'starting';
+      store?.close(() => undefined);
+      this.#cannotRise(error);
+    });
   }
 
   #risen(): void {
@@ -191,7 +200,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     if (this.phase === 'starting' && this.#election.phase === 'tab') {
       const refusal = refusalOf(profile, this.config);
       if (refusal !== undefined) return this.#cannotRise(refusal);
-      this.run(profile);
+      this.#runOrEnd(profile);
       this.machine.goOnline(this.now);
       this.#startedWith(succeeded(undefined));
     } else if (this.phase === 'running' && this.#election.phase === 'tab') {
