@@ -53,8 +53,8 @@ export const errors: readonly CodeGroup[] = [
         'Change a copy, such as `new Date(row.due)`, and write it in a mutation.',
       ],
       'bad-migration': [
-        'A `migrate` step of a table threw, returned no row, or returned a row with another key. The row stays as it was. The server logs this as `row-not-migrated`.',
-        'Correct the step. Repair the rows with a mutation.',
+        'A `migrate` step of a table threw, returned no row, or returned a row with another key. The row stays as it was. The server logs this as `row-not-migrated`. Or a read of the past needs a step that the app has dropped.',
+        'Correct the step, or put it back. Repair the rows with a mutation.',
       ],
       'bad-inverse': [
         'The `inverse` of a mutation threw, or returned something that cannot be sent.',
@@ -605,7 +605,7 @@ export const errors: readonly CodeGroup[] = [
     intro: '`createServer`, `server.listen` and `oxbow serve` fail with these codes.',
     codes: {
       'config-invalid': [
-        'An option, a limit, a key, a secret, or the answer of `authorize` cannot be used. The message says which.',
+        'An option, a limit, a key, a secret, [a file](server.md#files-that-you-write), or the answer of `authorize` cannot be used. The message says which.',
         'Correct it.',
       ],
       'app-not-found': [
