@@ -181,7 +181,7 @@ export const errors: readonly CodeGroup[] = [
         'Use another name.',
       ],
       'too-many-spaces': [
-        'The app has 256 spaces open. With `tabs()`, those of all tabs count together. Calls such as `read` and `transact` can use 256 more: one call has named more, or has waited too long for other calls. On a link between servers and clients the limit is 1,024.',
+        'The app has 256 spaces open, in all its tabs. Or a call such as `read` names more than 256, or has waited too long for other calls that use so many. A link carries 1,024.',
         'Call `space.close()` on spaces that are no longer used. Name fewer spaces in a call.',
       ],
       'space-not-open': [
@@ -387,7 +387,7 @@ export const errors: readonly CodeGroup[] = [
         'Import `server` from `@oxbow/sdk/node`.',
       ],
       'read-unavailable': [
-        'No server confirmed in time how new the result of `space.read` must be, or the data have not arrived.',
+        'No server confirmed in time how new the result of a read must be, or the data have not arrived. The message says why. A missing right is `forbidden` instead.',
         'Go online, wait longer, or use `query`, which shows what is on this device.',
       ],
       'history-off': [
@@ -479,7 +479,7 @@ export const errors: readonly CodeGroup[] = [
         "Nothing: clients try again. The server's log has the cause under the same code.",
       ],
       'forbidden': [
-        'The token gives no right to read the space. Or it gives only the right to read, and this replica has never written there.',
+        'The token gives no right to read the space. Or it gives only the right to read, and this replica has never written there. `read` and `transact` reject with it after their timeout.',
         'Ask for the right: waiting updates are kept until then. Call `receipt.undo()` for those that are no longer wanted.',
       ],
       'update-waits': [

@@ -10,7 +10,7 @@
  *   time. Every commit with a lower timestamp was made before the third question, so it is here.
  */
 import type { AppDefinition, Tables } from '../../model/index.js';
-import type { SpaceId, Summary } from '../../protocol/index.js';
+import { isSpaceId, type CommitEntry, type SpaceId, type Summary } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 
 type Replicas<A extends AppDefinition> = ReadonlyMap<SpaceId, SpaceReplica<A>>;
@@ -31,17 +31,45 @@ export function cutOf<A extends AppDefinition>(
   if (haveStood(replicas, second)) return csnsOf(headsOf(replicas));
   if (first === undefined) return undefined;
   const cut = csnsOf(second);
-  const changes = [];
+  const changes = new Map<SpaceId, readonly CommitEntry[]>();
   for (const [space, replica] of replicas) {
     const { history, csn = 0 } = first.get(space) ?? {};
     const since = replica.insides.state.kept.since(csn);
     // The server was restored, or has sent all rows at once. So commits cannot be taken back.
     const isKept = since.length === replica.csn - csn && since.every(({ before }) => before);
     if (!isKept || (history !== '' && history !== replica.summary().history)) return undefined;
-    if (since.length > 0) changes.push({ space, entries: since.map(({ entry }) => entry) });
+    if (since.length > 0) changes.set(space, since.map(({ entry }) => entry));
   }
-  if (changes.length === 1) return cut;
-  return undefined;
+  return changes.size === 1 ? cut : cutByTime(cut, changes);
+}
+
+/** `second`: the csns of the second time. `changes`: the commits since the first time. */
+function cutByTime(
+  second: ReadonlyMap<SpaceId, number>, changes: ReadonlyMap<SpaceId, readonly CommitEntry[]>,
+): ReadonlyMap<SpaceId, number> | undefined {
+  let endUs = -Infinity;
+  for (const [space, entries] of changes) {
+    for (const { csn, timestampUs } of entries) {
+      // Older servers tell no timestamps.
+      if (timestampUs === undefined) return undefined;
+      if (csn <= (second.get(space) ?? 0)) endUs = Math.max(endUs, timestampUs);
+    }
+  }
+  const cut = new Map(second);
+  const inside: CommitEntry[] = [];
+  for (const [space, entries] of changes) {
+    for (const entry of entries) {
+      if ((entry.timestampUs ?? Infinity) > endUs) break;
+      cut.set(space, Math.max(entry.csn, cut.get(space) ?? 0));
+      inside.push(entry);
+    }
+  }
+  // An update must be whole in the cut even if the clocks of the servers are wrong.
+  const isInside = (space: string, csn: number): boolean =>
+    !isSpaceId(space) || csn <= (cut.get(space) ?? Infinity);
+  const isWhole = inside.every(({ parts = {}, of }) => (of === undefined || isInside(of.space, of.csn))
+    && Object.entries(parts).every(([space, csn]) => isInside(space, csn)));
+  return isWhole ? cut : undefined;
 }
 
 /** The committed rows as they were after this commit, which `cutOf` has returned. */
