@@ -23,10 +23,11 @@ export interface ReadOptions extends Waiting {
 /** Options of `replica.read`. */
 export interface PastOptions extends ReadOptions {
   /**
-   * Reads the spaces as they were at this moment: a date, or milliseconds since 1970. The server
-   * must keep the past (`oxbow serve --history 30d`). Default: the present.
+   * Reads the spaces as they were at this moment: the `timestamp` of a receipt, a date, ms
+   * since 1970, or `'now'` for the present by the server's time. The server must keep the past
+   * (`oxbow serve --history 30d`). Default: the present, from the rows of this replica.
    */
-  readonly at?: Date | number;
+  readonly at?: Date | number | 'now';
 }
 
 interface Race<T> extends Waiting {

@@ -37,6 +37,11 @@ export function runQuery<R>(
 export interface SpacesTx<Tx = TxCore> {
   /** The tables of one of these spaces. Errors: `space-not-named`. */
   in(space: string): Tx;
+  /**
+   * In `replica.read`: the moment of the rows, as a value for `at`. Without `at`, this is the
+   * timestamp of the latest commit in these spaces, if the replica has received that commit itself.
+   */
+  readonly timestamp?: number | undefined;
 }
 
 /** Runs `fn` over the rows of several spaces. Errors: those of `runQuery`, `space-not-named`. */

@@ -14,6 +14,11 @@ import type { Effect, Row } from './update.js';
 export interface PastQuestion {
   /** The moment, in microseconds since 1970. */
   readonly at: number;
+  /**
+   * Asks for the present by the server's time instead. The answer is the refusal `moment-ahead`,
+   * with this time in `past`. Older servers read at `at`.
+   */
+  readonly isNow?: boolean | undefined;
   /** `next` of the page before. Undefined: begin with the first row. */
   readonly after?: string | undefined;
 }
@@ -30,8 +35,8 @@ export interface PastPage {
 /** Undefined: this is no valid question. */
 export function readPastQuestion(value: unknown): PastQuestion | undefined {
   try {
-    const { at, after } = fieldsOf(value, 'past');
-    return { at: integer(at, 'at'), after: placeIn(after) };
+    const { at, after, isNow } = fieldsOf(value, 'past');
+    return { at: integer(at, 'at'), after: placeIn(after), ...(isNow === true && { isNow }) };
   } catch (error) {
     if (error instanceof BadField) return undefined;
     throw error;

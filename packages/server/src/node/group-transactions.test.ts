@@ -30,6 +30,21 @@ describe('an update over spaces of several groups', () => {
     expect(groups.arrived).toEqual(['read', 'rows', 'prepare', 'vote', 'outcome', 'delivered']);
   });
 
+  it.each([0, 3])('waits until a leader that has slept after %i messages knows the time', (messages) => {
+    const groups = new TestGroups(TWO);
+    const home = groups.of('home/ann');
+    const ann = home.client('r1', 'ann').open('home/ann');
+    home.awaitsTime = messages === 0;
+    ann.bring('home/ann', ann.update('invite', invite('m1', 'bob')));
+    for (let i = 0; i < messages; i++) groups.deliver();
+    home.awaitsTime = true;
+    groups.settle(1_000);
+    expect(ann.entries('home/ann')).toEqual([]);
+    home.awaitsTime = false;
+    groups.settle();
+    expect(keysIn(groups, TWO)).toEqual([['m1'], ['m1']]);
+  });
+
   it('shares the log entry that says that it is delivered with other updates of the same time', () => {
     const groups = new TestGroups(TWO);
     const ann = groups.of('home/ann').client('r1', 'ann').open('home/ann');

@@ -150,6 +150,8 @@ export class Group {
     this.past = new PastReads({
       outputs, barriers: this.barriers, pipeline: this.#pipeline,
       hasPassed: (atUs) => config.hasPassed?.(atUs) ?? atUs < node.turn.now * 1_000,
+      presentUs: () => (config.awaitsTime?.() === true
+        ? undefined : config.timestamp?.(0) ?? Math.trunc(node.turn.now) * 1_000 + 999),
       isDateAhead: () => config.isDateAhead?.() === true,
     });
     const guard = new Guard(app, (error, mutation) => outputs.log('warn', error.code, { mutation, error }));

@@ -575,7 +575,8 @@ export class Link implements PastReader {
     if (this.#pastsWaiting > protocolLimits.pastsPerLinkMax) {
       return this.pastFailed(space, id, 'too-many-reads');
     }
-    this.#group.past.ask({ reader: this, space, id, atUs: question.at, after: question.after });
+    const { at: atUs, after, isNow } = question;
+    this.#group.past.ask({ reader: this, space, id, atUs, after, isNow });
   }
 
   pastFound(space: SpaceId, id: number, found: PastFound): void {

@@ -20,6 +20,7 @@ class Bench {
     barriers: { ask: (ask) => void this.#barriers.push(ask) },
     pipeline: this.pipeline,
     isDateAhead: () => false,
+    presentUs: () => undefined,
     hasPassed: (atUs) => atUs < this.nowUs,
   });
 

@@ -26,13 +26,15 @@ export interface ClientPastAsk extends Omit<PastAsk, 'isSettled'> {
   /** The number that the client gave to its question. */
   readonly id: number;
   readonly reader: PastReader;
+  /** See `PastQuestion.isNow`. */
+  readonly isNow?: boolean | undefined;
 }
 
 /** The connection of the client that asks. */
 export interface PastReader extends Guest {
   pastFound(space: SpaceId, id: number, found: PastFound): void;
   /** The client should ask again. */
-  pastFailed(space: SpaceId, id: number, code: string): void;
+  pastFailed(space: SpaceId, id: number, code: string, timeUs?: number): void;
 }
 
 export interface PastReadsParts {
@@ -41,6 +43,8 @@ export interface PastReadsParts {
   readonly pipeline: Pick<Pipeline, 'added' | 'hasChosen'>;
   /** True if all later commits in all groups get a time after this one. */
   readonly hasPassed: (atUs: number) => boolean;
+  /** A time after all commits that anybody knows of. Undefined: it is not known yet. */
+  readonly presentUs: () => number | undefined;
   /** See `CommitLog.isDateAhead`. */
   readonly isDateAhead: () => boolean;
 }
@@ -70,7 +74,8 @@ export class PastReads {
 
   ask(ask: ClientPastAsk): void {
     const { space, id, atUs, reader } = ask;
-    const { barriers, pipeline, hasPassed, isDateAhead } = this.#parts;
+    const { barriers, pipeline, hasPassed, isDateAhead, presentUs } = this.#parts;
+    if (ask.isNow === true) return reader.pastFailed(space, id, 'moment-ahead', presentUs());
     if (isDate(atUs) && isDateAhead()) return reader.pastFailed(space, id, 'date-wrong');
     const settledUs = this.#settled.get(space) ?? -1;
     if (atUs <= settledUs) {

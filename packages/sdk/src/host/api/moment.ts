@@ -38,9 +38,10 @@ export function readTogether<A extends AppDefinition, R>(
   const { clock, closing } = parts;
   const { timeoutMs = 5_000 } = options;
   return closing.race<R>((resolve, reject) => {
-    const stop = whenTogether(parts, ({ rows }) => {
+    const stop = whenTogether(parts, ({ rows, csns }) => {
       try {
-        resolve(queryRows(parts, rows, fn));
+        const timestamp = timestampOf(parts, csns);
+        resolve(queryRows(parts, rows, (tx) => fn({ ...tx, timestamp })));
       } catch (error) {
         reject(error);
       }
@@ -91,12 +92,27 @@ export function whenTogether<A extends AppDefinition>(
       const replicas = new Map(spaces.map((space) => [space, replicaOf(space)]));
       const csns = second && cutOf(replicas, first, second);
       if (csns === undefined) return ask(second, headsOf(replicas));
-      const rows = new Map(Array.from(csns, ([space, csn]) => [space, rowsAt(replicaOf(space), csn)]));
+      const rows = new Map(Array.from(csns, ([space, csn]) =>
+        [space, rowsAt(replicaOf(space), csn)]));
       found({ rows, csns });
     });
   };
   ask(undefined, undefined);
   return () => stop();
+}
+
+/** The timestamp of the latest of these commits, in ms. Undefined: one of them is not kept here. */
+function timestampOf<A extends AppDefinition>(
+  { replicaOf }: MomentParts<A>, csns: Moment['csns'],
+): number | undefined {
+  let latestUs = 0;
+  for (const [space, csn] of csns) {
+    if (csn === 0) continue;
+    const { entry } = replicaOf(space).insides.state.kept.since(csn - 1)[0] ?? {};
+    if (entry?.csn !== csn || entry.timestampUs === undefined) return undefined;
+    latestUs = Math.max(latestUs, entry.timestampUs);
+  }
+  return latestUs / 1_000 || undefined;
 }
 
 /** Runs `fn` over these rows of the spaces. Errors: those of `alone`. */

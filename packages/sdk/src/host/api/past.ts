@@ -33,17 +33,19 @@ export interface PastEvents {
 
 /** Carries out `replica.read` with `at` after the spaces are open. */
 export function readPast<A extends AppDefinition, R>(
-  parts: PastParts<A> & ReadParts<A>, at: Date | number, options: PastOptions,
+  parts: PastParts<A> & ReadParts<A>, at: Date | number | 'now', options: PastOptions,
   fn: (tx: SpacesTx<ReadTx<A>>) => R,
 ): Promise<R> {
   const { clock, closing } = parts;
   const { timeoutMs = 5_000 } = options;
-  const atUs = momentOf(at);
+  const isNow = at === 'now';
+  const atUs = momentOf(isNow ? clock.now() : at);
   return closing.race<R>((resolve, reject) => {
-    const read = new PastRead(parts, atUs, {
+    const read: PastRead<A> = new PastRead(parts, atUs, {
       found: (rows) => {
         try {
-          resolve(queryRows(parts, rows, fn));
+          const timestamp = timestampOf(read.atUs);
+          resolve(queryRows(parts, rows, (tx) => fn({ ...tx, timestamp })));
         } catch (error) {
           reject(error);
         }
@@ -52,7 +54,7 @@ export function readPast<A extends AppDefinition, R>(
     });
     const cancel = clock.after(timeoutMs, () =>
       reject(read.lastRefusal === 'moment-ahead' ? notPassed(timeoutMs) : unread(parts.health(), timeoutMs)));
-    read.begin();
+    read.begin(isNow);
     return () => {
       read.stop();
       cancel();
@@ -61,16 +63,20 @@ export function readPast<A extends AppDefinition, R>(
 }
 
 /**
- * The moment in microseconds since 1970. Commits of the same millisecond count as earlier. Errors:
- * `bad-moment`.
+ * The moment in microseconds since 1970. A timestamp has a fraction, and is exact. A whole number
+ * is a date, and commits of the same millisecond count as earlier. Errors: `bad-moment`.
  */
 export function momentOf(at: Date | number): number {
-  const us = Math.floor(Number(at)) * 1_000 + 999;
+  const ms = Number(at);
+  const us = Number.isInteger(ms) ? ms * 1_000 + 999 : Math.round(ms * 1_000);
   if (us >= 0 && Number.isSafeInteger(us)) return us;
   throw new OxbowError(
-    'bad-moment', 'Cannot read the past: give `at` a valid date, or the milliseconds since 1970.',
+    'bad-moment', 'Cannot read the past: give `at` a timestamp, a valid date, or `\'now\'`.',
   );
 }
+
+/** The value for which `momentOf` returns this moment. */
+const timestampOf = (us: number): number => (us % 1_000 === 999 ? us - 999 : us) / 1_000;
 
 /** The rows of a space as the server sent them, and the row with its present form. */
 interface Sent {
@@ -80,7 +86,9 @@ interface Sent {
 
 export class PastRead<A extends AppDefinition> {
   readonly #parts: PastParts<A>;
-  readonly #atUs: number;
+  /** The moment. It changes once if the server chooses it. */
+  atUs: number;
+  #isNow = false;
   readonly #events: PastEvents;
   readonly #rows = new Map<SpaceId, Sent>();
   #chars = 0;
@@ -92,11 +100,13 @@ export class PastRead<A extends AppDefinition> {
 
   constructor(parts: PastParts<A>, atUs: number, events: PastEvents) {
     this.#parts = parts;
-    this.#atUs = atUs;
+    this.atUs = atUs;
     this.#events = events;
   }
 
-  begin(): void {
+  /** `isNow`: the server chooses the moment. */
+  begin(isNow = false): void {
+    this.#isNow = isNow;
     this.#next();
   }
 
@@ -128,17 +138,25 @@ export class PastRead<A extends AppDefinition> {
   #ask(space: SpaceId, after: string | undefined, rows: Tables): void {
     const { askPast, clock } = this.#parts;
     this.#stopAsking();
-    this.#stopAsking = askPast(space, { at: this.#atUs, after }, (answer) => {
+    const question = { at: this.atUs, after, ...(this.#isNow && { isNow: true }) };
+    this.#stopAsking = askPast(space, question, (answer) => {
       if (this.#isOver) return;
       // Otherwise the same question would be asked again if the page returns from the cache.
       this.#stopAsking();
       if (answer.kind === 'rows') {
+        this.#isNow = false;
         this.#chars += answer.chars;
         if (this.#chars > limits.stagedCharsMax) return this.#fail(tooLarge());
         rows.apply(answer.rows);
         if (answer.next !== undefined) return this.#ask(space, answer.next, rows);
         this.#rows.set(space, { rows, form: answer.form });
         return this.#next();
+      }
+      if (this.#isNow && answer.code === 'moment-ahead' && answer.since !== undefined) {
+        this.#isNow = false;
+        this.atUs = answer.since;
+        this.#cancelPause = clock.after(0, () => this.#ask(space, after, rows));
+        return;
       }
       const error = refusalOf(space, answer);
       if (error !== undefined) return this.#fail(error);
@@ -192,6 +210,11 @@ function refusalOf(
   if (code === 'history-off') {
     return new OxbowError(
       code, 'The server does not keep the past. Start it with `--history 30d`, and all nodes of a cluster alike.',
+    );
+  }
+  if (code === 'date-wrong') {
+    return new OxbowError(
+      code, "The server's time is ahead of the date, so a date names the wrong commits. Read at a timestamp or at 'now'. `oxbow cluster doctor` tells the cure.",
     );
   }
   if (code !== 'history-missing' || since === undefined) return undefined;

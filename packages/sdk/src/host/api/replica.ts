@@ -142,7 +142,7 @@ export class Replica<A extends AppDefinition> {
    * `open`, of `space.read` and of `fn`.
    *
    * With `at`, the rows are those of a moment in the past. The server must keep them. Then it also
-   * rejects with `history-off`, `history-missing` and `bad-moment`.
+   * rejects with `history-off`, `history-missing`, `date-wrong` and `bad-moment`.
    *
    * @example
    * const sum = await replica.read(['home/ann', 'home/bob'], (tx) =>

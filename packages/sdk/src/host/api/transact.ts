@@ -33,7 +33,8 @@ export interface TransactOptions extends Waiting {
  * the same id. `rejected`: the function returned `reject(…)`, and nothing was written.
  */
 export type Transacted<R> =
-  | { readonly kind: 'applied'; readonly result: R }
+  /** `timestamp`: see `Receipt.timestamp`. It is not enumerable. */
+  | { readonly kind: 'applied'; readonly result: R; readonly timestamp?: number | undefined }
   | { readonly kind: 'repeated' }
   | { readonly kind: 'rejected'; readonly code: string; readonly detail?: Value };
 
@@ -144,7 +145,7 @@ export function begin<A extends AppDefinition, R>(
     const receipt = replicaOf(homeOf(spaces)).mutate(TRANSACT, args, at);
     onSent?.();
     stopWaiting = whenCommitted(receipt, () => {
-      const end = endOf(receipt.outcome, result);
+      const end = endOf(receipt, result);
       // The rows have changed, or the outcome was lost. Then the id tells whether the work is done.
       if (end === undefined) {
         failures += 1;
@@ -165,11 +166,13 @@ export function begin<A extends AppDefinition, R>(
  * What the caller of `transact` is told of this outcome. Undefined if the work must be tried again.
  */
 function endOf<R>(
-  outcome: FinalOutcome, result: R | Rejection,
+  { outcome, timestampUs }: Receipt, result: R | Rejection,
 ): Transacted<Exclude<R, Rejection>> | OxbowError | undefined {
   if (outcome.kind === 'applied' && !(result instanceof Rejection)) {
     // reason: a result that is no rejection, as just checked.
-    return { kind: 'applied', result: result as Exclude<R, Rejection> };
+    const done = { kind: 'applied', result: result as Exclude<R, Rejection> } as const;
+    // Programs that compare or print the whole result do not see the timestamp.
+    return Object.defineProperty(done, 'timestamp', { value: timestampUs && timestampUs / 1_000 });
   }
   if (outcome.kind !== 'rejected' || outcome.code === ROWS_CHANGED) return undefined;
   if (outcome.code === ALREADY_RUN) return { kind: 'repeated' };

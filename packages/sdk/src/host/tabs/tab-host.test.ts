@@ -193,6 +193,8 @@ describe('tabs of one profile', () => {
     expect(items(b)).toEqual(['x@a', 'y@a']);
     expect([first.stage, second.stage]).toEqual(['committed', 'committed']);
     expect(a.receipt(second.id)?.stage).toBe('committed');
+    const timestamps = [first, second, a.receipt(second.id)].map((receipt) => receipt?.timestampUs);
+    expect(timestamps).toEqual([10_001, 20_001, 20_001]);
     expect([one.reports, two.reports]).toEqual([[], []]);
   });
 

@@ -10,7 +10,7 @@ import type { Reads } from './reads.js';
 export type PastAnswer =
   /** `chars`: the length of the rows as text. */
   | (PastPage & { readonly kind: 'rows'; readonly chars: number })
-  /** `since`: from when on the past is known, in microseconds since 1970. */
+  /** `since`: from when on the past is known, or the answer to `PastQuestion.isNow`. */
   | { readonly kind: 'failed'; readonly code: string; readonly since?: number };
 
 /** The parts of the replica's machine that are needed here. */

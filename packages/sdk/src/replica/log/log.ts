@@ -63,6 +63,8 @@ export class LogEntry {
   stage: Stage = 'local';
   /** The outcome at the server. Set when the stage becomes `committed`. */
   final: FinalOutcome | undefined;
+  /** See `CommitEntry.timestampUs`. Set when the commit arrives. */
+  timestampUs: number | undefined;
   /**
    * Position in the order in which updates are passed on to other replicas. 0: not to be passed on
    * yet.

@@ -38,6 +38,8 @@ export interface Receipt {
    * as long as nothing changes.
    */
   readonly outcome: FinalOutcome;
+  /** See `CommitEntry.timestampUs`. Undefined: the commit has not arrived here. */
+  readonly timestampUs?: number | undefined;
   /**
    * Calls `fn` once per turn in which stage, outcome or id have changed. Returns a function that
    * ends this subscription.
@@ -51,7 +53,7 @@ export interface Receipt {
 }
 
 /** The update that a receipt tells about. */
-export interface Receipted {
+export interface Receipted extends Pick<Receipt, 'timestampUs'> {
   readonly update: Update;
   readonly stage: Stage;
   readonly outcome: FinalOutcome;
@@ -92,6 +94,10 @@ export class UpdateReceipt implements Receipt {
     return this.#entry.outcome;
   }
 
+  get timestampUs(): number | undefined {
+    return this.#entry.timestampUs;
+  }
+
   get listeners(): Listeners | undefined {
     return this.#listeners;
   }
@@ -115,6 +121,7 @@ export class UpdateReceipt implements Receipt {
  * never changes.
  */
 export function settledReceipt(facts: Omit<Receipt, 'stage' | 'onChange'>): Receipt {
-  const { id, name, args, at, outcome } = facts;
-  return { id, name, args, at, stage: 'committed', outcome, onChange: () => () => undefined };
+  const { id, name, args, at, outcome, timestampUs } = facts;
+  const onChange = () => () => undefined;
+  return { id, name, args, at, stage: 'committed', outcome, timestampUs, onChange };
 }

@@ -373,8 +373,8 @@ export class Settler<A extends AppDefinition> {
    * An update that was removed from the log is committed. If the app still has its receipt, the
    * receipt shows the outcome.
    */
-  settleParted(update: Update, outcome: FinalOutcome): void {
-    this.rejoin(settledEntry(update, outcome));
+  settleParted(update: Update, outcome: FinalOutcome, timestampUs?: number): void {
+    this.rejoin(Object.assign(settledEntry(update, outcome), { timestampUs }));
   }
 
   /**
@@ -454,7 +454,7 @@ export class Settler<A extends AppDefinition> {
     if (former !== undefined) this.#settleBy(batch, former, done);
     const { id, lamport, outcome } = full;
     if (this.#parted.size > 0 && full.body !== undefined) {
-      this.settleParted({ ...full.body, id, lamport }, outcome);
+      this.settleParted({ ...full.body, id, lamport }, outcome, full.timestampUs);
     }
     state.refusals.note(full);
     if (body !== undefined && state.wasOurs(id.replica)) this.#noteTakenBack(body, outcome);
@@ -520,6 +520,7 @@ export class Settler<A extends AppDefinition> {
     const isMoot = held.own && this.#noteOutcome(held, entry);
     batch.remove(held, entry.parts);
     const settled = held.update.id.replica === entry.id.replica ? held : this.#movedTo(entry, held);
+    settled.timestampUs = entry.timestampUs;
     this.#settle(settled, { csn, at, outcome, effects, obstacles }, isMoot);
   }
 
@@ -743,15 +744,17 @@ function rolledBackIn<A extends AppDefinition>(state: SpaceState<A>, before: Led
  * creates a single object: a spread would take longer than all other steps of the commit.
  */
 function entryToKeep(
-  { csn, at, id, lamport, user, outcome, parts, of }: CommitEntry,
+  { csn, at, timestampUs, id, lamport, user, outcome, parts, of }: CommitEntry,
   effects: readonly Effect[],
   body: UpdateBody | undefined,
 ): CommitEntry {
   if (parts !== undefined || of !== undefined) {
-    return { csn, at, id, lamport, user, outcome, effects, ...(body && { body }), parts, of };
+    return {
+      csn, at, timestampUs, id, lamport, user, outcome, effects, ...(body && { body }), parts, of,
+    };
   }
-  if (body === undefined) return { csn, at, id, lamport, user, outcome, effects };
-  return { csn, at, id, lamport, user, outcome, effects, body };
+  if (body === undefined) return { csn, at, timestampUs, id, lamport, user, outcome, effects };
+  return { csn, at, timestampUs, id, lamport, user, outcome, effects, body };
 }
 
 const bodyOf = (update: Update): UpdateBody => {

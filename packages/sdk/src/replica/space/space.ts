@@ -280,14 +280,16 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const entry = this.#state.ground.log.get(present);
     if (entry !== undefined) return entry.own ? this.#receiptOf(entry) : undefined;
     const conflict = this.#state.conflicts.get(present);
-    if (conflict !== undefined) {
-      return settledReceipt({ ...conflict, args: this.askedFor(conflict), at: conflict.askedAt });
-    }
-    if (!this.wasOurs(present.replica)) return undefined;
     const kept = this.#state.kept.find(present)?.entry;
-    if (kept?.body === undefined) return undefined;
+    const timestampUs = kept?.timestampUs;
+    if (conflict !== undefined) {
+      const args = this.askedFor(conflict);
+      return settledReceipt({ ...conflict, args, at: conflict.askedAt, timestampUs });
+    }
+    if (!this.wasOurs(present.replica) || kept?.body === undefined) return undefined;
     const { body, outcome } = kept;
-    return settledReceipt({ ...body, args: this.askedFor(body), id: present, outcome });
+    const args = this.askedFor(body);
+    return settledReceipt({ ...body, args, id: present, outcome, timestampUs });
   }
 
   /**

@@ -112,7 +112,8 @@ export class Primary {
     const { outcome, effects } = this.#rules.overrule?.(update)
       ?? execute(this.#app, this.#tables, { update, user, side: 'server', dev: true });
     this.#lay({
-      csn: this.csn + 1, at: (this.csn + 1) * 10, id, lamport, user, outcome,
+      csn: this.csn + 1, at: (this.csn + 1) * 10, timestampUs: (this.csn + 1) * 10_000 + 1,
+      id, lamport, user, outcome,
       // Copied as if sent over a network, so that no row is the same object as the author's.
       effects: structuredClone(effects),
       body,

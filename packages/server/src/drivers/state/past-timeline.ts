@@ -38,6 +38,9 @@ export interface SavedTimeline {
   readonly ranUs?: number;
 }
 
+/** Before its first commit, a store only counts log entries. No date is that early. */
+const EMPTY_US = 1e12;
+
 export class PastTimeline {
   /** The first position that can be read. Infinity: this is not known before the next commit. */
   since: number;
@@ -104,7 +107,7 @@ export class PastTimeline {
   reach(position: number): void {
     if (position <= this.#last) return;
     const [fromUs, toUs] = [this.#last - this.shiftUs, position - this.shiftUs];
-    if (this.#last > 0 && toUs - fromUs > timeLimits.wrongDateUs) {
+    if (fromUs > EMPTY_US && toUs - fromUs > timeLimits.wrongDateUs) {
       this.#gaps = [...this.gaps, { fromUs, toUs }];
     }
     this.#last = position;

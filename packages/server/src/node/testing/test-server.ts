@@ -61,6 +61,8 @@ export class TestServer {
   outdated: readonly string[] = [];
   /** See `CommitLog.lacksTime`. */
   lacksTime = false;
+  /** See `CommitLog.awaitsTime`. */
+  awaitsTime = false;
   /** Spaces that belong to another group. */
   readonly foreign = new Set<string>();
   /** Messages for the leaders of other groups that were not delivered yet. */
@@ -99,6 +101,7 @@ export class TestServer {
         limits: this.limits,
         unreadableBy: () => this.outdated,
         lacksTime: () => this.lacksTime,
+        awaitsTime: () => this.awaitsTime,
         ...(this.#isOfGroup && { hasSpace: (space) => !this.foreign.has(space) }),
         ...(options.budgets && { budgets: options.budgets }),
         certifier: options.certifier,

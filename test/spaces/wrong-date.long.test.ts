@@ -1,0 +1,72 @@
+/** A cluster with partitions whose machines all had a wrong date, and the operator's way back. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
+import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
+import { createServer, type OxbowServer } from '@oxbow/server';
+import { balanceOf, testApp as app } from '../../packages/server/src/node/testing/test-app.js';
+import { freePorts } from '../bench/free-ports.js';
+
+const DAY_MS = 24 * 3_600_000;
+const NAMES = ['a', 'b', 'c'];
+const HOMES = ['home/ann', 'home/bob'];
+const rightNow = Date.now;
+
+const folder = mkdtempSync(join(tmpdir(), 'oxbow-wrong-date-'));
+const ports = await freePorts(NAMES.length);
+const logged = new Set<string>();
+let nodes: OxbowServer[] = [];
+let replica: Replica<typeof app> | undefined;
+
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function stop() {
+  await replica?.close();
+  await Promise.all(nodes.map((node) => node.close()));
+}
+
+async function start({ aheadMs = 0, resetTime = false } = {}) {
+  await stop();
+  vi.spyOn(Date, 'now').mockImplementation(() => rightNow() + aheadMs);
+  const list = NAMES.map((name, i) => `${name}=127.0.0.1:${ports[i]}`).join(',');
+  nodes = NAMES.map((node) => createServer({
+    app, data: join(folder, node), port: 0, auth: { devAuth: true }, resetTime,
+    limits: { historyMs: DAY_MS }, logger: { log: (_level, event) => void logged.add(event) },
+    cluster: { node, nodes: list, secret: 's'.repeat(32), partitions: {} },
+  }));
+  const urls = await Promise.all(nodes.map(async (node) => (await node.listen()).url));
+  const opened = await openReplica({ app, storage: memory(), sync: [server(urls, { token: 'dev:ann' })] });
+  replica = opened;
+  return {
+    /** Gives Bob a coin. Returns the timestamp of that. */
+    async give() {
+      const receipt = (await opened.open('home/ann')).mutate.give({ to: 'home/bob', amount: 1 });
+      await receipt.until('committed');
+      return receipt.timestamp ?? NaN;
+    },
+    givenAt: (at: number | 'now') => opened.read(HOMES, (tx) =>
+      (balanceOf(tx.in('home/bob')) - balanceOf(tx.in('home/ann'))) / 2, { at, timeoutMs: 30_000 }),
+  };
+}
+
+test('a cluster that all clocks have set ahead keeps its past, and comes back with `--reset-time`', async () => {
+  const first = await (await start()).give();
+  await (await start({ aheadMs: 1_000 * DAY_MS })).give();
+
+  const ahead = await start();
+  expect([await ahead.givenAt(first), await ahead.givenAt('now')]).toEqual([1, 2]);
+  await expect(ahead.givenAt(Date.now())).rejects.toMatchObject({ code: 'date-wrong' });
+  await expect.poll(() => logged).toContain('date-wrong');
+
+  expect(await (await start({ resetTime: true })).givenAt('now')).toBe(2);
+
+  const back = await start();
+  const [third, fourth] = [await back.give(), await back.give()];
+  expect(Math.abs(fourth - Date.now())).toBeLessThan(DAY_MS);
+  expect(await Promise.all([first, third, fourth].map(back.givenAt))).toEqual([1, 3, 4]);
+}, 300_000);
