@@ -7,6 +7,7 @@ import type { SpaceId } from '../protocol/index.js';
 import { CommitsTogether } from './links/commits-together.js';
 import type { Neighbour } from './log/joint-log.js';
 import { JointSpace } from './log/joint-space.js';
+import type { LogEntry } from './log/log.js';
 import type { JoinSpaces } from './machine.js';
 import { Predecessors } from './order/predecessors.js';
 import { SendOrder } from './order/send-order.js';
@@ -35,7 +36,9 @@ export const joinSpaces: JoinSpaces = (machine) => {
     neighboursOf: (space) => new JointSpace(space, find, { predecessors, sending }),
     opened: () => {
       predecessors.forget();
-      forEach((joint, { insides: { settler } }) => joint.opened(settler.change));
+      const due = new Map<JointSpace, readonly LogEntry[]>();
+      forEach((joint) => due.set(joint, joint.addLackingParts()));
+      forEach((joint, { insides }) => joint.rerun(due.get(joint) ?? [], insides.settler.change));
     },
     closed: (space) => {
       predecessors.forget();

@@ -137,24 +137,29 @@ export class JointSpace implements Neighbours, Joint {
     };
   }
 
-  /** Must be called when another space was opened. Updates that may also write there run again. */
-  opened(change: ChangeLog): void {
-    const wholes = this.log.entries.filter(isOverSpaces);
-    // The runs would add their parts one by one, and each would move the rest of a log.
+  /**
+   * Must be called in all spaces when one was opened. Adds the parts that other logs lack, and
+   * returns the updates that must run again afterwards. The runs would add the parts one by one,
+   * and each would move the rest of a log.
+   */
+  addLackingParts(): readonly LogEntry[] {
     const lacking = new Map<SpaceId, PartEntry[]>();
-    for (const whole of wholes) {
-      for (const space of whole.isDecided === true ? [] : whole.execution.parts?.keys() ?? []) {
+    for (const whole of this.log.entries) {
+      if (whole.isDecided === true) continue;
+      for (const space of whole.execution.parts?.keys() ?? []) {
         const neighbour = this.find(space);
         if (neighbour === undefined || neighbour.joint.log.partOf(whole) !== undefined) continue;
         const parts = lacking.get(space) ?? [];
         lacking.set(space, parts);
         parts.push(new PartEntry(whole, this.space));
         whole.partsIn = new Set([...whole.partsIn ?? [], space]);
+        whole.stale = true;
         neighbour.saw(whole.update.lamport);
       }
     }
     for (const [space, parts] of lacking) this.find(space)?.joint.log.addParts(parts);
-    this.rerun(wholes, change);
+    // The new space may know that a needed update was refused.
+    return this.log.entries.filter(({ stale, update }) => stale || (update.order && update.needs));
   }
 
   /** Must be called when that space was closed. Removes what its updates have written here. */
