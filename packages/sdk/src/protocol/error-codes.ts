@@ -400,7 +400,7 @@ export const errors: readonly CodeGroup[] = [
       ],
       'bad-moment': [
         'The `at` of `replica.read` is no valid date, or lies before 1970.',
-        'Pass a date, or milliseconds since 1970.',
+        "Pass a timestamp, a date, milliseconds since 1970, or `'now'`.",
       ],
       'transact-unavailable': [
         'No server has answered `replica.transact` in time. Its work may still be done.',
@@ -983,8 +983,8 @@ export const errors: readonly CodeGroup[] = [
         'Start the missing voters, and run a time service on all nodes.',
       ],
       'date-wrong': [
-        'The time of the cluster differs from UTC by more than a second. The order of commits is right, but their timestamps are wrong by that much.',
-        'Correct the clocks of all nodes. If the time is behind, stop all nodes and start them together.',
+        'The time of a cluster differs from UTC, or that of a single server from its clock. The order of commits is right, but their timestamps are wrong by that much. While the time is ahead, `replica.read` rejects a date as `at` with this code.',
+        'Correct the clocks. If this stays, stop all nodes and start them together, with `--reset-time` if the time is [ahead](server.md#a-wrong-date).',
       ],
       'spaces-stuck': [
         'Spaces take no updates, because an update over several [partitions](partitions.md) is not settled. The partition that must decide does not answer.',
