@@ -128,7 +128,7 @@ describe('three timekeepers that were stopped together', () => {
   });
 });
 
-/** Runs the timekeepers for 40 s. Returns how wrong the time of each is then. They stopped an hour ago. */
+/** Runs timekeepers that stopped an hour ago. Returns how wrong the time of each is after 40 s. */
 function errorsAfterStart(plans: readonly { startS: number; wallErrorUs?: number; ceilingUs?: number | undefined }[]): number[] {
   const ids = plans.map((_, index) => `node-${index}.1` as MemberId);
   const nodes = new Map<MemberId, TimeMachine>();

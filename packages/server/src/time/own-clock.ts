@@ -7,8 +7,8 @@
  * timekeepers, and earlier samples of it stop to count. The silence ends when the clock is also
  * above its ceiling (ceiling.ts). So the clock is never below a value that it showed earlier.
  *
- * If most timekeepers are silent, they tell each other their guesses, and all begin at the time that
- * a majority has reached. So one wrong date cannot set the cluster ahead.
+ * If most timekeepers are silent, they tell each other their guesses, and all begin at the time
+ * that a majority has reached. So one wrong date cannot set the cluster ahead.
  */
 import type { Ceiling } from './ceiling.js';
 import { medianOf } from './civil-time.js';
@@ -117,11 +117,12 @@ export class OwnClock {
     const majority = Math.floor((timekeepers.length + 1) / 2) + 1;
     const reachedUs = said[majority - 1];
     if (reachedUs === undefined) return undefined;
-    const isAgreed = said.filter((us) => Math.abs(us - reachedUs) <= wrongDateUs).length >= majority;
+    const agrees = (us: number): boolean => Math.abs(us - reachedUs) <= wrongDateUs;
+    const isAgreed = said.filter(agrees).length >= majority;
     const haveAllSpoken = said.length > timekeepers.length;
     if (!isAgreed && !haveAllSpoken && waitedUs < disputeUs) return undefined;
     // A clock that runs already is more exact than any guess.
-    return medianOf(running.filter((us) => Math.abs(us - reachedUs) <= wrongDateUs)) ?? reachedUs;
+    return medianOf(running.filter(agrees)) ?? reachedUs;
   }
 
   /**

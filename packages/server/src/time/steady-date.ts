@@ -1,7 +1,7 @@
 /**
  * The wall clock of a machine without its short errors. When the wall clock jumps, the date goes on
- * by the monotonic clock, and follows the jump only if the wall clock stays there. So a date that is
- * wrong for a moment gets into no timestamp.
+ * by the monotonic clock, and follows the jump only if the wall clock stays there. So a date that
+ * is wrong for a moment gets into no timestamp.
  *
  * `now` must include the time for which the machine has slept. Otherwise a sleep looks like a jump.
  */
