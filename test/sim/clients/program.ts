@@ -110,7 +110,7 @@ export class SimProgram implements Viewer {
   }
 
   get user(): string {
-    return this.name;
+    return userOf(this.process);
   }
 
   /**
@@ -122,7 +122,7 @@ export class SimProgram implements Viewer {
     other: string, { profile }: SpaceReplica<typeof app>,
   ): number | undefined => {
     const replica = this.#spaces.get(other)?.open.replica;
-    return replica?.profile === profile && !this.#parts.setting.rights.wasLimited(userOf(this.process), other)
+    return replica?.profile === profile && !this.#parts.setting.rights.wasLimited(this.user, other)
       ? replica.head.csn : undefined;
   };
 
@@ -197,7 +197,8 @@ export class SimProgram implements Viewer {
     space.stop();
     this.#spaces.delete(name);
     this.#wanted.delete(name);
-    this.#closed.set(name, space.open);
+    // The replica may not have noticed yet that its store is gone.
+    if (this.#deletions === 0) this.#closed.set(name, space.open);
     this.#host?.closeSpace(spaceId(name));
   }
 
@@ -481,7 +482,7 @@ export class SimProgram implements Viewer {
   }
 
   #rightTo(space: string): string {
-    return this.#parts.setting.rights.of(userOf(this.process), space);
+    return this.#parts.setting.rights.of(this.user, space);
   }
 
   /**
