@@ -6,11 +6,11 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { adminTokenOf } from '../../packages/server/src/drivers/http/admin-http.js';
 import { saveBackup } from '../../packages/server/src/drivers/backup/backup-file.js';
-import { mustRead } from '../../packages/server/src/cli/must-read.js';
+import { readClusterSecret } from '../../packages/server/src/drivers/settings/settings-file.js';
 import type { Nodes } from './nodes.js';
 
 export async function stateDigest(nodes: Nodes, node: number, folder: string): Promise<string> {
-  const token = adminTokenOf(mustRead(nodes.secretFile, 'cluster secret').trim());
+  const token = adminTokenOf(readClusterSecret(nodes.secretFile));
   const headers = { authorization: `Bearer ${token}` };
   const response = await fetch(nodes.http(node, '/cluster/backup'), { headers });
   if (!response.ok || response.body === null) throw new Error(`node ${node}: ${response.status}`);
