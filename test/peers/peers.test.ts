@@ -16,6 +16,39 @@ describe('replicas without a server', () => {
     expect([...ann.reports, ...bob.reports]).toEqual([]);
   });
 
+  it('keep a closed space until the server has the updates of others in it', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    world.connect(ann, bob);
+    ann.add(1);
+    world.settle();
+    bob.close('team');
+    world.pass(3);
+    expect(bob.machine.spaceIds).toEqual(['team']);
+    bob.online();
+    world.pass(5);
+    expect([world.commits, bob.machine.spaceIds]).toEqual([['ann'], []]);
+    expect(ann.peers.list).toMatchObject([{ spaces: [] }]);
+    expect([...ann.reports, ...bob.reports]).toEqual([]);
+  });
+
+  it('exchange a space again at once after one of them has closed it and opened it again', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    world.connect(ann, bob);
+    world.settle();
+    bob.close('team');
+    world.pass(1);
+    expect(bob.machine.spaceIds).toEqual([]);
+    ann.add(1);
+    bob.reopen('team');
+    world.pass(1);
+    bob.add(10);
+    world.pass(1);
+    expect([ann.total(), bob.total()]).toEqual([11, 11]);
+    expect([...ann.reports, ...bob.reports, ...ann.cuts]).toEqual([]);
+  });
+
   it('pass on what they got from others', () => {
     const world = new World();
     const [ann, bob, cleo] = [world.member('ann'), world.member('bob'), world.member('cleo')];

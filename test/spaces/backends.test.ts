@@ -101,8 +101,8 @@ describe('calls of `transact` that one backend makes at the same time on one row
 
 describe('a row that changes within each round trip of a backend', () => {
   /** Before the backend learns that its rows are current, Ann has changed the row again. */
-  async function busy(options?: Partial<ServerOptions<typeof app>>) {
-    const clientOf = await started(options);
+  async function busy() {
+    const clientOf = await started();
     const shop = await (await clientOf('ann')).open('shop');
     return earning(await clientOf('backend', (frame) => frame.includes('"barrier-at"')
       && shop.mutate.add({ id: 'money', by: 100 })
@@ -114,6 +114,29 @@ describe('a row that changes within each round trip of a backend', () => {
     const { earn, count } = await busy();
     expect(await earn('order')).toMatchObject({ kind: 'applied' });
     expect(count.runs).toBeLessThan(20);
+  });
+});
+
+describe('a read of spaces that change within each round trip', () => {
+  it.each([['one of them changes', ['a']], ['all of them change', ['a', 'b', 'c']]])('shows one moment if %s', async (_, busy) => {
+    const clientOf = await started();
+    const ann = await clientOf('ann');
+    const spaces = await Promise.all(busy.map((name) => ann.open(name)));
+    // Ann counts in the spaces in turn, and each update is made after the commit of the one before.
+    let count = 0;
+    const step = () => spaces[count++ % spaces.length]?.mutate.add({ id: 'n', by: 1 }).until('committed');
+    const reader = await clientOf('bob', async (frame) => {
+      if (frame.includes('"barrier-at"')) for (let i = 0; i < 2; i++) await step();
+    });
+    for (let i = 0; i < 3; i++) {
+      await step();
+      const before = count;
+      const totals = await reader.read(['a', 'b', 'c'], (tx) =>
+        busy.map((name) => tx.in(name).counter.get('n')?.total ?? 0), { timeoutMs });
+      const sum = totals.reduce((a, b) => a + b);
+      expect(sum).toBeGreaterThanOrEqual(before);
+      expect(totals).toEqual(busy.map((_name, k) => Math.floor((sum + busy.length - 1 - k) / busy.length)));
+    }
   });
 });
 

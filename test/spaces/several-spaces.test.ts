@@ -38,6 +38,19 @@ describe('an update over several spaces', () => {
     expect(ann?.bookings('home/cal')).toEqual(['m1']);
   });
 
+  it('keeps closed spaces in memory until it is committed, if it was made there or writes there', () => {
+    const { server, devices: [ann] } = world({ ann: ['ann', 'bob', 'cal'] });
+    if (ann === undefined) throw new Error('a device was made');
+    ann.offline();
+    const invitation = ann.open('home/ann').mutate('invite', meeting('m1', 'bob'), 1);
+    for (const home of ['ann', 'bob', 'cal']) ann.close(`home/${home}`);
+    pass(server, [ann], 1);
+    expect(ann.machine.spaceIds).toEqual(['home/ann', 'home/bob']);
+    ann.online();
+    pass(server, [ann], 2);
+    expect([invitation.stage, ann.machine.spaceIds]).toEqual(['committed', []]);
+  });
+
   it('runs again when something changes in another space', () => {
     const { server, devices: [ann, bob] } = world({ ann: ['ann', 'bob'], bob: ['bob'] });
     if (ann === undefined || bob === undefined) throw new Error('two devices were made');

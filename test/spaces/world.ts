@@ -8,6 +8,7 @@ import { ReplicaMachine } from '../../packages/sdk/src/replica/machine.js';
 import type { ReplicaOutputs } from '../../packages/sdk/src/replica/outputs.js';
 import { encodeMessage, type Message, type OxbowError } from '../../packages/sdk/src/protocol/index.js';
 import { balanceOf, testApp } from '../../packages/server/src/node/testing/test-app.js';
+import { spaceOfKey } from '../../packages/sdk/src/replica/disk/store-keys.js';
 import { spaceOf, type TestServer } from '../../packages/server/src/node/testing/test-server.js';
 
 const EMPTY = { meta: [], updates: [], entries: [], pages: [] };
@@ -30,6 +31,7 @@ export class Device {
   #writes: number[] = [];
   /** True while the server cannot be reached. */
   isAway = false;
+  readonly #closed = new Set<string>();
   #isTurnAsked = false;
   #wakeAtMs = Infinity;
 
@@ -41,9 +43,21 @@ export class Device {
     let ids = 0;
     this.machine = new ReplicaMachine({
       app: testApp, dev: true, joinSpaces, seed, newId: newId ?? (() => `${user}-${++ids}`), user,
-      profile: undefined,
+      profile: undefined, isAsked: (space) => !this.#closed.has(space),
       transports: [{ name: 'wire', hasToken: true }], out: this.#outputs(),
     });
+  }
+
+  close(space: string): void {
+    this.#closed.add(space);
+    this.machine.endTurnSoon();
+  }
+
+  /** Opens a closed space without commits. Of the disk it has only the records in `meta`. */
+  reopen(space: string): void {
+    this.#closed.delete(space);
+    const meta = [...this.meta].filter(([key]) => spaceOfKey(key) === space);
+    this.machine.openSpace(spaceOf(space), { ...EMPTY, meta }, this.#server.now);
   }
 
   open(space: string) {

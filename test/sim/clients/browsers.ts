@@ -304,10 +304,11 @@ export class Browsers implements Part {
     const isWitnessed = this.#random.chance(0.8);
     this.#setting.world.trace(`${name} is evicted${isWitnessed ? '' : ', and so is its witness'}`);
     disk.evict(isWitnessed);
-    const lost = [...saved].filter(([key, space]) =>
-      this.#setting.truths.get(space)?.csnByUpdate.has(key) !== true);
+    const { truths } = this.#setting;
+    const lost = [...saved].filter(([key, space]) => truths.get(space)?.csnByUpdate.has(key) !== true);
     for (const [key] of lost) saved.delete(key);
-    losses.lost(new Map(lost), isWitnessed);
+    // A tab that has closed the space does not notice if the update is committed under a new id.
+    losses.lost(new Map(lost.filter(([key, space]) => truths.get(space)?.everBorn(key) !== true)), isWitnessed);
     if (this.#random.chance(0.5)) this.#openForAMoment(profile);
   }
 

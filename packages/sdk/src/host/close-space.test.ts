@@ -1,7 +1,10 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { SpaceId } from '../protocol/index.js';
 import * as limits from '../protocol/limits.js';
 import { items, put, world } from './testing/world.js';
+
+vi.mock('../protocol/limits.js', async (original) =>
+  ({ ...await original<object>(), unaskedSpacesMax: 3, lingeringSpacesMax: 2 }));
 
 const room = 'room' as SpaceId;
 
@@ -69,6 +72,45 @@ describe('a space that the app has closed', () => {
     ask('one-more');
     clock.settle();
     expect(answers.at(-1)).toBe('open');
+  });
+
+  it('waits for its turn on the link if updates wait in many closed spaces, the oldest first', () => {
+    const { clock, server, start, open } = world();
+    const { host } = start(undefined, { offline: true });
+    const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g'] as SpaceId[];
+    const spaces = names.map((name) => open(host, name));
+    const receipts = spaces.toReversed().map((space, i) => space.mutate('put', put('x'), clock.now() + i));
+    for (const name of names) host.closeSpace(name);
+    clock.settle();
+    host.goOnline();
+    clock.pass(5_000);
+    const onLink = new Set<string>();
+    for (const message of server.heard) {
+      if (message.kind === 'open') onLink.add(message.space);
+      if (message.kind === 'leave') onLink.delete(message.space);
+      expect(onLink.size).toBeLessThanOrEqual(limits.unaskedSpacesMax);
+    }
+    expect(server.heard.flatMap((one) => (one.kind === 'open' ? one.space : [])).slice(0, 3)).toEqual(['e', 'f', 'g']);
+    expect(receipts.map(({ stage }) => stage)).toEqual(names.map(() => 'committed'));
+    expect(host.machine.spaceIds).toEqual([]);
+  });
+
+  it('asks with a higher number when it is opened again, so that it can tell late answers', () => {
+    const { clock, server, start, open } = world();
+    const { host } = start();
+    open(host);
+    host.closeSpace(room);
+    clock.pass(1_000);
+    open(host);
+    expect(server.heard.flatMap((one) => (one.kind === 'open' ? one.round : []))).toEqual([1, 2]);
+  });
+
+  it('is closed at once if calls have used many other spaces since', () => {
+    const { clock, start } = world();
+    const { host } = start();
+    for (const name of ['a', 'b', 'c'] as SpaceId[]) host.open(name, () => host.closeSpace(name, 'call'), 'call');
+    clock.pass(1_000);
+    expect(host.machine.spaceIds).toEqual(['b', 'c']);
   });
 
   it('stays open for a while if a call has used it', () => {
