@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { restoreData } from '../../packages/server/src/drivers/backup/backup-data.js';
 import { Nodes } from '../cluster/nodes.js';
+import { credit } from './accounts-app.js';
 import { buildsWithAccounts, Scene, settled, WAIT } from './accounts-scene.js';
 import { ACCOUNTS_SERVER } from './accounts-servers.js';
 import {
@@ -106,5 +107,23 @@ describe.each(buildsWithAccounts)('the accounts that build %s stored:', (build) 
     await settled(bank);
     expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...WAITING]));
     expect(await balancesAt(bank, earnedAt)).toEqual(balancesAfter(EARNED));
+  });
+
+  test('today\'s clients close spaces and compete by transact on a server of that build', async () => {
+    const scene = new Scene(build);
+    const nodes = await Nodes.start({ folder: scene.folder, count: 1, ...scene.releasedProgram() });
+    scene.atEnd(() => nodes.stop());
+    const bank = await scene.client(nodes.urls);
+    for (let i = 0; i < 10; i++) {
+      const space = await bank.open('shop');
+      await space.mutate.earn({ euros: 1, note: 'earned' }).until('committed');
+      space.close();
+      // The space is opened again at each stage of closing.
+      await new Promise((later) => setTimeout(later, i * i * 3));
+    }
+    const backends = [bank, await scene.client(nodes.urls), await scene.client(nodes.urls)];
+    await Promise.all(backends.flatMap((backend, b) => [1, 2, 3, 4, 5].map((i) =>
+      backend.transact(['shop'], { id: `${b}-${i}`, timeoutMs: 60_000 }, (tx) => credit(tx.in('shop'), 1, 'sold')))));
+    expect(await bank.read(['shop'], (tx) => tx.in('shop').account.get('money')?.euros, { timeoutMs: 60_000 })).toBe(25);
   });
 });
