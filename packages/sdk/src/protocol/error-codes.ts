@@ -983,7 +983,7 @@ export const errors: readonly CodeGroup[] = [
         'Start the missing voters, and run a time service on all nodes.',
       ],
       'date-wrong': [
-        'The time of a cluster differs from UTC, or that of a single server from its clock. The order of commits is right, but their timestamps are wrong by that much. While the time is ahead, `replica.read` rejects a date as `at` with this code.',
+        'The time of the servers differs from their clocks, so timestamps are wrong by that much. While it is ahead, `replica.read` rejects a date as `at`.',
         'Correct the clocks. If this stays, stop all nodes and start them together, with `--reset-time` if the time is [ahead](server.md#a-wrong-date).',
       ],
       'spaces-stuck': [
