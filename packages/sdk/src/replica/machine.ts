@@ -82,7 +82,7 @@ export interface JointSpaces {
   isNeeded(space: SpaceId): boolean;
   /** Must be called before the listeners of a turn. `tabs` knows what another tab was refused. */
   endTurn(tabs: Companion | undefined): void;
-  readonly order: Pick<SendOrder, 'deadlineMs' | 'offerAgain' | 'stallOf' | 'hold'>;
+  readonly order: Pick<SendOrder, 'deadlineMs' | 'offerAgain' | 'stallOf' | 'hold' | 'overtaking'>;
 }
 
 export type JoinSpaces = (machine: JoinedMachine) => JointSpaces;

@@ -9,26 +9,26 @@
  *
  * | the predecessor | the update |
  * | --- | --- |
- * | waits in a space that the user may no longer use | overtakes it after `forbiddenMs` |
- * | is neither here nor at the server | goes without it after `missingMs` |
- *
- * An overtaken update is marked on disk first. If the right returns, the server rejects it, so it
- * never overwrites what its author wrote later.
+ * | waits in a space that the user may no longer use | overtakes it (overtaking.ts) |
+ * | is neither here nor at the server | goes without it |
  */
 import { DelayedUpdates } from '../../protocol/delayed-updates.js';
-import { OxbowError, updateKey } from '../../protocol/index.js';
-import type { Delays, Predecessor, Sending, SpaceId, Update } from '../../protocol/index.js';
+import { updateKey } from '../../protocol/index.js';
+import type {
+  Delays, OxbowError, Predecessor, Sending, SpaceId, Update,
+} from '../../protocol/index.js';
 import type { Peer } from '../links/peer.js';
 import type { LogEntry } from '../log/log.js';
 import type { Saving } from '../saving.js';
 import type { OpenSpace } from '../space/open-space.js';
 import type { Stall } from '../stall.js';
-import { isOverSpaces, spacesOf, type Placed, type Predecessors } from './predecessors.js';
+import { Overtaking } from './overtaking.js';
+import { spacesOf, type Placed, type Predecessors } from './predecessors.js';
 
 /** A right that was just given needs a new token and a new connection. */
-export const forbiddenMs = 5_000;
+const FORBIDDEN_MS = 5_000;
 /** Another tab, the disk or an import may still bring a predecessor. */
-export const missingMs = 10_000;
+const MISSING_MS = 10_000;
 /** How often to look again at updates that wait. */
 const LOOK_MS = 1_000;
 
@@ -54,6 +54,7 @@ interface Blocked {
 }
 
 export class SendOrder {
+  readonly overtaking: Overtaking;
   readonly #machine: JoinedMachine;
   readonly #predecessors: Predecessors;
   readonly #blocked = new Map<SpaceId, Blocked>();
@@ -61,12 +62,6 @@ export class SendOrder {
   readonly #doubts = new WeakMap<LogEntry, number>();
   /** For a space, the others for which it has waited in vain. Later updates do not wait again. */
   readonly #givenUp = new Map<SpaceId, Set<SpaceId>>();
-  /** Updates to overtake at the end of the turn. `isWhole`: also those that use only their home. */
-  #toOvertake: (Placed & { readonly isWhole: boolean })[] = [];
-  /** Updates that may be overtaken now, like all before them. The value is `isWhole`. */
-  readonly #overtaken = new WeakMap<LogEntry, boolean>();
-  /** Overtaken updates whose marks may not be on disk yet. */
-  readonly #unsaved = new Set<OpenSpace>();
   /** Updates that go first, because their predecessors wait for them. */
   readonly #outOfCircle = new WeakSet<LogEntry>();
   /** See `hold`. */
@@ -77,6 +72,10 @@ export class SendOrder {
   constructor(machine: JoinedMachine, predecessors: Predecessors) {
     this.#machine = machine;
     this.#predecessors = predecessors;
+    this.overtaking = new Overtaking(machine, {
+      predecessorsOf: (entry) => predecessors.of(entry), find: (one) => this.#find(one),
+      isForbidden: (space) => this.#refusalOf(space)?.code === 'forbidden',
+    });
   }
 
   /**
@@ -156,92 +155,31 @@ export class SendOrder {
     if (!placed.entry.isAwaited || !before.entry.isAwaited) {
       return this.#hasGivenUp(placed, before.home);
     }
-    if (this.#isCircular(placed.home) && this.#hasWaited(placed.entry, missingMs)) {
+    if (this.#isCircular(placed.home) && this.#hasWaited(placed.entry, MISSING_MS)) {
       this.#outOfCircle.add(placed.entry);
     }
     return this.#outOfCircle.has(placed.entry) || this.#mayOvertake(placed, before);
   }
 
-  // ---- predecessors in a space that the user may no longer use
-
   #mayOvertake(placed: Placed, before: Placed): boolean {
     const { home } = before;
-    const open = this.#machine.spaces.get(home);
-    if (open === undefined || this.#refusalOf(home)?.code !== 'forbidden') return false;
+    if (this.#refusalOf(home)?.code !== 'forbidden') return false;
     const isWhole = spacesOf(placed).includes(home);
-    if (this.#isOvertaken(before.entry, isWhole)) return !this.#unsaved.has(open);
+    if (this.overtaking.isDone(before, isWhole)) return true;
     if (this.#givenUp.get(placed.home)?.has(home) === true ||
-      this.#hasWaited(placed.entry, forbiddenMs)) {
+      this.#hasWaited(placed.entry, FORBIDDEN_MS)) {
       this.#giveUp(placed.home, home);
-      this.#toOvertake.push({ ...before, isWhole });
-      this.#machine.onHealth();
+      this.overtaking.plan(before, isWhole);
     }
     return false;
-  }
-
-  #isOvertaken(entry: LogEntry, isWhole: boolean): boolean {
-    const wasWhole = this.#overtaken.get(entry);
-    return wasWhole === true || (wasWhole === false && !isWhole);
   }
 
   /** Call it at the end of each turn, before the changes are saved. */
   endTurn(): void {
-    for (const open of this.#unsaved) {
-      const { saving } = this.#machine;
-      if (!saving.isSaved(open) && saving.error === undefined) continue;
-      this.#unsaved.delete(open);
-      this.deadlineMs = 0;
-    }
-    if (this.#toOvertake.length > 0) {
-      for (const one of this.#toOvertake.splice(0)) this.#overtake(one, one.isWhole);
-    }
+    if (this.overtaking.endTurn()) this.deadlineMs = 0;
     for (const home of this.#givenUp.keys()) {
-      if (this.#stateOf(home)?.ground.log.size) continue;
-      this.#givenUp.delete(home);
+      if (!this.#stateOf(home)?.ground.log.size) this.#givenUp.delete(home);
     }
-  }
-
-  /**
-   * Marks the update and the earlier ones of its replica, oldest first. An update stops this while
-   * a predecessor of its own waits, because the one that overtakes it follows that one, too.
-   */
-  #overtake({ home, entry: last }: Placed, isWhole: boolean): void {
-    const open = this.#machine.spaces.get(home);
-    if (open === undefined) return;
-    const { state, settler, owner, changed } = open.replica.insides;
-    const entries: LogEntry[] = [];
-    for (let { replica, seq } = last.update.id; ; seq--) {
-      const entry = state.held({ replica, seq });
-      if (entry === undefined || this.#isOvertaken(entry, isWhole)) break;
-      entries.push(entry);
-    }
-    let count = 0;
-    for (const entry of entries.reverse()) {
-      const follows = this.#predecessors.of(entry);
-      if (!follows.every((one) => this.#isBehindUs(one))) break;
-      this.#overtaken.set(entry, isWhole);
-      this.deadlineMs = 0;
-      if (entry.update.order?.isOvertaken === true || !(isWhole || isOverSpaces(entry))) continue;
-      entry.update = { ...entry.update, order: { follows, isOvertaken: true } };
-      entry.stale = true;
-      owner.changes.updateAdded({ update: entry.update });
-      count += 1;
-    }
-    if (count === 0) return;
-    this.#unsaved.add(open);
-    settler.change(() => undefined);
-    changed();
-    this.#machine.report(new OxbowError('overtaken', `You may no longer write to '${home}'. ${count} of its waiting updates were taken back, so that later ones in other spaces can go on. They stay in its \`pending()\`. If the right returns, they are listed in its \`conflicts\`.`));
-  }
-
-  /** True if the predecessor is settled or overtaken. If it can be overtaken, that is planned. */
-  #isBehindUs(one: Predecessor): boolean {
-    const entry = this.#find(one);
-    if (entry?.isAwaited !== true || this.#isOvertaken(entry, false)) return true;
-    if (this.#refusalOf(one.space)?.code === 'forbidden') {
-      this.#toOvertake.push({ home: one.space, entry, isWhole: false });
-    }
-    return false;
   }
 
   // ---- waiting
@@ -293,7 +231,7 @@ export class SendOrder {
     if (this.#givenUp.get(home)?.has(space) === true) return true;
     // An import in another tab waits for the data of each space.
     if (this.#isLoading(space)) this.#doubts.delete(entry);
-    if (!this.#hasWaited(entry, missingMs)) return false;
+    if (!this.#hasWaited(entry, MISSING_MS)) return false;
     this.#giveUp(home, space);
     return true;
   }
@@ -332,6 +270,7 @@ export class SendOrder {
 
   closed(space: SpaceId): void {
     this.#blocked.delete(space);
+    this.overtaking.closed(space);
   }
 
   // ---- finding a predecessor

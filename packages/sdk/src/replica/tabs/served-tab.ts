@@ -4,7 +4,7 @@
  * what it was told last, and tells it the news at the end of each turn.
  */
 import type { AppDefinition } from '../../model/index.js';
-import { seatId, type Barrier, type Holder, type SpaceId } from '../../protocol/index.js';
+import { seatId, type Barrier, type Holder, type SpaceId, type UpdateId } from '../../protocol/index.js';
 import { conflictText, undoText } from '../outcomes/conflict-text.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import type { LinkId } from '../outputs.js';
@@ -21,6 +21,7 @@ interface Told {
   stages: number;
   conflicts: readonly ConflictRecord[] | undefined;
   unlisted: number;
+  overtaken?: readonly UpdateId[];
 }
 
 export interface ServedOutputs {
@@ -111,6 +112,11 @@ export class ServedTab<A extends AppDefinition> {
     const { state } = replica.insides;
     this.#saySeat(open);
     this.#sayKept(open, last);
+    const ids = this.#config.machine.joint?.order.overtaking.markedIn(space);
+    if (ids !== undefined && ids !== last.overtaken) {
+      last.overtaken = ids;
+      this.#say({ kind: 'overtaken', space, ids });
+    }
     const conflicts = replica.conflicts();
     if (conflicts === last.conflicts && state.unlisted === last.unlisted) return;
     const isFirst = last.conflicts === undefined;

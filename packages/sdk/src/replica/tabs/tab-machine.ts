@@ -514,6 +514,8 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
           open.replica.insides.state.everSaved = {};
         }
         return toldKept(open.replica, word);
+      case 'overtaken':
+        return this.#machine.joint?.order.overtaking.mark(word.space, word.ids);
       case 'conflicts': {
         const records = word.records.map(readConflict);
         const keys = new Set(records.map(({ id }) => updateKey(id)));

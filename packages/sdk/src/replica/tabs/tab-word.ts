@@ -111,6 +111,8 @@ export type TabWord =
        */
       readonly pageEnds?: readonly PageEnd[];
     }
+  /** Later updates have gone before these (order/overtaking.ts). */
+  | { readonly kind: 'overtaken'; readonly space: SpaceId; readonly ids: readonly UpdateId[] }
   | ({ readonly kind: 'status' } & KeeperStatus)
   /**
    * The connections and the store of the keeper, for an inspector in another tab
