@@ -26,7 +26,7 @@ export class PageHost<A extends AppDefinition> {
   #awaitsStart: Done<void> | undefined;
   readonly #moved = newListeners();
   /** How often each space is held open. */
-  readonly #holds: Readonly<Record<Use, Map<SpaceId, number>>> = { app: new Map(), call: new Map() };
+  readonly #holds: Record<Use, Map<SpaceId, number>> = { app: new Map(), call: new Map() };
   readonly #stopWatching: () => void;
 
   /** Called when the store was deleted on purpose. The replica sets this. */

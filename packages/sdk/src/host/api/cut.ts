@@ -6,8 +6,9 @@
  * - If nothing has come since the last time, the present commits are such a cut.
  * - If only one space has changed since the first time, the commits of the second time are one: the
  *   other spaces stood still around it.
- * - Otherwise the timestamps decide. The cut ends with the latest commit that had come by the second
- *   time. Every commit with a lower timestamp was made before the third question, so it is here.
+ * - Otherwise the timestamps decide. The cut ends with the latest commit that had come by the
+ *   second time. Each commit that was known before that one was made has a lower timestamp, and is
+ *   here. Between partitions this relies on the common clock, as reads of the past do.
  */
 import type { AppDefinition, Tables } from '../../model/index.js';
 import { isSpaceId, type CommitEntry, type SpaceId, type Summary } from '../../protocol/index.js';
@@ -67,7 +68,8 @@ function cutByTime(
   // An update must be whole in the cut even if the clocks of the servers are wrong.
   const isInside = (space: string, csn: number): boolean =>
     !isSpaceId(space) || csn <= (cut.get(space) ?? Infinity);
-  const isWhole = inside.every(({ parts = {}, of }) => (of === undefined || isInside(of.space, of.csn))
+  const isWhole = inside.every(({ parts = {}, of }) =>
+    (of === undefined || isInside(of.space, of.csn))
     && Object.entries(parts).every(([space, csn]) => isInside(space, csn)));
   return isWhole ? cut : undefined;
 }
@@ -77,7 +79,8 @@ export function rowsAt<A extends AppDefinition>(replica: SpaceReplica<A>, csn: n
   if (csn === replica.csn) return replica.base;
   const rows = replica.base.clone();
   for (const { entry, before } of replica.insides.state.kept.since(csn).toReversed()) {
-    const undone = entry.effects.map(({ table, key }, i) => ({ table, key, row: before?.[i] ?? null }));
+    const undone = entry.effects.map(({ table, key }, i) =>
+      ({ table, key, row: before?.[i] ?? null }));
     rows.apply(undone.reverse());
   }
   return rows;

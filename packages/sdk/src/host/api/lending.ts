@@ -86,7 +86,8 @@ export async function withSpaces<Opened extends object, R>(
       const call = { spaces, begin };
       ends.push(() => line.leave(call));
       line.enter(call);
-      return timeoutMs === undefined ? () => undefined : clock.after(timeoutMs, () => reject(busy()));
+      if (timeoutMs === undefined) return () => undefined;
+      return clock.after(timeoutMs, () => reject(busy()));
     }, { signal });
     const opening = spaces.map(async (space) => {
       const opened = await open(space, { signal });

@@ -1,7 +1,7 @@
 /**
  * Keeps the calls of `transact` that one replica makes at the same time from defeating each other.
- * If each ran on the committed rows, only one of those that write the same row would succeed in each
- * round trip, and n calls would take n² / 2 runs.
+ * If each ran on the committed rows, only one of those that write the same row would succeed in
+ * each round trip, and n calls would take n² / 2 runs.
  *
  * So a *run* that reads what an earlier one writes is repeated on top of that one's rows. If both
  * have the same first space, the server gets them in their order, and the later one is sent at once

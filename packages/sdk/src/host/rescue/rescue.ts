@@ -116,7 +116,7 @@ export async function importUnsynced<A extends AppDefinition>(
   const attempts = spaces.map(async (one) => {
     try {
       const receipts = await withSpace(parts, one.space, options, (opened) =>
-        importSpace(parts, opened, one, user, options));
+        importSpace(parts, opened, { ...one, writer: user }, options));
       return [[one.space, receipts] as const];
     } catch (error) {
       if (options.onFailed === undefined) throw error;
@@ -140,8 +140,8 @@ function mustBeSameUser(writer: string | null, reader: string | null): void {
  * the user whom the file names.
  */
 async function importSpace<A extends AppDefinition>(
-  rescue: RescueParts<A>, { replica, space }: Opened<A>, one: UnsyncedSpace,
-  writer: string | null, options: ImportOptions,
+  rescue: RescueParts<A>, { replica, space }: Opened<A>,
+  { writer, ...one }: UnsyncedSpace & { readonly writer: string | null }, options: ImportOptions,
 ): Promise<readonly Receipt[]> {
   const { closing, peers, report } = rescue;
   let updates: readonly Update[] = [];
