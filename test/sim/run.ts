@@ -136,7 +136,7 @@ class Run {
     for (const part of this.#parts) part.lastActs();
     rights.returnAll();
     this.#settle();
-    if (swarm.money.gifts > 0) this.#setting.authors.check(hasRightClocks(swarm));
+    if (swarm.money.gifts > 0) this.#setting.authors.check(swarm);
     for (const space of swarm.spaces) this.#checkOrder(space);
     if (swarm.money.gifts > 0) {
       const { truths, orders, parts, moments, timestamps } = this.#setting;
@@ -185,9 +185,6 @@ class Run {
  */
 const hasReads = ({ programs: { readEveryMs, isCopied, files }, restore }: Swarm): boolean =>
   readEveryMs > 0 && !isCopied && files.everyMs === 0 && restore === undefined;
-
-const hasRightClocks = ({ programs, servers }: Swarm): boolean =>
-  programs.skewMs === 0 && !programs.isCopied && servers.wallJumpEveryMs === 0 && !servers.hasClocks;
 
 /** True if neither a replica nor the server forgets that an update was undone. */
 const remembersUndos = (swarm: Swarm): boolean => {

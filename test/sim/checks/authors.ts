@@ -7,6 +7,7 @@ import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/protocol'
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { Answer, Post } from '../clients/app.js';
+import type { Swarm } from '../swarm.js';
 import type { World } from '../world/world.js';
 import { Violation, type Truth } from './checkers.js';
 
@@ -61,19 +62,17 @@ export class Authors {
     }
   }
 
-  /**
-   * Call this at the end of the run. If an author has no commit of a space, only the clocks tell
-   * whether the update is older than a deletion. `areClocksRight`: they can.
-   */
-  check(areClocksRight: boolean): void {
+  /** Call this at the end of the run. */
+  check(swarm: Swarm): void {
+    const isOrdered = keepsOrder(swarm);
     const commits = this.#commitsByName();
     for (const [author, all] of this.#made) {
       for (const [space, truth] of this.#truths) {
         const placed = all.flatMap((made) => placeIn(space, truth, made, commits.get(made.name)) ?? []);
-        mustKeepOrder(placed, `${space}, by ${author}`);
-        for (const one of placed) mustNotOutliveDeletion(one, space, truth, areClocksRight);
+        if (isOrdered) mustKeepOrder(placed, `${space}, by ${author}`);
+        for (const one of placed) mustNotOutliveDeletion(one, space, truth, hasRightClocks(swarm));
       }
-      mustFollowPosts(all, commits);
+      if (isOrdered) mustFollowPosts(all, commits);
     }
   }
 
@@ -93,6 +92,18 @@ export class Authors {
     return commits;
   }
 }
+
+/**
+ * False if the order across spaces is not promised (docs/guarantees.md). An update names those
+ * before it by their numbers, which a copy or a program without power uses twice. And after a
+ * restore, the updates of a file get new numbers behind those that the replica has already.
+ */
+const keepsOrder = ({ programs: { count, isCopied, powerLoss, files }, restore }: Swarm): boolean =>
+  count === 0 || (!isCopied && powerLoss === 0 && (restore === undefined || files.everyMs === 0));
+
+/** If an author has no commit of a space, clocks tell if an update is older than a deletion. */
+const hasRightClocks = ({ programs, servers }: Swarm): boolean =>
+  programs.skewMs === 0 && !programs.isCopied && servers.wallJumpEveryMs === 0 && !servers.hasClocks;
 
 const nameOf = (home: string, first: UpdateId, call: Pick<Receipt, 'name' | 'at'> | undefined): string =>
   `${call?.name} ${updateKey(first)} of ${home} at ${call?.at}`;

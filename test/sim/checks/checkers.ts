@@ -467,7 +467,9 @@ export function checkCarried(truth: Truth | undefined, { client, updates, receip
   // If the server was restored and has lost the update, its author decides whether to repeat it. So
   // no outcome is expected.
   if (last === undefined || ['unknown', 'rolled-back'].includes(receipt.outcome.kind)) return;
-  const outcomes = (truth?.asked(last) ?? []).map(({ outcome }) => canonical(outcome));
+  // The commit of an update that is older than a deletion has no arguments.
+  const tooOld = truth?.entries.filter((entry) => isForDeleted(entry) && firstIdOf(entry) === updateKey(last.formerly ?? last.id));
+  const outcomes = [...truth?.asked(last) ?? [], ...tooOld ?? []].map(({ outcome }) => canonical(outcome));
   must(outcomes.includes(told), 'a receipt tells the truth', () =>
     `${updateKey(last.id)} at ${client}: ${outcomes.join()} / ${told}`);
 }

@@ -71,7 +71,7 @@ export function checkViews(
     // The replica may have forgotten the outcome of the other update, since it does not remember
     // every outcome for ever.
     const isForgotten = outcome.kind === 'rejected' && outcome.code === 'dependency-unknown';
-    const refusal = isForgotten || isRefusedAnew(outcome, truth)
+    const refusal = isForgotten || isRefusedAnew(outcome, truth) || update.order?.isOvertaken === true
       ? outcome : refusalByNeeds(update.needs, standingOf);
     const execution = execute(ofClient, tables, {
       update, user: own ? client.user : entry.user, side: 'client', dev: false, refusal,

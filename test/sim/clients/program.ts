@@ -566,12 +566,14 @@ export class SimProgram implements Viewer {
     const truth = truthOf(this.#parts.setting, name);
     const pending = new Set(replica.pending().map(({ id }) => updateKey(id)));
     for (const key of this.savedIn(name).keys()) {
-      // `checkRolledBack` checks updates that a restored server has forgotten.
-      if (pending.has(key) || truth.everHeld(key)) continue;
+      if (pending.has(key)) continue;
       // While the app left the space closed, the update may have got a new id unnoticed.
       const first = this.#firstIds.get(`${key} ${name}`) ?? key;
-      const isRenamed = truth.everBorn(first) || replica.tentative.some(({ formerly }) => formerly && updateKey(formerly) === first);
+      const isRenamed = truth.issuedAnew(first) !== undefined ||
+        replica.tentative.some(({ formerly }) => formerly && updateKey(formerly) === first);
       if (this.#parts.setting.swarm.sharing !== undefined && isRenamed && this.saved.delete(key)) continue;
+      // `checkRolledBack` checks updates that a restored server has forgotten.
+      if (truth.everHeld(key)) continue;
       throw new Violation('no saved update is lost', `${key} is gone from ${this.name} after its restart`);
     }
   }
