@@ -1,4 +1,4 @@
-/** The order of one device's updates across spaces, if links are slow and predecessors do not come. */
+/** The order of one device's updates across spaces, also if predecessors do not come. */
 import { describe, expect, it } from 'vitest';
 import type { Update } from '../../packages/sdk/src/protocol/index.js';
 import type { Receipt } from '../../packages/sdk/src/replica/log/receipt.js';
@@ -185,7 +185,7 @@ describe('a user who has lost the right to a space in which an update waits', ()
 });
 
 describe('a peer that brings the updates of another author', () => {
-  /** Ann has set the money of `team` from her diary, then in `team` itself. Bob got them from her. */
+  /** Ann has set the money of `team` from her diary, then added to it. Bob carries her updates. */
   function carried(bobsSpaces: readonly string[]) {
     const world = new World();
     const [ann, bob] = [world.member('ann'), world.member('bob')];

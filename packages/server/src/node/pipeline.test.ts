@@ -53,6 +53,16 @@ describe('commits on their way into the replicated log', () => {
     expect(pipeline.entriesInFlight).toBe(3);
   });
 
+  it('come after all earlier commits of other spaces if the pipeline was sealed in between', () => {
+    const { pipeline, add, proposed, read } = bench({ payloadBytesMax: 3_000 });
+    add(a, entryAt(1));
+    for (let csn = 1; csn <= 4; csn++) add(b, entryAt(csn, 'ü'.repeat(150)));
+    pipeline.seal();
+    add(a, entryAt(2));
+    pipeline.propose();
+    expect(read(proposed.length - 1)).toEqual([{ space: 'a', csns: [2] }]);
+  });
+
   it('are distributed over several log entries if they are too many for one, and keep their order', () => {
     const { pipeline, add, proposed, read } = bench({ payloadBytesMax: 3_000 });
     for (let csn = 1; csn <= 4; csn++) add(a, entryAt(csn, 'ü'.repeat(150)));

@@ -107,7 +107,7 @@ export interface Neighbours {
   replaced(csn: number, isNewHistory: boolean): (change: ChangeLog) => void;
   /** Set if updates of other spaces decide that this one is rejected. */
   refusalOf(entry: LogEntry): Outcome | undefined;
-  /** Holds back updates that may not go to the server yet, also those for which `mustWait` holds. */
+  /** Holds back updates that may not go to the server yet. `mustWait`: another reason for that. */
   delays(link: Sending, mustWait?: (update: Update) => boolean): Delays;
 }
 

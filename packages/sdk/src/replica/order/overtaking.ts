@@ -27,8 +27,8 @@ interface Lookups {
 }
 
 /**
- * `isWhole`: the later update uses the forbidden space itself, so it also overtakes the updates that
- * use only that space. Otherwise these keep waiting for the right.
+ * `isWhole`: the later update uses the forbidden space itself, so it also overtakes the updates
+ * that use only that space. Otherwise these keep waiting for the right.
  */
 type Planned = Placed & { readonly isWhole: boolean };
 

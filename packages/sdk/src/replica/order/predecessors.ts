@@ -50,8 +50,9 @@ export class Predecessors {
     const { entry } = made;
     // An update that has left its log without a commit no longer stands for those before it.
     const isGone = ({ entry: { removed, stage } }: Placed): boolean => removed && stage !== 'committed';
-    const known = spacesOf(made, run).flatMap((space) => [...this.#heads?.get(space)?.values() ?? []]);
-    if (known.some(isGone)) this.forget();
+    for (const space of spacesOf(made, run)) {
+      if ([...this.#heads?.get(space)?.values() ?? []].some(isGone)) this.forget();
+    }
     const heads = this.#headsOf(made, run, this.#read());
     const count = heads.length + needed.length;
     if (count === 0 && !isOverSpaces(entry)) return;

@@ -1,0 +1,79 @@
+import { describe, expect, it } from 'vitest';
+import type { Update } from '@oxbow/sdk/protocol';
+import { TestGroups } from './testing/test-groups.js';
+import { replicaOf, spaceOf } from './testing/test-server.js';
+
+const ADD = { id: 'c', by: 1 };
+
+/** Makes an update follow the first update of `r1` in the space `first`. */
+const following = (isNeeded = false): Partial<Update> => ({
+  order: { follows: [{ space: spaceOf('first'), replica: replicaOf('r1'), seq: 1, at: 5, isNeeded }] },
+  ...(isNeeded && { needs: { policy: 'reject', seqs: {} } }),
+});
+
+function scene(spaces = [['first'], ['second']]) {
+  const groups = new TestGroups(spaces);
+  const second = groups.of('second').client('r2', 'ann').open('second');
+  const bringFirst = (name = 'add') => {
+    const first = groups.of('first').client('r1', 'ann').open('first');
+    first.bring('first', first.update(name, ADD));
+  };
+  return { groups, second, bringFirst };
+}
+
+describe('an update with a predecessor in another group', () => {
+  it('waits until that group has committed the predecessor, also if the first answer is lost', () => {
+    const { groups, second, bringFirst } = scene();
+    second.bring('second', second.update('add', ADD, following()));
+    groups.settle(1_000);
+    expect([second.entries('second'), second.fails]).toEqual([[], []]);
+    let answers = 0;
+    groups.lets = ({ kind }) => kind !== 'settled' || ++answers > 1;
+    bringFirst();
+    groups.settle(1_000);
+    expect(second.entries('second')).toMatchObject([{ outcome: { kind: 'applied' } }]);
+    expect(answers).toBe(2);
+  });
+
+  it('goes back to its sender if the predecessor does not come, and stops no other update', () => {
+    const { groups, second } = scene([['first'], ['second', 'third']]);
+    second.open('third');
+    second.bring('second', second.update('add', ADD, following()));
+    second.bring('third', second.update('add', ADD, { id: { replica: second.replica, seq: 1 } }));
+    groups.settle();
+    expect([second.fails, second.entries('second').length, second.entries('third').length]).toEqual([['update-waits'], 0, 1]);
+  });
+
+  it('is executed if the leader of the predecessor was killed after its commit', () => {
+    const { groups, second, bringFirst } = scene();
+    bringFirst();
+    groups.settle();
+    groups.kill('first');
+    second.bring('second', second.update('add', ADD, following()));
+    groups.settle();
+    expect(second.entries('second')).toHaveLength(1);
+  });
+});
+
+describe.each([
+  ['the same group', [['first', 'second']]], ['another group', [['first'], ['second']]],
+])('an update that needs its predecessor in %s', (_, spaces) => {
+  it.each([['add', { kind: 'applied' }], ['throws', { code: 'dependency-refused' }]])('shares the fate of `%s`', (name, outcome) => {
+    const { groups, second, bringFirst } = scene(spaces);
+    bringFirst(name);
+    second.bring('second', second.update('add', ADD, following(true)));
+    groups.settle();
+    expect(second.entries('second')).toMatchObject([{ outcome }]);
+  });
+
+  it('learns nothing of a space that its author may not read', () => {
+    const { groups, bringFirst } = scene(spaces);
+    bringFirst();
+    groups.settle();
+    groups.of('second').tokens.set('eve', { user: 'eve', spaces: { second: 'rw', first: 'w' } });
+    const eve = groups.of('second').client('r3', 'eve').open('second');
+    eve.bring('second', eve.update('add', ADD, following(true)));
+    groups.settle();
+    expect([eve.fails, eve.entries('second'), groups.arrived]).toEqual([['update-waits'], [], []]);
+  });
+});
