@@ -70,8 +70,7 @@ describe.each([
     const { groups, bringFirst } = scene(spaces);
     bringFirst();
     groups.settle();
-    groups.of('second').tokens.set('eve', { user: 'eve', spaces: { second: 'rw', first: 'w' } });
-    const eve = groups.of('second').client('r3', 'eve').open('second');
+    const eve = groups.of('second').client('r3', 'eve', { spaces: { second: 'rw', first: 'w' } }).open('second');
     eve.bring('second', eve.update('add', ADD, following(true)));
     groups.settle();
     expect([eve.fails, eve.entries('second'), groups.arrived]).toEqual([['update-waits'], [], []]);
