@@ -303,16 +303,16 @@ export const errors: readonly CodeGroup[] = [
         'Serve the page over HTTPS. On localhost, plain HTTP is enough.',
       ],
       'peers-unsupported': [
-        '`peers()` found no place for its keys, or cannot connect with others.',
-        'In the browser, use `indexedDb`. In Node, use `nodePeers`, and install the package `node-datachannel`.',
+        '`peers()` found no place for its keys, or the platform has no WebRTC.',
+        'In the browser, use `indexedDb`, and turn WebRTC on. In Node, use `nodePeers`, and install the package `node-datachannel`.',
       ],
       'keys-unavailable': [
         'The platform cannot make, keep or use the key with which this replica signs.',
-        'Update the browser, and allow the page to store data.',
+        'Peers need Chrome 137, Firefox 136 or Safari 17. Allow the page to store data, and leave private windows.',
       ],
       'peer-failed': [
-        'Two devices could not connect.',
-        'Make a new invitation.',
+        'Two devices could not connect, or the browser makes no more connections.',
+        'Check that both are in the same network, and make a new invitation. If the message says so, load the page again.',
       ],
       'user-unknown': [
         '`handOver` was called, but this replica does not know the name of its user.',
