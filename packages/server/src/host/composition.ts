@@ -44,7 +44,7 @@ import { COMMAND_TAG } from '../space/transfer/state-command.js';
 import { ClusterNode, type Refill } from './cluster/cluster-node.js';
 import type { ResolvedCluster } from './cluster/cluster-options.js';
 import { ClusterTime } from './cluster/cluster-time.js';
-import { loneTime } from './lone-clock.js';
+import { datedClock, loneTime } from './machine-time.js';
 import { NodeHost, type NodeHostEvents, type NodeHostParts } from './node-host.js';
 
 export interface CompositionParts {
@@ -119,6 +119,7 @@ export async function compose(parts: CompositionParts): Promise<Composition> {
   });
   const paxos = { ...paxosLimits, leaseReads: !quorumReads };
   const sleepViews = sharedSleepWatch(sleepWatch());
+  const clock = datedClock();
   const isReset = parts.resetTime === true;
   const keepsPast = parts.limits.historyMs > 0;
   const gaps = keepsPast && !isReset ? () => store.gaps : undefined;
@@ -159,7 +160,7 @@ export async function compose(parts: CompositionParts): Promise<Composition> {
     ...parts, states, node: name, list, share, links, monotonicMs, paxos, asApp, purging, time,
     meter: parts.metrics,
     together: parts.cluster.together ?? [],
-    clock: systemClock,
+    clock,
     random: Math.random,
     incarnation: randomBytes(8).toString('hex'),
     sleepWatch: sleepViews,
@@ -191,7 +192,7 @@ export async function compose(parts: CompositionParts): Promise<Composition> {
     limits: { paxos },
   });
   const hostParts = {
-    ...parts, store, clock: systemClock, log: node.log, meter: parts.metrics, asApp,
+    ...parts, store, clock, log: node.log, meter: parts.metrics, asApp,
     hasOthers: links !== undefined,
     ...(partitions === undefined ? {} : ofGroupZero(parts, partitions)),
   };

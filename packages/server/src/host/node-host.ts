@@ -329,6 +329,7 @@ export class NodeHost {
       unreadableBy: (format: number) => this.#parts.log.unreadableBy(format),
       timestamp: (leastUs: number) => this.#parts.log.timestamp?.(leastUs),
       hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
+      date: this.#parts.clock.date,
       awaitsTime: () => this.#parts.log.awaitsTime?.() === true,
       isDateAhead: () => this.#parts.log.isDateAhead?.() === true,
       lacksTime: () => this.#parts.log.lacksTime?.() === true,

@@ -97,6 +97,15 @@ describe('a server that certifies replicas', () => {
       .toBeGreaterThan(decodeCertificate(first.text).endsAt);
   });
 
+  it('signs no date to which its clock has just jumped', () => {
+    const server = start({ certificateMs: 10_000 });
+    const ann = new Member(server, 'ann');
+    server.jumpedMs = 1e11;
+    server.now += server.jumpedMs;
+    server.pass(7_000);
+    expect(decodeCertificate(ann.certificate.text).issuedAt).toBeLessThan(server.now - 1e10);
+  });
+
   it('does not certify a key that was signed for another user', () => {
     const key = keyNamed('ann');
     const client = start().client(replicaWith(key), 'mallory');

@@ -141,18 +141,23 @@ export class CertifiedClient implements Present {
    */
   takeRenewal(): boolean {
     if (this.isCertified) this.#sendRevocations();
-    if (this.#node.turn.now < this.#renewAtMs) return false;
+    if (this.#date() < this.#renewAtMs) return false;
     this.#renewAtMs = Infinity;
     return true;
+  }
+
+  /** One certificate from a wrong date would end all others on the devices that see it. */
+  #date(): number {
+    return this.#node.config.date?.() ?? this.#node.turn.now;
   }
 
   /** Undefined: the client has no key, or must not read the space. */
   certificateFor(space: SpaceId): CertificateMessage | undefined {
     const { replica, claims } = this.#client;
-    const { config: { app }, turn: { now } } = this.#node;
+    const { config: { app } } = this.#node;
     const right = rightTo(space, claims);
     if (this.#key === undefined || claims.user === null || right === 'none') return undefined;
-    const issuedAt = Math.trunc(now);
+    const issuedAt = Math.trunc(this.#date());
     this.#renewAtMs = Math.min(this.#renewAtMs, issuedAt + this.#certifier.certificateMs / 2);
     const about = aboutOf(space, profileOf(replica), issuedAt);
     const all = JSON.stringify(claims.spaces);

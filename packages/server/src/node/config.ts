@@ -43,6 +43,8 @@ export interface NodeConfig {
   readonly timestamp?: (leastUs: number) => number | undefined;
   /** See `CommitLog.hasPassed`. Default: the log has no timestamps. */
   readonly hasPassed?: (timestampUs: number) => boolean | undefined;
+  /** See `HostClock.date`. Default: the time of the turn. */
+  readonly date?: (() => number) | undefined;
   /** See `CommitLog.awaitsTime`. Default: never. */
   readonly awaitsTime?: () => boolean;
   /** See `CommitLog.isDateAhead`. Default: never. */

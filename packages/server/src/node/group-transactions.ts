@@ -175,7 +175,7 @@ export class GroupTransactions {
     const of = { space: transaction.home, csn: homeCsn, id: transaction.update };
     const word = { word: 'part', transaction, space, timestamp } as const;
     const timestampUs = config.timestamp?.(0) === undefined ? undefined : timestamp;
-    add(actor, actor.commitPart(effects, of, { now, timestampUs }), word);
+    add(actor, actor.commitPart(effects, of, { now: config.date?.() ?? now, timestampUs }), word);
   }
 
   // Updates of clients.

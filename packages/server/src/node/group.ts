@@ -157,7 +157,7 @@ export class Group {
     const guard = new Guard(app, (error, mutation) => outputs.log('warn', error.code, { mutation, error }));
     this.spaces = new SpaceDirectory(node, {
       app, dev, limits, ...(dev ? { guard } : {}), ...(asApp === undefined ? {} : { asApp }),
-      timestamp: () => config.timestamp?.(0),
+      timestamp: () => config.timestamp?.(0), date: config.date,
       neighbours: {
         actorOf: (space, evenHeld) =>
           (!evenHeld && this.#isBarred(space) ? undefined : this.spaces.actor(space)),
@@ -623,7 +623,7 @@ export class Group {
 
   /** Deletes a space or its history. The answer is `NodeOutputs.erased`. */
   erase(space: SpaceId, what: Erased, tag: number): void {
-    const at = Math.max(0, Math.trunc(this.#node.turn.now));
+    const at = Math.max(0, Math.trunc(this.#node.config.date?.() ?? this.#node.turn.now));
     this.#erasures.push({ erasure: { space, what, at }, tag, isUnderWay: false });
   }
 

@@ -164,6 +164,8 @@ export interface ActorConfig {
   readonly asApp?: AsApp;
   /** Returns the timestamp for a new commit. Default: commits have none. */
   readonly timestamp?: () => number | undefined;
+  /** See `NodeConfig.date`. */
+  readonly date?: (() => number) | undefined;
   /** If this is undefined, updates can write to this space only. */
   readonly neighbours?: Neighbours;
 }
@@ -827,7 +829,7 @@ export class SpaceActor {
   }
 
   #timeOf(now: number): CommitTime {
-    return { now, timestampUs: this.#config.timestamp?.() };
+    return { now: this.#config.date?.() ?? now, timestampUs: this.#config.timestamp?.() };
   }
 
   #entryOf(

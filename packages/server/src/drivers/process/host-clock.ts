@@ -6,6 +6,11 @@
 export interface HostClock {
   /** Wall time, ms since 1970. */
   now(): number;
+  /**
+   * The same without short errors (time/steady-date.ts), for dates that are stored or signed.
+   * Default: `now`.
+   */
+  readonly date?: () => number;
   /** Runs `task` once, at or after `now() + delayMs`. Returns a function that cancels it. */
   after(delayMs: number, task: () => void): () => void;
   /**

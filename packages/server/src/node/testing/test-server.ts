@@ -63,6 +63,8 @@ export class TestServer {
   lacksTime = false;
   /** See `CommitLog.awaitsTime`. */
   awaitsTime = false;
+  /** How far `now` has jumped ahead of `NodeConfig.date`. */
+  jumpedMs = 0;
   /** Spaces that belong to another group. */
   readonly foreign = new Set<string>();
   /** Messages for the leaders of other groups that were not delivered yet. */
@@ -102,6 +104,7 @@ export class TestServer {
         unreadableBy: () => this.outdated,
         lacksTime: () => this.lacksTime,
         awaitsTime: () => this.awaitsTime,
+        date: () => this.now - this.jumpedMs,
         ...(this.#isOfGroup && { hasSpace: (space) => !this.foreign.has(space) }),
         ...(options.budgets && { budgets: options.budgets }),
         certifier: options.certifier,
