@@ -132,6 +132,11 @@ describe('the file of --peers', () => {
     expect(readFileSync(path, 'utf8')).toBe(before);
   });
 
+  it('cannot be created in a folder that does not exist, and the error says so', () => {
+    expect(() => addPeersKey(join(folder, 'none', 'peers.json')))
+      .toThrow(expect.objectContaining({ code: 'config-invalid' }));
+  });
+
   it('does not show the secret if the halves of a key are swapped', () => {
     const key = addPeersKey(path);
     const { secret } = (JSON.parse(readFileSync(path, 'utf8')) as { keys: [{ secret: string }] }).keys[0];

@@ -15,7 +15,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, statSync, writeFileSync } from 'node:fs';
-import { isReplicaId, limits, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, isReplicaId, limits, OxbowError } from '@oxbow/sdk/protocol';
 import type { Revocation, Revocations } from '@oxbow/sdk/protocol';
 import type { Certifier } from '../../node/certifier.js';
 import type { Logger } from '../process/log.js';
@@ -96,7 +96,11 @@ export function addPeersKey(path: string): string {
     ...Object.fromEntries(file?.entries().map(([name, { value }]) => [name, value]) ?? []),
     keys: [...present, { public: publicKey, secret: secret.toString('base64url') }],
   };
-  writeFileSync(path, `${JSON.stringify(next, undefined, 2)}\n`, { mode: 0o600, flush: true });
+  try {
+    writeFileSync(path, `${JSON.stringify(next, undefined, 2)}\n`, { mode: 0o600, flush: true });
+  } catch (cause) {
+    throw new OxbowError('config-invalid', `Cannot write '${path}': ${errorMessage(cause)}.`, { cause });
+  }
   return publicKey;
 }
 
