@@ -19,7 +19,7 @@ afterEach(async () => {
 });
 
 /** Lets each frame that arrives wait until `before` has ended. Frames keep their order. */
-function gated(transport: Transport, before: (frame: string) => unknown): Transport {
+function gated(transport: Transport, before: (frame: string) => unknown, change = (frame: string) => frame): Transport {
   return {
     ...transport,
     connect: (events, address) => {
@@ -27,7 +27,7 @@ function gated(transport: Transport, before: (frame: string) => unknown): Transp
       return transport.connect({
         ...events,
         received: (frame) => {
-          last = last.then(() => before(frame)).then(() => events.received(frame));
+          last = last.then(() => before(frame)).then(() => events.received(change(frame)));
         },
       }, address);
     },
@@ -40,9 +40,9 @@ async function started(options: Partial<ServerOptions<typeof app>> = {}) {
   const node = createServer({ app, data, port: 0, auth: { devAuth: true }, logger, ...options });
   const { url } = await node.listen();
   ends.push(() => rmSync(data, { recursive: true, force: true }), () => node.close());
-  return async (user: string, before?: (frame: string) => unknown): Promise<Client> => {
+  return async (user: string, before?: (frame: string) => unknown, change?: (frame: string) => string): Promise<Client> => {
     const link = server(url, { token: `dev:${user}` });
-    const replica = await openReplica({ app, storage: memory(), sync: [before ? gated(link, before) : link] });
+    const replica = await openReplica({ app, storage: memory(), sync: [before ? gated(link, before, change) : link] });
     ends.push(() => replica.close());
     return replica;
   };
@@ -137,6 +137,21 @@ describe('a read of spaces that change within each round trip', () => {
       expect(sum).toBeGreaterThanOrEqual(before);
       expect(totals).toEqual(busy.map((_name, k) => Math.floor((sum + busy.length - 1 - k) / busy.length)));
     }
+  });
+});
+
+describe('a read of several busy spaces', () => {
+  it('does not trust timestamps while the servers do not know the time', async () => {
+    const clientOf = await started();
+    const ann = await clientOf('ann');
+    const spaces = [await ann.open('a'), await ann.open('b')];
+    let answers = 0;
+    const reader = await clientOf('bob', async (frame) => {
+      if (!frame.includes('"barrier-at"') || ++answers > 12) return;
+      await Promise.all(spaces.map(({ mutate }) => mutate.add({ id: 'n', by: 1 }).until('committed')));
+    }, (frame) => frame.replace('"kind":"barrier-at"', '$&,"isUnbound":true'));
+    await reader.read(['a', 'b'], () => 0, { timeoutMs });
+    expect(answers).toBeGreaterThan(12);
   });
 });
 

@@ -252,7 +252,10 @@ function readBarrier(kind: BarrierMessage['kind'], fields: Fields): BarrierMessa
       return { kind, ...head, ...(typeof reserves === 'boolean' && { reserves }) };
     }
     case 'barrier-at':
-      return { kind, ...head, csn: integer(fields.csn, 'csn') };
+      return {
+        kind, ...head, csn: integer(fields.csn, 'csn'),
+        ...(fields.isUnbound === true && { isUnbound: true }),
+      };
     case 'barrier-failed':
       return { kind, ...head, code: text(fields.code, 'code', limits.codeCharsMax) };
   }

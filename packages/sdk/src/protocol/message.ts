@@ -243,6 +243,11 @@ export interface BarrierAt {
    * this link.
    */
   readonly csn: number;
+  /**
+   * True if the timestamps of the space's latest commits may be in the wrong order with those of
+   * other partitions, because the servers do not know the time.
+   */
+  readonly isUnbound?: boolean | undefined;
   /** The rows that the question asked for (`PastPage`). Then `csn` is 0 and says nothing. */
   readonly past?: unknown;
 }

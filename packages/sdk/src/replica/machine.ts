@@ -27,7 +27,7 @@ import { newListeners } from './listeners.js';
 import { Peer, type NewTogether, type PeerConfig, type PeerOwner } from './links/peer.js';
 import type { Profile } from './disk/profile.js';
 import type { Neighbours } from './log/ground.js';
-import { Reads } from './links/reads.js';
+import { Reads, type OnCurrent } from './links/reads.js';
 import { SessionPool } from './links/session-pool.js';
 import type { LinkHealth, Session, SessionOwner, Way } from './links/session.js';
 import type { JoinedMachine, SendOrder } from './order/send-order.js';
@@ -335,7 +335,7 @@ implements SessionOwner, PeerOwner {
    * Calls `ready` once, when the committed rows include every commit that anyone was told of before
    * now. Returns a function that cancels this. Errors: `too-many-reads`.
    */
-  read(space: SpaceId, ready: () => void): () => void {
+  read(space: SpaceId, ready: OnCurrent): () => void {
     const stop = this.reads.add(this.#mustBeOpen(space), ready);
     this.out.endTurnSoon();
     return stop;

@@ -554,7 +554,17 @@ export class Link implements PastReader {
   barrierReached(space: SpaceId, id: number, csn: number): void {
     this.#barriersWaiting -= 1;
     if (this.#phase.kind === 'ended') return;
-    this.#send(encodeMessage({ kind: 'barrier-at', space, id, csn }));
+    const isUnbound = this.#isUnbound(space, csn) ? true : undefined;
+    this.#send(encodeMessage({ kind: 'barrier-at', space, id, csn, isUnbound }));
+  }
+
+  /** See `BarrierAt.isUnbound`. Within one group, timestamps are always in order. */
+  #isUnbound(space: SpaceId, csn: number): boolean {
+    const { hasSpace, hasPassed } = this.#node.config;
+    if (hasSpace === undefined || csn === 0) return false;
+    const kept = this.#group.spaces.actor(space)?.entriesAfter(csn - 1, 1);
+    const lastUs = kept === 'trimmed' ? undefined : kept?.[0]?.timestampUs;
+    return hasPassed?.(lastUs ?? 0) === false;
   }
 
   barrierFailed(space: SpaceId, id: number, code: string, past?: number): void {

@@ -8,7 +8,7 @@
  *   other spaces stood still around it.
  * - Otherwise the timestamps decide. The cut ends with the latest commit that had come by the
  *   second time. Each commit that was known before that one was made has a lower timestamp, and is
- *   here. Between partitions this relies on the common clock, as reads of the past do.
+ *   here. Between partitions this holds only while the servers know the time.
  */
 import type { AppDefinition, Tables } from '../../model/index.js';
 import { isSpaceId, type CommitEntry, type SpaceId, type Summary } from '../../protocol/index.js';
@@ -24,10 +24,11 @@ export const headsOf = <A extends AppDefinition>(replicas: Replicas<A>): Heads =
 
 /**
  * Call it after an answer of the server. `first` and `second`: the heads after the two answers
- * before. Undefined if the server must be asked again.
+ * before. `isTimed`: the servers knew the time at all three. Undefined if the server must be asked
+ * again.
  */
 export function cutOf<A extends AppDefinition>(
-  replicas: Replicas<A>, first: Heads | undefined, second: Heads,
+  replicas: Replicas<A>, first: Heads | undefined, second: Heads, isTimed: boolean,
 ): ReadonlyMap<SpaceId, number> | undefined {
   if (haveStood(replicas, second)) return csnsOf(headsOf(replicas));
   if (first === undefined) return undefined;
@@ -41,7 +42,8 @@ export function cutOf<A extends AppDefinition>(
     if (!isKept || (history !== '' && history !== replica.summary().history)) return undefined;
     if (since.length > 0) changes.set(space, since.map(({ entry }) => entry));
   }
-  return changes.size === 1 ? cut : cutByTime(cut, changes);
+  if (changes.size === 1) return cut;
+  return isTimed ? cutByTime(cut, changes) : undefined;
 }
 
 /** `second`: the csns of the second time. `changes`: the commits since the first time. */

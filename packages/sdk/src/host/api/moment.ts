@@ -9,6 +9,7 @@ import {
   queryAcross, type AppDefinition, type Reader, type ReadTx, type SpacesTx,
 } from '../../model/index.js';
 import { invariant, type SpaceId } from '../../protocol/index.js';
+import type { OnCurrent } from '../../replica/links/reads.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { Closing, ReadOptions } from '../closing.js';
 import { cutOf, headsOf, rowsAt, type Heads } from './cut.js';
@@ -21,7 +22,7 @@ export interface MomentParts<A extends AppDefinition> {
    * Calls `ready` when the committed view of the space contains every commit that anybody knew of
    * at the time of this call. The returned function stops the wait.
    */
-  whenCurrent(space: SpaceId, ready: () => void): () => void;
+  whenCurrent(space: SpaceId, ready: OnCurrent): () => void;
 }
 
 export interface ReadParts<A extends AppDefinition> extends MomentParts<A> {
@@ -59,12 +60,14 @@ export function readTogether<A extends AppDefinition, R>(
  * stops the wait.
  */
 export function whenAllCurrent<A extends AppDefinition>(
-  { spaces, whenCurrent }: MomentParts<A>, ready: () => void,
+  { spaces, whenCurrent }: MomentParts<A>, ready: OnCurrent,
 ): () => void {
   let awaited = spaces.length;
-  const stops = spaces.map((space) => whenCurrent(space, () => {
+  let isAnyUnbound = false;
+  const stops = spaces.map((space) => whenCurrent(space, (isUnbound) => {
     awaited -= 1;
-    if (awaited === 0) ready();
+    isAnyUnbound ||= isUnbound === true;
+    if (awaited === 0) ready(isAnyUnbound);
   }));
   return () => {
     for (const stop of stops) stop();
@@ -87,10 +90,13 @@ export function whenTogether<A extends AppDefinition>(
 ): () => void {
   const { spaces, replicaOf } = parts;
   let stop = (): void => undefined;
+  /** How many answers in a row have come from servers that know the time. */
+  let bound = 0;
   const ask = (first: Heads | undefined, second: Heads | undefined): void => {
-    stop = whenAllCurrent(parts, () => {
+    stop = whenAllCurrent(parts, (isUnbound) => {
+      bound = isUnbound === true ? 0 : bound + 1;
       const replicas = new Map(spaces.map((space) => [space, replicaOf(space)]));
-      const csns = second && cutOf(replicas, first, second);
+      const csns = second && cutOf(replicas, first, second, bound >= 3);
       if (csns === undefined) return ask(second, headsOf(replicas));
       const rows = new Map(Array.from(csns, ([space, csn]) =>
         [space, rowsAt(replicaOf(space), csn)]));

@@ -17,9 +17,11 @@ import type { Peer } from './peer.js';
 
 interface Read {
   readonly space: OpenSpace;
-  /** Called when the committed rows here are new enough. */
-  readonly ready: () => void;
+  readonly ready: OnCurrent;
 }
+
+/** Called when the committed rows here are new enough. `isUnbound`: see `BarrierAt`. */
+export type OnCurrent = (isUnbound?: boolean) => void;
 
 /**
  * Called without arguments if there is no connection, or if it was lost. `history`: the name of the
@@ -38,6 +40,7 @@ interface Question {
 interface Goal {
   readonly history: string;
   readonly csn: number;
+  readonly isUnbound: boolean | undefined;
   readonly reads: readonly Read[];
 }
 
@@ -77,7 +80,7 @@ export class Reads {
   }
 
   /** Returns a function that stops the wait. Errors: `too-many-reads`. */
-  add(space: OpenSpace, ready: () => void): () => void {
+  add(space: OpenSpace, ready: OnCurrent): () => void {
     if (this.#count >= limits.readsWaitingMax) throw tooManyReads();
     const read: Read = { space, ready };
     this.#count++;
@@ -94,7 +97,7 @@ export class Reads {
     for (const [space, reads] of this.#newBySpace()) {
       this.ask(space, (answer, history, answeredMs = 0) => {
         if (answer?.kind === 'barrier-at' && history !== undefined) {
-          this.#goals.push({ history, csn: answer.csn, reads });
+          this.#goals.push({ history, csn: answer.csn, isUnbound: answer.isUnbound, reads });
         } else {
           this.#new.push(...reads);
           this.#retryAtMs = answer && answeredMs + limits.barrierRetryMs;
@@ -172,7 +175,7 @@ export class Reads {
       for (const read of goal.reads) {
         if (this.#ended.has(read) || waiting.includes(read)) continue;
         this.#end(read);
-        read.ready();
+        read.ready(goal.isUnbound);
       }
     }
   }

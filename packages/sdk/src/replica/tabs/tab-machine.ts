@@ -424,9 +424,9 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
         else guest.send({ ...answer, id });
       }, past);
     }
-    const stop = this.#machine.read(space, () => {
+    const stop = this.#machine.read(space, (isUnbound) => {
       reads.delete(stop);
-      guest.send({ kind: 'barrier-at', space, id, csn: open.replica.head.csn });
+      guest.send({ kind: 'barrier-at', space, id, csn: open.replica.head.csn, isUnbound });
     });
     reads.set(stop, barrier);
   }
