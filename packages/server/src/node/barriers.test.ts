@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import { encodeMessage, limits, type Message } from '@oxbow/sdk/protocol';
 import { GroupMember } from './testing/group-member.js';
-import { replicaOf, spaceOf, TestClient } from './testing/test-server.js';
+import { replicaOf, spaceOf, TestClient, TestServer } from './testing/test-server.js';
 
 const TEAM = spaceOf('team');
 const barrier = (id: number, space = TEAM): Message => ({ kind: 'barrier', space, id });
@@ -48,6 +48,19 @@ describe('a client\'s request for an up-to-date read (a `barrier` message)', () 
     expect(answers(ann)).toEqual([]);
     confirm(server, server.slot);
     expect(answers(ann)).toEqual([[7, 1]]);
+  });
+
+  it('says so if the timestamps of a partition may be in the wrong order', () => {
+    const server = new TestServer({ isOfGroup: true }).start();
+    const ann = server.client('r1').open('team');
+    ann.bring('team', ann.update('add', { id: 'c', by: 1 }));
+    for (const isUnbound of [false, true]) {
+      server.isUnbound = isUnbound;
+      server.settle();
+      ann.say(barrier(1));
+      server.settle();
+    }
+    expect(ann.all('barrier-at').map(({ isUnbound }) => isUnbound)).toEqual([undefined, true]);
   });
 
   it('is answered after the client was sent all commits that the log knew at that time', () => {

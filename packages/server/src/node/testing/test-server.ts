@@ -61,6 +61,8 @@ export class TestServer {
   outdated: readonly string[] = [];
   /** See `CommitLog.lacksTime`. */
   lacksTime = false;
+  /** True: the server cannot tell whether a timestamp has passed. */
+  isUnbound = false;
   /** See `CommitLog.awaitsTime`. */
   awaitsTime = false;
   /** How far `now` has jumped ahead of `NodeConfig.date`. */
@@ -103,6 +105,7 @@ export class TestServer {
         limits: this.limits,
         unreadableBy: () => this.outdated,
         lacksTime: () => this.lacksTime,
+        hasPassed: () => (this.isUnbound ? false : undefined),
         awaitsTime: () => this.awaitsTime,
         date: () => this.now - this.jumpedMs,
         ...(this.#isOfGroup && { hasSpace: (space) => !this.foreign.has(space) }),
