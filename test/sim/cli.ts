@@ -18,7 +18,8 @@
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
  * three servers), --world partitions (the same, with four partitions), --world clocks (the same,
  * with two partitions and a timestamp for each commit), --world past (the same, with the past),
- * --world mesh (3 to 20 programs that sync with each other, and one server that is often away).
+ * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
+ * --world sharing (programs and one server, with --sharing 1).
  */
 import { parseArgs } from 'node:util';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
@@ -40,6 +41,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   node: { servers: 1, browsers: 0 },
   tabs: { servers: 1, programs: 0 },
   mesh: { servers: 1, browsers: 0, peers: 1 },
+  sharing: { servers: 1, browsers: 0, sharing: 1 },
   cluster: { servers: 3, browsers: 0, partitions: 0 },
   partitions: { servers: 3, browsers: 0, partitions: 4 },
   clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },

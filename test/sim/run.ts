@@ -136,7 +136,7 @@ class Run {
     for (const part of this.#parts) part.lastActs();
     rights.returnAll();
     this.#settle();
-    if (swarm.money.gifts > 0) this.#setting.authors.check(swarm);
+    if (swarm.money.gifts > 0) this.#setting.authors.check(this.#setting);
     for (const space of swarm.spaces) this.#checkOrder(space);
     if (swarm.money.gifts > 0) {
       const { truths, orders, parts, moments, timestamps } = this.#setting;

@@ -7,7 +7,9 @@ import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/protocol'
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { Answer, Post } from '../clients/app.js';
+import type { Setting } from '../setting.js';
 import type { Swarm } from '../swarm.js';
+import { userNamed } from '../world/network.js';
 import type { World } from '../world/world.js';
 import { Violation, type Truth } from './checkers.js';
 
@@ -63,7 +65,7 @@ export class Authors {
   }
 
   /** Call this at the end of the run. */
-  check(swarm: Swarm): void {
+  check({ swarm, rights }: Pick<Setting, 'swarm' | 'rights'>): void {
     const isOrdered = keepsOrder(swarm);
     const commits = this.#commitsByName();
     for (const [author, all] of this.#made) {
@@ -72,7 +74,7 @@ export class Authors {
         if (isOrdered) mustKeepOrder(placed, `${space}, by ${author}`);
         for (const one of placed) mustNotOutliveDeletion(one, space, truth, hasRightClocks(swarm));
       }
-      if (isOrdered) mustFollowPosts(all, commits);
+      if (isOrdered) mustFollowPosts(all, commits, (space) => rights.wasLimited(userNamed(author), space));
     }
   }
 
@@ -142,8 +144,13 @@ function mustNotOutliveDeletion(
     `${made.name} was made before commit ${deletion.csn} deleted ${space}, and wrote commit ${entry.csn} there`);
 }
 
-/** An answer must be rejected for its post if, and only if, that post was rejected. */
-function mustFollowPosts(all: readonly Made[], commits: ReadonlyMap<string, CommitEntry>): void {
+/**
+ * An answer must be rejected for its post if that post was rejected. Otherwise it must not, unless
+ * the author has lost the right to the post's home, and so could not learn the outcome.
+ */
+function mustFollowPosts(
+  all: readonly Made[], commits: ReadonlyMap<string, CommitEntry>, wasLimited: (space: string) => boolean,
+): void {
   const posts = new Map<string, Made>();
   for (const made of all) {
     const { name, args } = made.receipt;
@@ -156,6 +163,7 @@ function mustFollowPosts(all: readonly Made[], commits: ReadonlyMap<string, Comm
     if (ofPost === undefined || ofAnswer === undefined) continue;
     const code = codeOf(ofAnswer) ?? '';
     if (UNRUN.has(code) || code === 'dependency-unknown') continue;
+    if (code === 'dependency-refused' && wasLimited(needed.home)) continue;
     if ((code === 'dependency-refused') === (codeOf(ofPost) !== undefined)) continue;
     throw new Violation('an update that depends on a rejected one of another space is rejected, and no other',
       `${needed.name} is ${JSON.stringify(ofPost.outcome)}, ${made.name} is ${JSON.stringify(ofAnswer.outcome)}`);

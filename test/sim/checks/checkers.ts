@@ -293,7 +293,8 @@ export class Truth {
   /**
    * True if the server may have forgotten the first copy of an update that arrives again. The
    * server remembers updates that have a new id, or came from a file, until it is restarted. After
-   * that, and for all other updates, it must find the first copy in its log.
+   * that, and for all other updates, it must find the first copy in its log, which an operator may
+   * have erased.
    */
   #mayBeForgotten(first: CommitEntry, again: CommitEntry): boolean {
     const { keptEntries = Infinity } = this.#options;
@@ -301,7 +302,7 @@ export class Truth {
     if (first.body?.formerly !== undefined && isOfKey(first.body.formerly.replica) && !this.wasErased) return false;
     const isMarked = first.body?.formerly !== undefined || first.body?.rescued === true;
     const knownFrom = (isMarked ? this.#wokeAt : this.entries.length) - keptEntries;
-    return firstIdOf(first) === firstIdOf(again) && first.csn <= knownFrom;
+    return firstIdOf(first) === firstIdOf(again) && first.csn <= Math.max(knownFrom, this.erasedEntries.length);
   }
 
   #mustFollowItsReplica(entry: CommitEntry): void {

@@ -1,0 +1,87 @@
+/** Planted bugs in the order of one author's updates across spaces. */
+import { SHARED_MONEY, type Sharing } from '../sharing.js';
+import type { Scene } from '../swarm.js';
+import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
+
+const order = 'packages/sdk/src/replica/order';
+const atServer = 'packages/server/src/node/predecessors.ts';
+
+const PLAIN: Sharing = {
+  posts: 0.7, unopened: 0.3, closeEveryMs: 0, writeOnly: 0, revokeEveryMs: 0, eraseEveryMs: 0, fileEveryMs: 0,
+};
+
+/** Programs are often offline, so that their updates wait in several spaces. They lose none. */
+const OFFLINE: Scene = {
+  servers: 1, programs: 2, browsers: 0, sharing: 1, erasure: 0, files: 0,
+  faults: {
+    money: SHARED_MONEY, sharing: PLAIN, turmoilMs: 6_000, mutateEveryMs: 200, burst: 1, titleChars: 0,
+    restore: undefined, app: {},
+    programs: {
+      isCopied: false, powerLoss: 0, offlineEveryMs: 1_000, runs: { everyMs: 0, activeMax: 1_000 },
+      store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 0, evicted: 0 },
+    },
+  },
+};
+
+const RIGHTS_END: Scene['faults'] = { sharing: { ...PLAIN, revokeEveryMs: 1_000 } };
+
+const bugs: readonly ListedBug[] = [
+  {
+    name: 'no-predecessors',
+    what: 'an update does not record which updates of other spaces it follows',
+    file: `${order}/predecessors.ts`,
+    find: '...others.map(nameOf), ',
+    put: '',
+  },
+  {
+    name: 'predecessors-of-the-home-only',
+    what: 'two updates that meet only in a third space may change places there',
+    file: `${order}/predecessors.ts`,
+    find: 'return [home, ...run.parts.keys()];',
+    put: 'return [home];',
+  },
+  {
+    name: 'need-elsewhere-unrecorded',
+    what: 'an update is applied although it needs a rejected update of another space',
+    file: `${order}/predecessors.ts`,
+    find: '({ ...nameOf(one), isNeeded: true })',
+    put: 'nameOf(one)',
+  },
+  {
+    name: 'predecessor-always-stands',
+    what: 'the server takes a rejected update of another space for an applied one',
+    file: atServer,
+    find: "(one) => standings.get(one) ?? 'unknown'",
+    put: "() => 'stands'",
+  },
+  {
+    name: 'lost-right-blocks-all',
+    what: 'updates wait for ever behind one in a space to which their author has lost the right',
+    faults: RIGHTS_END,
+    file: `${order}/send-order.ts`,
+    find: 'export const forbiddenMs = 5_000;',
+    put: 'export const forbiddenMs = Infinity;',
+  },
+  {
+    name: 'overtaken-is-applied',
+    what: 'an update that later ones have overtaken is applied when the right to its space returns',
+    faults: RIGHTS_END,
+    file: 'packages/sdk/src/model/needs.ts',
+    find: "if (order?.isOvertaken === true) return { kind: 'rejected', code: 'overtaken' };",
+    put: '',
+  },
+];
+
+const bugsBetweenGroups: readonly ListedBug[] = [
+  {
+    name: 'other-group-not-asked',
+    what: 'a leader executes an update before another group has committed the one that it follows',
+    file: atServer,
+    find: 'else if (!isHere) elsewhere.push(one);',
+    put: 'else if (!isHere) continue;',
+  },
+];
+
+export const AUTHOR_ORDER_BUGS: readonly PlantedBug[] = [
+  ...inScene(OFFLINE, bugs), ...inScene({ ...OFFLINE, servers: 3, partitions: 4 }, bugsBetweenGroups),
+];
