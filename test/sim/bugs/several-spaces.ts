@@ -1,4 +1,5 @@
 /** Planted bugs that show when one update writes to several spaces. */
+import { SHARED_MONEY } from '../sharing.js';
 import type { Scene } from '../swarm.js';
 import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
 
@@ -162,6 +163,7 @@ const bugsBetweenGroups: readonly ListedBug[] = [
 /** An operator deletes spaces while programs write to them from other spaces. */
 const DELETIONS: Scene = {
   servers: 1, programs: 3, browsers: 0, sharing: 1, rights: 0, erasure: 1, files: 0, closing: 0,
+  faults: { money: SHARED_MONEY },
 };
 
 const bugsWithDeletions: readonly ListedBug[] = [
