@@ -13,7 +13,8 @@ const NAMES = ['a', 'b', 'c'];
 const HOMES = ['home/ann', 'home/bob'];
 const rightNow = Date.now;
 
-const folder = mkdtempSync(join(tmpdir(), 'oxbow-wrong-date-'));
+let folder = '';
+let names = NAMES;
 const ports = await freePorts(NAMES.length);
 const logged = new Set<string>();
 let nodes: OxbowServer[] = [];
@@ -22,19 +23,20 @@ let replica: Replica<typeof app> | undefined;
 afterEach(async () => {
   vi.restoreAllMocks();
   await stop();
+  logged.clear();
   rmSync(folder, { recursive: true, force: true });
 });
 
 async function stop() {
   await replica?.close();
-  await Promise.all(nodes.map((node) => node.close()));
+  await Promise.all(nodes.splice(0).map((node) => node.close()));
 }
 
 async function start({ aheadMs = 0, resetTime = false } = {}) {
   await stop();
   vi.spyOn(Date, 'now').mockImplementation(() => rightNow() + aheadMs);
-  const list = NAMES.map((name, i) => `${name}=127.0.0.1:${ports[i]}`).join(',');
-  nodes = NAMES.map((node) => createServer({
+  const list = names.map((name, i) => `${name}=127.0.0.1:${ports[i]}`).join(',');
+  nodes = names.map((node) => createServer({
     app, data: join(folder, node), port: 0, auth: { devAuth: true }, resetTime,
     limits: { historyMs: DAY_MS }, logger: { log: (_level, event) => void logged.add(event) },
     cluster: { node, nodes: list, secret: 's'.repeat(32), partitions: {} },
@@ -54,7 +56,9 @@ async function start({ aheadMs = 0, resetTime = false } = {}) {
   };
 }
 
-test('a cluster that all clocks have set ahead keeps its past, and comes back with `--reset-time`', async () => {
+test.each([1, 3])('a cluster of %i that started under a wrong date keeps its past, and comes back with `--reset-time`', async (count) => {
+  folder = mkdtempSync(join(tmpdir(), 'oxbow-wrong-date-'));
+  names = NAMES.slice(0, count);
   const first = await (await start()).give();
   await (await start({ aheadMs: 1_000 * DAY_MS })).give();
 

@@ -100,11 +100,11 @@ const bugs: readonly (Patch & Pick<PlantedBug, 'name' | 'what'>)[] = [
     put: '      samples.add(askedAt, answer.clockUs, now);\n      this.#clock?.jumpTo(answer.clockUs, now);\n',
   },
   {
-    name: 'clock-begins-at-its-own-guess',
-    what: 'after a restart of all nodes, a timekeeper begins at its own date',
+    name: 'clock-begins-at-the-highest-guess',
+    what: 'after a restart of all nodes, the timekeepers begin at the latest date that one of them has',
     file: `${time}/own-clock.ts`,
     find: '    const reachedUs = said[majority - 1];',
-    put: '    const reachedUs = ownUs as number | undefined;',
+    put: '    const [reachedUs] = said;',
   },
   {
     name: 'jump-believed-at-once',
