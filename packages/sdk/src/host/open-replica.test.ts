@@ -430,7 +430,11 @@ describe('openReplica', () => {
     const { clock, start } = world();
     const { host, storage } = start(undefined, { offline: true });
     const page = {
-      present: host, spaces: new Set<SpaceId>(), onEnd: undefined,
+      present: host, onEnd: undefined, onDropped: undefined,
+      hold: (space: SpaceId, _use: unknown, done: Done<unknown>) => {
+        host.open(space, done);
+        return () => host.closeSpace(space);
+      },
       ask: (ask: (of: typeof host) => () => void) => ask(host),
       close: (done: Done<void>) => host.close(done),
     };
