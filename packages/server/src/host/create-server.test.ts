@@ -49,7 +49,7 @@ test('an update of one client reaches the other, and is still there after the se
   const everything = eve.next('commits', ({ entries }) => entries.at(-1)?.csn === 2);
   const opened = await eve.open(SPACE);
   expect(opened.summary.csn).toBe(2);
-  expect((await everything).entries.at(-1)?.outcome).toEqual(refused.outcome);
+  expect((await everything).entries.at(-1)?.outcome).toEqual({ kind: 'rejected', code: 'taken' });
 });
 
 test('if the tables of a single server are damaged, its error says how to rebuild them from the log, and that works', async () => {

@@ -315,7 +315,7 @@ describe('clients', () => {
     const ann = server.client('r1').open('team');
     const bob = server.client('r2', 'bob').open('team');
     const text = 'x'.repeat(100_000);
-    for (let i = 0; i < 20; i++) ann.bring('team', ann.update('nothing', { text }));
+    for (let i = 0; i < 20; i++) ann.bring('team', ann.update('throws', { text }));
     server.settle();
     const first = bob.entries('team').length;
     expect(first).toBeGreaterThan(5);
