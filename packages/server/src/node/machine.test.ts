@@ -399,7 +399,7 @@ describe('a server whose log is full', () => {
     const ann = server.client('r1').open('team');
     const bob = server.client('r2', 'bob').open('team');
     const text = 'x'.repeat(1_000_000);
-    for (let i = 0; i < 12; i++) ann.bring('team', ann.update('nothing', { text }));
+    for (let i = 0; i < 12; i++) ann.bring('team', ann.update('throws', { text }));
     expect(ann.fails).toEqual(['window-exceeded']);
     expect(ann.closedWith).toBe('window-exceeded');
     server.settle();
