@@ -59,16 +59,16 @@ const bugs: readonly ListedBug[] = [
     what: 'updates wait for ever behind one in a space to which their author has lost the right',
     faults: RIGHTS_END,
     file: `${order}/send-order.ts`,
-    find: 'export const forbiddenMs = 5_000;',
-    put: 'export const forbiddenMs = Infinity;',
+    find: 'const FORBIDDEN_MS = 5_000;',
+    put: 'const FORBIDDEN_MS = Infinity;',
   },
   {
     name: 'overtaken-is-applied',
     what: 'an update that later ones have overtaken is applied when the right to its space returns',
     faults: RIGHTS_END,
-    file: 'packages/sdk/src/model/needs.ts',
-    find: "if (order?.isOvertaken === true) return { kind: 'rejected', code: 'overtaken' };",
-    put: '',
+    file: atServer,
+    find: 'refusalByPredecessors(update, ',
+    put: 'refusalByPredecessors({ ...update, order: { follows: update.order?.follows ?? [] } }, ',
   },
 ];
 

@@ -174,8 +174,8 @@ const bugs: readonly ListedBug[] = [
     name: 'needs-decided-by-the-author-alone',
     what: 'the server executes an update although it depends on a rejected one',
     file: `${server}/space/actor.ts`,
-    find: 'const refusal = refusalByNeeds(update.needs, (id) => this.#standingOf(id, update));',
-    put: 'const refusal = refusalByNeeds(undefined, (id) => this.#refusals.standingOf(id));',
+    find: 'refusalByNeeds(update.needs, ',
+    put: 'refusalByNeeds(undefined, ',
   },
   {
     name: 'needs-forgotten-at-a-restart',
@@ -301,8 +301,8 @@ const bugs: readonly ListedBug[] = [
     name: 'issued-anew-in-the-present-version',
     what: 'an update of an older version gets a new id and the present version, but keeps its old arguments',
     file: `${sdk}/replica/space/settlement.ts`,
-    find: 'const { name, version, args, at, needs, app } = old.update;',
-    put: `const { name, args, at, needs, app } = old.update;
+    find: 'const { name, version, args, at, needs, app, order } = old.update;',
+    put: `const { name, args, at, needs, app, order } = old.update;
     const version = state.runner.app.definitions.get(name)?.version ?? 1;`,
   },
   {

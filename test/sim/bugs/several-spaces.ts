@@ -66,8 +66,8 @@ const bugs: readonly ListedBug[] = [
     name: 'gift-into-nothing',
     what: 'the server applies an update over several spaces only in the space where it was made',
     file: `${server}/space/actor.ts`,
-    find: 'if (actor !== undefined && effects.length > 0) written.push({ actor, effects });',
-    put: 'void effects;',
+    find: 'const written = visited.filter(({ effects }) => effects.length > 0);',
+    put: 'const written = visited.slice(0, 0);',
   },
   {
     name: 'change-below-a-part',

@@ -249,6 +249,14 @@ export class Truth {
       .flatMap((truth) => truth.#byWish.get(wish) ?? []);
   }
 
+  /**
+   * The commits that have rejected such a call because it is older than a deletion. They keep
+   * neither its arguments nor its first id.
+   */
+  tooOld({ name, at }: Pick<Update, 'name' | 'at'>): readonly CommitEntry[] {
+    return this.entries.filter((entry) => isForDeleted(entry) && entry.body?.name === name && entry.body.at === at);
+  }
+
   /** True if the server has migrated all rows of the space to this version of the app. */
   isOf(version: number): boolean {
     const forms = this.entries.map(({ effects }) => formIn(effects)).filter((form) => form !== undefined);
@@ -459,7 +467,8 @@ export function checkCarried(truth: Truth | undefined, { client, updates, receip
   const promise = 'an update from a file is committed';
   for (const update of updates) {
     const key = updateKey(update.id);
-    const hasHappened = truth?.everBorn(key) === true || truth?.asked(update).length !== 0;
+    const hasHappened = truth?.everBorn(key) === true || truth?.asked(update).length !== 0 ||
+      truth.tooOld(update).length > 0;
     must(hasHappened, promise, () => `${key}, read at ${client}, is in no log`);
   }
   const last = updates.at(-1);
@@ -468,9 +477,7 @@ export function checkCarried(truth: Truth | undefined, { client, updates, receip
   // If the server was restored and has lost the update, its author decides whether to repeat it. So
   // no outcome is expected.
   if (last === undefined || ['unknown', 'rolled-back'].includes(receipt.outcome.kind)) return;
-  // The commit of an update that is older than a deletion has no arguments.
-  const tooOld = truth?.entries.filter((entry) => isForDeleted(entry) && firstIdOf(entry) === updateKey(last.formerly ?? last.id));
-  const outcomes = [...truth?.asked(last) ?? [], ...tooOld ?? []].map(({ outcome }) => canonical(outcome));
+  const outcomes = [...truth?.asked(last) ?? [], ...truth?.tooOld(last) ?? []].map(({ outcome }) => canonical(outcome));
   must(outcomes.includes(told), 'a receipt tells the truth', () =>
     `${updateKey(last.id)} at ${client}: ${outcomes.join()} / ${told}`);
 }

@@ -65,8 +65,8 @@ export class SimProgram implements Viewer {
   version: Version = 1;
   mutations = 0;
   reads = 0;
-  /** The first id of each update in `saved`, by its present id and its space. */
-  readonly #firstIds = new Map<string, string>();
+  /** How to recognise each update in `saved` under a new id, by its present id and its space. */
+  readonly #origins = new Map<string, { readonly first: string; readonly receipt: Receipt }>();
   /** The updates that this program has written, the newest last. */
   readonly #made: { readonly space: string; readonly id: UpdateId }[] = [];
   /** The updates that the user of this program has undone. */
@@ -568,8 +568,9 @@ export class SimProgram implements Viewer {
     for (const key of this.savedIn(name).keys()) {
       if (pending.has(key)) continue;
       // While the app left the space closed, the update may have got a new id unnoticed.
-      const first = this.#firstIds.get(`${key} ${name}`) ?? key;
+      const { first = key, receipt } = this.#origins.get(`${key} ${name}`) ?? {};
       const isRenamed = truth.issuedAnew(first) !== undefined ||
+        (receipt !== undefined && truth.tooOld(receipt).length > 0) ||
         replica.tentative.some(({ formerly }) => formerly && updateKey(formerly) === first);
       if (this.#parts.setting.swarm.sharing !== undefined && isRenamed && this.saved.delete(key)) continue;
       // `checkRolledBack` checks updates that a restored server has forgotten.
@@ -596,7 +597,7 @@ export class SimProgram implements Viewer {
       if (isSaved) {
         noted = updateKey(receipt.id);
         this.saved.set(noted, space);
-        this.#firstIds.set(`${noted} ${space}`, first);
+        this.#origins.set(`${noted} ${space}`, { first, receipt });
       }
       if (receipt.stage !== 'committed') return;
       const truth = truthOf(setting, space);
