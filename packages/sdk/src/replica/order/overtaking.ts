@@ -24,13 +24,15 @@ interface Lookups {
   predecessorsOf(entry: LogEntry): readonly Predecessor[];
   find(one: Predecessor): LogEntry | undefined;
   isForbidden(space: SpaceId): boolean;
+  /** True if the first update cannot be sent before `later`, although `later` follows it. */
+  isStuckBehind(earlier: Placed, later: Placed): boolean;
 }
 
 /**
  * `isWhole`: the later update uses the forbidden space itself, so it also overtakes the updates
  * that use only that space. Otherwise these keep waiting for the right.
  */
-type Planned = Placed & { readonly isWhole: boolean };
+type Planned = Placed & { readonly later: Placed; readonly isWhole: boolean };
 
 export class Overtaking {
   readonly #machine: Machine;
@@ -53,8 +55,8 @@ export class Overtaking {
   }
 
   /** Logs must not change while a link sends, so this takes effect at the next end of a turn. */
-  plan(placed: Placed, isWhole: boolean): void {
-    this.#planned.push({ ...placed, isWhole });
+  plan(placed: Placed, later: Placed, isWhole: boolean): void {
+    this.#planned.push({ ...placed, later, isWhole });
     this.#machine.onHealth();
   }
 
@@ -106,7 +108,7 @@ export class Overtaking {
    * predecessor waits, because the later update follows that one, too. Returns true if it has
    * passed any.
    */
-  #pass({ home, entry: last, isWhole }: Planned): boolean {
+  #pass({ home, entry: last, later, isWhole }: Planned): boolean {
     const state = this.#machine.spaces.get(home)?.replica.insides.state;
     const { replica } = last.update.id;
     const entries: LogEntry[] = [];
@@ -116,7 +118,7 @@ export class Overtaking {
       entries.push(entry);
     }
     const stop = entries.reverse().findIndex((entry) =>
-      !this.#lookups.predecessorsOf(entry).every((one) => this.#isOutOfTheWay(one, home)));
+      !this.#lookups.predecessorsOf(entry).every((one) => this.#isOutOfTheWay(one, home, later)));
     const passed = stop < 0 ? entries : entries.slice(0, stop);
     for (const entry of passed) this.#passed.set(entry, isWhole);
     const ids = passed
@@ -131,14 +133,15 @@ export class Overtaking {
     return passed.length > 0;
   }
 
-  /** True if the predecessor is settled or passed. If it can be passed, that is planned. */
-  #isOutOfTheWay(one: Predecessor, home: SpaceId): boolean {
+  /** True if the predecessor is settled, passed or stuck. If it can be passed, that is planned. */
+  #isOutOfTheWay(one: Predecessor, home: SpaceId, later: Placed): boolean {
     const entry = one.space === home ? undefined : this.#lookups.find(one);
     if (entry?.isAwaited !== true || this.#isPassed(entry, false)) return true;
     if (this.#lookups.isForbidden(one.space)) {
-      this.#planned.push({ home: one.space, entry, isWhole: false });
+      this.#planned.push({ home: one.space, entry, later, isWhole: false });
+      return false;
     }
-    return false;
+    return this.#lookups.isStuckBehind({ home: one.space, entry }, later);
   }
 }
 

@@ -75,6 +75,7 @@ export class SendOrder {
     this.overtaking = new Overtaking(machine, {
       predecessorsOf: (entry) => predecessors.of(entry), find: (one) => this.#find(one),
       isForbidden: (space) => this.#refusalOf(space)?.code === 'forbidden',
+      isStuckBehind: (earlier, later) => this.#isStuckBehind(earlier, later),
     });
   }
 
@@ -169,7 +170,7 @@ export class SendOrder {
     if (this.#givenUp.get(placed.home)?.has(home) === true ||
       this.#hasWaited(placed.entry, FORBIDDEN_MS)) {
       this.#giveUp(placed.home, home);
-      this.overtaking.plan(before, isWhole);
+      this.overtaking.plan(before, placed, isWhole);
     }
     return false;
   }
@@ -256,6 +257,15 @@ export class SendOrder {
     const chain = this.#chainOf(home);
     return chain.at(-1)?.by === home &&
       chain.every(({ by, isUnsent }) => isUnsent && this.#refusalOf(by) === undefined);
+  }
+
+  /** The same for a circle that leads through a space which the user may no longer use. */
+  #isStuckBehind({ home, entry }: Placed, later: Placed): boolean {
+    if (!this.#hasWaited(later.entry, MISSING_MS)) return false;
+    if (home === later.home) return entry.rank >= later.entry.rank;
+    const chain = this.#chainOf(home);
+    const way = chain.slice(0, chain.findIndex(({ by }) => by === later.home) + 1);
+    return (way[0]?.entry.rank ?? Infinity) <= entry.rank && way.every(({ isUnsent }) => isUnsent);
   }
 
   /** Why the updates of the space wait, if a server refuses a space for which they wait. */
