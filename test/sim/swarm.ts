@@ -441,7 +441,7 @@ function drawCounts(random: Random, { faults: _, ...scene }: Scene): Counts {
     // Planted bugs are bound to their seeds, so a run with a scene must not change.
     clocks: isFree ? random.fork('clocks').int(0, 2) : 0,
     history: isFree ? random.fork('history').int(0, 2) : 0,
-    sharing: 0,
+    sharing: Number(isFree && random.fork('sharing').chance(0.1)),
   };
   const counts = { ...drawn, ...scene };
   // Make sure that there is a client that writes.

@@ -15,4 +15,13 @@ describe('a simulation of servers and clients with faults', () => {
   test.each([1, 11, 21, 31, 41, 51])('keeps every guarantee in a mesh of peers with the ten seeds from %i on', (from) => {
     mustHold(from, from + 9, { servers: 1, browsers: 0, peers: 1 });
   });
+
+  test.each([
+    ['one server', 40, { servers: 1, browsers: 0 }],
+    ['tabs', 20, { servers: 1, programs: 0 }],
+    ['partitions', 10, { servers: 3, browsers: 0, partitions: 4 }],
+    ['peers', 10, { servers: 1, programs: 4, browsers: 0, peers: 1 }],
+  ])('keeps every guarantee across shared spaces with %s, for %i seeds', (_, seeds, scene) => {
+    mustHold(1, seeds, { ...scene, sharing: 1 });
+  });
 });
