@@ -4,8 +4,8 @@
  *
  * 1. `drawSwarm` draws from the seed how many there are of each, and which faults they suffer.
  * 2. Clients write and read while the faults happen. Each step is checked.
- * 3. The faults end. Within a limit of virtual time, every update must get its final outcome, if its
- *    author has the right to its space. Then all rights return, and so must the other updates.
+ * 3. The faults end. Within a limit of virtual time, every update must get its final outcome, if
+ *    its author has the right to its space. Then all rights return, and the rest must settle.
  * 4. All replicas must be equal, and the whole order of commits is checked.
  *
  * All random numbers come from the seed, and the only clock is the virtual one. So a seed always
