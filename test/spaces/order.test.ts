@@ -56,6 +56,25 @@ describe('updates that wait for each other across spaces', () => {
     expect(trips((i) => (i % 2 === 0 ? ['a', 'b'] : ['b', 'a']))).toBeLessThanOrEqual(oneWay + 1);
   });
 
+  it.each([1, 2, 3])('keep their order if the connection breaks after %i round trips, and returns much later', (trips) => {
+    const { server, ann } = scene('a', 'b');
+    const homes = ['a', 'b', 'a', 'b', 'a', 'b'];
+    homes.forEach((home, i) => ann.open(home).mutate('give', { to: home === 'a' ? 'b' : 'a', amount: 1 }, 10 + i));
+    ann.online();
+    for (let i = 0; i < trips; i++) {
+      while (ann.step('turn') || ann.step('disk') || ann.step('send'));
+      server.settle();
+      while (ann.step('receive'));
+    }
+    while (ann.step('turn'));
+    ann.offline();
+    pass(server, [ann], 15);
+    ann.online();
+    pass(server, [ann], 2);
+    const commits = server.store.stored(spaceOf('a'))?.entries.slice(1);
+    expect(commits?.map(({ of }) => of?.space ?? 'a')).toEqual(homes);
+  });
+
   it('name only the last update that has used a common space, however many homes there are', () => {
     const homes = Array.from({ length: 50 }, (_, i) => `home/${i}`);
     const { ann } = scene(...homes);

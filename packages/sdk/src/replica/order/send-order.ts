@@ -49,8 +49,8 @@ type Verdict = 'waits' | 'dropped' | Predecessor;
 interface Blocked {
   readonly entry: LogEntry;
   readonly by: SpaceId;
-  /** True if the predecessor is here and not sent. */
-  readonly isUnsent: boolean;
+  /** The predecessor, if it is here and not sent. */
+  readonly unsent: LogEntry | undefined;
 }
 
 export class SendOrder {
@@ -130,7 +130,7 @@ export class SendOrder {
     if (!isSent && this.#isInVain(placed, { home: space, entry: held })) {
       return without(one, held.isAwaited ? 'refused' : 'unknown');
     }
-    return this.#waits(placed, space, !isSent);
+    return this.#waits(placed, space, isSent ? undefined : held);
   }
 
   /** The predecessor is in no log here. Usually it is settled. */
@@ -147,7 +147,7 @@ export class SendOrder {
     if (this.#hasGivenUp(placed, space)) return without(one, 'unknown');
     // Only the server knows what is settled in a space that is closed here.
     const isUnknown = state === undefined || this.#isSettled(one);
-    return isUnknown && link.keepsOrder ? one : this.#waits(placed, space, false);
+    return isUnknown && link.keepsOrder ? one : this.#waits(placed, space);
   }
 
   /** True if the update may go before a predecessor that is here and was not sent. */
@@ -215,8 +215,8 @@ export class SendOrder {
     return !open.replica.isLoaded || open.staging.rows !== undefined;
   }
 
-  #waits({ home, entry }: Placed, by: SpaceId, isUnsent: boolean): 'waits' {
-    this.#blocked.set(home, { entry, by, isUnsent });
+  #waits({ home, entry }: Placed, by: SpaceId, unsent?: LogEntry): 'waits' {
+    this.#blocked.set(home, { entry, by, unsent });
     this.deadlineMs = Math.min(this.deadlineMs, this.#machine.now + LOOK_MS);
     return 'waits';
   }
@@ -255,8 +255,10 @@ export class SendOrder {
   /** Records can wait for each other if imported updates have got new ids behind newer ones. */
   #isCircular(home: SpaceId): boolean {
     const chain = this.#chainOf(home);
-    return chain.at(-1)?.by === home &&
-      chain.every(({ by, isUnsent }) => isUnsent && this.#refusalOf(by) === undefined);
+    // Spaces whose updates alternate wait for each other, too, but only for updates that can go.
+    return chain.at(-1)?.by === home && chain.every(({ by, unsent }) =>
+      unsent !== undefined && this.#refusalOf(by) === undefined &&
+      (this.#blocked.get(by)?.entry.rank ?? Infinity) <= unsent.rank);
   }
 
   /** The same for a circle that leads through a space which the user may no longer use. */
@@ -265,7 +267,7 @@ export class SendOrder {
     if (home === later.home) return entry.rank >= later.entry.rank;
     const chain = this.#chainOf(home);
     const way = chain.slice(0, chain.findIndex(({ by }) => by === later.home) + 1);
-    return (way[0]?.entry.rank ?? Infinity) <= entry.rank && way.every(({ isUnsent }) => isUnsent);
+    return (way[0]?.entry.rank ?? Infinity) <= entry.rank && way.every(({ unsent }) => unsent);
   }
 
   /** Why the updates of the space wait, if a server refuses a space for which they wait. */
