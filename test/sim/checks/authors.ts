@@ -100,8 +100,12 @@ export class Authors {
  * before it by their numbers, which a copy or a program without power uses twice. And after a
  * restore, the updates of a file get new numbers behind those that the replica has already.
  */
-const keepsOrder = ({ programs: { count, isCopied, powerLoss, files }, restore }: Swarm): boolean =>
-  count === 0 || (!isCopied && powerLoss === 0 && (restore === undefined || files.everyMs === 0));
+function keepsOrder({ programs, restore, mesh }: Swarm): boolean {
+  const { count, isCopied, powerLoss, files } = programs;
+  // A liar signs two updates under one number, as a copy does.
+  const reusesNumbers = isCopied || powerLoss > 0 || (mesh?.liars ?? 0) > 0;
+  return count === 0 || (!reusesNumbers && (restore === undefined || files.everyMs === 0));
+}
 
 /** If an author has no commit of a space, clocks tell if an update is older than a deletion. */
 const hasRightClocks = ({ programs, servers }: Swarm): boolean =>
