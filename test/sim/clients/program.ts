@@ -12,6 +12,7 @@ import { joinSpaces } from '../../../packages/sdk/src/replica/joint-spaces.js';
 import {
   checkEqualRows, checkReceipt, checkRolledBack, firstIdOf, Violation, type RowsByTable, type ToldOfRestores,
 } from '../checks/checkers.js';
+import { checkDropped } from '../checks/dropped.js';
 import { committedRows, tentativeRows } from '../checks/oracle.js';
 import { checkTogether } from '../checks/together.js';
 import { truthOf, type Setting } from '../setting.js';
@@ -154,6 +155,7 @@ export class SimProgram implements Viewer {
       // If no update writes to several spaces, run without the code for that, as most apps do.
       joinSpaces: swarm.money.gifts > 0 ? joinSpaces : undefined,
       newGuard: (onReport) => new Guard(app, onReport),
+      onDropped: (open) => checkDropped(open, this.name),
       fallbackToMemory: false,
       onReport: (error) => {
         // A check may fail inside a listener. The replica catches that error and reports it here.
