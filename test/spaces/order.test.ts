@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Update } from '../../packages/sdk/src/protocol/index.js';
 import type { Receipt } from '../../packages/sdk/src/replica/log/receipt.js';
+import type { OpenSpace } from '../../packages/sdk/src/replica/space/open-space.js';
 import { spaceOf, TestServer } from '../../packages/server/src/node/testing/test-server.js';
 import { World } from '../peers/world.js';
 import { Device, pass, settle } from './world.js';
@@ -136,6 +137,21 @@ describe('an update whose predecessor is missing', () => {
       pass(server, [ann], 15);
       expect(server.store.stored(spaceOf('a'))?.entries[1]?.outcome).toMatchObject(outcome);
     });
+
+  it('is not taken for missing because its space is closed and the link was down for a while', () => {
+    const { server, ann } = scene('a', 'lost');
+    const settled = { space: spaceOf('lost'), replica: ann.open('lost').replica, seq: 1, at: 1, isNeeded: true };
+    ann.machine.dropSpace(ann.machine.spaces.get(spaceOf('lost')) as OpenSpace<typeof ann.machine.app>);
+    ann.online();
+    settle(server, [ann]);
+    ann.open('a').receiveUpdates([{ ...imported(true), order: { follows: [settled] } }]);
+    while (ann.step('turn') || ann.step('disk'));
+    ann.offline();
+    pass(server, [ann], 15);
+    ann.online();
+    pass(server, [ann], 1);
+    expect(server.store.stored(spaceOf('a'))?.entries[1]?.outcome).toEqual({ kind: 'applied' });
+  });
 
   it('does not wait for ever if the records of two updates name each other', () => {
     const { server, ann } = scene('a', 'b');

@@ -13,7 +13,7 @@
  * | is neither here nor at the server | goes without it |
  */
 import { DelayedUpdates } from '../../protocol/delayed-updates.js';
-import { updateKey } from '../../protocol/index.js';
+import { byReplica, updateKey } from '../../protocol/index.js';
 import type {
   Delays, OxbowError, Predecessor, Sending, SpaceId, Update,
 } from '../../protocol/index.js';
@@ -62,6 +62,10 @@ export class SendOrder {
   readonly #doubts = new WeakMap<LogEntry, number>();
   /** For a space, the others for which it has waited in vain. Later updates do not wait again. */
   readonly #givenUp = new Map<SpaceId, Set<SpaceId>>();
+  /** Spaces with updates whose predecessors only the server can find. */
+  readonly #asking = new Set<SpaceId>();
+  /** Updates that the server has refused, because it lacks a predecessor. */
+  readonly #refused = new WeakSet<LogEntry>();
   /** Updates that go first, because their predecessors wait for them. */
   readonly #outOfCircle = new WeakSet<LogEntry>();
   /** See `hold`. */
@@ -144,10 +148,15 @@ export class SendOrder {
       if (standing === 'stands') return 'dropped';
       if (standing === 'refused') return without(one, standing);
     }
-    if (this.#hasGivenUp(placed, space)) return without(one, 'unknown');
-    // Only the server knows what is settled in a space that is closed here.
-    const isUnknown = state === undefined || this.#isSettled(one);
-    return isUnknown && link.keepsOrder ? one : this.#waits(placed, space);
+    // Only the server knows what is settled in a space that is closed here. It is asked until it
+    // has refused the update for some time.
+    const isAsked = link.keepsOrder && (state === undefined || this.#isSettled(one));
+    const isInDoubt = !isAsked || this.#refused.has(placed.entry) ||
+      this.#givenUp.get(placed.home)?.has(space) === true;
+    if (isInDoubt && this.#hasGivenUp(placed, space)) return without(one, 'unknown');
+    if (!isAsked) return this.#waits(placed, space);
+    this.#asking.add(placed.home);
+    return one;
   }
 
   /** True if the update may go before a predecessor that is here and was not sent. */
@@ -178,8 +187,21 @@ export class SendOrder {
   /** Call it at the end of each turn, before the changes are saved. */
   endTurn(): void {
     if (this.overtaking.endTurn()) this.deadlineMs = 0;
+    for (const home of this.#asking) {
+      if (!this.#stateOf(home)?.ground.log.size) this.#asking.delete(home);
+      else if (this.#refusalOf(home)?.code === 'update-waits') this.#noteRefused(home);
+    }
     for (const home of this.#givenUp.keys()) {
       if (!this.#stateOf(home)?.ground.log.size) this.#givenUp.delete(home);
+    }
+  }
+
+  /** The server does not say which update it has refused. It is the next one of some replica. */
+  #noteRefused(home: SpaceId): void {
+    const state = this.#stateOf(home);
+    for (const [replica] of byReplica(state?.summary.vector ?? {})) {
+      const next = state?.held({ replica, seq: state.settledSeq(replica) + 1 });
+      if (next !== undefined) this.#refused.add(next);
     }
   }
 
@@ -267,7 +289,8 @@ export class SendOrder {
     if (home === later.home) return entry.rank >= later.entry.rank;
     const chain = this.#chainOf(home);
     const way = chain.slice(0, chain.findIndex(({ by }) => by === later.home) + 1);
-    return (way[0]?.entry.rank ?? Infinity) <= entry.rank && way.every(({ unsent }) => unsent);
+    return (way[0]?.entry.rank ?? Infinity) <= entry.rank && way.every(({ unsent }, i) =>
+      (way[i + 1] ?? later).entry.rank <= (unsent?.rank ?? -1));
   }
 
   /** Why the updates of the space wait, if a server refuses a space for which they wait. */
