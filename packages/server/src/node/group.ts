@@ -150,7 +150,8 @@ export class Group {
     this.past = new PastReads({
       outputs, barriers: this.barriers, pipeline: this.#pipeline,
       hasPassed: (atUs) => config.hasPassed?.(atUs) ?? atUs < node.turn.now * 1_000,
-      presentUs: () => (config.awaitsTime?.() === true
+      // Without the clocks, a timestamp only continues from the last one, and may never pass.
+      presentUs: () => (config.hasPassed?.(0) === false
         ? undefined : config.timestamp?.(0) ?? Math.trunc(node.turn.now) * 1_000 + 999),
       isDateAhead: () => config.isDateAhead?.() === true,
     });
