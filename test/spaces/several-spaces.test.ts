@@ -214,7 +214,8 @@ describe('an update over several spaces', () => {
   it('is rejected if its author still had the rows of a deleted space, whatever the time is', () => {
     const { server, devices } = world({ ann: ['ann', 'bob'] });
     const [ann] = devices;
-    const give = (at) => ann.open('home/ann').mutate('give', { to: 'home/bob', amount: 1 }, at);
+    if (ann === undefined) throw new Error('made above');
+    const give = (at: number) => ann.open('home/ann').mutate('give', { to: 'home/bob', amount: 1 }, at);
     give(1);
     pass(server, devices, 1);
     ann.offline();
@@ -240,6 +241,7 @@ describe('an update over several spaces', () => {
 /** Bob has 50. Ann may write to his space and not read it. `isOpen`: she opens it all the same. */
 function withWriteOnly(isOpen: boolean) {
   const { server, devices: [bob] } = world({ bob: ['bob'] });
+  if (bob === undefined) throw new Error('made above');
   bob.open('home/bob').mutate('setMoney', { 'home/bob': 50 }, 1);
   const ann = new Device(server, 'ann', 2);
   server.tokens.set('ann', { user: 'ann', spaces: { 'home/ann': 'rw', 'home/bob': 'w' } });

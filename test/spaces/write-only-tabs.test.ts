@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { memory, server } from '@oxbow/sdk/node';
+import { memory, server, type Storage } from '@oxbow/sdk/node';
 import { createServer } from '@oxbow/server';
 import { systemClock } from '../../packages/sdk/src/drivers/system-clock.js';
 import { systemEntropy } from '../../packages/sdk/src/drivers/system-entropy.js';
@@ -11,6 +11,7 @@ import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.j
 import { promised } from '../../packages/sdk/src/host/promised.js';
 import { TabHost } from '../../packages/sdk/src/host/tabs/tab-host.js';
 import { joinSpaces } from '../../packages/sdk/src/replica/joint-spaces.js';
+import type { SpaceReplica } from '../../packages/sdk/src/replica/space/space.js';
 import { testApp as app } from '../../packages/server/src/node/testing/test-app.js';
 
 it('no tab keeps its guess in a space with the right `w` when the update is committed', async () => {
@@ -18,17 +19,19 @@ it('no tab keeps its guess in a space with the right `w` when the update is comm
   const authorize = async () => ({ user: 'ann', spaces: { 'home/ann': 'rw', 'home/bob': 'w' } } as const);
   const node = createServer({ app, data, port: 0, auth: { authorize }, logger: { log: () => undefined } });
   const { url } = await node.listen();
-  const [browser, storage] = [new MemoryTabs(), memory()];
+  const browser = new MemoryTabs();
+  // reason: a storage in memory can be shared.
+  const storage = memory() as Required<Storage>;
   const start = async () => {
     const host = new TabHost({
       app, storage, joinSpaces, clock: systemClock, entropy: systemEntropy, dev: true,
       transports: [server(url, { token: 'ann' })], onReport: () => undefined,
     }, browser.tab((task) => void setTimeout(task)), storage);
     await promised((done) => host.start(done));
-    const open = (name: string) => promised((done) => host.open(name, done));
+    const open = (name: string) => promised<SpaceReplica<typeof app>>((done) => host.open(name, done));
     return { host, home: await open('home/ann'), other: await open('home/bob') };
   };
-  const tabs = [await start(), await start()];
+  const tabs = [await start(), await start()] as const;
   try {
     const [, { home, other }] = tabs;
     const gift = home.mutate('give', { to: 'home/bob', amount: 2 }, Date.now());

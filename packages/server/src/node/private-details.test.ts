@@ -29,8 +29,8 @@ describe('the detail of a rejection', () => {
     const [ann, bob] = [server.client('r1', 'ann').open('team'), server.client('r2', 'bob').open('team')];
     borrow(ann);
     const restarted = server.restarted();
-    const [annLater, bobLater] = ['ann', 'bob'].map((user) => restarted.client(`r-${user}`, user).open('team'));
-    expect([ann, annLater, bob, bobLater].map(outcomesAt)).toEqual([[TOLD], [TOLD], [UNTOLD], [UNTOLD]]);
+    const later = ['ann', 'bob'].map((user) => restarted.client(`r-${user}`, user).open('team'));
+    expect([ann, bob, ...later].map(outcomesAt)).toEqual([[TOLD], [UNTOLD], [TOLD], [UNTOLD]]);
   });
 
   it('is kept for an author who is offline, in a row that others get without it', () => {
@@ -46,7 +46,7 @@ describe('the detail of a rejection', () => {
     expect([rowsAt(ann), rowsAt(bob)]).toEqual([[TOLD.detail], [undefined]]);
     const [annLater, bobLater] = ['ann', 'bob'].map((user) => {
       const client = server.client(`r-${user}`, user).open('team');
-      const [{ csn }] = client.all('transfer');
+      const csn = client.all('transfer')[0]?.csn ?? 0;
       client.say({ kind: 'have', space: spaceOf('team'), csn, hashes: [] });
       server.settle();
       return framesTo(client);
@@ -64,9 +64,9 @@ describe('the detail of a rejection', () => {
     const signedFor = ({ link }: TestClient) =>
       server.certified.get(link)?.flatMap((message) => ('entries' in message ? message.entries : []));
     expect([ann, bob].map(outcomesAt)).toEqual([[TOLD], [UNTOLD]]);
-    const [signed] = signedFor(bob);
+    const [signed] = signedFor(bob) ?? [];
     expect(signedFor(ann)).toEqual([signed, signed]);
-    expect(signed.text).not.toContain(SECRET);
+    expect(signed?.text).not.toContain(SECRET);
   });
 
   it('is signed if any reader could find it, so that it reaches its author through peers', () => {
