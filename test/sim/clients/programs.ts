@@ -115,7 +115,7 @@ export class Programs implements Part {
     const [reader] = this.#programs;
     if (reader === undefined || this.#setting.orders.size === 0) return;
     this.#lastRead = { reader, answers: reader.reads };
-    reader.read();
+    reader.withSpaces(this.#setting.swarm.spaces, () => reader.read());
   }
 
   check(): void {
