@@ -111,10 +111,6 @@ export class Nearby {
     return this.#areAlone || name === this.#newcomer;
   }
 
-  isLiar(name: string): boolean {
-    return this.#liars.has(name);
-  }
-
   /** The liars stop. Otherwise they could keep the others busy for ever. */
   heal(): void {
     this.#liars.clear();

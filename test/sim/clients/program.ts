@@ -300,10 +300,7 @@ export class SimProgram implements Viewer {
   #wrote({ name, session, replica }: OpenSpace, receipt: Receipt): void {
     this.#parts.nearby?.wrote(this.process, name, receipt, replica);
     session.wrote(receipt);
-    // A liar signs other updates under the same numbers, so its own have no sure order.
-    if (this.#host !== undefined && this.#parts.nearby?.isLiar(this.name) !== true) {
-      this.#parts.setting.authors.wrote(this.name, name, receipt, this.#host.machine);
-    }
+    if (this.#host !== undefined) this.#parts.setting.authors.wrote(this.name, name, receipt, this.#host.machine);
     this.#parts.setting.orders.get(name)?.wrote(this.name, receipt);
     this.#follow(name, receipt);
     this.#made.push({ space: name, id: receipt.id });
