@@ -34,7 +34,7 @@ function gated(transport: Transport, before: (frame: string) => unknown, change 
   };
 }
 
-async function started(options: Partial<ServerOptions<typeof app>> = {}) {
+async function started(options: Partial<ServerOptions> = {}) {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-backends-'));
   const logger = { log: () => undefined };
   const node = createServer({ app, data, port: 0, auth: { devAuth: true }, logger, ...options });

@@ -7,7 +7,7 @@ import { items, put, world, type App } from './testing/world.js';
 import type { SpaceId } from '../protocol/index.js';
 import type { SpaceReplica } from '../replica/space/space.js';
 import { Closing } from './closing.js';
-import { Session } from './api/guarantees.js';
+import { seenIn, Session } from './api/guarantees.js';
 
 const total = (space: SpaceReplica<App>, id = 'n') =>
   space.query((tx) => tx.counter.get(id)?.value ?? 0, { view: 'committed' });
@@ -61,8 +61,8 @@ describe('a replica whose store was copied', () => {
     expect(cloned.receipt(id)?.stage).toBe('committed');
     const session = new Session({
       // reason: test data may use any text as an id.
-      openSpaces: () => [['room' as SpaceId, cloned]],
-      clock, closing: new Closing(), open: () => Promise.resolve(cloned),
+      seen: () => [['room' as SpaceId, seenIn(cloned)]],
+      clock, closing: new Closing(), open: () => Promise.resolve({ replica: cloned, close: () => undefined }),
     });
     expect(session.token()).toContain(`"${id.replica}":`);
   });

@@ -45,7 +45,7 @@ test.each(['--server', '--url'])('all commands that ask a running node take its 
 });
 
 test('`oxbow serve --help` begins with the flags that every server needs, and ends with those for clusters', async () => {
-  const flags = (await runCommand(['serve', '--help'])).out.match(/(?<=^ {2})--[a-z-]+/gm) ?? [];
+  const flags: string[] = (await runCommand(['serve', '--help'])).out.match(/(?<=^ {2})--[a-z-]+/gm) ?? [];
   expect(flags.slice(0, 5)).toEqual(['--app', '--data', '--port', '--host', '--dev-auth']);
   expect(flags.indexOf('--cluster')).toBeGreaterThan(flags.indexOf('--processes'));
 });

@@ -16,7 +16,7 @@ import { transactionLimits } from '../transactions/limits.js';
 import type {
   Committed, Delivered, PartCommitted, Prepared, TransactionWord,
 } from '../transactions/log-words.js';
-import type { ToHome, ToParticipant } from '../transactions/message.js';
+import type { CommitMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import type { Call, Ran } from '../transactions/surroundings.js';
 import { Transactions } from '../transactions/transactions.js';
@@ -268,7 +268,7 @@ export class GroupTransactions {
   // Messages of other groups.
 
   /** Opens the space that the message needs, if there is one. */
-  receive(message: ToParticipant | ToHome): void {
+  receive(message: CommitMessage): void {
     const { spaces, node: { config, turn } } = this.#parts;
     const transactions = this.#leader?.transactions;
     if (transactions === undefined) return;

@@ -221,6 +221,6 @@ it('the first commit of a space records the version of the app once, even if ano
   expect(written).toHaveLength(2);
   // reason: any text can be an id in a test.
   const of = { space: 'home' as SpaceId, csn: 1, id: { replica: ANN.replica, seq: 1 } };
-  expect(actor.commitPart(written, of, 1).entry.effects).toEqual(written);
+  expect(actor.commitPart(written, of, { now: 1 }).entry.effects).toEqual(written);
   expect(actor.partEffects([], {}, 1)).toEqual([]);
 });

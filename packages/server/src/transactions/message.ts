@@ -120,7 +120,9 @@ export type OrderMessage = { readonly space: SpaceId; readonly id: UpdateId } & 
   | { readonly kind: 'settled'; readonly standing: Standing }
 );
 
-export type TransactionMessage = ToParticipant | ToHome | OrderMessage;
+/** A step of the two-phase commit. */
+export type CommitMessage = ToParticipant | ToHome;
+export type TransactionMessage = CommitMessage | OrderMessage;
 
 export const isOfOrder = (message: TransactionMessage): message is OrderMessage =>
   message.kind === 'awaits' || message.kind === 'settled';

@@ -3,7 +3,7 @@ import type { Execution, Reader } from '@oxbow/sdk/model';
 import type { Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import type { TransactionLimits } from './limits.js';
 import type { Committed, Prepared, TransactionWord } from './log-words.js';
-import type { Rejection, TransactionMessage, Visit } from './message.js';
+import type { CommitMessage, Rejection, Visit } from './message.js';
 
 export interface Surroundings {
   readonly limits: TransactionLimits;
@@ -12,7 +12,7 @@ export interface Surroundings {
   /** Returns a random number, at least 0 and below 1. */
   readonly random: () => number;
   /** Sends a message to the leader of the group that has the space `to`. It may get lost. */
-  readonly send: (to: SpaceId, message: TransactionMessage) => void;
+  readonly send: (to: SpaceId, message: CommitMessage) => void;
   /**
    * Returns a new timestamp for the log of this group. It is at least `least`. It is above all
    * timestamps that this function has returned, and above those of all commits and words that the

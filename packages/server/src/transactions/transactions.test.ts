@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import { transactionLimits } from './limits.js';
 import type { TransactionWord } from './log-words.js';
-import type { TransactionMessage } from './message.js';
+import type { CommitMessage } from './message.js';
 import { RandomGroups } from './testing/random-groups.js';
 import type { Counts } from './testing/random-groups.js';
 import { TestWorld } from './testing/test-world.js';
@@ -66,7 +66,7 @@ describe('updates over spaces of several groups', () => {
  */
 function preparing(isToPropose = (): boolean => false) {
   const [home, other] = ['home', 'other'] as SpaceId[] as [SpaceId, SpaceId];
-  const said: TransactionMessage[] = [];
+  const said: CommitMessage[] = [];
   const words: TransactionWord[] = [];
   const unused = (): never => {
     throw new Error('not needed here');

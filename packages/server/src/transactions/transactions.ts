@@ -47,7 +47,7 @@ import type { SpaceId } from '@oxbow/sdk/protocol';
 import { HeldSpaces } from './held-spaces.js';
 import { Home } from './home.js';
 import { spaceOfWord, type LogEntry } from './log-words.js';
-import { keyOf, type ToHome, type ToParticipant } from './message.js';
+import { keyOf, type CommitMessage } from './message.js';
 import { Participant, type StuckSpace } from './participant.js';
 import type { Call, Surroundings } from './surroundings.js';
 import type { Unsettled } from './unsettled.js';
@@ -74,7 +74,7 @@ export class Transactions {
     this.#home.begin(call, now);
   }
 
-  receive(message: ToParticipant | ToHome, now: number): void {
+  receive(message: CommitMessage, now: number): void {
     switch (message.kind) {
       case 'read': return this.#participant.read(message, now);
       case 'rows': return this.#home.rows(message, now);

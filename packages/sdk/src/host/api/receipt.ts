@@ -66,8 +66,8 @@ export class Receipt {
 
   /**
    * When the server committed the update, in ms since 1970 with a fraction. `replica.read` with
-   * this value as `at` shows the rows right after the commit. Undefined before the commit, and if the
-   * replica was offline for so long that it got all rows instead of the commit.
+   * this value as `at` shows the rows right after the commit. Undefined before the commit, and if
+   * the replica was offline for so long that it got all rows instead of the commit.
    */
   get timestamp(): number | undefined {
     const { timestampUs } = this.#held;

@@ -43,7 +43,7 @@ beforeEach(async () => {
 });
 afterEach(() => replica.close());
 
-const inMemory = () => (replica[INSPECTION] as Inspection).host.machine.spaceIds;
+const inMemory = () => [...(replica[INSPECTION] as Inspection).host.machine.spaces.keys()];
 const dropped = () => vi.waitFor(() => expect(inMemory()).toEqual([]), WAIT);
 
 describe('space.close()', () => {

@@ -82,8 +82,8 @@ describe('the time of the cluster', () => {
     expect(messages[1]).toMatch(/104\.2 days ahead of UTC.*--reset-time/);
   });
 
-  it('of a single server is reported with its cure if it is ahead of the clock', () => {
-    const findings = diagnose({ ...status(0), time: undefined, loneAheadMs: 3 * 3_600_000 }, DISK);
+  test('of a single server is reported with its cure if it is ahead of the clock', () => {
+    const findings = diagnose({ ...seen({}), time: undefined, loneAheadMs: 3 * 3_600_000 }, DISK);
     expect(findings.find(({ code }) => code === 'date-wrong')?.message).toMatch(/3\.0 hours ahead.*--reset-time/);
   });
 

@@ -9,7 +9,7 @@ import type { CommitEntry, EntryBatch, ReplicaId, SpaceId, Update } from '@oxbow
 import { OtherSpaces } from '@oxbow/sdk/several-spaces';
 import type { TransactionLimits } from '../limits.js';
 import type { Committed, LogEntry, Prepared } from '../log-words.js';
-import type { TransactionMessage } from '../message.js';
+import type { CommitMessage } from '../message.js';
 import type { Part, Ran } from '../surroundings.js';
 import { Transactions } from '../transactions.js';
 import type { Unsettled } from '../unsettled.js';
@@ -25,7 +25,7 @@ export interface Order {
 export interface LeaderParts {
   readonly limits: TransactionLimits;
   readonly random: () => number;
-  readonly send: (to: SpaceId, message: TransactionMessage) => void;
+  readonly send: (to: SpaceId, message: CommitMessage) => void;
   /** Returns the latest time that it may be now, in microseconds. */
   readonly latest: () => number;
   /** Writes an entry to the log of the group. Does nothing if there is another leader. */

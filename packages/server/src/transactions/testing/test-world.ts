@@ -6,7 +6,7 @@ import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import { seeded } from '../../paxos/testing/random-cluster.js';
 import type { TransactionLimits } from '../limits.js';
 import { decodeTransactionMessage, encodeTransactionMessage, isOfOrder } from '../message.js';
-import type { TransactionMessage } from '../message.js';
+import type { CommitMessage } from '../message.js';
 import type { Submitted } from './history.js';
 import type { Work } from './seen-app.js';
 import { TestGroup } from './test-group.js';
@@ -102,7 +102,7 @@ export class TestWorld {
     }
   }
 
-  #send(to: SpaceId, message: TransactionMessage): void {
+  #send(to: SpaceId, message: CommitMessage): void {
     const { space, transaction: { home } } = message;
     this.sent.push(`${to === home ? space : home} > ${to} ${message.kind}`);
     const { loss, doubled, late } = this.network;
