@@ -119,7 +119,7 @@ export class Predecessors {
   }
 
   /**
-   * Stores and files of version 0.1 have no such records. There the Lamport counters show the order
+   * Stores and files of version 0.2 have no such records. There the Lamport counters show the order
    * in all spaces that were open when an update was made.
    */
   #derive(waiting: readonly Placed[]): void {
