@@ -174,7 +174,9 @@ class History {
     this.#csns.set(id, entry.csn);
     const told = this.#told.get(entry.csn);
     if (told === undefined) return;
-    expect([entry.id, entry.outcome, entry.effects]).toEqual([told.id, told.outcome, told.effects]);
+    // Only the author gets the detail of a rejection.
+    const outcome = { ...told.outcome, detail: undefined };
+    expect([entry.id, entry.outcome, entry.effects]).toEqual([told.id, outcome, told.effects]);
   }
 }
 

@@ -73,7 +73,9 @@ class Run {
         const told = this.told.get(space) ?? new Map<number, string>();
         this.told.set(space, told);
         for (const entry of client.entries(space)) {
-          const text = encodeEntry(bareEntry(entry));
+          // Only the author gets the detail of a rejection.
+          const outcome = { ...entry.outcome, detail: undefined };
+          const text = encodeEntry(bareEntry({ ...entry, outcome }));
           if (told.has(entry.csn)) expect(text).toBe(told.get(entry.csn));
           told.set(entry.csn, text);
         }

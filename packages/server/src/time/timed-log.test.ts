@@ -118,10 +118,11 @@ describe('a log with timestamps', () => {
     expect(told).toEqual([]);
     at(T + 52 * MS);
     expect(told).toEqual(['leading']);
-    expect(log.timestamp(0)).toBe(T + 53 * MS);
+    // A whole millisecond is a date, so no commit gets it.
+    expect(log.timestamp(0)).toBe(T + 53 * MS + 1);
     log.propose(payload, 7);
     events.onChosen(10, proposed[0]?.payload, 7);
-    expect(log.timestampUs).toBe(T + 53 * MS + 1);
+    expect(log.timestampUs).toBe(T + 53 * MS + 2);
   });
 
   it('keeps entries while a node that slept does not know the time, and then proposes them in order', () => {
@@ -139,9 +140,9 @@ describe('a log with timestamps', () => {
 
   it('gives a transaction a timestamp above all others while the clocks are not known', () => {
     events.onLeadership({ kind: 'leading', term: '1' });
-    expect(log.timestamp(0)).toBe(T + MS);
+    expect(log.timestamp(0)).toBe(T + MS + 1);
     isKnown = false;
-    expect([log.timestamp(0), log.timestamp(T + 9 * MS)]).toEqual([T + MS + 1, T + 9 * MS]);
+    expect([log.timestamp(0), log.timestamp(T + 9 * MS + 5)]).toEqual([T + MS + 2, T + 9 * MS + 5]);
   });
 
   it('says which moments have passed for all later commits, but not while the clocks are unknown', () => {
