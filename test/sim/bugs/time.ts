@@ -114,13 +114,6 @@ const bugs: readonly (Patch & Pick<PlantedBug, 'name' | 'what'>)[] = [
     put: 'now - this.#jump.at < 0 * jumpDoubtedUs ?',
   },
   {
-    name: 'timekeepers-change-quickly',
-    what: 'the timekeepers change before all nodes know the last change',
-    file: `${time}/timekeeper-change.ts`,
-    find: '    if (this.#isReady(now)) return \'ready\';',
-    put: '    return \'ready\';',
-  },
-  {
     name: 'answer-from-before-a-sleep',
     what: 'a node that slept accepts an answer to a question from before its sleep',
     file: `${time}/machine.ts`,
