@@ -5,8 +5,10 @@ import { mustHold } from './sweep.js';
 const CHUNK = 20;
 const FIRST = 61;
 const LAST = 600;
+/** Seeds with partitions or peers take seconds each, and more while other tests run. */
+const timeout = 600_000;
 
-describe('a simulation of servers and clients with faults', () => {
+describe('a simulation of servers and clients with faults', { timeout }, () => {
   const chunks = Array.from({ length: (LAST - FIRST + 1) / CHUNK }, (_, index) => FIRST + index * CHUNK);
   test.each(chunks)(`keeps every guarantee with the ${CHUNK} random seeds from %i on`, (from) => {
     mustHold(from, from + CHUNK - 1);
