@@ -6,8 +6,9 @@ import { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Finding } from '../host/cluster/cluster-doctor.js';
 import {
-  spanText, votersThere, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
+  votersThere, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
 } from '../host/cluster/cluster-status.js';
+import { spanText } from '../host/cluster/wrong-date.js';
 import { groupsText, type PartitionsStatus } from '../partitions/partitions-status.js';
 import type { MovesStatus } from '../placement/moves.js';
 import { adminToken } from './admin-token.js';

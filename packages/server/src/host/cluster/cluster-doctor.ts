@@ -9,7 +9,7 @@ import type { DiskUse } from '../../drivers/process/disk-use.js';
 import { FILLING } from '../../node/space-directory.js';
 import { groupsText, type PartitionsStatus } from '../../partitions/partitions-status.js';
 import { paxosLimits } from '../../paxos/data/limits.js';
-import { clusterDateWrong, loneDateWrong } from '../wrong-date.js';
+import { clusterDateWrong, loneDateWrong } from './wrong-date.js';
 import {
   furthestMember, isLevel, votersThere, type ClusterStatus, type NodeStatus,
 } from './cluster-status.js';

@@ -201,15 +201,6 @@ export function votersThere({ voters, votersUp, votersLevel }: ClusterStatus): s
   return `${votersUp} of ${voters} voters are there${late > 0 ? `, ${late} of them far behind` : ''}`;
 }
 
-const UNITS = [['days', 86_400_000], ['hours', 3_600_000], ['minutes', 60_000], ['s', 1_000]] as const;
-
-/** A duration for operators, such as `0.4 ms` or `3.5 hours`. Its sign is left out. */
-export function spanText(ms: number): string {
-  const span = Math.abs(ms);
-  const [unit, size] = UNITS.find(([, one]) => span >= 2 * one) ?? ['ms', 1];
-  return `${(span / size).toFixed(1)} ${unit}`;
-}
-
 /**
  * Returns true if the server lacks no more log entries than is normal while clients write. A server
  * that has not reported its position does not count. Neither does one without tables: it can vote,

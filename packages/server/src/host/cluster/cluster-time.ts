@@ -15,7 +15,7 @@ import { TimeMachine } from '../../time/machine.js';
 import type { TimekeeperList, TimeMessage } from '../../time/message.js';
 import type { NodeTime } from '../../time/timed-log.js';
 import { TimekeeperChange } from '../../time/timekeeper-change.js';
-import { clusterDateWrong, ownClockWrong, wentBack } from '../wrong-date.js';
+import { clusterDateWrong, ownClockWrong, wentBack } from './wrong-date.js';
 
 export interface ClusterTimeParts {
   readonly clock: HostClock;

@@ -1,5 +1,13 @@
 /** What operators are told, in the log and by `doctor`, when a server's time is not the date. */
-import { spanText } from './cluster/cluster-status.js';
+
+const UNITS = [['days', 86_400_000], ['hours', 3_600_000], ['minutes', 60_000], ['s', 1_000]] as const;
+
+/** A duration for operators, such as `0.4 ms` or `3.5 hours`. Its sign is left out. */
+export function spanText(ms: number): string {
+  const span = Math.abs(ms);
+  const [unit, size] = UNITS.find(([, one]) => span >= 2 * one) ?? ['ms', 1];
+  return `${(span / size).toFixed(1)} ${unit}`;
+}
 
 const distanceText = (aheadMs: number): string =>
   `${spanText(aheadMs)} ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
