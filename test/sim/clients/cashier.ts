@@ -104,6 +104,8 @@ export class Cashier {
       failed: (error) => {
         // This server keeps less, or has lost what it had.
         if (error.code === 'history-missing') return asked.refused();
+        // Wrong clocks can put the time of the servers ahead. Then they refuse dates.
+        if (error.code === 'date-wrong' && swarm.servers.hasClocks) return;
         throw new Violation('the past can be read', error.message);
       },
     });
