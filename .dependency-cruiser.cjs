@@ -1,5 +1,5 @@
 /** The allowed directions of imports. They hold for imports of types, too. */
-const pure = '^packages/(sdk/src/(model|protocol|replica|peers)|server/src/(node|space|log|paxos|cluster|placement|front|time|transactions))/';
+const pure = '^packages/(sdk/src/(model|protocol|replica|peers)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group))/';
 const test = '(\\.test\\.ts|\\.test-d\\.ts|/testing/)';
 
 /**
@@ -25,10 +25,8 @@ module.exports = {
       name: 'replica-ground-knows-no-room', severity: 'error',
       from: { path: '^packages/sdk/src/replica/(outputs|listeners|backoff|stall)\\.ts$' }, to: { path: '^packages/sdk/src/replica/[^/]+/' },
     },
-    ...serverRooms('drivers', ['process', 'settings', 'disk', 'state', 'backup', 'tokens', 'peers', 'client-links', 'node-links', 'http']),
-    ...serverRooms('host', ['cluster', '.']),
+    ...serverRooms('drivers', ['process', 'settings', 'disk', 'tokens', 'peers', 'client-links', 'node-links']),
     ...serverRooms('paxos', ['data', 'codec', 'slots', 'following', 'leading', '.']),
-    ...serverRooms('space', ['transfer', '.']),
     { name: 'no-cycles', severity: 'error', from: { pathNot: test }, to: { circular: true } },
     {
       name: 'protocol-stands-alone', severity: 'error',
@@ -86,8 +84,8 @@ module.exports = {
     },
     {
       name: 'server-machines-never-touch-the-world', severity: 'error',
-      from: { path: '^packages/server/src/(node|space|log|paxos|cluster|placement|front|time|transactions)/', pathNot: test },
-      to: { path: '^packages/server/src/(drivers|host|cli)/' },
+      from: { path: '^packages/server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group)/', pathNot: test },
+      to: { path: '^packages/server/src/(drivers|store|engine|backup|resharding|admin|host|cli)/' },
     },
     {
       name: 'examples-use-package-entries', severity: 'error',

@@ -39,7 +39,7 @@ const house = { rules: { 'cast-with-reason': castWithReason, 'honest-file-name':
 
 const pureFolders = [
   'packages/sdk/src/{model,protocol,replica,peers}/**/*.ts',
-  'packages/server/src/{node,space,log,paxos,cluster,placement,front,time,transactions}/**/*.ts',
+  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group}/**/*.ts',
 ];
 const tests = ['**/*.test.ts', '**/*.test-d.ts', '**/testing/**', 'test/**'];
 /** These scripts are not linted. All others are. */

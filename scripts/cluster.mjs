@@ -82,7 +82,7 @@ async function ready(name) {
 
 async function tellWhere() {
   if (isStopping) return;
-  const { adminTokenOf } = await import('../packages/server/dist/drivers/http/admin-http.js');
+  const { adminTokenOf } = await import('../packages/server/dist/admin/admin-http.js');
   const token = adminTokenOf(readFileSync(secretFile, 'utf8').trim());
   const page = `http://localhost:${flags['page-port']}/`;
   // A browser connects to the first server in its list, and to the others if that one fails.

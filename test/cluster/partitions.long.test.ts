@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { partitionOf } from '../../packages/server/src/placement/space-hash.js';
+import { partitionOf } from '../../packages/server/src/cluster/placement/space-hash.js';
 import { bundledApp } from './bundled-app.js';
 import { kills } from './faults.js';
 import { Nodes } from './nodes.js';

@@ -4,8 +4,8 @@
  */
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { adminTokenOf } from '../../packages/server/src/drivers/http/admin-http.js';
-import { saveBackup } from '../../packages/server/src/drivers/backup/backup-file.js';
+import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
+import { saveBackup } from '../../packages/server/src/backup/backup-file.js';
 import { readClusterSecret } from '../../packages/server/src/drivers/settings/settings-file.js';
 import type { Nodes } from './nodes.js';
 

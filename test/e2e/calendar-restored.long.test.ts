@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { backupData, restoreData } from '../../packages/server/src/drivers/backup/backup-data.js';
+import { backupData, restoreData } from '../../packages/server/src/backup/backup-data.js';
 import { chromiumFor, launchBrowser } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';

@@ -4,7 +4,7 @@
  * doubled.
  */
 import { describe, expect, it } from 'vitest';
-import { adminTokenOf } from '../../packages/server/src/drivers/http/admin-http.js';
+import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
 import { chromiumFor } from './browser.js';
 import { calendarCluster, SECRET } from './calendar-cluster.js';
 import type { Seen } from './calendar-person.js';

@@ -4,8 +4,8 @@
  * one after the other. Nobody sees an error, and no booking is lost or doubled.
  */
 import { describe, expect, it } from 'vitest';
-import { planTable } from '../../packages/server/src/placement/plan.js';
-import { partitionOf } from '../../packages/server/src/placement/space-hash.js';
+import { planTable } from '../../packages/server/src/cluster/placement/plan.js';
+import { partitionOf } from '../../packages/server/src/cluster/placement/space-hash.js';
 import { chromiumFor } from './browser.js';
 import { calendarCluster } from './calendar-cluster.js';
 import type { Person, Seen } from './calendar-person.js';

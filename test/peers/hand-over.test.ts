@@ -1,7 +1,7 @@
 /** A device that has never reached the server hands its updates to one that has. */
 import { describe, expect, it } from 'vitest';
 import { encodePeerMessage } from '../../packages/sdk/src/protocol/index.js';
-import { spaceOf } from '../../packages/server/src/node/testing/test-server.js';
+import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
 import { World, type Member } from './world.js';
 
 /** A new device of `user` with two updates, connected with `to`, that has asked it to vouch. */

@@ -6,7 +6,7 @@ import {
   type SignedUpdates as UpdatesMessage, type Update,
 } from '../../packages/sdk/src/protocol/index.js';
 import { SignedUpdates } from '../../packages/sdk/src/peers/space/signed-updates.js';
-import { spaceOf } from '../../packages/server/src/node/testing/test-server.js';
+import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
 import { World, type Member } from './world.js';
 
 const TEAM = spaceOf('team');

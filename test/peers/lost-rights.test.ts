@@ -1,8 +1,8 @@
 /** What peers do when the operator revokes a certificate or a key, or takes a right away. */
 import { describe, expect, it } from 'vitest';
 import type { Revocation } from '../../packages/sdk/src/protocol/index.js';
-import type { Claims } from '../../packages/server/src/node/outputs.js';
-import { keyNamed } from '../../packages/server/src/node/testing/test-certifier.js';
+import type { Claims } from '../../packages/server/src/clients/outputs.js';
+import { keyNamed } from '../../packages/server/src/group/testing/test-certifier.js';
 import { World, type Member } from './world.js';
 
 /** The member reaches the server with these rights, and loses the server again. */

@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { byReplica } from '../../packages/sdk/src/protocol/index.js';
-import { spaceOf } from '../../packages/server/src/node/testing/test-server.js';
+import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
 import { World, type Member } from './world.js';
 
 const SEEDS = 10;

@@ -11,10 +11,10 @@ import { PeerMachine } from '../../packages/sdk/src/peers/peer-machine.js';
 import type { PeerOutputs } from '../../packages/sdk/src/peers/outputs.js';
 import type { LinkId } from '../../packages/sdk/src/replica/outputs.js';
 import { isSigned, replicaOfKey, SigningKey } from '../../packages/server/src/drivers/peers/ed25519.js';
-import type { Certifier } from '../../packages/server/src/node/certifier.js';
-import type { Claims } from '../../packages/server/src/node/outputs.js';
-import { testCertifier } from '../../packages/server/src/node/testing/test-certifier.js';
-import { spaceOf, TestServer } from '../../packages/server/src/node/testing/test-server.js';
+import type { Certifier } from '../../packages/server/src/clients/certifier.js';
+import type { Claims } from '../../packages/server/src/clients/outputs.js';
+import { testCertifier } from '../../packages/server/src/group/testing/test-certifier.js';
+import { spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
 import { Device, STEPS } from '../spaces/world.js';
 
 /** The keys of one profile: a new one for each replica id. */

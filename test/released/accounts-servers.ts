@@ -1,8 +1,8 @@
 /** What tests and `npm run fixtures` need for servers with accounts-app.ts. All keep the past. */
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { openLmdbStore } from '../../packages/server/src/drivers/state/lmdb-store.js';
-import { GroupStates, partitionsIn } from '../../packages/server/src/drivers/state/group-states.js';
+import { openLmdbStore } from '../../packages/server/src/store/lmdb/lmdb-store.js';
+import { GroupStates, partitionsIn } from '../../packages/server/src/store/lmdb/group-states.js';
 import type { ServerOptions } from '../../packages/server/src/index.js';
 import type { TransactionWord } from '../../packages/server/src/transactions/log-words.js';
 import { accounts } from './accounts-app.js';

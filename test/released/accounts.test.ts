@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { restoreData } from '../../packages/server/src/drivers/backup/backup-data.js';
+import { restoreData } from '../../packages/server/src/backup/backup-data.js';
 import { Nodes } from '../cluster/nodes.js';
 import { credit } from './accounts-app.js';
 import { buildsWithAccounts, Scene, settled, WAIT } from './accounts-scene.js';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type * as sdk from '@oxbow/sdk/node';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { restoreData } from '../../packages/server/src/drivers/backup/backup-data.js';
+import { restoreData } from '../../packages/server/src/backup/backup-data.js';
 import type { app } from './app.js';
 import { Author } from './author.js';
 import { rowsOf } from './contents.js';

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import * as sdk from '@oxbow/sdk/node';
 import { peers } from '@oxbow/sdk/peers';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { restoreData } from '../../packages/server/src/drivers/backup/backup-data.js';
+import { restoreData } from '../../packages/server/src/backup/backup-data.js';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { app } from './app.js';
 import { Author } from './author.js';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { file, memory, openReplica, server } from '@oxbow/sdk/node';
-import { backupData } from '../../packages/server/src/drivers/backup/backup-data.js';
+import { backupData } from '../../packages/server/src/backup/backup-data.js';
 import * as version from '../../packages/server/src/host/version.js';
 import { bundleForPage, findChromium, launchBrowser, servePage } from '../e2e/browser.js';
 import { app } from './app.js';

@@ -1,8 +1,8 @@
 /** Draws what happens in a run whose programs also sync with each other (clients/nearby.ts). */
 import type { SignatureCheck } from '@oxbow/sdk/protocol';
 import { isSigned } from '../../packages/server/src/drivers/peers/ed25519.js';
-import type { Certifier } from '../../packages/server/src/node/certifier.js';
-import { testCertifier } from '../../packages/server/src/node/testing/test-certifier.js';
+import type { Certifier } from '../../packages/server/src/clients/certifier.js';
+import { testCertifier } from '../../packages/server/src/group/testing/test-certifier.js';
 import { LIES, type Lie } from './clients/liar.js';
 import type { Random } from './world/random.js';
 import type { World } from './world/world.js';

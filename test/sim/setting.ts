@@ -8,7 +8,7 @@ import type { Moments } from './checks/moments.js';
 import type { OrderHistory } from './checks/order-history.js';
 import type { Parts } from './checks/parts.js';
 import type { TimestampChecks } from './checks/timestamps.js';
-import type { Certifier } from '../../packages/server/src/node/certifier.js';
+import type { Certifier } from '../../packages/server/src/clients/certifier.js';
 import type { Rights } from './servers/rights.js';
 import type { Swarm } from './swarm.js';
 import type { Network } from './world/network.js';

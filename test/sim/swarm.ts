@@ -9,7 +9,7 @@
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/data/limits.js';
-import { foundPartitions, PartitionMap } from '../../packages/server/src/placement/partition-map.js';
+import { foundPartitions, PartitionMap } from '../../packages/server/src/cluster/placement/partition-map.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMesh, type Mesh } from './mesh.js';
 import { drawSharing, SHARED_MONEY, type Sharing, type SharingScene } from './sharing.js';

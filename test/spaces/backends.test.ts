@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
 import { createServer, type ServerOptions } from '@oxbow/server';
 import type { Transport } from '../../packages/sdk/src/drivers/transport/transport.js';
-import { balanceOf, testApp as app } from '../../packages/server/src/node/testing/test-app.js';
+import { balanceOf, testApp as app } from '../../packages/server/src/group/testing/test-app.js';
 
 type Client = Replica<typeof app>;
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Update } from '../../packages/sdk/src/protocol/index.js';
 import type { Receipt } from '../../packages/sdk/src/replica/log/receipt.js';
 import type { OpenSpace } from '../../packages/sdk/src/replica/space/open-space.js';
-import { spaceOf, TestServer } from '../../packages/server/src/node/testing/test-server.js';
+import { spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
 import { World } from '../peers/world.js';
 import { Device, pass, settle } from './world.js';
 

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vit
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer, type OxbowServer } from '@oxbow/server';
-import { balanceOf, testApp as app } from '../../packages/server/src/node/testing/test-app.js';
+import { balanceOf, testApp as app } from '../../packages/server/src/group/testing/test-app.js';
 
 const HOMES = ['home/ann', 'home/bob'];
 const DAY_MS = 24 * 3_600_000;

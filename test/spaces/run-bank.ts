@@ -4,7 +4,7 @@
  * at any time, on every device.
  */
 import { Random } from '../sim/world/random.js';
-import { TestServer } from '../../packages/server/src/node/testing/test-server.js';
+import { TestServer } from '../../packages/server/src/group/testing/test-server.js';
 import { checkTogether } from '../sim/checks/together.js';
 import { Device, pass, STEPS } from './world.js';
 

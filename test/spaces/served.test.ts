@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { memory, openReplica, reject, server } from '@oxbow/sdk/node';
 import { createServer, type OxbowServer } from '@oxbow/server';
-import { balanceOf, testApp as app } from '../../packages/server/src/node/testing/test-app.js';
+import { balanceOf, testApp as app } from '../../packages/server/src/group/testing/test-app.js';
 
 const HOMES = ['home/ann', 'home/bob', 'home/cal'];
 

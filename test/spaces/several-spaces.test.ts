@@ -1,6 +1,6 @@
 /** Updates that write to several spaces, between replicas and a server in one process. */
 import { describe, expect, it } from 'vitest';
-import { spaceOf, TestServer } from '../../packages/server/src/node/testing/test-server.js';
+import { spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
 import { runBank } from './run-bank.js';
 import { Device, pass, settle } from './world.js';
 

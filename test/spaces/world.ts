@@ -7,9 +7,9 @@ import { joinSpaces } from '../../packages/sdk/src/replica/joint-spaces.js';
 import { ReplicaMachine } from '../../packages/sdk/src/replica/machine.js';
 import type { ReplicaOutputs } from '../../packages/sdk/src/replica/outputs.js';
 import { encodeMessage, type Message, type OxbowError } from '../../packages/sdk/src/protocol/index.js';
-import { balanceOf, testApp } from '../../packages/server/src/node/testing/test-app.js';
+import { balanceOf, testApp } from '../../packages/server/src/group/testing/test-app.js';
 import { spaceOfKey } from '../../packages/sdk/src/replica/disk/store-keys.js';
-import { spaceOf, type TestServer } from '../../packages/server/src/node/testing/test-server.js';
+import { spaceOf, type TestServer } from '../../packages/server/src/group/testing/test-server.js';
 
 const EMPTY = { meta: [], updates: [], entries: [], pages: [] };
 type View = 'tentative' | 'committed';

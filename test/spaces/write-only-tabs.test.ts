@@ -12,7 +12,7 @@ import { promised } from '../../packages/sdk/src/host/promised.js';
 import { TabHost } from '../../packages/sdk/src/host/tabs/tab-host.js';
 import { joinSpaces } from '../../packages/sdk/src/replica/joint-spaces.js';
 import type { SpaceReplica } from '../../packages/sdk/src/replica/space/space.js';
-import { testApp as app } from '../../packages/server/src/node/testing/test-app.js';
+import { testApp as app } from '../../packages/server/src/group/testing/test-app.js';
 
 it('no tab keeps its guess in a space with the right `w` when the update is committed', async () => {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-write-only-'));

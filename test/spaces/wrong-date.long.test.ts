@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
 import { createServer, type OxbowServer } from '@oxbow/server';
-import { balanceOf, testApp as app } from '../../packages/server/src/node/testing/test-app.js';
+import { balanceOf, testApp as app } from '../../packages/server/src/group/testing/test-app.js';
 import { freePorts } from '../bench/free-ports.js';
 
 const DAY_MS = 24 * 3_600_000;

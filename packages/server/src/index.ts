@@ -8,6 +8,6 @@ export type { AuthOptions, KeyOptions, TokenRules } from './drivers/tokens/auth.
 export type { Authorize, Authorized } from './drivers/tokens/authorize.js';
 export { createLogger, silentLogger } from './drivers/process/log.js';
 export type { Logger, LoggerOptions } from './drivers/process/log.js';
-export type { Claims } from './node/outputs.js';
-export type { NodeLimits } from './node/limits.js';
+export type { Claims } from './clients/outputs.js';
+export type { NodeLimits } from './clients/limits.js';
 export { OxbowError } from '@oxbow/sdk/protocol';

@@ -4,7 +4,7 @@ import type { Scene } from '../swarm.js';
 import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
 
 const order = 'packages/sdk/src/replica/order';
-const atServer = 'packages/server/src/node/predecessors.ts';
+const atServer = 'packages/server/src/group/predecessors.ts';
 
 const PLAIN: Sharing = {
   posts: 0.7, unopened: 0.3, closeEveryMs: 0, writeOnly: 0, revokeEveryMs: 0, eraseEveryMs: 0, fileEveryMs: 0,

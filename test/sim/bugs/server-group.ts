@@ -41,7 +41,7 @@ const bugs: readonly ListedBug[] = [
     name: 'lost-log-taken-for-a-new-one',
     what: 'a server that lost its log goes on under its old id',
     faults: LOST_DISKS,
-    file: `${server}/host/cluster/cluster-host.ts`,
+    file: `${server}/engine/embedded/cluster-host.ts`,
     find: 'return this.#isNoted({ kind: \'forgetful\', id, cluster });',
     put: `void [id, cluster];
     const former = this.#parts.notes.read();
@@ -51,7 +51,7 @@ const bugs: readonly ListedBug[] = [
     name: 'ledger-left-behind',
     what: 'a state that one server sends to another does not say which updates are settled',
     faults: LOST_DISKS,
-    file: `${server}/drivers/state/store-keys.ts`,
+    file: `${server}/store/records/store-keys.ts`,
     find: 'if (kind !== KIND.meta) return kind <= KIND.word;',
     put: 'if (kind !== KIND.meta) return kind <= KIND.word && kind !== KIND.ledger;',
   },
@@ -59,7 +59,7 @@ const bugs: readonly ListedBug[] = [
     name: 'deletion-forgotten',
     what: 'the server accepts updates that were written to a space before it was deleted',
     faults: ERASURES,
-    file: `${server}/drivers/state/store-writes.ts`,
+    file: `${server}/store/records/store-writes.ts`,
     find: 'deleted: this.#before?.deleted,',
     put: 'deleted: undefined,',
   },

@@ -58,7 +58,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'parts-in-several-slots',
     what: 'the server logs the commits of an update over several spaces one after the other, and not together',
-    file: `${server}/node/pipeline.ts`,
+    file: `${server}/group/pipeline.ts`,
     find: 'for (const commit of commits) this.#addTo(bundle, commit);',
     put: 'commits.forEach((commit, i) => this.#addTo(i === 0 ? bundle : this.#newBundle(now), commit));',
   },
@@ -154,7 +154,7 @@ const bugsBetweenGroups: readonly ListedBug[] = [
   {
     name: 'update-during-a-hold',
     what: 'a space commits the updates of clients while it waits for the decision of another group',
-    file: `${server}/node/group-transactions.ts`,
+    file: `${server}/group/group-transactions.ts`,
     find: 'return this.isHeld(space) ? this.#whileHeld([space], update) : undefined;',
     put: 'return void [space, update];',
   },

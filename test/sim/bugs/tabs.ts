@@ -148,7 +148,7 @@ const bugs: readonly ListedBug[] = [
     name: 'loaded-counter-too-low',
     what: 'a server that starts again sends all rows with a Lamport counter that is too low',
     faults: { ...PAGES_WITHOUT_TABS, servers: { crashEveryMs: 800 } },
-    file: `${server}/drivers/state/store-load.ts`,
+    file: `${server}/store/records/store-load.ts`,
     find: 'lamport: highestCounter(record, ledger)',
     put: 'lamport: record.lamport',
     without: {

@@ -15,7 +15,7 @@ import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { LinkId } from '../../../packages/sdk/src/replica/outputs.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import type { SigningKey } from '../../../packages/server/src/drivers/peers/ed25519.js';
-import { keyNamed, replicaWith } from '../../../packages/server/src/node/testing/test-certifier.js';
+import { keyNamed, replicaWith } from '../../../packages/server/src/group/testing/test-certifier.js';
 import type { Truth } from '../checks/checkers.js';
 import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks } from '../checks/mesh.js';
 import { isSignedOnce, type Mesh } from '../mesh.js';

@@ -4,7 +4,7 @@
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { StateStore } from '../../../packages/server/src/space/state-store.js';
-import type { StateExport, StateImport } from '../../../packages/server/src/space/transfer/state-transfer.js';
+import type { StateExport, StateImport } from '../../../packages/server/src/snapshots/state-transfer.js';
 
 export interface SimBackup {
   readonly slot: number;

@@ -2,7 +2,7 @@
  * The rights that the servers find in the tokens of clients. Some users may only write to one of
  * the spaces. Others lose the right to a space, for a while or until all other work is settled.
  */
-import type { Claims } from '../../../packages/server/src/node/outputs.js';
+import type { Claims } from '../../../packages/server/src/clients/outputs.js';
 import type { Swarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';

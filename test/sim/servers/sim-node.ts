@@ -10,26 +10,26 @@ import { nodeChannels, oldChannels } from '../../../packages/server/src/cluster/
 import type { NodeList } from '../../../packages/server/src/cluster/node-list.js';
 import type { MemberNote } from '../../../packages/server/src/drivers/disk/member-note.js';
 import type { PurgeNote } from '../../../packages/server/src/drivers/disk/purge-note.js';
-import { spaceKey } from '../../../packages/server/src/drivers/state/store-keys.js';
+import { spaceKey } from '../../../packages/server/src/store/records/store-keys.js';
 import type { MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import type { MemoryDisk } from '../../../packages/server/src/drivers/testing/memory-store.js';
-import { ClusterNode, type Refill } from '../../../packages/server/src/host/cluster/cluster-node.js';
-import { NodeHost, type NodeHostParts } from '../../../packages/server/src/host/node-host.js';
+import { ClusterNode, type Refill } from '../../../packages/server/src/engine/embedded/cluster-node.js';
+import { GroupHost, type GroupHostParts } from '../../../packages/server/src/host/group-host.js';
 import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
 import type { LogShare } from '../../../packages/server/src/log/log-share.js';
 import { SegmentLog, segmentLogLimits } from '../../../packages/server/src/log/segment-log.js';
-import { nodeLimits, type NodeLimits } from '../../../packages/server/src/node/limits.js';
-import { GroupPurging } from '../../../packages/server/src/partitions/group-purging.js';
-import type { Partitions, PartitionsParts } from '../../../packages/server/src/partitions/partitions.js';
-import { MAP_SPACE } from '../../../packages/server/src/placement/map-space.js';
-import { MapRows } from '../../../packages/server/src/placement/map-app.js';
-import type { PartitionRow } from '../../../packages/server/src/placement/partition-map.js';
-import { isSettled } from '../../../packages/server/src/placement/placer.js';
-import { shareLinks } from '../../../packages/server/src/partitions/share-links.js';
+import { nodeLimits, type NodeLimits } from '../../../packages/server/src/clients/limits.js';
+import { GroupPurging } from '../../../packages/server/src/engine/embedded/group-purging.js';
+import type { Partitions, PartitionsParts } from '../../../packages/server/src/host/partitions/partitions.js';
+import { MAP_SPACE } from '../../../packages/server/src/cluster/placement/map-space.js';
+import { MapRows } from '../../../packages/server/src/cluster/placement/map-app.js';
+import type { PartitionRow } from '../../../packages/server/src/cluster/placement/partition-map.js';
+import { isSettled } from '../../../packages/server/src/cluster/placement/placer.js';
+import { shareLinks } from '../../../packages/server/src/engine/embedded/share-links.js';
 import { groupOfRecord } from '../../../packages/server/src/paxos/codec/record-codec.js';
 import type { Configuration } from '../../../packages/server/src/paxos/data/configuration.js';
-import { COMMAND_TAG } from '../../../packages/server/src/space/transfer/state-command.js';
-import { transferLimits, type TransferLimits } from '../../../packages/server/src/space/transfer/limits.js';
+import { COMMAND_TAG } from '../../../packages/server/src/snapshots/state-command.js';
+import { transferLimits, type TransferLimits } from '../../../packages/server/src/snapshots/limits.js';
 import { Violation } from '../checks/checkers.js';
 import type { ErasedData } from '../checks/erased-data.js';
 import type { PassedEnds } from '../checks/passed-ends.js';
@@ -96,7 +96,7 @@ const TRANSFER: TransferLimits = {
 };
 
 interface Run {
-  readonly host: NodeHost;
+  readonly host: GroupHost;
   readonly node: ClusterNode;
   readonly share: LogShare | undefined;
   readonly partitions: Partitions | undefined;
@@ -602,9 +602,9 @@ export class SimNode {
 
   #host(
     node: ClusterNode, partitions: Partitions | undefined, time: SimTime | undefined,
-  ): NodeHost {
+  ): GroupHost {
     const { limits, ...parts } = this.#serverParts();
-    return new NodeHost({
+    return new GroupHost({
       ...parts, store: this.store,
       hasOthers: this.#parts.links !== undefined,
       log: this.#recorded(timedLog(node.log, 0, time, this.#parts.timestamps)),
@@ -631,7 +631,7 @@ export class SimNode {
   }
 
   /** What the servers of all groups of this node have in common. */
-  #serverParts(): Pick<NodeHostParts, 'app' | 'dev' | 'clock' | 'verifier' | 'logger'> & { limits: NodeLimits } {
+  #serverParts(): Pick<GroupHostParts, 'app' | 'dev' | 'clock' | 'verifier' | 'logger'> & { limits: NodeLimits } {
     const { swarm, rights } = this.#parts.setting;
     return {
       app: apps[this.version], dev: true, clock: this.process.clock,

@@ -5,14 +5,14 @@
  */
 import type { Clock } from '../../../packages/sdk/src/drivers/clock.js';
 import type { Configuration } from '../../../packages/server/src/paxos/data/configuration.js';
-import { Partitions, type PartitionsParts } from '../../../packages/server/src/partitions/partitions.js';
+import { Partitions, type PartitionsParts } from '../../../packages/server/src/host/partitions/partitions.js';
 import { MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import { putInto } from '../../../packages/server/src/drivers/testing/memory-moving.js';
 import {
   copySpaces, findOldCopies, hasSpaces, measureSpaces, prepareSpaces,
-} from '../../../packages/server/src/drivers/state/moving-spaces.js';
-import type { MovingSpaces } from '../../../packages/server/src/partitions/division.js';
-import { COPY_SLOT } from '../../../packages/server/src/placement/partition-map.js';
+} from '../../../packages/server/src/resharding/moving-spaces.js';
+import type { MovingSpaces } from '../../../packages/server/src/resharding/division.js';
+import { COPY_SLOT } from '../../../packages/server/src/cluster/placement/partition-map.js';
 import type { SlotChecks } from '../checks/slots.js';
 import type { TimestampChecks } from '../checks/timestamps.js';
 import type { PartitionSwarm } from '../swarm.js';

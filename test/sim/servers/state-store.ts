@@ -9,7 +9,7 @@ import type {
 } from '../../../packages/server/src/space/state-store.js';
 import type {
   ImportHead, StateExport, StateImport,
-} from '../../../packages/server/src/space/transfer/state-transfer.js';
+} from '../../../packages/server/src/snapshots/state-transfer.js';
 import type { TransactionWord } from '../../../packages/server/src/transactions/log-words.js';
 import type { MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import {

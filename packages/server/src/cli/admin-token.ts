@@ -3,7 +3,7 @@
  * file, or computed from the cluster's secret.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { adminTokenOf, mustAdminToken } from '../drivers/http/admin-http.js';
+import { adminTokenOf, mustAdminToken } from '../admin/admin-http.js';
 import { readClusterSecret, readSecret } from '../drivers/settings/settings-file.js';
 
 export interface ProofFlags {

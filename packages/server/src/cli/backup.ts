@@ -1,10 +1,10 @@
 /** The commands `oxbow backup` and `oxbow restore`. */
 import { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { backupData, restoreData } from '../drivers/backup/backup-data.js';
+import { backupData, restoreData } from '../backup/backup-data.js';
 import {
   backupName, saveBackup, verifyBackup, type BackupReport, type SavedBackup,
-} from '../drivers/backup/backup-file.js';
+} from '../backup/backup-file.js';
 import type { ProofFlags } from './admin-token.js';
 import { readNode, URL_FLAG } from './ask-node.js';
 import { complain, say } from './terminal.js';

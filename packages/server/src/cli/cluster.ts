@@ -4,13 +4,13 @@
  */
 import { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import type { Finding } from '../host/cluster/cluster-doctor.js';
+import type { Finding } from '../admin/cluster-doctor.js';
 import {
   votersThere, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
-} from '../host/cluster/cluster-status.js';
-import { spanText } from '../host/cluster/wrong-date.js';
-import { groupsText, type PartitionsStatus } from '../partitions/partitions-status.js';
-import type { MovesStatus } from '../placement/moves.js';
+} from '../admin/cluster-status.js';
+import { spanText } from '../engine/embedded/wrong-date.js';
+import { groupsText, type PartitionsStatus } from '../admin/partitions-status.js';
+import type { MovesStatus } from '../cluster/placement/moves.js';
 import { adminToken } from './admin-token.js';
 import type { Answer } from './answer.js';
 import { askNode, URL_FLAG, type NodeFlags } from './ask-node.js';

@@ -7,7 +7,7 @@ import { createLogger, logWritten } from '../drivers/process/log.js';
 import { readPem, readSecret } from '../drivers/settings/settings-file.js';
 import { createVerifier, type AuthOptions, type TokenRules } from '../drivers/tokens/auth.js';
 import { createServer, type OxbowServer } from '../host/create-server.js';
-import type { NodeLimits } from '../node/limits.js';
+import type { NodeLimits } from '../clients/limits.js';
 import { paxosLimits } from '../paxos/data/limits.js';
 import { clusterOf, togetherOf, type ClusterFlags } from './cluster-flags.js';
 import { surviveApp } from './left-behind.js';

@@ -10,12 +10,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
 import { isSpaceId, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeErased, OrderResult, SpaceOrder } from '../cluster/order.js';
-import { withStoppedStore } from '../drivers/backup/backup-data.js';
+import { withStoppedStore } from '../backup/backup-data.js';
 import {
   detailsOf, listSpaces, readSpace, rowLines, spaceUnknown, type SpaceDetails, type SpaceFigures,
-} from '../drivers/http/space-figures.js';
+} from '../backup/space-figures.js';
 import { printable } from '../drivers/process/printable.js';
-import type { ClusterStatus } from '../host/cluster/cluster-status.js';
+import type { ClusterStatus } from '../admin/cluster-status.js';
 import { setAsideIn } from '../host/composition.js';
 import { eraseOffline } from '../host/lone-node.js';
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './ask-node.js';

@@ -10,7 +10,7 @@ export type Order =
 
 /**
  * An operator's order to delete the space `name`, or only to erase what was deleted or overwritten
- * in it. `NodeHost` carries it out on the leader. `ClusterMachine` knows only the orders about
+ * in it. `GroupHost` carries it out on the leader. `ClusterMachine` knows only the orders about
  * nodes.
  */
 export interface SpaceOrder {

@@ -10,7 +10,7 @@ import { ensureSubfolder, renameOver } from '@oxbow/sdk/disk';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { nodeChannels, oldChannels } from '../cluster/node-links.js';
-import { countSpaces } from '../drivers/backup/merged-state.js';
+import { countSpaces } from '../backup/merged-state.js';
 import type { Accept } from '../drivers/client-links/server-link.js';
 import { ceilingFile } from '../drivers/disk/ceiling-file.js';
 import { memberNotes } from '../drivers/disk/member-note.js';
@@ -24,28 +24,28 @@ import type { Metrics } from '../drivers/process/metrics.js';
 import type { RecentSamples } from '../drivers/process/recent-samples.js';
 import { sharedSleepWatch, sleepMeter, sleepWatch } from '../drivers/process/sleep-watch.js';
 import { TimeService } from '../drivers/process/time-service.js';
-import { GroupStates, partitionsIn } from '../drivers/state/group-states.js';
-import { openLmdbStore } from '../drivers/state/lmdb-store.js';
+import { GroupStates, partitionsIn } from '../store/lmdb/group-states.js';
+import { openLmdbStore } from '../store/lmdb/lmdb-store.js';
 import type { Verifier } from '../drivers/tokens/auth.js';
 import { LogShare } from '../log/log-share.js';
 import { SegmentLog } from '../log/segment-log.js';
-import type { NodeLimits } from '../node/limits.js';
-import { groupMeter } from '../partitions/group-meter.js';
-import { GroupPurging } from '../partitions/group-purging.js';
-import { movingSpaces } from '../partitions/moving-states.js';
-import { Partitions } from '../partitions/partitions.js';
-import { shareLinks } from '../partitions/share-links.js';
+import type { NodeLimits } from '../clients/limits.js';
+import { groupMeter } from './partitions/group-meter.js';
+import { GroupPurging } from '../engine/embedded/group-purging.js';
+import { movingSpaces } from '../resharding/moving-states.js';
+import { Partitions } from './partitions/partitions.js';
+import { shareLinks } from '../engine/embedded/share-links.js';
 import { groupOfRecord } from '../paxos/codec/record-codec.js';
 import { paxosLimits } from '../paxos/data/limits.js';
-import { isMap } from '../placement/map-app.js';
-import { MAP_SPACE } from '../placement/map-space.js';
+import { isMap } from '../cluster/placement/map-app.js';
+import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { StateStore } from '../space/state-store.js';
-import { COMMAND_TAG } from '../space/transfer/state-command.js';
-import { ClusterNode, type Refill } from './cluster/cluster-node.js';
-import type { ResolvedCluster } from './cluster/cluster-options.js';
-import { ClusterTime } from './cluster/cluster-time.js';
+import { COMMAND_TAG } from '../snapshots/state-command.js';
+import { ClusterNode, type Refill } from '../engine/embedded/cluster-node.js';
+import type { ResolvedCluster } from './cluster-options.js';
+import { ClusterTime } from '../engine/embedded/cluster-time.js';
 import { datedClock, loneTime } from './machine-time.js';
-import { NodeHost, type NodeHostEvents, type NodeHostParts } from './node-host.js';
+import { GroupHost, type GroupHostEvents, type GroupHostParts } from './group-host.js';
 
 export interface CompositionParts {
   readonly app: AppDefinition;
@@ -59,21 +59,21 @@ export interface CompositionParts {
   readonly clientUrl: string;
   readonly version: string;
   readonly verifier: Verifier;
-  readonly certifier?: NodeHostParts['certifier'];
+  readonly certifier?: GroupHostParts['certifier'];
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly fsync: RecentSamples;
-  readonly events: Pick<NodeHostEvents, 'ready'> & {
+  readonly events: Pick<GroupHostEvents, 'ready'> & {
     /** `isOfPartition`: a group other than group 0 has failed. */
     readonly failed: (error: OxbowError, isOfPartition: boolean) => void;
   };
-  readonly committed?: NodeHostParts['committed'];
+  readonly committed?: GroupHostParts['committed'];
   /** The same for group 0 of a partitioned cluster. Default: `committed`. */
-  readonly committedInZero?: NodeHostParts['committed'];
+  readonly committedInZero?: GroupHostParts['committed'];
 }
 
 export interface Composition {
-  readonly host: NodeHost;
+  readonly host: GroupHost;
   readonly store: StateStore;
   readonly node: ClusterNode;
   readonly links: ListeningNodeLinks | undefined;
@@ -196,7 +196,7 @@ export async function compose(parts: CompositionParts): Promise<Composition> {
     hasOthers: links !== undefined,
     ...(partitions === undefined ? {} : ofGroupZero(parts, partitions)),
   };
-  const host: NodeHost = new NodeHost(hostParts, {
+  const host: GroupHost = new GroupHost(hostParts, {
     failed,
     ready: () => {
       parts.events.ready();
@@ -275,7 +275,7 @@ const ofGroupZero = (
   { limits, metrics, committed, committedInZero = committed }: CompositionParts,
   partitions: Partitions,
 ): Pick<
-  NodeHostParts,
+  GroupHostParts,
   'limits' | 'committed' | 'saved' | 'hasSpace' | 'sayToSpace' | 'meter' | 'budgets'
 > => ({
   budgets: partitions.budgets,

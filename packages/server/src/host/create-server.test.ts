@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { defineApp } from '@oxbow/sdk/model';
 import { limits, type CommitEntry, type Message, type SpaceId } from '@oxbow/sdk/protocol';
-import { backupData, restoreData } from '../drivers/backup/backup-data.js';
+import { backupData, restoreData } from '../backup/backup-data.js';
 import { silentLogger, type Logger } from '../drivers/process/log.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';

@@ -18,10 +18,10 @@ import { closeToOthers } from '../drivers/disk/data-access.js';
 import { lockData, type DataLock } from '../drivers/disk/data-lock.js';
 import { memberNotes } from '../drivers/disk/member-note.js';
 import { testSync } from '../drivers/disk/sync-test.js';
-import { answerAdmin, type AdminOptions } from '../drivers/http/admin-http.js';
-import { answerBackup } from '../drivers/http/backup-http.js';
-import { listenHttp, type HttpServer, type Readiness, type SharedPort } from '../drivers/http/http.js';
-import { listSpaces, readPart } from '../drivers/http/space-figures.js';
+import { answerAdmin, type AdminOptions } from '../admin/admin-http.js';
+import { answerBackup } from '../admin/backup-http.js';
+import { listenHttp, type HttpServer, type Readiness, type SharedPort } from '../admin/http.js';
+import { listSpaces, readPart } from '../backup/space-figures.js';
 import type { Problem } from '../drivers/node-links/greeting.js';
 import { RefusalLog } from '../drivers/node-links/refusal-log.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
@@ -33,20 +33,20 @@ import { socketBounds, type SocketBounds } from '../drivers/process/open-files.j
 import { processBytes } from '../drivers/process/process-memory.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { certifierOf } from '../drivers/peers/peers-file.js';
-import { partitionsIn } from '../drivers/state/group-states.js';
+import { partitionsIn } from '../store/lmdb/group-states.js';
 import { createVerifier, type AuthOptions, type Verifier } from '../drivers/tokens/auth.js';
 import { isLoss } from '../log/log-errors.js';
-import type { Certifier } from '../node/certifier.js';
-import { resolveNodeLimits, socketLimits, type NodeLimits } from '../node/limits.js';
-import type { UserQuotas } from '../node/user-quotas.js';
-import { backupSource } from './cluster/backup-source.js';
-import { diagnose } from './cluster/cluster-doctor.js';
-import { isStateLoss } from './cluster/cluster-node.js';
-import type { ClusterNode, Refill } from './cluster/cluster-node.js';
+import type { Certifier } from '../clients/certifier.js';
+import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/limits.js';
+import type { UserQuotas } from '../clients/user-quotas.js';
+import { backupSource } from '../backup/backup-source.js';
+import { diagnose } from '../admin/cluster-doctor.js';
+import { isStateLoss } from '../engine/embedded/cluster-node.js';
+import type { ClusterNode, Refill } from '../engine/embedded/cluster-node.js';
 import {
   resolveAdminToken, resolveCluster, type ClusterOptions, type ResolvedCluster,
-} from './cluster/cluster-options.js';
-import type { ClusterStatus } from './cluster/cluster-status.js';
+} from './cluster-options.js';
+import type { ClusterStatus } from '../admin/cluster-status.js';
 import {
   compose, setAside, setAsideIn, type Composition, type CompositionParts,
 } from './composition.js';
@@ -122,7 +122,7 @@ export interface ServerOptions {
     readonly rightOf?: (user: string, space: string) => 'none' | 'r' | 'w' | 'rw';
   };
   /**
-   * Replaces some of the default limits (node/limits.ts). Limits that contradict each other are
+   * Replaces some of the default limits (clients/limits.ts). Limits that contradict each other are
    * refused.
    */
   readonly limits?: Partial<NodeLimits>;

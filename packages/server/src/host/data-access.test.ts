@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { backupData, restoreData } from '../drivers/backup/backup-data.js';
+import { backupData, restoreData } from '../backup/backup-data.js';
 import type { Logger } from '../drivers/process/log.js';
 import { oneCommit } from './testing/one-commit.js';
 

@@ -13,11 +13,11 @@ import { memberNotes } from '../drivers/disk/member-note.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { createMetrics } from '../drivers/process/metrics.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
-import { hasState } from '../drivers/state/lmdb-environment.js';
-import { nodeLimits } from '../node/limits.js';
-import { resolveCluster } from './cluster/cluster-options.js';
+import { hasState } from '../store/lmdb/lmdb-environment.js';
+import { nodeLimits } from '../clients/limits.js';
+import { resolveCluster } from './cluster-options.js';
 import { compose, type Composition } from './composition.js';
-import { EMPTY_GAUGES } from './node-host.js';
+import { EMPTY_GAUGES } from './group-host.js';
 import { SERVER_VERSION } from './version.js';
 
 const POLL_MS = 20;

@@ -5,7 +5,7 @@ import { sleepMeter, sleepWatch } from '../drivers/process/sleep-watch.js';
 import { timeLimits } from '../time/limits.js';
 import { LoneTime, type LoneTimeParts } from '../time/lone-time.js';
 import { SteadyDate } from '../time/steady-date.js';
-import { loneDateWrong, wentBack } from './cluster/wrong-date.js';
+import { loneDateWrong, wentBack } from '../engine/embedded/wrong-date.js';
 
 const US = 1_000;
 

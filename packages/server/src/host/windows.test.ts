@@ -6,7 +6,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { backupData, restoreData } from '../drivers/backup/backup-data.js';
+import { backupData, restoreData } from '../backup/backup-data.js';
 import { likeWindows } from '../drivers/testing/windows-files.js';
 import { oneCommit } from './testing/one-commit.js';
 

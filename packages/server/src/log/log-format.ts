@@ -12,7 +12,7 @@
  *
  * | format | adds |
  * | --- | --- |
- * | 0 | batches of commits, and words that change no data (space/transfer/state-command.ts) |
+ * | 0 | batches of commits, and words that change no data (snapshots/state-command.ts) |
  * | 1 | words that change data: the character `!`, then JSON (`encodeWord`) |
  * | 2 | batches with updates that write to several spaces: `!2`, then an ordinary batch |
  * | 3 | the word that deletes old copies after a cluster was divided (space/moved-spaces.ts) |

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommitEntry, ReplicaId, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { limits } from '@oxbow/sdk/protocol';
-import { testApp } from '../node/testing/test-app.js';
+import { testApp } from '../group/testing/test-app.js';
 import { SpaceActor } from './actor.js';
 import type { Author, Intake } from './actor.js';
 import type { StoredSpace } from './state-store.js';

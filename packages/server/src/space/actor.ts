@@ -16,9 +16,9 @@ import type {
   CommitEntry, Effect, LedgerLine, Mark, Outcome, Parts, PlaceOfUpdate, ReplicaId, SpaceId, Update,
   UpdateId, VersionVector,
 } from '@oxbow/sdk/protocol';
-import { BATCH_HEAD_CHARS } from '../node/limits.js';
-import { includesWrite } from '../node/rights.js';
-import type { Right } from '../node/rights.js';
+import { BATCH_HEAD_CHARS } from '../clients/limits.js';
+import { includesWrite } from '../clients/rights.js';
+import type { Right } from '../clients/rights.js';
 import type { Rejection, Visit } from '../transactions/message.js';
 import { ANY_USER, isMadeBefore, SPACE_DELETED } from './erasure.js';
 import type { Deletion, Made } from './erasure.js';

@@ -1,6 +1,6 @@
 /**
  * When an existing cluster is divided into partitions, its spaces move from group 0 to the groups
- * of the partitions (partitions/division.ts). At the end, all nodes delete the old copies that
+ * of the partitions (resharding/division.ts). At the end, all nodes delete the old copies that
  * group 0 still has. The order to do so is an entry of the replicated log, because the nodes
  * compare their states, which must be equal after the same entry.
  *

@@ -6,8 +6,8 @@
 import { expect, test } from 'vitest';
 import { OUTCOME_TABLE, outcomeIn, Tables } from '@oxbow/sdk/model';
 import type { CommitEntry, Page, Row, Transfer, Update, UpdateId } from '@oxbow/sdk/protocol';
-import { testApp } from '../node/testing/test-app.js';
-import { replicaOf, spaceOf, TestServer, type TestClient } from '../node/testing/test-server.js';
+import { testApp } from '../group/testing/test-app.js';
+import { replicaOf, spaceOf, TestServer, type TestClient } from '../group/testing/test-server.js';
 import { LIFTER } from './lift.js';
 import { Outcomes } from './outcomes.js';
 

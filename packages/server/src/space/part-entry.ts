@@ -1,7 +1,7 @@
 /**
  * The commit in a space with what an update of another space has written to it. Usually the leader
  * makes it (actor.ts). A backup needs this function, because it contains no spaces that still wait
- * for such a commit (drivers/backup/settled-states.ts).
+ * for such a commit (backup/settled-states.ts).
  */
 import { limits } from '@oxbow/sdk/protocol';
 import type { CommitEntry, LedgerLine } from '@oxbow/sdk/protocol';

@@ -10,7 +10,7 @@ import type {
 } from '@oxbow/sdk/protocol';
 import type { TransactionWord } from '../transactions/log-words.js';
 import type { Deletion, Erasure } from './erasure.js';
-import type { ImportHead, StateExport, StateImport } from './transfer/state-transfer.js';
+import type { ImportHead, StateExport, StateImport } from '../snapshots/state-transfer.js';
 
 export interface SpaceHead {
   readonly csn: number;

@@ -114,7 +114,7 @@ export type ToHome = About & (
   | { readonly kind: 'delivered' }
 );
 
-/** An update in `home` must follow the update `id` of `space` (node/predecessors.ts). */
+/** An update in `home` must follow the update `id` of `space` (group/predecessors.ts). */
 export type OrderMessage = { readonly space: SpaceId; readonly id: UpdateId } & (
   | { readonly kind: 'awaits'; readonly home: SpaceId }
   | { readonly kind: 'settled'; readonly standing: Standing }

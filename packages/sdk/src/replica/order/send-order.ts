@@ -2,7 +2,7 @@
  * Decides when an update may go to the server, given its predecessors (predecessors.ts).
  *
  * It goes right after them on the same link, without waiting for their commits. The server executes
- * it only when it has executed them (server/src/node/predecessors.ts). So a change of direction
+ * it only when it has executed them (server/src/group/predecessors.ts). So a change of direction
  * between two spaces costs no round trip.
  *
  * No update waits for ever for a predecessor that cannot come:

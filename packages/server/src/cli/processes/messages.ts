@@ -4,9 +4,9 @@
  */
 import type { AddressInfo } from 'node:net';
 import type { Order } from '../../cluster/order.js';
-import type { ClusterOptions } from '../../host/cluster/cluster-options.js';
+import type { ClusterOptions } from '../../host/cluster-options.js';
 import type { ServerOptions } from '../../host/create-server.js';
-import type { Spent } from '../../node/user-quotas.js';
+import type { Spent } from '../../clients/user-quotas.js';
 import type { LoggerOptions } from '../../drivers/process/log.js';
 
 /** The options that all processes have in common. They are plain data. */

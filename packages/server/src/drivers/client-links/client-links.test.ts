@@ -2,7 +2,7 @@ import * as net from 'node:net';
 import { once } from 'node:events';
 import { WebSocket } from 'ws';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { listenHttp, type HttpServer, type Readiness } from '../http/http.js';
+import { listenHttp, type HttpServer, type Readiness } from '../../admin/http.js';
 import { createMetrics } from '../process/metrics.js';
 import { failAccept } from '../testing/accept-failure.js';
 import { clientLinks, type ClientLinks, type ClientLinksOptions } from './client-links.js';

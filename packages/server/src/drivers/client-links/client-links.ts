@@ -9,7 +9,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocket, WebSocketServer } from 'ws';
-import { socketLimits } from '../../node/limits.js';
+import { socketLimits } from '../../clients/limits.js';
 import { clientAddress } from './client-address.js';
 import { mayConnect, type Origins } from './origins.js';
 import type { Accept, ServerLinkEvents } from './server-link.js';

@@ -17,7 +17,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { errorMessage, isReplicaId, limits, OxbowError } from '@oxbow/sdk/protocol';
 import type { Revocation, Revocations } from '@oxbow/sdk/protocol';
-import type { Certifier } from '../../node/certifier.js';
+import type { Certifier } from '../../clients/certifier.js';
 import type { Logger } from '../process/log.js';
 import { readJson, type Setting } from '../settings/setting.js';
 import { stampOf } from '../settings/settings-file.js';

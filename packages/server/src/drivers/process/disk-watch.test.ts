@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { roomOf } from '../../host/cluster/cluster-doctor.js';
+import { roomOf } from '../../admin/cluster-doctor.js';
 import { diskLevel, type DiskLevel } from './disk-room.js';
 import type { DiskUse } from './disk-use.js';
 import { DiskWatch } from './disk-watch.js';

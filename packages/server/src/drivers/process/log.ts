@@ -4,7 +4,7 @@
  */
 import { fstatSync } from 'node:fs';
 import { pino, type DestinationStream } from 'pino';
-import type { LogLevel } from '../../node/outputs.js';
+import type { LogLevel } from '../../clients/outputs.js';
 import { printable } from './printable.js';
 
 /** What the server writes its log to. `event` is a stable name, `fields` are its facts. */

@@ -2,8 +2,8 @@
  * The node's metrics for Prometheus. Never rename one: dashboards and alert rules use the names.
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
-import type { NodeGauges } from '../../node/machine.js';
-import type { Counter as NodeCounter, Histogram as NodeHistogram } from '../../node/outputs.js';
+import type { NodeGauges } from '../../group/machine.js';
+import type { Counter as NodeCounter, Histogram as NodeHistogram } from '../../clients/outputs.js';
 import type { DiskUse } from './disk-use.js';
 
 /** Events that the host reports when they happen. */

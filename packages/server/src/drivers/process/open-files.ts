@@ -5,7 +5,7 @@
  * descriptors for health checks, the log and the disk.
  */
 import { readFileSync } from 'node:fs';
-import { socketLimits } from '../../node/limits.js';
+import { socketLimits } from '../../clients/limits.js';
 
 export interface SocketBounds {
   /** How many connections the server accepts in total. */

@@ -5,20 +5,20 @@
  */
 import { createHash } from 'node:crypto';
 import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
-import { nodeLimits } from '../../node/limits.js';
+import { nodeLimits } from '../../clients/limits.js';
 import type {
   PastAsk, PastFound, SpaceEntries, StoredSpace, StorePlace,
 } from '../../space/state-store.js';
-import type { ImportHead, StateChunk } from '../../space/transfer/state-transfer.js';
-import { FormerRows } from '../state/former-rows.js';
-import { readPast } from '../state/past-rows.js';
-import { decodeRecords, encodeRecords, sharedOf, type TravellingRecord } from '../state/state-chunks.js';
-import { isTravelling, metaKey } from '../state/store-keys.js';
-import { loadSpace } from '../state/store-load.js';
+import type { ImportHead, StateChunk } from '../../snapshots/state-transfer.js';
+import { FormerRows } from '../../store/records/former-rows.js';
+import { readPast } from '../../store/records/past-rows.js';
+import { decodeRecords, encodeRecords, sharedOf, type TravellingRecord } from '../../store/records/state-chunks.js';
+import { isTravelling, metaKey } from '../../store/records/store-keys.js';
+import { loadSpace } from '../../store/records/store-load.js';
 import {
   damaged, isSound, openRecord, type RecordView,
-} from '../state/store-records.js';
-import { formerOf, numbersOf, writeRun, type KeptBounds } from '../state/store-writes.js';
+} from '../../store/records/store-records.js';
+import { formerOf, numbersOf, writeRun, type KeptBounds } from '../../store/records/store-writes.js';
 
 export interface MemoryDiskOptions {
   /** An id for the store as long as it belongs to no cluster. */

@@ -1,11 +1,11 @@
 /**
  * Copies spaces of group 0 into the states of partitions, as moving-states.ts does, but in memory.
  */
-import type { MovingSpaces } from '../../partitions/division.js';
-import { COPY_SLOT } from '../../placement/partition-map.js';
+import type { MovingSpaces } from '../../resharding/division.js';
+import { COPY_SLOT } from '../../cluster/placement/partition-map.js';
 import {
   copySpaces, findOldCopies, hasSpaces, measureSpaces, prepareSpaces, type PutInGroup,
-} from '../state/moving-spaces.js';
+} from '../../resharding/moving-spaces.js';
 import { MemoryRecords, type MemoryDisk } from './memory-disk.js';
 import type { Later } from './memory-store.js';
 

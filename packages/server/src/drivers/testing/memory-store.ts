@@ -12,12 +12,12 @@ import {
 } from '../../space/state-store.js';
 import type {
   ImportHead, StateChunk, StateExport, StateHead, StateImport,
-} from '../../space/transfer/state-transfer.js';
+} from '../../snapshots/state-transfer.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
-import { SlotMarks } from '../state/slot-marks.js';
-import { badSnapshot, decodeRecords } from '../state/state-chunks.js';
-import { mustBeNewer, mustBelong } from '../state/store-refusals.js';
-import { readUnsettled } from '../state/unsettled-records.js';
+import { SlotMarks } from '../../store/records/slot-marks.js';
+import { badSnapshot, decodeRecords } from '../../store/records/state-chunks.js';
+import { mustBeNewer, mustBelong } from '../../store/records/store-refusals.js';
+import { readUnsettled } from '../../store/records/unsettled-records.js';
 import { MemoryRecords, type MemoryDisk } from './memory-disk.js';
 
 export { MemoryDisk } from './memory-disk.js';

@@ -4,7 +4,7 @@
  */
 import { writeSync } from 'node:fs';
 import { apply, close, entry, load, opened, put, space } from '../../space/testing/store-calls.js';
-import { openLmdbStore } from '../state/lmdb-store.js';
+import { openLmdbStore } from '../../store/lmdb/lmdb-store.js';
 
 /** Returns everything that a reader of the store sees, as JSON. */
 export async function describeStore(path: string, checkBytesMax: number): Promise<string> {

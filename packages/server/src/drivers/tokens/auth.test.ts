@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { exportJWK, jwtVerify, SignJWT } from 'jose';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
-import type { Claims, Refusal } from '../../node/outputs.js';
+import type { Claims, Refusal } from '../../clients/outputs.js';
 import { createVerifier, type AuthOptions } from './auth.js';
 
 const SECRET = 'a secret of more than thirty-two bytes, for tests';

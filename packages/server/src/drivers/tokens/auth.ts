@@ -12,8 +12,8 @@ import {
   errors, jwtVerify, type JWTPayload, type JWTVerifyGetKey, type JWTVerifyOptions,
 } from 'jose';
 import { limits, OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
-import { nodeLimits } from '../../node/limits.js';
-import type { Claims, Refusal } from '../../node/outputs.js';
+import { nodeLimits } from '../../clients/limits.js';
+import type { Claims, Refusal } from '../../clients/outputs.js';
 import { silentLogger, type Logger } from '../process/log.js';
 import { askOperator, EXPIRED, type Authorize } from './authorize.js';
 import { invalid, isUser, rightsOf, withoutStar } from './claims.js';

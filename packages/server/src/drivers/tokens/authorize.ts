@@ -5,7 +5,7 @@
  * about the user, so the client may try again after a moment instead of minutes.
  */
 import { OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
-import type { Claims, Refusal } from '../../node/outputs.js';
+import type { Claims, Refusal } from '../../clients/outputs.js';
 import { invalid, isUser, rightsOf } from './claims.js';
 
 /** The user that the function has accepted, with the user's rights. */

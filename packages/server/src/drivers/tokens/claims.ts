@@ -3,7 +3,7 @@
  * rights into one form.
  */
 import { limits } from '@oxbow/sdk/protocol';
-import type { Claims, Refusal } from '../../node/outputs.js';
+import type { Claims, Refusal } from '../../clients/outputs.js';
 
 export function invalid(why: string): Refusal {
   return { code: 'token-invalid', message: `Cannot let you in: ${why}. Get a new token.` };

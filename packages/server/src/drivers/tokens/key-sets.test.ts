@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { exportJWK, SignJWT } from 'jose';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { ReplicaId } from '@oxbow/sdk/protocol';
-import type { Claims, Refusal } from '../../node/outputs.js';
+import type { Claims, Refusal } from '../../clients/outputs.js';
 import type { Logger } from '../process/log.js';
 import { createVerifier } from './auth.js';
 

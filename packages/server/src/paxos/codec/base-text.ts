@@ -1,7 +1,7 @@
 /**
  * Converts a `Base` to text and back. When a node copies its saved tables to another node, the
  * `Base` tells the receiver which log entry comes next. It travels as text, together with the copy
- * (space/transfer/state-transfer.ts).
+ * (snapshots/state-transfer.ts).
  */
 import type { Base } from '../data/record.js';
 import { FieldReader } from './field-reader.js';

@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { decodeLogEntry, encodeLogEntry } from '../../transactions/log-words.js';
 import type { StateStore } from '../state-store.js';
-import type { ImportHead, StateExport, StateImport } from '../transfer/state-transfer.js';
+import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';
 import type { LawOptions, StoreUnderTest } from './state-store-laws.js';
 import {
   apply, close, committing, delivering, entry, gone, holding, mustLoad, opened, part, purge, put, sorted, space,

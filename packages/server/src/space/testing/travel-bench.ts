@@ -4,10 +4,10 @@
  * messages, and what happens to b's database. Time is simulated.
  */
 import { MemoryDisk, MemoryStore } from '../../drivers/testing/memory-store.js';
-import { StateTravel } from '../../host/cluster/state-travel.js';
+import { StateTravel } from '../../engine/embedded/state-travel.js';
 import type { StateStore } from '../state-store.js';
-import { transferLimits } from '../transfer/limits.js';
-import { decodeStateMessage, type StateMessage } from '../transfer/state-message.js';
+import { transferLimits } from '../../snapshots/limits.js';
+import { decodeStateMessage, type StateMessage } from '../../snapshots/state-message.js';
 import { entry, put, space } from './store-calls.js';
 
 const LIMITS = { ...transferLimits, chunkBytes: 300, chunksInFlightMax: 2, checkedBytesPerMsMin: 0.01 };

@@ -1,0 +1,238 @@
+/**
+ * The HTTP routes for operators, on the port that clients use: the status page, the figures that it
+ * shows, and orders to the cluster, such as to add a node.
+ *
+ * Only the empty page can be loaded without the admin token. A request from this computer needs the
+ * token, too, because any web page that is open in a browser here can send one. Orders use POST,
+ * and carry the token in a header that an HTML form cannot set.
+ */
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { isSpaceId, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { isNodeName } from '../cluster/node-name.js';
+import type { ErasedPlace, NodeErased } from '../cluster/order.js';
+import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
+import { socketLimits } from '../clients/limits.js';
+import { spaceUnknown, type SpaceFigures, type SpacePart } from '../backup/space-figures.js';
+import { statusPage } from './status-page.js';
+
+export interface AdminOptions {
+  /** The admin token. Undefined: every request that needs it is refused. */
+  readonly token: string | undefined;
+  status(): unknown;
+  doctor(): Promise<unknown>;
+  /** Sends a backup of the whole state. If it cannot send one, resolves with the reason. */
+  backup(response: ServerResponse): Promise<Advice | undefined>;
+  /** Lists all spaces. Errors: `server-starting`, `store-damaged`, `node-unreachable`. */
+  listSpaces(): Promise<readonly SpaceFigures[]>;
+  /** Reads a part of a space. Undefined: there is no such space. Errors: as `listSpaces`. */
+  readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined>;
+  order(order: Order | SpaceOrder, done: (result: OrderResult) => void): void;
+  /** Says which partitions the order would move. It changes nothing. */
+  preview(order: Order): OrderResult;
+  /** Says which nodes have removed the deleted data of a partition from their disks. */
+  erasedBy(place: ErasedPlace): Promise<readonly NodeErased[]>;
+}
+
+/** Text that another node may still be sending. */
+export type Lines = Iterable<string> | AsyncIterable<Uint8Array>;
+
+export const ADMIN_PATH = '/cluster';
+const TOKEN_CHARS_MIN = 32;
+
+const ORDERS: Readonly<Record<string, Order['kind']>> = {
+  '/cluster/add': 'add',
+  '/cluster/drain': 'drain',
+  '/cluster/remove': 'remove',
+  '/cluster/transfer-leader': 'transfer',
+};
+const SPACE_ORDERS: Readonly<Record<string, SpaceOrder['kind']>> = {
+  '/cluster/space/delete': 'delete-space',
+  '/cluster/space/forget-history': 'forget-history',
+};
+const SPACE_PATHS = new Set(['/cluster/space', '/cluster/space/rows', ...Object.keys(SPACE_ORDERS)]);
+
+/** Derives the admin token from the cluster's secret, so that the secret itself is never sent. */
+export function adminTokenOf(secret: string): string {
+  return createHmac('sha256', secret).update('oxbow admin').digest('hex');
+}
+
+/** Checks a token that the operator chose. Errors: `config-invalid`. */
+export function mustAdminToken(text: string): string {
+  const token = text.trim();
+  if (token.length >= TOKEN_CHARS_MIN && /^[\x21-\x7e]+$/.test(token)) return token;
+  const message = `Cannot use the admin token: it needs at least ${TOKEN_CHARS_MIN} printable characters without blanks. ` +
+    'Make one with `openssl rand -hex 32`.';
+  throw new OxbowError('config-invalid', message);
+}
+
+/** Answers requests to `/cluster` and below. */
+export function answerAdmin(
+  request: IncomingMessage, response: ServerResponse, options: AdminOptions,
+): void {
+  const url = new URL(request.url ?? '/', 'http://node');
+  const isReading = request.method === 'GET' || request.method === 'HEAD';
+  if (url.pathname === ADMIN_PATH && isReading) {
+    page(response);
+    return;
+  }
+  const refusal = refuse(request, options.token);
+  if (refusal !== undefined) {
+    json(response, refusal.code === 'admin-disabled' ? 403 : 401, refusal);
+    return;
+  }
+  const kind = ORDERS[url.pathname];
+  if (kind !== undefined) {
+    answerOrder(request, response, { kind, name: url.searchParams.get('name') ?? '' }, options);
+  } else if (url.pathname === '/cluster/preview') {
+    answerPreview(response, url, options);
+  } else if (SPACE_PATHS.has(url.pathname)) {
+    answerSpace(request, response, url, options);
+  } else if (!isReading) {
+    json(response, 405, { code: 'method-not-allowed', message: 'Use GET for this address.' });
+  } else if (url.pathname === '/cluster/status') {
+    json(response, 200, options.status());
+  } else if (url.pathname === '/cluster/doctor') {
+    options.doctor().then(
+      (findings) => json(response, 200, findings),
+      (error: unknown) => json(response, 500, failure(error)),
+    );
+  } else if (url.pathname === '/cluster/spaces') {
+    options.listSpaces().then(
+      (spaces) => sendLines(response, linesOf(spaces)),
+      (error: unknown) => json(response, 500, failure(error)),
+    );
+  } else if (url.pathname === '/cluster/erased') {
+    const numberOf = (name: string): number => Number(url.searchParams.get(name) ?? NaN);
+    options.erasedBy({ group: numberOf('group'), slot: numberOf('slot') }).then(
+      (found) => json(response, 200, found),
+      (error: unknown) => json(response, 500, failure(error)),
+    );
+  } else if (url.pathname === '/cluster/backup') {
+    options.backup(response).then(
+      (refusal) => refusal && json(response, 409, refusal),
+      (error: unknown) => json(response, 500, failure(error)),
+    );
+  } else {
+    json(response, 404, { code: 'not-found', message: 'There is nothing at this address. Try /cluster, /cluster/status or /cluster/doctor.' });
+  }
+}
+
+/** Answers a request about one space, whose name is in the query `?name=`. */
+function answerSpace(
+  { method }: IncomingMessage, response: ServerResponse, url: URL, options: AdminOptions,
+): void {
+  const { pathname, searchParams } = url;
+  const space = searchParams.get('name');
+  const kind = SPACE_ORDERS[pathname];
+  if (!isSpaceId(space)) {
+    json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` });
+  } else if ((kind === undefined) === (method === 'POST')) {
+    json(response, 405, { code: 'method-not-allowed', message: 'Orders are given with POST, all else is read with GET.' });
+  } else if (kind !== undefined) {
+    options.order({ kind, name: space }, (result) => json(response, result.code === 'done' ? 200 : 409, result));
+  } else {
+    const part = pathname === '/cluster/space' ? 'details' : 'rows';
+    options.readSpace(space, part).then((lines) => {
+      if (lines === undefined) json(response, 404, spaceUnknown(space));
+      else sendLines(response, lines, part === 'details' ? 'application/json' : undefined);
+    }).catch((error: unknown) => json(response, 500, failure(error)));
+  }
+}
+
+function* linesOf(items: readonly object[]): Generator<string> {
+  for (const item of items) yield `${JSON.stringify(item)}\n`;
+}
+
+/**
+ * Sends lines of JSON in chunks. If the connection ends early, the client notices it, because the
+ * last chunk is missing.
+ */
+function sendLines(response: ServerResponse, lines: Lines, type = 'application/x-ndjson'): void {
+  response.setTimeout(socketLimits.unreadMs, () => response.destroy());
+  response.writeHead(200, {
+    'Content-Type': type, 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff',
+  });
+  // This fails if the client has left, or if the state cannot be read. Cut the connection then, so
+  // that the client does not take the answer for complete.
+  pipeline(Readable.from(lines), response).catch(() => response.destroy());
+}
+
+function answerOrder(
+  request: IncomingMessage, response: ServerResponse, order: Order, options: AdminOptions,
+): void {
+  if (request.method !== 'POST') {
+    json(response, 405, { code: 'method-not-allowed', message: 'Use POST to give orders.' });
+  } else if (!isNodeName(order.name)) {
+    const message = `'${order.name}' is not a valid node name: use 1 to 32 characters of a-z, 0-9 and inner hyphens.`;
+    json(response, 400, { code: 'config-invalid', message });
+  } else {
+    options.order(order, (result) => json(response, result.code === 'done' ? 200 : 409, result));
+  }
+}
+
+function answerPreview(
+  response: ServerResponse, { searchParams }: URL, options: AdminOptions,
+): void {
+  const kind = ORDERS[`${ADMIN_PATH}/${searchParams.get('order') ?? ''}`];
+  const name = searchParams.get('name');
+  if (kind === undefined || !isNodeName(name)) {
+    json(response, 400, { code: 'config-invalid', message: 'Name an order and a node: ?order=drain&name=d.' });
+  } else {
+    const result = options.preview({ kind, name });
+    json(response, result.code === 'done' ? 200 : 409, result);
+  }
+}
+
+function refuse({ headers }: IncomingMessage, token: string | undefined): OrderResult | undefined {
+  if (token === undefined) {
+    const message = 'This node has no admin token: start it with --admin-token-file or a cluster secret.';
+    return { code: 'admin-disabled', message };
+  }
+  const given = headers.authorization ?? '';
+  // Digests have equal lengths, so the comparison takes the same time for every given token.
+  const digest = (text: string): Buffer => createHmac('sha256', 'compare').update(text).digest();
+  if (timingSafeEqual(digest(given), digest(`Bearer ${token}`))) return undefined;
+  const message = 'Give the admin token: the one of --admin-token-file, or that of the cluster\'s secret ' +
+    '(`oxbow cluster token`).';
+  return { code: 'admin-unauthorized', message };
+}
+
+function page(response: ServerResponse): void {
+  const { text, scriptHash } = statusPage();
+  // The page loads nothing from other servers, and no other page may put it into a frame.
+  const policy = `default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; ` +
+    `script-src '${scriptHash}'; base-uri 'none'; frame-ancestors 'none'`;
+  const headers = { 'Content-Security-Policy': policy };
+  write(response, 200, { type: 'text/html; charset=utf-8', text, headers });
+}
+
+function json(response: ServerResponse, status: number, value: unknown): void {
+  if (response.writableEnded || response.headersSent) return;
+  write(response, status, { type: 'application/json', text: `${JSON.stringify(value)}\n` });
+}
+
+interface Body {
+  readonly type: string;
+  readonly text: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+function write(response: ServerResponse, status: number, { type, text, headers = {} }: Body): void {
+  response.writeHead(status, {
+    'Content-Type': type,
+    'Content-Length': Buffer.byteLength(text),
+    'Cache-Control': 'no-store',
+    'X-Content-Type-Options': 'nosniff',
+    'Referrer-Policy': 'no-referrer',
+    ...headers,
+  });
+  response.end(text);
+}
+
+function failure(error: unknown): OrderResult {
+  const message = error instanceof Error ? error.message : String(error);
+  return { code: error instanceof OxbowError ? error.code : 'internal-error', message };
+}

@@ -1,0 +1,225 @@
+/**
+ * The node's HTTP server: health checks, metrics, the routes for operators, and the upgrade to
+ * WebSocket.
+ *
+ * `/livez` says "do not restart me", and `/readyz` says "send me traffic". A node that is still
+ * starting, or about to stop, is alive but not ready. etcd #13340 and #16007 show what happens to
+ * clusters in which both checks mean the same.
+ */
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { OxbowError } from '@oxbow/sdk/protocol';
+import { socketLimits } from '../clients/limits.js';
+import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
+import { ADMIN_PATH } from './admin-http.js';
+
+export interface Readiness {
+  readonly ready: boolean;
+  /** `starting`, `ready`, `draining`, `failed`. */
+  readonly state: string;
+  /** Why the node is not ready, as a code of docs/errors.md, if the cause is outside the node. */
+  readonly reason?: string | undefined;
+  /** What an operator should know although the node works, such as development mode. */
+  readonly warnings: readonly string[];
+}
+
+export interface HttpOptions {
+  readonly host: string;
+  /** 0 means any free port. */
+  readonly port: number;
+  /** Set if another process listens, and hands some of its clients over to this one. */
+  readonly shared?: SharedPort | undefined;
+  /**
+   * The limit for open connections. Beyond it, a new connection replaces the oldest one that is
+   * neither a WebSocket link nor a request of an operator.
+   */
+  readonly connectionsMax: number;
+  /** How long a client may take to send a request's headers. Default: `socketLimits.headersMs`. */
+  readonly headersMs?: number;
+  readiness(): Readiness;
+  metrics(): Promise<{ readonly type: string; readonly text: string }>;
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
+  /**
+   * Called when a connection could not be accepted, for instance because there are no file
+   * descriptors left. The server goes on listening.
+   */
+  failedToAccept(error: Error): void;
+  /** Answers requests to `/cluster` and below. */
+  admin(request: IncomingMessage, response: ServerResponse): void;
+}
+
+/** A port on which another process listens for this one. */
+export interface SharedPort {
+  readonly address: AddressInfo;
+  /** Calls `accept` with each client that the other process hands over. */
+  clients(accept: (socket: Socket) => void): void;
+}
+
+export interface HttpServer {
+  readonly address: AddressInfo;
+  /** Stops listening and cuts all connections. */
+  close(done: () => void): void;
+}
+
+/** Starts to listen. Errors: `port-in-use`, `listen-failed`. */
+export function listenHttp(options: HttpOptions): Promise<HttpServer> {
+  const { headersMs = socketLimits.headersMs } = options;
+  const server = createServer(
+    {
+      maxHeaderSize: socketLimits.headerBytesMax,
+      headersTimeout: headersMs,
+      requestTimeout: headersMs,
+      // How often Node looks for requests that are too late. The default, 30 s, is too rare.
+      connectionsCheckingInterval: headersMs / 4,
+      keepAliveTimeout: socketLimits.keepAliveMs,
+      noDelay: true,
+    },
+    (request, response) => answer(request, response, options),
+  );
+  const sockets = boundSockets(server, options.connectionsMax);
+  server.on('upgrade', (request, socket, head) => {
+    if (pathOf(request) === SYNC_PATH) options.upgrade(request, socket, head);
+    else endHandshake(socket, { status: '404 Not Found', text: `not-found: use ${SYNC_PATH}` });
+  });
+  server.on('clientError', (_error, socket) => {
+    if (socket.writable) endHandshake(socket, { status: '400 Bad Request', text: 'bad-request' });
+    else socket.destroy();
+  });
+  const { shared } = options;
+  if (shared !== undefined) {
+    // The server begins to watch for slow requests at this event. It does not listen itself.
+    server.emit('listening');
+    shared.clients((socket) => {
+      socket.setNoDelay(true);
+      server.emit('connection', socket);
+    });
+    return Promise.resolve(started(server, shared.address, sockets));
+  }
+  return new Promise((resolve, reject) => {
+    const refuse = (error: Error): void => reject(listenError(error, options));
+    server.once('error', refuse);
+    server.listen(options.port, options.host, () => {
+      server.off('error', refuse);
+      server.on('error', (error) => options.failedToAccept(error));
+      const address = server.address();
+      if (typeof address === 'object' && address !== null) resolve(started(server, address, sockets));
+    });
+  });
+}
+
+/**
+ * Limits the number of connections, and returns the open ones. Node's own `maxConnections` refuses
+ * new connections instead of closing old ones, so idle strangers could keep everybody out.
+ */
+function boundSockets(server: Server, connectionsMax: number): ReadonlySet<Socket> {
+  const sockets = new Set<Socket>();
+  /** Connections that may be closed to make room, the oldest first. */
+  const strangers = new Set<Socket>();
+  server.on('connection', (socket: Socket) => {
+    sockets.add(socket);
+    strangers.add(socket);
+    socket.on('close', () => {
+      sockets.delete(socket);
+      strangers.delete(socket);
+    });
+    const [oldest] = strangers;
+    if (sockets.size <= connectionsMax || oldest === undefined) return;
+    strangers.delete(oldest);
+    oldest.destroy();
+  });
+  server.on('upgrade', ({ socket }) => strangers.delete(socket));
+  // A request to `/cluster` is not cut to make room, because a backup takes long.
+  server.on('request', (request, response) => {
+    if (!isAdmin(pathOf(request))) return;
+    const { socket } = request;
+    strangers.delete(socket);
+    response.on('close', () => socket.destroyed || strangers.add(socket));
+  });
+  return sockets;
+}
+
+function started(
+  server: Server, address: AddressInfo, sockets: ReadonlySet<Socket>,
+): HttpServer {
+  return {
+    address,
+    close(done) {
+      server.close(() => done());
+      for (const socket of sockets) socket.destroy();
+    },
+  };
+}
+
+function answer(request: IncomingMessage, response: ServerResponse, options: HttpOptions): void {
+  const path = pathOf(request);
+  if (isAdmin(path)) {
+    // We do not read request bodies, and orders need none. Closing the connection discards a body.
+    if (request.method !== 'GET') response.setHeader('Connection', 'close');
+    options.admin(request, response);
+    return;
+  }
+  // We never read a request body, so the connection ends after the answer.
+  if (request.method !== 'GET' && request.method !== 'HEAD') {
+    response.setHeader('Connection', 'close');
+    reply(response, 405, 'text/plain', 'method-not-allowed\n');
+    return;
+  }
+  switch (path) {
+    case '/livez':
+      reply(response, 200, 'text/plain', 'ok\n');
+      return;
+    case '/readyz': {
+      const readiness = options.readiness();
+      const text = `${JSON.stringify(readiness)}\n`;
+      reply(response, readiness.ready ? 200 : 503, 'application/json', text);
+      return;
+    }
+    case '/metrics':
+      options.metrics().then(
+        ({ type, text }) => reply(response, 200, type, text),
+        () => reply(response, 500, 'text/plain', 'metrics-failed\n'),
+      );
+      return;
+    case SYNC_PATH:
+      reply(response, 426, 'text/plain', 'upgrade-required: this is a WebSocket address\n');
+      return;
+    default:
+      reply(response, 404, 'text/plain', 'not-found\n');
+  }
+}
+
+function reply(response: ServerResponse, status: number, type: string, text: string): void {
+  response.writeHead(status, {
+    'Content-Type': type,
+    'Content-Length': Buffer.byteLength(text),
+    'Cache-Control': 'no-store',
+    'X-Content-Type-Options': 'nosniff',
+  });
+  response.end(text);
+}
+
+function pathOf({ url = '' }: IncomingMessage): string {
+  return url.replace(/[?#].*$/s, '');
+}
+
+const isAdmin = (path: string): boolean =>
+  path === ADMIN_PATH || path.startsWith(`${ADMIN_PATH}/`);
+
+/** Explains why the server cannot listen. */
+export function listenError(
+  error: Error, { host, port }: Pick<HttpOptions, 'host' | 'port'>,
+): OxbowError {
+  if ('code' in error && error.code === 'EADDRINUSE') {
+    return new OxbowError(
+      'port-in-use',
+      `Cannot listen on ${host}:${port}: another program uses this port. Stop it or choose another one.`,
+      { cause: error },
+    );
+  }
+  return new OxbowError(
+    'listen-failed',
+    `Cannot listen on ${host}:${port}: ${error.message}. Check host and port.`,
+    { cause: error },
+  );
+}

@@ -1,0 +1,155 @@
+/**
+ * The status of the partitions as one node sees it, for operators. Each partition has a group of
+ * nodes with copies of its data, and a node belongs to hundreds of groups. So the status has
+ * counts, and details only of the group with the worst problem.
+ */
+import type { MemberId } from '../paxos/data/ballot.js';
+import { quorumSize, type Configuration } from '../paxos/data/configuration.js';
+import type { MovesStatus } from '../cluster/placement/moves.js';
+
+export interface PartitionsStatus {
+  /** The partitions of the cluster. 0: they are not made yet. */
+  readonly count: number;
+  /**
+   * When an existing cluster gets partitions, its spaces move into them step by step. This is the
+   * number of partitions that still wait for that. One node leads all their spaces.
+   */
+  readonly undivided: number;
+  /**
+   * True if all spaces have moved into their partitions, and this node has deleted the old copies.
+   */
+  readonly isDivided: boolean;
+  /** Nodes without which the partitions cannot be made. */
+  readonly awaited: readonly string[];
+  /** How many groups this node is a member of. */
+  readonly here: number;
+  /** How many of these groups this node leads. */
+  readonly led: number;
+  /** How many of these groups have no leader that this node knows. */
+  readonly leaderless: number;
+  /** How many of these groups are stopped, because too few of their voters are there. */
+  readonly stopped: number;
+  /** How many of these groups stop at the next failure. */
+  readonly frail: number;
+  /** For how many of these groups this node still waits for a copy of the state. */
+  readonly lacking: number;
+  /** Groups on any node whose members have different states, and no majority agrees. */
+  readonly disputed: readonly number[];
+  /** The chosen slots of all these groups that this node has not applied. */
+  readonly lagSlots: number;
+  /** The partitions of all nodes, and how far moves have come. Undefined: there are none yet. */
+  readonly moves: MovesStatus | undefined;
+  /** The group with the worst problem. Undefined: this node has no groups. */
+  readonly worst: GroupStatus | undefined;
+  /** Says why this node's `--together` has no effect. Undefined: it has, or it was not given. */
+  readonly togetherIgnored?: string | undefined;
+}
+
+export interface GroupStatus {
+  readonly group: number;
+  /** The node that leads, as far as this node knows. */
+  readonly leader: string | undefined;
+  readonly voters: number;
+  /** This node's member, and those that are linked with it. */
+  readonly votersUp: number;
+  /** How many more voters may fail. Negative: this many must come back. */
+  readonly survives: number;
+  readonly lagSlots: number;
+  /** True if this node has lost the group's state, and has not received another one yet. */
+  readonly lacksState: boolean;
+}
+
+/** What a node knows of one of its groups. */
+export interface GroupView {
+  readonly group: number;
+  readonly self: MemberId;
+  readonly leader: string | undefined;
+  readonly configuration: Configuration;
+  /** The ids of the members that are linked. */
+  readonly linked: ReadonlySet<MemberId>;
+  readonly chosenSlot: number;
+  readonly appliedSlot: number;
+  readonly lacksState: boolean;
+}
+
+export interface PartitionsView {
+  /** This node's name. */
+  readonly node: string;
+  readonly count: number;
+  readonly undivided: number;
+  readonly isDivided: boolean;
+  readonly awaited: readonly string[];
+  readonly groups: readonly GroupView[];
+  readonly disputed?: readonly number[];
+  readonly moves: MovesStatus | undefined;
+}
+
+export function partitionsStatus(
+  {
+    node, count, undivided, isDivided, awaited, groups, disputed = [], moves,
+  }: PartitionsView,
+): PartitionsStatus {
+  const all = groups.map(groupStatus);
+  const countOf = (isMeant: (group: GroupStatus) => boolean): number => all.filter(isMeant).length;
+  // A node that has just joined a group may know only former members, so it cannot judge the group.
+  // The voters of the group do that.
+  const voting = new Set(groups.filter(isVoting).map(({ group }) => group));
+  return {
+    count, undivided, isDivided, awaited, disputed, moves,
+    here: all.length,
+    led: countOf(({ leader }) => leader === node),
+    leaderless: countOf(({ leader }) => leader === undefined),
+    stopped: countOf(({ group, survives }) => survives < 0 && voting.has(group)),
+    frail: countOf(({ group, survives, voters }) =>
+      survives === 0 && voters > 1 && voting.has(group)),
+    lacking: countOf(({ lacksState }) => lacksState),
+    lagSlots: all.reduce((sum, { lagSlots }) => sum + lagSlots, 0),
+    worst: all.filter(({ group }) => voting.has(group)).sort(byTrouble)[0] ?? all[0],
+  };
+}
+
+/**
+ * See `PartitionsStatus.togetherIgnored`. Spaces never move between partitions, so the first map
+ * fixes which of them stay together. A node without the flag just follows the map.
+ */
+export function togetherIgnored(
+  given: readonly string[], fixed: readonly string[],
+): string | undefined {
+  const text = (patterns: readonly string[]): string =>
+    [...new Set(patterns)].sort().map((pattern) => `'${pattern}'`).join(' ');
+  if (given.length === 0 || text(given) === text(fixed)) return undefined;
+  const then = fixed.length === 0 ? 'without it' : `with --together ${text(fixed)}`;
+  return `--together ${text(given)} has no effect, because the partitions were made ${then}. ` +
+    'Leave the flag out, or restore a backup into a new cluster that has it from the start.';
+}
+
+const GROUPS_NAMED_MAX = 10;
+
+/** Names some groups for operators, and counts the others. */
+export function groupsText(groups: readonly number[]): string {
+  const named = groups.slice(0, GROUPS_NAMED_MAX).join(', ');
+  const more = groups.length - GROUPS_NAMED_MAX;
+  return more > 0 ? `${named} and ${more} more` : named;
+}
+
+const isVoting = ({ self, configuration: { voters } }: GroupView): boolean =>
+  voters.some(({ id }) => id === self);
+
+function groupStatus(view: GroupView): GroupStatus {
+  const { group, self, leader, configuration, linked, chosenSlot, appliedSlot, lacksState } = view;
+  const { voters } = configuration;
+  const votersUp = voters.filter(({ id }) => id === self || linked.has(id)).length;
+  return {
+    group, leader, votersUp, lacksState,
+    voters: voters.length,
+    survives: votersUp - quorumSize(configuration),
+    lagSlots: Math.max(0, chosenSlot - appliedSlot),
+  };
+}
+
+/** The group that needs help most comes first. */
+const byTrouble = (a: GroupStatus, b: GroupStatus): number =>
+  a.survives - b.survives ||
+  Number(a.leader !== undefined) - Number(b.leader !== undefined) ||
+  Number(b.lacksState) - Number(a.lacksState) ||
+  b.lagSlots - a.lagSlots || a.group - b.group;

@@ -1,0 +1,397 @@
+/**
+ * Backs up and restores the data directory of a stopped server.
+ *
+ * A restored server must not continue the cluster that the backup came from. Clients have commits
+ * that were made after the backup, and the server would give the numbers of these commits to other
+ * ones (etcd #16028: caches never noticed a restore). So the restored state belongs to no cluster,
+ * and the server that starts with it founds a new one. Clients notice the new cluster id. They load
+ * all committed rows again, and send again every update that the backup lacks.
+ */
+import { randomUUID } from 'node:crypto';
+import * as fs from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { renameOver, syncFolder } from '@oxbow/sdk/disk';
+import { OxbowError } from '@oxbow/sdk/protocol';
+import { isMap, MapRows } from '../cluster/placement/map-app.js';
+import { MAP_SPACE } from '../cluster/placement/map-space.js';
+import type { StateStore, StoredSpace, StorePlace } from '../space/state-store.js';
+import type { StateExport, StateImport } from '../snapshots/state-transfer.js';
+import { belongToNobody } from '../drivers/disk/app-note.js';
+import { lockData, type DataLock } from '../drivers/disk/data-lock.js';
+import { belongToNoCluster } from '../drivers/disk/member-note.js';
+import { dataOfProcess, otherProcesses } from '../drivers/disk/process-data.js';
+import { GroupStates, partitionsIn } from '../store/lmdb/group-states.js';
+import { endedCleanly, hasState } from '../store/lmdb/lmdb-environment.js';
+import { openLmdbStore } from '../store/lmdb/lmdb-store.js';
+import { salvageState } from '../store/lmdb/state-salvage.js';
+import {
+  backupBytes, backupName, BackupReader, saveBackup, type BackupReport, type SavedBackup,
+} from './backup-file.js';
+import { mergeStates } from './merged-state.js';
+
+/**
+ * This warning is stored in the backup, because the person who restores it may not know about the
+ * crash.
+ */
+const UNCLEAN = 'The server of this data was killed, or failed. The commits that it acknowledged last may be missing here: they may be only in its log.';
+/** Each partition has a state of its own, and writes it a moment later than its log. */
+const UNCLEAN_PARTS = 'An update over several partitions may be missing in some of its spaces.';
+
+/**
+ * The result of a backup. `lost`: the names of the spaces that could not be read, if the state was
+ * damaged.
+ */
+export interface DataBackup extends SavedBackup {
+  readonly lost: readonly string[];
+  /** How many partitions of the cluster this node has no copies of. Their spaces are missing. */
+  readonly partitionsElsewhere: number;
+}
+
+/**
+ * Backs up the data of a stopped server. If the state is damaged, it saves every readable space.
+ * Errors: `data-in-use`, `store-damaged` (no space can be read), `backup-exists`, `backup-failed`,
+ * `config-invalid` (there is no state).
+ */
+export async function backupData(data: string, to: string, takenAt: string): Promise<DataBackup> {
+  const state = join(data, 'state');
+  if (!hasState(state)) throw noState(data);
+  const lock = await lockAll(data);
+  try {
+    return { ...await backupWhole(data, to, takenAt), lost: [] };
+  } catch (error) {
+      if (!(error instanceof OxbowError) || error.code !== 'store-damaged') throw error;
+      // If there are partitions, save nothing. What can be read of one damaged state would look
+      // like a backup of all.
+      if (hasState(partitionsIn(data))) throw damagedWithPartitions(data, error);
+    const { picture, lost, unnamed } = await salvageState(state);
+    const caution = lacking(lost, unnamed);
+    const bytes = backupBytes(picture, { takenAt, caution });
+    return { ...(await saveBackup(bytes, to, backupName(takenAt))), lost, partitionsElsewhere: 0 };
+  } finally {
+    await lock.release();
+  }
+}
+
+async function backupWhole(
+  data: string, to: string, takenAt: string,
+): Promise<Omit<DataBackup, 'lost'>> {
+  const state = join(data, 'state');
+  const isClean = haveEndedCleanly(data);
+  const store = openLmdbStore({ path: state, checkBytesMax: Infinity });
+  try {
+    // A node that was never added to a cluster has a valid but empty state.
+    if ((await opened(store)).appliedSlot === 0) throw noState(data);
+    const partitions = await StoppedPartitions.open(data);
+    try {
+      const partitionsElsewhere = await partitions.countElsewhere(store);
+      const cautions = [
+        ...(isClean ? [] : [UNCLEAN]),
+        ...(isClean || partitions.stores.length === 0 ? [] : [UNCLEAN_PARTS]),
+        ...(partitionsElsewhere === 0 ? [] : [elsewhere(partitionsElsewhere)]),
+      ];
+      const caution = cautions.length === 0 ? undefined : cautions.join(' ');
+      const picture = await partitions.withAll(await exported(store));
+      const bytes = backupBytes(picture, { takenAt, caution });
+      const saved = await saveBackup(bytes, to, backupName(takenAt));
+      return { ...saved, partitionsElsewhere };
+    } finally {
+      await partitions.close();
+    }
+  } finally {
+    await new Promise<void>((done) => store.close(done));
+  }
+}
+
+/** The data directories of all processes of a server. Usually there is one. */
+const foldersOf = (data: string): readonly string[] =>
+  [1, ...otherProcesses(data)].map((number) => dataOfProcess(data, number));
+
+const haveEndedCleanly = (data: string): boolean => foldersOf(data).every((folder) =>
+  endedCleanly(join(folder, 'state')) && endedCleanly(partitionsIn(folder)));
+
+/** Errors: as `lockData`. */
+async function lockAll(data: string): Promise<DataLock> {
+  const locks: DataLock[] = [];
+  const release = async (): Promise<void> => {
+    for (const lock of locks) await lock.release();
+  };
+  try {
+    for (const folder of foldersOf(data)) locks.push(await lockData(folder));
+    return { release };
+  } catch (error) {
+    await release();
+    throw error;
+  }
+}
+
+/** A copy of a partition. */
+interface StoppedPartition {
+  readonly file: GroupStates;
+  readonly store: StateStore;
+  readonly slot: number;
+}
+
+/** The states of the partitions of a stopped server. There may be none. */
+class StoppedPartitions {
+  /** One for each process. */
+  readonly #files: GroupStates[] = [];
+  readonly #open: StateStore[] = [];
+  /**
+   * By the number of the group. If a partition was moving between two processes, both have a copy,
+   * and the newer one counts. If a process was stopped while it received its first copy, it has an
+   * empty state, which does not count.
+   */
+  readonly #newest = new Map<number, StoppedPartition>();
+
+  get stores(): readonly StateStore[] {
+    return [...this.#newest.values()].map(({ store }) => store);
+  }
+
+  /** Errors: `store-damaged`, `store-newer`. */
+  static async open(data: string): Promise<StoppedPartitions> {
+    const partitions = new StoppedPartitions();
+    try {
+      for (const folder of foldersOf(data)) {
+        if (hasState(partitionsIn(folder))) await partitions.#add(partitionsIn(folder));
+      }
+      return partitions;
+    } catch (error) {
+      await partitions.close();
+      throw error;
+    }
+  }
+
+  async #add(path: string): Promise<void> {
+    const file = new GroupStates({ path });
+    this.#files.push(file);
+    const stores = new Map((await file.stored()).map((group) => [group, file.store(group)]));
+    this.#open.push(...stores.values());
+    for (const [group, store] of stores) {
+      const { appliedSlot: slot } = await opened(store);
+      const copy = { file, store, slot };
+      if (slot > (this.#newest.get(group)?.slot ?? 0)) this.#newest.set(group, copy);
+    }
+  }
+
+  /** How many partitions have copies on other nodes only. `zero` has the map, if there is one. */
+  async countElsewhere(zero: StateStore): Promise<number> {
+    const stored = await new Promise<StoredSpace | undefined>((resolve, reject) => {
+      zero.load(MAP_SPACE, (map, error) => (error === undefined ? resolve(map) : reject(error)));
+    });
+    if (stored === undefined || !isMap(stored.rows)) return 0;
+    const rows = new MapRows();
+    rows.take(stored.rows);
+    return (rows.map?.rows ?? []).filter(({ group }) => !this.#newest.has(group)).length;
+  }
+
+  /** All groups as one state. `zero`: the state of group 0, which is closed with the result. */
+  async withAll(zero: StateExport): Promise<StateExport> {
+    if (this.#files.length === 0) return zero;
+    const pictures = await Promise.all(this.#files.map((file) => file.exportAll(
+      [...this.#newest].filter(([, copy]) => copy.file === file).map(([group]) => group))));
+    return mergeStates([zero, ...pictures.flat()], MAP_SPACE);
+  }
+
+  async close(): Promise<void> {
+    for (const store of this.#open) await new Promise<void>((done) => store.close(done));
+    for (const file of this.#files) await new Promise<void>((done) => file.close(done));
+  }
+}
+
+const elsewhere = (count: number): string =>
+  `This node has no copies of ${count} partitions of its cluster, so their spaces are missing.`;
+
+/** How many lost spaces a backup names. Its first line has no room for more. */
+const NAMES_MAX = 20;
+
+function lacking(lost: readonly string[], unnamed: number): string {
+  const names = lost.slice(0, NAMES_MAX).map((name) => `'${name}'`);
+  const more = lost.length - names.length + unnamed;
+  const all = [...names, ...(more > 0 ? [`${more} more`] : [])].join(', ');
+  return `The state was damaged. This is what could be read of it. ${
+    all === '' ? 'No space is missing; what was committed last may be.' : `These spaces are missing: ${all}.`}`;
+}
+
+export interface StoppedStore {
+  /** Reads a space from the group that has it. */
+  readonly store: Pick<StateStore, 'load'>;
+  /** True if the server was stopped properly. Its state then has everything that its log has. */
+  readonly isWhole: boolean;
+  /** Takes a snapshot of the whole state. */
+  picture(): Promise<StateExport>;
+}
+
+/**
+ * Reads the state of a stopped server. Errors: `config-invalid`, `data-in-use`, `store-damaged`.
+ */
+export async function withStoppedStore<T>(
+  data: string, read: (stopped: StoppedStore) => Promise<T>,
+): Promise<T> {
+  const state = join(data, 'state');
+  if (!hasState(state)) throw noState(data);
+  const lock = await lockAll(data);
+  const isWhole = haveEndedCleanly(data);
+  const store = openLmdbStore({ path: state });
+  try {
+    await opened(store);
+    const partitions = await StoppedPartitions.open(data);
+    try {
+      return await read({
+        isWhole,
+        // While a cluster is divided, group 0 still has old copies of spaces of the partitions.
+        store: firstWith([...partitions.stores, store]),
+        picture: async () => partitions.withAll(await exported(store)),
+      });
+    } finally {
+      await partitions.close();
+    }
+  } finally {
+    await new Promise<void>((done) => store.close(done));
+    await lock.release();
+  }
+}
+
+/** Looks for a space in one store after the other. */
+const firstWith = ([first, ...others]: readonly StateStore[]): Pick<StateStore, 'load'> => ({
+  load: (space, done) => {
+    if (first === undefined) return done(undefined);
+    first.load(space, (stored, error) => {
+      if (stored !== undefined || error !== undefined) done(stored, error);
+      else firstWith(others).load(space, done);
+    });
+  },
+});
+
+/**
+ * Restores a backup into a directory that has no state. The other nodes of the new cluster start
+ * with empty directories, and get their state from this one. If root runs the restore, the files
+ * get the directory's owner, because the service runs as that user. Errors: `data-not-empty`,
+ * `data-in-use`, `bad-snapshot`, `backup-failed`.
+ */
+export async function restoreData(from: string, data: string): Promise<BackupReport> {
+  const backup = BackupReader.open(from);
+  try {
+    for (const part of ['state', 'log', 'partitions', 'processes']) mustBeMissing(data, part);
+    const owner = ownerOf(data);
+    const lock = await lockData(data);
+    // While the state is incomplete, its folder has a name that no server looks for.
+    const folder = join(data, 'restoring');
+    const clear = (): void => fs.rmSync(folder, { recursive: true, force: true });
+    try {
+      give(owner, [data, join(data, 'lock')]);
+      // Remove what a killed restore left behind.
+      clear();
+      mustHaveRoom(data, fs.statSync(from).size);
+      const report = await fill(folder, backup);
+      // Remove the notes about the app and the cluster of the earlier data, which the operator has
+      // moved away.
+      belongToNobody(data);
+      belongToNoCluster(data);
+      give(owner, [folder, ...fs.readdirSync(folder).map((name) => join(folder, name))]);
+      renameOver(folder, join(data, 'state'));
+      syncFolder(data);
+      return report;
+    } catch (error) {
+      throw unwritable(data, error);
+    } finally {
+      clear();
+      await lock.release();
+    }
+  } finally {
+    backup.close();
+  }
+}
+
+/** The owner of `path`, or of the nearest folder above it that exists. */
+const ownerOf = (path: string): fs.Stats =>
+  fs.statSync(path, { throwIfNoEntry: false }) ?? ownerOf(dirname(resolve(path)));
+
+function give({ uid, gid }: fs.Stats, paths: readonly string[]): void {
+  if (process.geteuid?.() !== 0) return;
+  for (const path of paths) fs.lchownSync(path, uid, gid);
+}
+
+async function fill(folder: string, backup: BackupReader): Promise<BackupReport> {
+  const store = openLmdbStore({ path: folder });
+  try {
+    await opened(store);
+    // The slot of a state is the number of the last log entry in it, and 0 for an empty node. If
+    // the restored state had slot 0, too, empty nodes would not load it before they take part.
+    const slot = Math.max(1, backup.head.slot);
+    const head = { slot, cluster: randomUUID(), base: undefined, isBound: false };
+    const taking = await new Promise<StateImport>((resolve, reject) => {
+      store.importState(head, (found, error) =>
+        (found === undefined ? reject(error ?? new Error('no import')) : resolve(found)));
+    });
+    for await (const bytes of backup.chunks()) await told((done) => taking.write(bytes, done));
+    const report = backup.report();
+    await told((done) => taking.finish(report.digest, done));
+    return report;
+  } finally {
+    await new Promise<void>((done) => store.close(done));
+  }
+}
+
+/**
+ * Checks the free space before gigabytes are written. The state may still turn out larger than its
+ * backup.
+ */
+function mustHaveRoom(data: string, bytes: number): void {
+  const { blocks, bavail, bsize } = fs.statfsSync(data);
+  const free = bavail * bsize;
+  // A file system without a size limit reports 0 blocks.
+  if (blocks === 0 || free >= bytes) return;
+  throw new Error(`${bytes} bytes are needed, and ${free} are free`);
+}
+
+/**
+ * Replaces errors of the state store by one for a restore. The store's own errors say that
+ * everything is safe in the log, but a restore has no log.
+ */
+function unwritable(data: string, error: unknown): unknown {
+  if (error instanceof OxbowError && error.code === 'bad-snapshot') return error;
+  const cause = error instanceof OxbowError ? error.cause ?? error : error;
+  const why = cause instanceof Error ? cause.message : String(cause);
+  const message = `Cannot restore into '${data}': ${why}. Is the disk full? Make room, or name another directory, ` +
+    'and restore again.';
+  return new OxbowError('backup-failed', message, { cause });
+}
+
+const damagedWithPartitions = (data: string, cause: OxbowError): OxbowError => new OxbowError(
+  'store-damaged',
+  `Cannot back up '${data}': its state is damaged, and the spaces of partitions cannot be saved one by one. ` +
+    'Take the backup from another node, or use an older one.',
+  { cause },
+);
+
+const noState = (data: string): OxbowError =>
+  new OxbowError('config-invalid', `There is no state in '${data}'.`);
+
+function mustBeMissing(data: string, part: string): void {
+  const path = join(data, part);
+  if (!fs.existsSync(path)) return;
+  throw new OxbowError(
+    'data-not-empty',
+    `Cannot restore into '${data}': there is '${path}'. Nothing is overwritten: name another ` +
+      'directory, or move this one away.',
+  );
+}
+
+function opened(store: StateStore): Promise<StorePlace> {
+  return new Promise((resolve, reject) => {
+    store.opened((at, error) => (error === undefined ? resolve(at) : reject(error)));
+  });
+}
+
+function exported(store: StateStore): Promise<StateExport> {
+  return new Promise((resolve, reject) => {
+    store.exportState((picture, error) =>
+      (picture === undefined ? reject(error ?? new Error('no picture')) : resolve(picture)));
+  });
+}
+
+function told(call: (done: (error?: Error) => void) => void): Promise<void> {
+  return new Promise((resolve, reject) => {
+    call((error) => (error === undefined ? resolve() : reject(error)));
+  });
+}

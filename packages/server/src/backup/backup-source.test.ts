@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import type { StateExport } from '../snapshots/state-transfer.js';
+import { seen } from '../host/testing/seen-status.js';
+import { backupSource, type BackupNode } from './backup-source.js';
+import type { ClusterStatus } from '../admin/cluster-status.js';
+
+/**
+ * Returns a server that reports these statuses one after the other, and then repeats the last one.
+ * Everything that its leader has counts as committed.
+ */
+function nodeOf(...statuses: readonly ClusterStatus[]): BackupNode & { readonly open: () => number } {
+  const left = [...statuses];
+  let open = 0;
+  let slot = 0;
+  let committedSlot: number | undefined;
+  return {
+    open: () => open,
+    status: () => {
+      const [status] = left.length > 1 ? left.splice(0, 1) : left;
+      if (status === undefined) throw new Error('give a status');
+      slot = status.nodes.find(({ isSelf }) => isSelf)?.chosenSlot ?? 0;
+      committedSlot = status.nodes.find(({ name }) => name === status.leader)?.chosenSlot;
+      return status;
+    },
+    exportState: () => {
+      open += 1;
+      const picture: StateExport = {
+        head: { slot, cluster: 'k', bytes: 0 }, read: () => undefined, digest: () => undefined,
+        sharedDigest: () => undefined,
+        close: () => (open -= 1),
+      };
+      return Promise.resolve({ picture, committedSlot });
+    },
+  };
+}
+
+test('a server that lacks commits refuses a backup, and names a server that has more', async () => {
+  expect(await backupSource(nodeOf(seen({ a: 5, b: 9 }, 'b')), 0)).toEqual({
+    kind: 'refused',
+    why: {
+      code: 'backup-incomplete',
+      message: "'a' lacks 4 slots of what is committed: it is being filled, or its disk is too slow. " +
+        "Take the backup from 'b' (`--url`: by its own port, not through a proxy).",
+    },
+  });
+});
+
+test('a server that lacks commits only briefly, or during an election, waits and then gives a complete backup', async () => {
+  const node = nodeOf(seen({ a: 5, b: 9 }, 'nobody'), seen({ a: 5, b: 9 }, 'b'), seen({ a: 9, b: 9 }, 'b'));
+  expect(await backupSource(node)).toMatchObject({
+    kind: 'given', caution: undefined, picture: { head: { slot: 9 } },
+  });
+});
+
+test('a backup need not contain commits that were made after it was requested', async () => {
+  const node = nodeOf(seen({ a: 5, b: 9 }, 'b'), seen({ a: 9, b: 12 }, 'b'));
+  expect(await backupSource(node)).toMatchObject({ kind: 'given', picture: { head: { slot: 9 } } });
+  expect(node.open()).toBe(1);
+});
+
+test('if there is no leader, a server gives a backup with a warning about what may be missing', async () => {
+  const [alone, behind] = [nodeOf(seen({ a: 5 }, 'nobody')), nodeOf(seen({ a: 5, b: 9 }, 'nobody'))];
+  const caution = "No leader answered when this was taken. It has all that 'a' knew as committed, up to slot 5; what was " +
+    'committed last may be missing.';
+  expect(await backupSource(alone, 0)).toMatchObject({ kind: 'given', caution });
+  expect(await backupSource(behind, 0)).toMatchObject({
+    kind: 'given', caution: `${caution} 'b' has more, up to slot 9: take one there.`,
+  });
+});
+
+test('a server without data refuses a backup, even if there is no leader', async () => {
+  const node = nodeOf(seen({ a: 0 }, 'nobody'));
+  expect(await backupSource(node, 0)).toMatchObject({ kind: 'refused', why: { code: 'backup-incomplete' } });
+  expect(node.open()).toBe(0);
+});

@@ -1,0 +1,220 @@
+/**
+ * Lets operators read the data of all partitions at any node: for backups, for the list of spaces,
+ * and for single spaces. In a large cluster, each node has copies of only some partitions. It reads
+ * the others from the leaders of their groups.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import type { Advice } from '../cluster/outputs.js';
+import { readChunk } from './backup-file.js';
+import { mergeStates } from './merged-state.js';
+import type { Lines } from '../admin/admin-http.js';
+import {
+  listSpaces, readPart, type SpaceFigures, type SpacePart,
+} from './space-figures.js';
+import { MapRows } from '../cluster/placement/map-app.js';
+import { MAP_SPACE } from '../cluster/placement/map-space.js';
+import type { StateStore, StoredSpace } from '../space/state-store.js';
+import type { StateExport } from '../snapshots/state-transfer.js';
+import type { PartitionedNode } from '../host/partitions/partitioned-node.js';
+import { picturePartitions, type PicturedNode } from './partitions-backup.js';
+import {
+  textSource, type ReadQuestion, type ReadSource, type RemoteReads, type WantedState,
+} from './remote-reads.js';
+
+/** What is needed of the node's groups. */
+export interface ReadNode extends
+  Pick<PartitionedNode, 'allGroups' | 'groups' | 'groupOf' | 'leaderOf' | 'barrier' | 'quiet'> {
+  readonly reads: Pick<RemoteReads, 'open'>;
+}
+
+export interface ClusterDataParts {
+  /** This node's name. */
+  readonly name: string;
+  readonly node: ReadNode;
+  /** See `GroupStates.exportAll`. */
+  readonly states: {
+    exportAll(groups: readonly number[]): Promise<readonly StateExport[]>;
+  };
+  /** The store of one of this node's groups. */
+  readonly storeOf: (group: number) => StateStore | undefined;
+}
+
+/** A snapshot of the states of all groups as one state, or the reason why there is none. */
+export type WholePicture =
+  | { readonly kind: 'given'; readonly picture: StateExport; readonly caution: string | undefined }
+  | { readonly kind: 'refused'; readonly why: Advice };
+
+const POLL_MS = 50;
+/** Another node may ask for commits that the state here lacks. Wait for them for this long. */
+const PATIENCE_MS = 5_000;
+
+export class ClusterData {
+  readonly #parts: ClusterDataParts;
+
+  constructor(parts: ClusterDataParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Takes a snapshot of the whole cluster for a backup. `zero` takes one of group 0, which has the
+   * map of the partitions, and all spaces that are in no partition. The map is left out, because it
+   * names groups that a restored cluster does not have.
+   */
+  async backup(zero: PicturedNode['zero']): Promise<WholePicture> {
+    const { name, node } = this.#parts;
+    await this.#mapFollowed();
+    const found = await picturePartitions({
+      node: name, zero,
+      quiet: (number, isBegin, done) => node.quiet(number, isBegin, done),
+      wanted: () => node.allGroups,
+      groups: () => node.groups,
+      leaderOf: (group) => node.leaderOf(group),
+      barrier: (group, done) => node.barrier(group, done),
+      open: (from, groups) => (from === name
+        ? this.#open(groups) : node.reads.open(from, { what: 'states', groups })),
+    });
+    if (found.kind === 'refused') return found;
+    const picture = await mergeStates(found.pictures, MAP_SPACE);
+    return { kind: 'given', picture, caution: found.caution };
+  }
+
+  /**
+   * The figures of all spaces. Errors: `store-damaged`, `server-starting`, `node-unreachable`,
+   * `no-leader` if a partition has no leader and this node has no copy of it.
+   */
+  async listSpaces(zero: StateExport): Promise<readonly SpaceFigures[]> {
+    const { name, node } = this.#parts;
+    const ofZero = await listSpaces(zero);
+    await this.#mapFollowed();
+    // While spaces move from group 0 into partitions, group 0 still has old copies of them.
+    const figures = ofZero.filter(({ space }) =>
+      // reason: only valid names are stored.
+      space !== MAP_SPACE && node.groupOf(space as SpaceId) === 0);
+    const places = new Map<string, number[]>();
+    for (const group of node.allGroups) {
+      const place = this.#placeOf(group);
+      places.set(place, [...places.get(place) ?? [], group]);
+    }
+    const lists = await Promise.all([...places].map(async ([place, groups]) => {
+      if (place === name) return this.#figuresOf(groups);
+      const [source] = await node.reads.open(place, { what: 'figures', groups });
+      const chunks: Uint8Array[] = [];
+      if (source !== undefined) for await (const chunk of bytesOf(source)) chunks.push(chunk);
+      const lines = Buffer.concat(chunks).toString().split('\n').filter((line) => line !== '');
+      // reason: a node of the same version writes each line as `SpaceFigures`.
+      return lines.map((line) => JSON.parse(line) as SpaceFigures);
+    }));
+    return [...figures, ...lists.flat()].sort((a, b) => (a.space < b.space ? -1 : 1));
+  }
+
+  /** Undefined: there is no such space. Errors: as `listSpaces`. */
+  async readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined> {
+    const { name, node, storeOf } = this.#parts;
+    await this.#mapFollowed();
+    const group = node.groupOf(space);
+    const place = group === 0 ? name : this.#placeOf(group);
+    const store = place === name ? storeOf(group) : undefined;
+    if (store !== undefined) return readPart(store, space, part);
+    const [source] = await node.reads.open(place, { what: 'space', space, part });
+    return source && bytesOf(source);
+  }
+
+  /** Answers a question of another node with data of this node. */
+  async give(question: ReadQuestion): Promise<readonly ReadSource[]> {
+    switch (question.what) {
+      case 'states': return this.#open(question.groups);
+      case 'figures': {
+        const figures = await this.#figuresOf(question.groups);
+        return [textSource(figures.map((one) => `${JSON.stringify(one)}\n`))];
+      }
+      case 'space': {
+        const { space, part } = question;
+        const store = this.#parts.storeOf(this.#parts.node.groupOf(space));
+        if (store === undefined) throw moved();
+        const lines = await readPart(store, space, part);
+        return lines === undefined ? [] : [textSource(lines)];
+      }
+    }
+  }
+
+  /**
+   * Waits until this node follows the map that group 0 has on its disk. Right after a start it does
+   * not, and would take all partitions for missing. Errors: `server-starting`, `store-damaged`.
+   */
+  async #mapFollowed(): Promise<void> {
+    const { node, storeOf } = this.#parts;
+    const stored = await new Promise<StoredSpace | undefined>((resolve, reject) => {
+      const zero = storeOf(0);
+      if (zero === undefined) throw starting();
+      zero.load(MAP_SPACE, (map, error) => (error === undefined ? resolve(map) : reject(error)));
+    });
+    const rows = new MapRows();
+    rows.take(stored?.rows ?? []);
+    const groups = rows.map?.rows.map(({ group }) => group) ?? [];
+    const lastAt = performance.now() + PATIENCE_MS;
+    for (;;) {
+      const known = new Set(node.allGroups);
+      if (groups.every((group) => known.has(group))) return;
+      if (performance.now() >= lastAt) throw starting();
+      await sleep(POLL_MS, undefined, { ref: false });
+    }
+  }
+
+  /**
+   * The node from which to read a group: this one if it has a copy, otherwise the leader. Errors:
+   * `no-leader`.
+   */
+  #placeOf(group: number): string {
+    const { name, node } = this.#parts;
+    const own = node.groups.find((view) => view.group === group);
+    const place = own?.lacksState === false ? name : node.leaderOf(group);
+    if (place !== undefined) return place;
+    throw new OxbowError('no-leader', 'A partition has no leader, and this node has no copy of it. `oxbow cluster doctor` says which nodes are missing.');
+  }
+
+  /** Opens states of this node as soon as they include the wanted log entries. */
+  async #open(groups: readonly WantedState[]): Promise<readonly StateExport[]> {
+    const { node, states } = this.#parts;
+    const lastAt = performance.now() + PATIENCE_MS;
+    for (;;) {
+      const applied = new Map(node.groups.map(({ group, appliedSlot }) => [group, appliedSlot]));
+      if (groups.every(({ group, slot }) => (applied.get(group) ?? -1) >= slot)) {
+        return states.exportAll(groups.map(({ group }) => group));
+      }
+      if (performance.now() >= lastAt) throw moved();
+      await sleep(POLL_MS, undefined, { ref: false });
+    }
+  }
+
+  async #figuresOf(groups: readonly number[]): Promise<readonly SpaceFigures[]> {
+    const pictures = await this.#parts.states.exportAll(groups);
+    try {
+      const all: SpaceFigures[] = [];
+      for (const picture of pictures) all.push(...await listSpaces(picture));
+      return all;
+    } finally {
+      for (const picture of pictures) picture.close();
+    }
+  }
+}
+
+/** Reads a source to its end, and closes it. */
+async function* bytesOf(source: ReadSource): AsyncGenerator<Uint8Array> {
+  try {
+    let cursor: Uint8Array | undefined;
+    do {
+      const chunk = await readChunk(source, cursor);
+      yield chunk.bytes;
+      cursor = chunk.next;
+    } while (cursor !== undefined);
+  } finally {
+    source.close();
+  }
+}
+
+const starting = (): OxbowError =>
+  new OxbowError('server-starting', 'This node is still reading the map of the partitions. Try again in a moment.');
+
+const moved = (): OxbowError =>
+  new OxbowError('node-not-ready', 'This node lacks commits of a partition, or the partition has just moved. Try again.');

@@ -1,0 +1,182 @@
+/**
+ * Takes snapshots of the states of all groups for a backup. Each group has a log of its own, so the
+ * snapshots are taken at slightly different moments. Each one contains everything that was
+ * committed in its group when the backup was requested. Of two updates that are committed later in
+ * different groups, one may be in the backup, and the other one missing. But an update over spaces
+ * of several groups is there as a whole or not at all (quiet-times.ts).
+ *
+ * If this node has no copy of a partition, or an old one, the snapshot is taken on the node that
+ * leads the partition.
+ */
+import { randomInt } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { OxbowError } from '@oxbow/sdk/protocol';
+import type { Advice } from '../cluster/outputs.js';
+import type { StateExport } from '../snapshots/state-transfer.js';
+import type { GroupView } from '../admin/partitions-status.js';
+import type { WantedState } from './remote-reads.js';
+
+export interface PicturedNode {
+  readonly node: string;
+  /**
+   * Takes a snapshot of group 0. `committedSlot`: the last log entry that was committed before.
+   * Undefined: no leader has answered.
+   */
+  readonly zero: () => Promise<{
+    readonly picture: StateExport; readonly committedSlot: number | undefined;
+  }>;
+  /** See `PartitionedNode.quiet`. */
+  readonly quiet: (number: number, isBegin: boolean, done: (isSure: boolean) => void) => void;
+  /** The groups of all partitions. */
+  readonly wanted: () => readonly number[];
+  /** The groups of this node. */
+  readonly groups: () => readonly GroupView[];
+  /** The node that leads a group. Undefined: this node knows none. */
+  readonly leaderOf: (group: number) => string | undefined;
+  /** Asks for the slot that is committed. Undefined: the group has no leader that answers. */
+  readonly barrier: (group: number, done: (slot: number | undefined) => void) => void;
+  /** Opens the states of these groups, in the same order, on the node `from`. */
+  readonly open: (from: string, groups: readonly WantedState[]) => Promise<readonly StateExport[]>;
+}
+
+export type PartitionPictures =
+  | {
+    readonly kind: 'given';
+    /** That of group 0 comes first. */
+    readonly pictures: readonly [StateExport, ...StateExport[]];
+    /** A warning, if the newest commits may be missing. */
+    readonly caution: string | undefined;
+  }
+  | { readonly kind: 'refused'; readonly why: Advice };
+
+const POLL_MS = 50;
+/**
+ * How long to wait for a better answer. In this time, an election ends, and a node that lacks only
+ * a few commits gets them.
+ */
+const PATIENCE_MS = 5_000;
+/** In a quiet time, wait only this long until the states here have the newest commits. */
+const LEVEL_MS = 1_000;
+
+export async function picturePartitions(
+  node: PicturedNode, patienceMs = PATIENCE_MS,
+): Promise<PartitionPictures> {
+  const lastAt = performance.now() + patienceMs;
+  /** The slot that each group had committed when its leader first answered. */
+  const committed = new Map<number, number>();
+  for (;;) {
+    await askAll(node, committed);
+    const isLast = performance.now() >= lastAt;
+    const { late, lost } = placesOf(node, committed);
+    const silent = node.wanted().filter((group) => !committed.has(group)).length;
+    if (isLast || late + silent === 0) {
+      if (lost.length > 0) return refused(`No leader answers for ${lost.length} of the partitions, and '${node.node}' has no whole copy of them. `
+        + '`oxbow cluster doctor` says which nodes are missing: start them, and take the backup then.');
+      try {
+        const { pictures, isSure } = await takeTogether(node, committed);
+        if (isSure || isLast) return { kind: 'given', pictures, caution: cautionOf(silent, isSure) };
+        for (const picture of pictures) picture.close();
+      } catch (error) {
+        // A partition has moved, or the link to its leader was cut.
+        const isPassing = error instanceof OxbowError && error.code !== 'store-damaged';
+        if (!isPassing) throw error;
+        if (isLast) return refused(`${error.message} Nothing was written.`);
+      }
+    }
+    // `ref: false`, so that this wait does not keep a closed server's process alive.
+    await sleep(POLL_MS, undefined, { ref: false });
+  }
+}
+
+/** Asks those groups for their committed slots that are not in the list. */
+async function askAll(node: PicturedNode, committed: Map<number, number>): Promise<void> {
+  await Promise.all(node.wanted().filter((group) => !committed.has(group)).map(async (group) => {
+    const slot = await new Promise<number | undefined>((done) => node.barrier(group, done));
+    if (slot !== undefined) committed.set(group, slot);
+  }));
+}
+
+interface Together {
+  readonly pictures: readonly [StateExport, ...StateExport[]];
+  /** False: updates over several groups may be in some of them only. */
+  readonly isSure: boolean;
+}
+
+/** Takes all snapshots in a quiet time. `former`: slots that they must have in any case. */
+async function takeTogether(
+  node: PicturedNode, former: ReadonlyMap<number, number>,
+): Promise<Together> {
+  const number = randomInt(2 ** 32);
+  const quiet = (isBegin: boolean): Promise<boolean> =>
+    new Promise((done) => node.quiet(number, isBegin, done));
+  const opened: StateExport[] = [];
+  try {
+    const hasBegun = await quiet(true);
+    // Everything that was decided until now must be in the snapshots.
+    const committed = new Map<number, number>();
+    await askAll(node, committed);
+    const slots = new Map([...former, ...committed]);
+    const lastAt = performance.now() + LEVEL_MS;
+    while (placesOf(node, slots).late > 0 && performance.now() < lastAt) {
+      await sleep(POLL_MS, undefined, { ref: false });
+    }
+    opened.push(...await openAll(node, placesOf(node, slots).places));
+    const { picture, committedSlot = Infinity } = await node.zero();
+    const isLevel = picture.head.slot >= committedSlot && committed.size === node.wanted().length;
+    const hasLasted = await quiet(false);
+    return { pictures: [picture, ...opened], isSure: hasBegun && isLevel && hasLasted };
+  } catch (error) {
+    for (const picture of opened) picture.close();
+    await quiet(false);
+    throw error;
+  }
+}
+
+interface Places {
+  /** The states to read from each node. */
+  readonly places: ReadonlyMap<string, readonly WantedState[]>;
+  /** How many of this node's own states lack commits. */
+  readonly late: number;
+  /** Groups without a known leader, of which this node has no whole copy. */
+  readonly lost: readonly number[];
+}
+
+function placesOf(node: PicturedNode, committed: ReadonlyMap<number, number>): Places {
+  const own = new Map(node.groups().map((view) => [view.group, view]));
+  const places = new Map<string, WantedState[]>();
+  const lost: number[] = [];
+  let late = 0;
+  for (const group of node.wanted()) {
+    const slot = committed.get(group) ?? 0;
+    const { appliedSlot = 0, lacksState = true } = own.get(group) ?? {};
+    const isLevel = !lacksState && appliedSlot >= slot;
+    const from = isLevel ? node.node : node.leaderOf(group);
+    if (!isLevel && own.has(group)) late += 1;
+    if (from === undefined || (from === node.node && !isLevel)) lost.push(group);
+    else places.set(from, [...places.get(from) ?? [], { group, slot }]);
+  }
+  return { places, late, lost };
+}
+
+async function openAll(
+  node: PicturedNode, places: Places['places'],
+): Promise<readonly StateExport[]> {
+  const opened = await Promise.allSettled(
+    [...places].map(([from, groups]) => node.open(from, groups)));
+  const pictures = opened.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+  const failed = opened.find((result) => result.status === 'rejected');
+  if (failed === undefined) return pictures;
+  for (const picture of pictures) picture.close();
+  throw failed.reason;
+}
+
+function cautionOf(silent: number, isSure: boolean): string | undefined {
+  const cautions = [
+    ...(silent === 0 ? [] : [`No leader answered for ${silent} of the partitions when this was taken: what was committed in them last may be missing.`]),
+    ...(isSure ? [] : ['Not all partitions could be copied at the same moment: an update over several of them may be missing in some of its spaces.']),
+  ];
+  return cautions.length === 0 ? undefined : cautions.join(' ');
+}
+
+const refused = (message: string): PartitionPictures =>
+  ({ kind: 'refused', why: { code: 'backup-incomplete', message } });

@@ -1,0 +1,190 @@
+/**
+ * Settles transactions in the snapshots for a backup. An update over spaces of several groups is
+ * committed in its home first, and in the other spaces a moment later. Until then, these spaces are
+ * held (transactions/transactions.ts). A snapshot may be taken in between.
+ *
+ * If the home's snapshot has the commit, the held space gets its part in the backup, too. Any other
+ * hold is left out, because the update is not committed. So the backup has each update as a whole
+ * or not at all. For that, the snapshots must be taken while no group hears of new votes and
+ * decisions (backup/partitions-backup.ts).
+ */
+import { invariant, type LedgerLine } from '@oxbow/sdk/protocol';
+import { LIFTER } from '../space/lift.js';
+import { partEntry } from '../space/part-entry.js';
+import type { SpaceEntries } from '../space/state-store.js';
+import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
+import type { Committed, Prepared, TransactionWord } from '../transactions/log-words.js';
+import { keyOf } from '../transactions/message.js';
+import { decodeRecords, encodeRecords, type TravellingRecord } from '../store/records/state-chunks.js';
+import { keyBefore, ledgerKey, metaKey, rowKey, spaceKey, WORDS } from '../store/records/store-keys.js';
+import {
+  openRecord, readSpaceRecord, sealOf, type RecordView, type SpaceRecord,
+} from '../store/records/store-records.js';
+import { writeRun, type Former } from '../store/records/store-writes.js';
+import { readUnsettled } from '../store/records/unsettled-records.js';
+import { readChunk } from './backup-file.js';
+import { inParallel } from './in-parallel.js';
+
+export type Picture = Pick<StateExport, 'head' | 'read' | 'close'>;
+
+/** Returns the snapshots in the same order. Errors: `store-damaged`. */
+export async function settleStates(pictures: readonly Picture[]): Promise<readonly Picture[]> {
+  const words = await inParallel(pictures, wordsIn);
+  const homes = new Map<string, { readonly committed: Committed; readonly picture: Picture }>();
+  for (const [at, picture] of pictures.entries()) {
+    for (const word of words[at] ?? []) {
+      if (word.word !== 'committed') continue;
+      homes.set(keyOf(word.transaction), { committed: word, picture });
+    }
+  }
+  return Promise.all(pictures.map(async (picture, at) => {
+    const parts: Part[] = [];
+    for (const word of words[at] ?? []) {
+      const home = word.word === 'prepared' ? homes.get(keyOf(word.transaction)) : undefined;
+      if (word.word !== 'prepared' || home?.committed.parts[word.space] !== word.csn) continue;
+      const { at: atMs = 0 } = await spaceIn(home.picture, word.transaction.home) ?? {};
+      parts.push({ prepared: word, atMs });
+    }
+    if (parts.length === 0) return picture;
+    return new CompletedState(picture, await recordsFor(picture, parts));
+  }));
+}
+
+interface Part {
+  readonly prepared: Prepared;
+  /** The time of the last commit in the home. */
+  readonly atMs: number;
+}
+
+async function wordsIn(picture: Picture): Promise<readonly TransactionWord[]> {
+  const counted = metaKey('words');
+  const count = await valueOf(picture, counted);
+  if (count === undefined) return [];
+  const records: { readonly key: Buffer; readonly value: string }[] = [];
+  for (let cursor: Uint8Array | undefined = WORDS.start; cursor !== undefined;) {
+    const chunk: StateChunk = await readChunk(picture, cursor);
+    for (const { key, value } of decodeRecords(chunk.bytes, undefined)) {
+      records.push({ key, value: value.toString() });
+    }
+    cursor = chunk.next;
+  }
+  const view: RecordView = { get: () => count, range: () => records };
+  return readUnsettled(view);
+}
+
+/** The value of the record with this key. */
+async function valueOf(picture: Picture, key: Buffer): Promise<string | undefined> {
+  const { bytes } = await readChunk(picture, keyBefore(key), 1);
+  const [first] = decodeRecords(bytes, undefined);
+  return first?.key.equals(key) === true ? first.value.toString() : undefined;
+}
+
+async function spaceIn(picture: Picture, space: Prepared['space']): Promise<SpaceRecord | undefined> {
+  const key = spaceKey(space);
+  const value = await valueOf(picture, key);
+  return value === undefined ? undefined : readSpaceRecord(key, value);
+}
+
+/** The records that change with these commits. `null`: the record is deleted. */
+type Changes = ReadonlyMap<string, Buffer | null>;
+
+async function recordsFor(picture: Picture, parts: readonly Part[]): Promise<Changes> {
+  /** The records that `writeRun` may need, by their keys. */
+  const known = new Map<string, string>();
+  const look = async (key: Buffer): Promise<string | undefined> => {
+    const value = await valueOf(picture, key);
+    if (value !== undefined) known.set(nameOf(key), value);
+    return value;
+  };
+  const batches: SpaceEntries[] = [];
+  for (const { prepared, atMs } of parts) {
+    const { space, effects } = prepared;
+    const key = spaceKey(space);
+    const value = await look(key);
+    const before = value === undefined ? undefined : readSpaceRecord(key, value);
+    let line: LedgerLine | undefined;
+    if (before !== undefined) {
+      const own = ledgerKey(before.number, LIFTER);
+      const text = await look(own);
+      // reason: the checksum proves that the store wrote this text.
+      line = text === undefined ? undefined : JSON.parse(openRecord(own, text)) as LedgerLine;
+      for (const { table, key: row } of effects) await look(rowKey(before.number, table, row));
+    }
+    batches.push({ space, entries: [partEntry(prepared, { before, line, at: atMs })] });
+  }
+  const spaces = metaKey('spaces');
+  const count = await valueOf(picture, spaces);
+  const former: Former = {
+    range: () => [],
+    value: (key) => known.get(nameOf(key)),
+    seal: (key) => {
+      const value = known.get(nameOf(key));
+      return value === undefined ? undefined : sealOf(value);
+    },
+    space: (space) => {
+      const key = spaceKey(space);
+      const value = known.get(nameOf(key));
+      return value === undefined ? undefined : readSpaceRecord(key, value);
+    },
+  };
+  const run = { batches, spaces: count === undefined ? 0 : Number(openRecord(spaces, count)) };
+  const changes = new Map<string, Buffer | null>();
+  const writing = writeRun(run, former, ALL_KEPT, (key, value) => changes.set(nameOf(key), value));
+  while (writing.next().done !== true);
+  return changes;
+}
+
+/** The restored server deletes old commits when it writes to the space. */
+const ALL_KEPT = { keptEntriesMax: Infinity, keptCharsMax: Infinity };
+
+/** Such texts sort like the bytes of the keys. */
+const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1');
+
+/** A snapshot in which some records are replaced, deleted or new. */
+class CompletedState implements Picture {
+  readonly head: StateExport['head'];
+  readonly #picture: Picture;
+  readonly #changes: Changes;
+  /** The keys of the changes, in order. */
+  readonly #keys: readonly string[];
+
+  constructor(picture: Picture, changes: Changes) {
+    this.head = picture.head;
+    this.#picture = picture;
+    this.#changes = changes;
+    this.#keys = [...changes.keys()].sort();
+  }
+
+  read(
+    cursor: Uint8Array | undefined, bytesMax: number,
+    done: (chunk: StateChunk | undefined, error?: Error) => void,
+  ): void {
+    readChunk(this.#picture, cursor, bytesMax).then(({ bytes, next }) => {
+      const after = cursor === undefined ? '' : nameOf(cursor);
+      const isInChunk = (key: string): boolean =>
+        key > after && (next === undefined || key <= nameOf(next));
+      const changed = this.#keys.filter(isInChunk);
+      done({ bytes: changed.length === 0 ? bytes : this.#merge(bytes, changed), next });
+    }).catch((error: unknown) => {
+      invariant(error instanceof Error, 'only errors are thrown');
+      done(undefined, error);
+    });
+  }
+
+  #merge(bytes: Uint8Array, changed: readonly string[]): Buffer {
+    const records = decodeRecords(bytes, undefined)
+      .filter(({ key }) => !this.#changes.has(nameOf(key)));
+    for (const name of changed) {
+      const value = this.#changes.get(name) ?? null;
+      if (value !== null) records.push({ key: Buffer.from(name, 'latin1'), value });
+    }
+    return encodeRecords(records.sort(byKey));
+  }
+
+  close(): void {
+    this.#picture.close();
+  }
+}
+
+const byKey = (one: TravellingRecord, other: TravellingRecord): number =>
+  one.key.compare(other.key);

@@ -1,0 +1,156 @@
+/** Counts the rows and bytes of each space, for operators. */
+import { encodeRow, type Row, type SpaceId } from '@oxbow/sdk/protocol';
+import { LIFTER } from '../space/lift.js';
+import type { StateStore, StoredSpace } from '../space/state-store.js';
+import type { StateExport } from '../snapshots/state-transfer.js';
+import { readChunk } from './backup-file.js';
+import { decodeRecords } from '../store/records/state-chunks.js';
+import {
+  isEntryKey, isLedgerKey, isRowKey, isSpaceKey, isWordKey, ledgerKey, spaceNumberOf, spaceOf,
+  tableOf,
+} from '../store/records/store-keys.js';
+import { readSpaceRecord } from '../store/records/store-records.js';
+
+export interface SpaceFigures {
+  readonly space: string;
+  readonly rows: number;
+  /** The size of the stored rows. */
+  readonly bytes: number;
+  /** The size of the space's newest commits, which the server keeps for clients that were away. */
+  readonly keptBytes: number;
+  /** The number of replicas that have written to the space. */
+  readonly replicas: number;
+  /** The time of the last commit, in ISO 8601. */
+  readonly changedAt: string;
+}
+
+export interface SpaceDetails extends SpaceFigures {
+  readonly commits: number;
+  readonly keptCommits: number;
+  readonly tables: Readonly<Record<string, { readonly rows: number; readonly bytes: number }>>;
+}
+
+type Counted = { -readonly [Name in keyof SpaceFigures]: SpaceFigures[Name] } & {
+  wasDeleted: boolean;
+};
+
+/**
+ * Lists all spaces by name, in one pass over the snapshot `picture`. In the snapshot, the records
+ * about the spaces come before their rows. A deleted space is left out until somebody writes to it
+ * again. Errors: `store-damaged`.
+ */
+export async function listSpaces(picture: StateExport): Promise<readonly SpaceFigures[]> {
+  const spaces = new Map<number, Counted>();
+  try {
+    let cursor: Uint8Array | undefined;
+    do {
+      const chunk = await readChunk(picture, cursor);
+      for (const { key, value } of decodeRecords(chunk.bytes, undefined)) count(spaces, key, value);
+      cursor = chunk.next;
+    } while (cursor !== undefined);
+  } finally {
+    picture.close();
+  }
+  const present = [...spaces.values()].filter(({ wasDeleted, rows }) => !wasDeleted || rows > 0);
+  return present.map(({ wasDeleted: _, ...figures }) => figures);
+}
+
+function count(spaces: Map<number, Counted>, key: Buffer, value: Buffer): void {
+  if (isSpaceKey(key)) {
+    const { number, at, deleted, isMoved } = readSpaceRecord(key, value.toString());
+    if (isMoved === true) return;
+    const changedAt = new Date(at).toISOString();
+    const wasDeleted = deleted !== undefined;
+    spaces.set(number, {
+      space: spaceOf(key), rows: 0, bytes: 0, keptBytes: 0, replicas: 0, changedAt, wasDeleted,
+    });
+    return;
+  }
+  if (isWordKey(key)) return;
+  const space = spaces.get(spaceNumberOf(key));
+  if (space === undefined) return;
+  if (isEntryKey(key)) space.keptBytes += value.length;
+  else if (isLedgerKey(key)) {
+    if (!key.equals(ledgerKey(spaceNumberOf(key), LIFTER))) space.replicas += 1;
+  }
+  else if (isRowKey(key) && isOfApp(tableOf(key))) {
+    space.rows += 1;
+    space.bytes += value.length;
+  }
+}
+
+/**
+ * Reads one space. Undefined: there is no such space, or it was deleted. Errors: `store-damaged`.
+ */
+export function readSpace(
+  store: Pick<StateStore, 'load'>, space: SpaceId,
+): Promise<StoredSpace | undefined> {
+  return new Promise((resolve, reject) => {
+    store.load(space, (stored, error) => {
+      if (error !== undefined) return reject(error);
+      const isGone = stored?.deleted !== undefined && rowsOf(stored).length === 0;
+      resolve(isGone ? undefined : stored);
+    });
+  });
+}
+
+/** A part of a space: `SpaceDetails` as JSON, or each row as a line of JSON. */
+export type SpacePart = 'details' | 'rows';
+
+/** Errors: `store-damaged`. Undefined: as `readSpace`. */
+export async function readPart(
+  store: Pick<StateStore, 'load'>, space: SpaceId, part: SpacePart,
+): Promise<Iterable<string> | undefined> {
+  const stored = await readSpace(store, space);
+  if (stored === undefined) return undefined;
+  return part === 'rows' ? rowLines(stored) : [`${JSON.stringify(detailsOf(space, stored))}\n`];
+}
+
+export const spaceUnknown = (space: string) => ({
+  code: 'space-unknown',
+  message: `There is no space '${space}' here, or it was deleted. \`oxbow space list\` names all.`,
+});
+
+export function detailsOf(space: SpaceId, stored: StoredSpace): SpaceDetails {
+  const { head, ledger, entries, entriesChars = 0 } = stored;
+  const tables: Record<string, { rows: number; bytes: number }> = {};
+  let [rows, bytes] = [0, 0];
+  for (const { table, key, row } of rowsOf(stored)) {
+    const size = Buffer.byteLength(encodeRow([key, row]));
+    const sum = (tables[table] ??= { rows: 0, bytes: 0 });
+    sum.rows += 1;
+    sum.bytes += size;
+    rows += 1;
+    bytes += size;
+  }
+  return {
+    space, rows, bytes, keptBytes: entriesChars,
+    replicas: ledger.filter(({ replica }) => replica !== LIFTER).length,
+    changedAt: new Date(head.at).toISOString(),
+    commits: head.csn, keptCommits: entries.length, tables,
+  };
+}
+
+/**
+ * Writes each row as one line of JSON that people can read: dates are texts, and sets and maps are
+ * lists.
+ */
+export function* rowLines(stored: StoredSpace): Generator<string> {
+  for (const { table, row } of rowsOf(stored)) {
+    yield `${JSON.stringify({ table, row: readable(row) })}\n`;
+  }
+}
+
+const rowsOf = ({ rows }: StoredSpace): StoredSpace['rows'] =>
+  rows.filter(({ table }) => isOfApp(table));
+
+/** The server's own tables have a dot at the start. */
+const isOfApp = (table: string): boolean => !table.startsWith('.');
+
+function readable(value: Row[string] | Row): unknown {
+  if (typeof value === 'bigint') return String(value);
+  if (typeof value !== 'object' || value === null || value instanceof Date) return value;
+  if (value instanceof Set || Array.isArray(value)) return [...value].map(readable);
+  if (value instanceof Map) return [...value].map(([key, item]) => [readable(key), readable(item)]);
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, readable(item)]));
+}

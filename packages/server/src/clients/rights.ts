@@ -1,0 +1,55 @@
+/** Finds out which rights a valid token gives for a space. */
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import { MAP_SPACE } from '../cluster/placement/map-space.js';
+import type { Claims } from './outputs.js';
+
+/**
+ * The rights to a space. With `w`, a user reads nothing there. They can only write through
+ * mutations that they call in another space.
+ */
+export type Right = 'none' | 'r' | 'w' | 'rw';
+
+/**
+ * Returns the right to a space. A token lists rights by the name of a space, or by a pattern such
+ * as `cal/*`. All entries that match are combined. This runs for every message, so its work depends
+ * on the length of the space's name, not on the number of entries.
+ */
+export function rightTo(space: SpaceId, { spaces }: Claims): Right {
+  let right: Right = Object.hasOwn(spaces, space) ? both('none', spaces[space]) : 'none';
+  for (let length = 0; length <= space.length && right !== 'rw'; length++) {
+    const pattern = `${space.slice(0, length)}*`;
+    if (Object.hasOwn(spaces, pattern)) right = both(right, spaces[pattern]);
+  }
+  return right;
+}
+
+/**
+ * True for the map of the partitions. Whatever a token says, no client may read or write it. A
+ * cluster without partitions has no map, and the name is free.
+ */
+export const isMap = (space: SpaceId, { hasSpace }: { readonly hasSpace?: unknown }): boolean =>
+  space === MAP_SPACE && hasSpace !== undefined;
+
+export const includesRead = (right: Right): boolean => right === 'r' || right === 'rw';
+export const includesWrite = (right: Right): boolean => right === 'w' || right === 'rw';
+
+function both(a: Right, given: Claims['spaces'][string] | undefined): Right {
+  if (given === undefined || a === given) return a;
+  return a === 'none' && given !== 'all' ? given : 'rw';
+}
+
+/**
+ * Returns true if the user may write to the space without the app's mutations, with
+ * `replica.transact`.
+ */
+export function hasAll(space: SpaceId, { spaces }: Claims): boolean {
+  const isAll = (pattern: string): boolean =>
+    Object.hasOwn(spaces, pattern) && spaces[pattern] === 'all';
+  for (let length = 0; length <= space.length; length++) {
+    if (isAll(`${space.slice(0, length)}*`)) return true;
+  }
+  return isAll(space);
+}
+
+export const isExpired = ({ expiresAtMs }: Claims, now: number): boolean =>
+  expiresAtMs !== undefined && expiresAtMs <= now;

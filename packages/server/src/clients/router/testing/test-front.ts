@@ -1,0 +1,148 @@
+/**
+ * A front with groups behind it. Each group is a real node with one member. The spaces `a/…` belong
+ * to group 1, and `b/…` to group 2.
+ */
+import { decodeMessage, decodePeerMessage, isPeerFrame } from '@oxbow/sdk/protocol';
+import type { Message, PeerMessage } from '@oxbow/sdk/protocol';
+import type { Certifier } from '../../certifier.js';
+import { nodeLimits } from '../../limits.js';
+import type { Claims, LinkId } from '../../outputs.js';
+import { testApp } from '../../../group/testing/test-app.js';
+import { replicaOf, TestClient, TestServer } from '../../../group/testing/test-server.js';
+import type { ClientSide } from '../../../group/testing/test-server.js';
+import { Front } from '../front.js';
+import type { PassedId } from '../outputs.js';
+
+/** A passed link, as its group sees it. */
+interface Passed {
+  readonly id: PassedId;
+  readonly group: number;
+  readonly server: TestServer;
+  readonly link: LinkId;
+  /** How many frames of the group have gone to the front. */
+  seen: number;
+}
+
+export class TestFront implements ClientSide {
+  readonly machine: Front;
+  /** The leaders, by group. */
+  readonly servers: Map<number, TestServer>;
+  readonly heard = new Map<LinkId, Message[]>();
+  /** Messages that only certified clients get. */
+  readonly certified = new Map<LinkId, PeerMessage[]>();
+  readonly closed = new Map<LinkId, string>();
+  readonly counts = new Map<string, number>();
+  readonly logged: { event: string; fields: Readonly<Record<string, unknown>> }[] = [];
+  /** Spaces that have moved to other groups. */
+  readonly moved = new Map<string, number>();
+  claims: Claims = { user: 'ann', spaces: { '*': 'rw' } };
+  now = 1_000_000;
+  #links = 0;
+  #wakeAtMs: number | undefined;
+  #passed: Passed[] = [];
+  #inputs: (() => void)[] = [];
+  #nextLink = 1_000;
+
+  constructor(certifier?: Certifier) {
+    this.servers = new Map([1, 2].map((group) => [group, new TestServer({ certifier }).start()]));
+    const groupOf = (space: string): number =>
+      this.moved.get(space) ?? (space.startsWith('a') ? 1 : 2);
+    this.machine = new Front({ app: testApp, limits: nodeLimits, certifier, groupOf }, {
+      send: (link, frame) => {
+        if (isPeerFrame(frame)) this.certified.get(link)?.push(decodePeerMessage(frame));
+        else this.heard.get(link)?.push(decodeMessage(frame));
+      },
+      closeLink: (link, code) => this.closed.set(link, code),
+      verify: (link) => this.#inputs.push(() => this.machine.verified(link, this.claims, this.now)),
+      pass: (id, group, hello, claims) => this.#inputs.push(() => {
+        const server = this.servers.get(group);
+        if (server === undefined) return this.machine.passedEnded(id, this.now);
+        const link = this.#nextLink++;
+        server.heard.set(link, []);
+        server.frames.set(link, []);
+        this.#passed.push({ id, group, server, link, seen: 0 });
+        server.machine.linkPassed(link, hello, claims, this.now);
+      }),
+      sendPassed: (id, frame) => this.#inputs.push(() => {
+        const passed = this.#passed.find((one) => one.id === id);
+        passed?.server.machine.frame(passed.link, frame, this.now);
+      }),
+      endPassed: (id) => this.#inputs.push(() => {
+        const passed = this.#passed.find((one) => one.id === id);
+        this.#passed = this.#passed.filter((one) => one !== passed);
+        passed?.server.machine.linkClosed(passed.link, this.now);
+      }),
+      wakeAt: (atMs) => (this.#wakeAtMs = atMs),
+      log: (_level, event, fields) => this.logged.push({ event, fields }),
+      count: (counter, by) => this.counts.set(counter, (this.counts.get(counter) ?? 0) + by),
+    });
+  }
+
+  /** `id`: the replica id. Default: one that is made from the name. */
+  client(replica: string, id = replicaOf(replica)): TestClient<TestFront> {
+    const link = ++this.#links;
+    this.heard.set(link, []);
+    this.certified.set(link, []);
+    this.machine.linkOpened(link, this.now);
+    const client = new TestClient(this, link, id);
+    client.hello('token');
+    this.settle();
+    return client;
+  }
+
+  /** The group's leader is gone, with everything that was on its way. */
+  loseLeader(group: number): TestServer {
+    const server = this.servers.get(group);
+    if (server === undefined) throw new Error('no leader');
+    this.servers.delete(group);
+    const cut = this.#passed.filter((passed) => passed.server === server);
+    this.#passed = this.#passed.filter((passed) => passed.server !== server);
+    for (const { id } of cut) this.machine.passedEnded(id, this.now);
+    this.settle();
+    return server;
+  }
+
+  lead(group: number, server: TestServer): void {
+    this.servers.set(group, server);
+    this.machine.leaderChosen(group);
+    this.settle();
+  }
+
+  /** The front hears that the space belongs to another group now. */
+  move(space: string, group: number): void {
+    this.moved.set(space, group);
+    this.machine.spacesMoved(this.now);
+    this.settle();
+  }
+
+  settle(): void {
+    for (let moved = true; moved; ) {
+      moved = this.#inputs.length > 0;
+      for (const input of this.#inputs.splice(0)) input();
+      for (const server of this.servers.values()) server.settle();
+      for (const passed of [...this.#passed]) moved = this.#bring(passed) || moved;
+    }
+  }
+
+  pass(ms: number): void {
+    for (const end = this.now + ms; this.now < end; this.now += 50) {
+      for (const server of this.servers.values()) server.pass(50);
+      if (this.#wakeAtMs !== undefined && this.now >= this.#wakeAtMs) this.machine.tick(this.now);
+      this.settle();
+    }
+  }
+
+  /** Gives the front all frames that the group has sent since the last call. */
+  #bring(passed: Passed): boolean {
+    const { id, server, link } = passed;
+    const frames = (server.frames.get(link) ?? []).slice(passed.seen);
+    passed.seen += frames.length;
+    for (const frame of frames) this.machine.passedFrame(id, frame, this.now);
+    const isClosed = server.closed.has(link);
+    if (isClosed) {
+      this.#passed = this.#passed.filter((one) => one !== passed);
+      this.machine.passedEnded(id, this.now);
+    }
+    return frames.length > 0 || isClosed;
+  }
+}

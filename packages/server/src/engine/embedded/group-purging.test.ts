@@ -1,0 +1,128 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { purgeNote } from '../../drivers/disk/purge-note.js';
+import type { HostClock } from '../../drivers/process/host-clock.js';
+import { silentLogger } from '../../drivers/process/log.js';
+import { GroupStates, partitionsIn } from '../../store/lmdb/group-states.js';
+import { apply, close, entry, mustLoad, put, space } from '../../space/testing/store-calls.js';
+import { GroupPurging } from './group-purging.js';
+
+const MINUTE = 60_000;
+const SPACE = space('team');
+const textOf = (group: number): string => `text of group ${group}`;
+
+let folder = '';
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'oxbow-purging-'));
+});
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+class Timers {
+  #now = 0;
+  #timers: { readonly atMs: number; readonly task: () => void }[] = [];
+  readonly clock: HostClock = {
+    now: () => this.#now, soon: (task) => void setImmediate(task),
+    after: (delayMs, task) => {
+      const timer = { atMs: this.#now + delayMs, task };
+      this.#timers.push(timer);
+      return () => (this.#timers = this.#timers.filter((other) => other !== timer));
+    },
+  };
+
+  pass(ms: number): void {
+    this.#now += ms;
+    const due = this.#timers.filter(({ atMs }) => atMs <= this.#now);
+    this.#timers = this.#timers.filter(({ atMs }) => atMs > this.#now);
+    for (const { task } of due) task();
+  }
+}
+
+/** A node with two groups that leaves the first one. `pass` lets time pass for its timers. */
+async function leaving() {
+  const states = new GroupStates({ path: partitionsIn(folder), applyDelayMs: 1 });
+  const [left, kept] = [states.store(1), states.store(2)];
+  for (const [at, store] of [left, kept].entries()) {
+    const rows = Array.from({ length: 100 }, (_, i) => put(`k${i}`, { text: `${textOf(at + 1)} `.repeat(20) }));
+    await apply(store, 1, [{ space: SPACE, entries: [entry(1, { effects: rows })] }]);
+  }
+  await close(left);
+  await new Promise<void>((done) => states.drop(1, () => done()));
+
+  const timers = new Timers();
+  const note = purgeNote(folder, 'partitions');
+  const purging = new GroupPurging({
+    note, store: states, purgeLog: (done) => done(), isZeroAtWork: () => false, logger: silentLogger,
+    clock: timers.clock,
+  });
+  purging.left(1);
+  return {
+    purging, note,
+    pass: (ms: number): void => timers.pass(ms),
+    has: (group: number): boolean =>
+      readFileSync(join(partitionsIn(folder), 'data.mdb'), 'latin1').includes(textOf(group)),
+    end: async (): Promise<void> => {
+      expect((await mustLoad(kept, SPACE)).rows).toHaveLength(100);
+      await close(kept);
+      await new Promise<void>((done) => states.close(done));
+    },
+  };
+}
+
+test('the data of a partition that has moved away is removed from the disk after ten quiet minutes', async () => {
+  const { purging, note, pass, has, end } = await leaving();
+  pass(9 * MINUTE);
+  purging.left(3);
+  pass(9 * MINUTE);
+  expect([has(1), has(2), note.isDue(), purging.isDue]).toEqual([true, true, true, false]);
+  pass(MINUTE);
+  expect(purging.isDue).toBe(true);
+  await expect.poll(() => purging.isDue).toBe(false);
+  expect([has(1), has(2), note.isDue()]).toEqual([false, true, false]);
+  await end();
+});
+
+test('it is removed earlier if an operator erases something and waits for all nodes', async () => {
+  const { purging, note, has, end } = await leaving();
+  purging.hurry();
+  await expect.poll(() => purging.isDue).toBe(false);
+  expect([has(1), has(2), note.isDue()]).toEqual([false, true, false]);
+  await end();
+});
+
+test('a node that has joined a group renews its log, which may have data that the group has deleted since', () => {
+  const timers = new Timers();
+  const done: string[] = [];
+  const note = purgeNote(folder, 'partitions');
+  const purging = new GroupPurging({
+    note, clock: timers.clock, logger: silentLogger, isZeroAtWork: () => false,
+    store: {
+      purge: (then) => {
+        done.push('states');
+        then();
+      },
+    },
+    purgeLog: (then) => {
+      done.push('log');
+      then();
+    },
+  });
+  purging.replacing(1);
+  purging.replacing(2);
+  purging.replaced(1, true);
+  expect(note.isDue()).toBe(true);
+  purging.hurry();
+  expect([done, purging.isDue]).toEqual([['log'], false]);
+  expect(note.isDue(), 'while group 2 waits for its state').toBe(true);
+  purging.replaced(2, true);
+  timers.pass(9 * MINUTE);
+  expect([done, note.isDue()]).toEqual([['log'], true]);
+  timers.pass(MINUTE);
+  expect([done, note.isDue()]).toEqual([['log', 'log'], false]);
+  // A partition that has left is in the states, too.
+  purging.replaced(3, true);
+  purging.left(4);
+  purging.hurry();
+  expect([done.slice(2), note.isDue()]).toEqual([['states', 'log'], false]);
+});

@@ -1,0 +1,112 @@
+/**
+ * Lets a client read data that includes every earlier commit of the space. The client sends a
+ * `barrier` message to ask which commit its own copy must have reached. The server then asks the
+ * replicated log for the slot (the position in the log) that includes all these commits. It answers
+ * when it has sent the client everything up to that slot.
+ *
+ * All clients that ask in the same turn (one round of the server's work) share one question to the
+ * log. A client cannot share a question that was asked earlier, because the answer may be too old
+ * for it. Ongaro, "Consensus: Bridging Theory and Practice", 2014, §6.4.
+ */
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { NodeOutputs } from '../clients/outputs.js';
+import type { Guest } from './space-directory.js';
+
+export type BarrierReader = Pick<Guest, 'barrierReached' | 'barrierFailed'>;
+
+export interface ClientAsk {
+  /** The connection of the client. */
+  readonly guest: Guest;
+  /** Gets the answer instead of the connection. */
+  readonly reader?: BarrierReader;
+  readonly space: SpaceId;
+  /** The number that the client gave to its question. */
+  readonly id: number;
+}
+
+/**
+ * The server itself can ask, too. It calls `then` when it has handled all earlier commits, if it
+ * still leads.
+ */
+export type BarrierAsk = ClientAsk | { readonly then: () => void };
+
+interface Round {
+  readonly slot: number;
+  readonly asks: readonly BarrierAsk[];
+}
+
+const NONE: readonly never[] = [];
+
+export const readerOf = ({ guest, reader = guest }: ClientAsk): BarrierReader => reader;
+
+export class Barriers {
+  readonly #outputs: Pick<NodeOutputs, 'barrier'>;
+  readonly #roundsMax: number;
+  /** The questions that clients have sent in this turn. */
+  #gathered: BarrierAsk[] = [];
+  /**
+   * The questions that were passed on to the log and not answered yet, by the number under which
+   * the log was asked.
+   */
+  readonly #asked = new Map<number, readonly BarrierAsk[]>();
+  /**
+   * Questions that the log has answered with a slot, while the clients have not been sent
+   * everything up to that slot.
+   */
+  #confirmed: Round[] = [];
+  #nextTag = 1;
+
+  constructor(roundsMax: number, outputs: Pick<NodeOutputs, 'barrier'>) {
+    this.#roundsMax = roundsMax;
+    this.#outputs = outputs;
+  }
+
+  ask(ask: BarrierAsk): void {
+    this.#gathered.push(ask);
+  }
+
+  /**
+   * Asks the log once for all questions that clients have sent in this turn. Call this at the end
+   * of the turn.
+   */
+  maybeAskLog(): void {
+    if (this.#gathered.length === 0 || this.#asked.size >= this.#roundsMax) return;
+    const tag = this.#nextTag++;
+    this.#asked.set(tag, this.#gathered);
+    this.#gathered = [];
+    this.#outputs.barrier(tag);
+  }
+
+  /**
+   * Call this with the log's answer to `NodeOutputs.barrier`. `slot` is undefined if the log cannot
+   * answer. An answer that nobody waits for any more is ignored.
+   */
+  done(tag: number, slot: number | undefined): void {
+    const asks = this.#asked.get(tag);
+    if (asks === undefined) return;
+    this.#asked.delete(tag);
+    if (slot !== undefined) this.#confirmed.push({ slot, asks });
+    else for (const ask of asks) if ('guest' in ask) readerOf(ask).barrierFailed(ask.space, ask.id, 'not-leader');
+  }
+
+  /**
+   * Removes and returns the questions that can be answered now. Call this after clients were sent
+   * everything up to `chosenSlot`.
+   */
+  takeReached(chosenSlot: number): readonly BarrierAsk[] {
+    if (this.#confirmed.length === 0) return NONE;
+    const reached = this.#confirmed.filter(({ slot }) => slot <= chosenSlot);
+    this.#confirmed = this.#confirmed.filter(({ slot }) => slot > chosenSlot);
+    return reached.flatMap(({ asks }) => asks);
+  }
+
+  /**
+   * Call this when another server has become the leader. The connections of all clients that have
+   * asked are closed by then.
+   */
+  forget(): void {
+    this.#gathered = [];
+    this.#asked.clear();
+    this.#confirmed = [];
+  }
+}

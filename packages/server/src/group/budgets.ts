@@ -1,0 +1,74 @@
+/**
+ * Limits that the groups of a node share. A node of a partitioned cluster has hundreds of groups,
+ * and any other node has one. Memory and the users' quotas belong to the node as a whole.
+ */
+import type { NodeLimits } from '../clients/limits.js';
+import { UserQuotas } from '../clients/user-quotas.js';
+
+/** The spaces that one group has in memory. */
+export interface HeldSpaces {
+  readonly size: number;
+  readonly bytes: number;
+  /** The length of the commits that these spaces keep in memory, as of the last tick. */
+  readonly keptChars: number;
+}
+
+/**
+ * If a group had no room for a space, the other groups drop idle spaces for this long. The client
+ * then tries again.
+ */
+const SHORT_MS = 1_000;
+
+export class NodeBudgets {
+  readonly quotas: UserQuotas;
+  /** The length of the updates that clients have sent and that wait to be executed. */
+  waitingChars = 0;
+  /** The length of the commits that are executed and not chosen yet. */
+  charsInFlight = 0;
+  #groups: readonly HeldSpaces[] = [];
+  /** The last group that had no room for a space. */
+  #short: { readonly group: HeldSpaces; readonly atMs: number } | undefined;
+
+  constructor(limits: NodeLimits) {
+    this.quotas = new UserQuotas(limits);
+  }
+
+  /** Call this once for each group. */
+  join(group: HeldSpaces): void {
+    this.#groups = [...this.#groups, group];
+  }
+
+  /** Call this when a group has ended on this node. */
+  leave(group: HeldSpaces): void {
+    this.#groups = this.#groups.filter((other) => other !== group);
+  }
+
+  /** The number of spaces in memory. */
+  get spaces(): number {
+    return this.#groups.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  get spacesBytes(): number {
+    return this.#groups.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  get keptChars(): number {
+    return this.#groups.reduce((sum, { keptChars }) => sum + keptChars, 0);
+  }
+
+  /** True if the spaces of no other group take more memory. */
+  isFullest({ bytes }: HeldSpaces): boolean {
+    return this.#groups.every((group) => group.bytes <= bytes);
+  }
+
+  /** The group has no room for a space, and no idle space of its own that it could drop. */
+  noteShort(group: HeldSpaces, now: number): void {
+    this.#short = { group, atMs: now };
+  }
+
+  /** True if the group should drop idle spaces, because another one has no room. */
+  mustGiveRoom(group: HeldSpaces, now: number): boolean {
+    const short = this.#short;
+    return short !== undefined && short.group !== group && Math.abs(now - short.atMs) < SHORT_MS;
+  }
+}

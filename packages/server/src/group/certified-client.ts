@@ -1,0 +1,398 @@
+/**
+ * What one link has to do with peers. The client asks for certificates with its public key. From
+ * then on it gets one for each space that it opens, and the commits come with signatures, so that
+ * it can pass both on. The client may also bring updates of other replicas. Each of them is
+ * executed under the user in its author's certificate, whoever the client is.
+ *
+ * Peers know each other's ids before the server does. So a client must prove that it owns an id
+ * that was made from a key. Otherwise it could write under the id of another member.
+ */
+import {
+  decodeCertificate, decodeUpdate, encodeCertificate, encodeEntry, encodeMessage,
+  encodePeerMessage, isOfKey, isRevokedBy, isSeatOf, isSignedUpdate, limits, OxbowError, profileOf,
+  proofOf, signableCertificate, signableCommit, signableKey, signableUpdate, SignalBudget,
+} from '@oxbow/sdk/protocol';
+import type {
+  Certificate, CertificateMessage, Certify, CommitEntry, FixedAddress, Message, PeerMessage,
+  ReplicaId, RevocationsMessage, Signal, Signatures, Signed, SignedUpdate, SignedUpdates, SpaceId,
+  Update, Updates,
+} from '@oxbow/sdk/protocol';
+import type { Author } from '../space/actor.js';
+import { publicEntry } from '../space/private-details.js';
+import type { Certifier } from '../clients/certifier.js';
+import type { NodeParts } from './config.js';
+import type { Present } from './introductions.js';
+import { isTooDeep } from '../clients/nesting.js';
+import { hasAll, isMap, rightTo, type Right } from '../clients/rights.js';
+import type { Claims } from '../clients/outputs.js';
+
+interface Client {
+  readonly replica: ReplicaId;
+  readonly claims: Claims;
+  send(frame: string): void;
+  /** True if the replica has written in that open space for that user. */
+  hasWritten(space: SpaceId, replica: ReplicaId, user: string | null): boolean;
+}
+
+/** Returns true if the space would refuse the update, although its signature is valid. */
+type CannotSettle = (update: Update, author: Author) => boolean;
+
+/** Each entry is signed once, for all links. */
+const signatures = new WeakMap<CommitEntry, Signed>();
+
+export class CertifiedClient implements Present {
+  readonly #node: NodeParts;
+  readonly #certifier: Certifier;
+  readonly #client: Client;
+  /** The client's public key, once it has proved that it holds the private one. */
+  #key: string | undefined;
+  /** When the first of the client's certificates has passed half of its time. */
+  #renewAtMs = Infinity;
+  /** The list that the client has got last. */
+  #revocations: RevocationsMessage | undefined;
+  /** The ids of which the client has proved that its user owns them. */
+  readonly #provedIds = new Set<ReplicaId>();
+  /** Certificates that the client has shown, by space and replica. */
+  readonly #shown = new Map<string, Certificate>();
+  readonly #authors = new WeakMap<Update, Author>();
+  /** The spaces in which the client wants to be introduced to others. */
+  readonly #present = new Set<SpaceId>();
+  readonly #signals = new SignalBudget();
+
+  constructor(node: NodeParts, certifier: Certifier, client: Client) {
+    this.#node = node;
+    this.#certifier = certifier;
+    this.#client = client;
+  }
+
+  /** The client can pass on what it gets, if that is signed. */
+  get isCertified(): boolean {
+    return this.#key !== undefined;
+  }
+
+  /** Returns true if the client gets certificates from now on. Errors: `key-invalid`. */
+  certify({ key, signature }: Certify): boolean {
+    const { claims: { user } } = this.#client;
+    const { app } = this.#node.config;
+    const replica = this.#certifier.replicaOf(key);
+    const isFor = (whom: string | null): boolean => replica !== undefined &&
+      this.#certifier.isSigned({
+        key, signature, text: signableKey({ app: app.name, replica, user: whom }),
+      });
+    if (replica !== this.replica || this.#provedIds.has(replica)) {
+      // The proof may come from a file, which anybody may import if no user had signed in. A wrong
+      // one does not end the link, because the client would send it again on each link.
+      const mayCount = replica !== undefined && this.#provedIds.size < limits.provedIdsMax;
+      if (mayCount && (isFor(user) || isFor(null))) this.#provedIds.add(replica);
+      return false;
+    }
+    if (!isFor(user)) {
+      throw new OxbowError('key-invalid', `The key does not belong to replica '${this.replica}'. Take the id that belongs to the key.`);
+    }
+    this.#provedIds.add(this.replica);
+    if (user === null) return false;
+    this.#key = key;
+    this.#sendRevocations();
+    return true;
+  }
+
+  /**
+   * True if the user may write under that id, or name it as an earlier one. Ids that were not made
+   * from a key need no proof, because peers never learn them.
+   */
+  owns(space: SpaceId, id: ReplicaId, user: string | null): boolean {
+    const replica = profileOf(id);
+    return !isOfKey(replica)
+      || (user === this.#client.claims.user && this.#provedIds.has(replica))
+      || this.#client.hasWritten(space, replica, user)
+      || this.#shown.get(keyOf(space, replica))?.user === user;
+  }
+
+  #sendRevocations(): void {
+    const { revocations, turn } = this.#node;
+    const [former, list] = [this.#revocations, revocations.of(this.#certifier, turn.elapsedMs)];
+    if (list === former) return;
+    this.#revocations = list;
+    this.send(list);
+    // Peers refuse the client's certificates as soon as the key that has signed them is removed.
+    if (former !== undefined && former.keys?.[0] !== list.keys?.[0]) this.#renewAtMs = 0;
+  }
+
+  /** For updates of the client itself. */
+  withoutFalseIds(message: Updates): Updates {
+    const { space, updates } = message;
+    return { ...message, updates: updates.map((update) => this.#withoutFalseId(space, update)) };
+  }
+
+  /**
+   * Returns the update without `formerly` if nothing proves that its author has used that id.
+   * Others may know an update before the server does. With its id in `formerly`, they could take
+   * its place. `user`: the author.
+   */
+  #withoutFalseId(space: SpaceId, update: Update, user = this.#client.claims.user): Update {
+    const { formerly } = update;
+    const isProved = formerly === undefined || this.owns(space, formerly.replica, user);
+    return isProved ? update : { ...update, formerly: undefined };
+  }
+
+  /**
+   * Call it at each tick. Sends the revocations if they have changed. Returns true once if the
+   * client needs new certificates, because its connection lasts long or another key signs.
+   */
+  takeRenewal(): boolean {
+    if (this.isCertified) this.#sendRevocations();
+    if (this.#date() < this.#renewAtMs) return false;
+    this.#renewAtMs = Infinity;
+    return true;
+  }
+
+  /** One certificate from a wrong date would end all others on the devices that see it. */
+  #date(): number {
+    return this.#node.config.date?.() ?? this.#node.turn.now;
+  }
+
+  /** Undefined: the client has no key, or must not read the space. */
+  certificateFor(space: SpaceId): CertificateMessage | undefined {
+    const { replica, claims } = this.#client;
+    const { config: { app } } = this.#node;
+    const right = rightTo(space, claims);
+    if (this.#key === undefined || claims.user === null || right === 'none') return undefined;
+    const issuedAt = Math.trunc(this.#date());
+    this.#renewAtMs = Math.min(this.#renewAtMs, issuedAt + this.#certifier.certificateMs / 2);
+    const about = aboutOf(space, profileOf(replica), issuedAt);
+    const all = JSON.stringify(claims.spaces);
+    const rights = all.length <= RIGHTS_CHARS_MAX ? all : JSON.stringify({ [space]: right });
+    const text = encodeCertificate({
+      app: app.name, space, replica: profileOf(replica), key: this.#key, user: claims.user, right,
+      rights: this.#certifier.seal(rights, about), appVersion: app.version,
+      issuedAt, endsAt: issuedAt + this.#certifier.certificateMs,
+      ...(this.#certifier.mayVouch(claims.user) && { mayVouch: true }),
+    });
+    return { kind: 'certificate', text, signature: this.#certifier.sign(signableCertificate(text)) };
+  }
+
+  /**
+   * The client shows the certificate of a replica whose updates it brings. One that is not valid,
+   * or no longer, is ignored.
+   */
+  show({ text, signature }: CertificateMessage): void {
+    const certificate = decodeCertificate(text);
+    const { byServer, others } = proofOf(certificate, { text, signature });
+    const isValid = certificate.app === this.#node.config.app.name && this.#isOurs(byServer)
+      && others.every((check) => this.#certifier.isSigned(check));
+    if (!isValid) return;
+    const { space, replica } = certificate;
+    this.#shown.delete(keyOf(space, replica));
+    this.#shown.set(keyOf(space, replica), certificate);
+    const [oldest] = this.#shown.keys();
+    if (this.#shown.size <= limits.certificatesMax || oldest === undefined) return;
+    this.#shown.delete(oldest);
+  }
+
+  /**
+   * Checks the signatures, and remembers the author of each update for `authorOf`. `refused`: the
+   * signatures of updates that cannot be settled. The client only carries them, so its link goes
+   * on. Errors: `bad-message` for an update of the client itself.
+   */
+  read({ space, updates: signed }: SignedUpdates, cannotSettle: CannotSettle): {
+    readonly message: Updates; readonly refused: readonly string[];
+  } {
+    const updates: Update[] = [];
+    const refused: string[] = [];
+    for (const one of signed) {
+      if (!isSignedUpdate(one)) {
+        updates.push(this.#withoutFalseId(space, readUpdate(one.text)));
+        continue;
+      }
+      const update = this.#proved(space, one, cannotSettle);
+      if (update === undefined) refused.push(one.signature);
+      else updates.push(update);
+    }
+    return { message: { kind: 'updates', space, updates }, refused };
+  }
+
+  #proved(space: SpaceId, one: SignedUpdate, cannotSettle: CannotSettle): Update | undefined {
+    try {
+      const signed = readUpdate(one.text);
+      const author = this.#findAuthor(space, signed, one);
+      if (author === undefined || cannotSettle(signed, author)) return undefined;
+      const update = this.#withoutFalseId(space, signed, author.user);
+      // A carrier could leave out the certificate of the first id, so that the update runs twice.
+      const former = update === signed ? undefined : signed.formerly?.replica;
+      if (former && !this.#shown.has(keyOf(space, profileOf(former)))) return undefined;
+      this.#authors.set(update, author);
+      return update;
+    } catch (error) {
+      if (error instanceof OxbowError) return undefined;
+      throw error;
+    }
+  }
+
+  /** Undefined: the client has made the update itself. */
+  authorOf(update: Update): Author | undefined {
+    return this.#authors.get(update);
+  }
+
+  /**
+   * Makes the frame of a message. Commits are signed if the client can pass them on. A very large
+   * one stays without a signature. If the client gets a detail that its peers must not see, it gets
+   * the signed commits without that detail separately.
+   */
+  encode(message: Message): string {
+    if (message.kind !== 'commits' || !this.isCertified || !message.entries.every(isSignable)) {
+      return encodeMessage(message);
+    }
+    const { space, history } = message;
+    const { app } = this.#node.config;
+    if (message.entries.some((entry) => publicEntry(entry, app) !== entry)) {
+      this.send(this.signaturesOf(space, message.entries));
+      return encodeMessage(message);
+    }
+    const entries = message.entries.map((entry) => this.#signed(space, entry));
+    return encodePeerMessage({ kind: 'signed-commits', space, history, entries });
+  }
+
+  /** The signatures of the first of these commits, as many as fit into a message. */
+  signaturesOf(space: SpaceId, entries: readonly CommitEntry[]): Signatures {
+    const signed: Signed[] = [];
+    let chars = 0;
+    for (const entry of entries.map((one) => publicEntry(one, this.#node.config.app))) {
+      if (!isSignable(entry)) continue;
+      chars += encodeEntry(entry).length;
+      if (signed.length > 0 && chars > limits.messageCharsTarget) break;
+      signed.push(this.#signed(space, entry));
+    }
+    return { kind: 'signatures', space, history: this.#node.config.history, entries: signed };
+  }
+
+  #signed(space: SpaceId, entry: CommitEntry): Signed {
+    const known = signatures.get(entry);
+    if (known !== undefined) return known;
+    const { app, history } = this.#node.config;
+    const text = encodeEntry(entry);
+    const place = { app: app.name, space, history };
+    const signed = { text, signature: this.#certifier.sign(signableCommit(place, text)) };
+    signatures.set(entry, signed);
+    return signed;
+  }
+
+  // Introductions.
+
+  get replica(): ReplicaId {
+    return profileOf(this.#client.replica);
+  }
+
+  send(message: PeerMessage): void {
+    this.#client.send(encodePeerMessage(message));
+  }
+
+  /** `space`: one that the client has open. */
+  meet(space: SpaceId): void {
+    if (!this.isCertified || !this.#signals.take(this.#node.turn.elapsedMs)) return;
+    this.#present.add(space);
+    this.#node.introductions.add(space, this);
+  }
+
+  signal(message: Signal): void {
+    if (this.#signals.take(this.#node.turn.elapsedMs)) this.#node.introductions.pass(this, message);
+  }
+
+  announce(message: FixedAddress): void {
+    if (this.#signals.take(this.#node.turn.elapsedMs)) {
+      this.#node.introductions.announce(this, message);
+    }
+  }
+
+  /** Tells the client, which must be certified, where it can reach others without the server. */
+  sendAddresses(space: SpaceId): void {
+    const { introductions } = this.#node;
+    for (const address of introductions.addressesFor(this.replica, space)) this.send(address);
+  }
+
+  leave(space: SpaceId): void {
+    if (this.#present.delete(space)) this.#node.introductions.delete(space, this);
+  }
+
+  end(): void {
+    for (const space of this.#present) this.leave(space);
+  }
+
+  // Updates of others.
+
+  /** Undefined: nothing proves who the author is. */
+  #findAuthor(
+    space: SpaceId, update: Update, { text, signature, history, afterAt }: SignedUpdate,
+  ): Author | undefined {
+    const { config: { app }, turn, budgets: { quotas } } = this.#node;
+    const replica = profileOf(update.id.replica);
+    const certificate = this.#shown.get(keyOf(space, replica));
+    const isItsOwn = certificate !== undefined && update.rescued !== true
+      && isSeatOf(replica, update.id.replica) && this.#isFromHere(history, update)
+      && this.#certifier.isSigned({
+        key: certificate.key, signature,
+        text: signableUpdate({ app: app.name, space, history, afterAt }, certificate.user, text),
+      });
+    if (!isItsOwn) return undefined;
+    const { user, vouched } = certificate;
+    // A replica that another one has vouched for can do no more than that one.
+    const by = vouched?.by ?? certificate;
+    const claims = { user: by.user, spaces: this.#rightsOf(by) };
+    const isVoid = isRevokedBy(this.#certifier.revocations, certificate)
+      || (by.user !== user && !this.#certifier.mayVouch(by.user));
+    const rightOf = (whom: string, other: SpaceId): Right =>
+      this.#certifier.rightOf?.(whom, other) ?? rightTo(other, claims);
+    const right = (other: SpaceId): Right => {
+      if (isVoid || isMap(other, this.#node.config)) return 'none';
+      const own = rightOf(user, other);
+      return by.user === user ? own : common(own, rightOf(by.user, other));
+    };
+    return {
+      replica, user, isCertified: true, afterAt, signature, mayWrite: right(space) === 'rw',
+      hasUsedQuota: () => quotas.isUsedUp(by.user, turn.now),
+      rightTo: right,
+      hasAll: (other) => by.user === user && right(other) !== 'none' && hasAll(other, claims),
+    };
+  }
+
+  /** The rights of the replica's user when the certificate was issued. */
+  #rightsOf({ space, replica, issuedAt, right, rights }: Certificate): Claims['spaces'] {
+    const all = this.#certifier.unseal(rights, aboutOf(space, replica, issuedAt));
+    // reason: only `certificateFor` encrypts rights.
+    return all === undefined ? { [space]: right } : JSON.parse(all) as Claims['spaces'];
+  }
+
+  /** An author who had seen no commit could not know the history. */
+  #isFromHere(history: string, { context }: Update): boolean {
+    return history === this.#node.config.history || (history === '' && context.csn === 0);
+  }
+
+  #isOurs(signed: Signed): boolean {
+    return this.#certifier.publicKeys.some((key) => this.#certifier.isSigned({ ...signed, key }));
+  }
+}
+
+/** What both rights allow. */
+function common(a: Right, b: Right): Right {
+  if (a === b || b === 'rw') return a;
+  return a === 'rw' ? b : 'none';
+}
+
+/** Above this length, a certificate names only the right to its own space. */
+const RIGHTS_CHARS_MAX = 1_024;
+
+/** Beside its signature, the text of a commit stands in quotes. It may take twice as many chars. */
+const SIGNED_ENTRY_CHARS_MAX = (limits.frameCharsMax - limits.envelopeChars) / 2;
+
+const isSignable = (entry: CommitEntry): boolean =>
+  signatures.has(entry) || encodeEntry(entry).length <= SIGNED_ENTRY_CHARS_MAX;
+
+const aboutOf = (space: SpaceId, replica: ReplicaId, issuedAt: number): string =>
+  `${space} ${replica} ${issuedAt}`;
+
+const keyOf = (space: SpaceId, replica: ReplicaId): string => `${space} ${replica}`;
+
+/** Errors: `bad-message`. */
+function readUpdate(text: string): Update {
+  if (!isTooDeep(text)) return decodeUpdate(text);
+  throw new OxbowError('bad-message', 'Cannot read an update: it is nested too deeply.');
+}

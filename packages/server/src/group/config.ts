@@ -1,0 +1,74 @@
+/** The settings of a server's state machine, and the objects that its parts share. */
+import type { AppDefinition } from '@oxbow/sdk/model';
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { AsApp } from '../space/actor.js';
+import type { NodeBudgets } from './budgets.js';
+import type { Certifier } from '../clients/certifier.js';
+import type { Introductions } from './introductions.js';
+import type { NodeLimits } from '../clients/limits.js';
+import type { NodeOutputs } from '../clients/outputs.js';
+import type { RevocationList } from '../clients/revocation-list.js';
+import type { Tally } from '../clients/tally.js';
+import type { Turn } from '../clients/turn.js';
+
+/**
+ * Converts text to UTF-8 and back. JavaScript itself has no function for this; browsers and Node
+ * provide it.
+ */
+export interface Utf8 {
+  encode(text: string): Uint8Array;
+  decode(bytes: Uint8Array): string;
+}
+
+export interface NodeConfig {
+  readonly app: AppDefinition;
+  /**
+   * The id of the cluster. Clients know it as the "history": commits are numbered separately in
+   * each history.
+   */
+  readonly history: string;
+  /** The last log entry that the database includes, from `StateStore.opened`. */
+  readonly appliedSlot: number;
+  /**
+   * True in development: rows are frozen, and mutations that are not deterministic are reported.
+   */
+  readonly dev: boolean;
+  readonly utf8: Utf8;
+  readonly limits: NodeLimits;
+  /**
+   * Returns the names of servers that cannot read log entries in this format (log/log-format.ts).
+   */
+  readonly unreadableBy: (format: number) => readonly string[];
+  /** See `CommitLog.timestamp`. Default: the log has no timestamps. */
+  readonly timestamp?: (leastUs: number) => number | undefined;
+  /** See `CommitLog.hasPassed`. Default: the log has no timestamps. */
+  readonly hasPassed?: (timestampUs: number) => boolean | undefined;
+  /** See `HostClock.date`. Default: the time of the turn. */
+  readonly date?: (() => number) | undefined;
+  /** See `CommitLog.awaitsTime`. Default: never. */
+  readonly awaitsTime?: () => boolean;
+  /** See `CommitLog.isDateAhead`. Default: never. */
+  readonly isDateAhead?: () => boolean;
+  /** See `CommitLog.lacksTime`. Default: never. */
+  readonly lacksTime?: () => boolean;
+  readonly asApp?: AsApp;
+  /**
+   * Whether the space belongs to this group. Default: the node has one group, and it has all
+   * spaces.
+   */
+  readonly hasSpace?: (space: SpaceId) => boolean;
+  /** What this group shares with others. Default: the node has one group. */
+  readonly budgets?: NodeBudgets;
+  /** Undefined: replicas cannot sync with each other. */
+  readonly certifier?: Certifier | undefined;
+}
+
+export interface NodeParts {
+  readonly config: NodeConfig;
+  readonly outputs: NodeOutputs;
+  readonly tally: Tally;
+  readonly turn: Turn;
+  readonly budgets: NodeBudgets;
+  readonly introductions: Introductions;
+  readonly revocations: RevocationList;
+}

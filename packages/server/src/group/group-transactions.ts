@@ -1,0 +1,380 @@
+/**
+ * Joins a group with the code that commits updates over spaces of several groups
+ * (transactions/transactions.ts). The leader of each group has this object, if the cluster can have
+ * several groups.
+ *
+ * A new leader first reads from its database which transactions are not settled. Until it knows
+ * them, it executes nothing, because some of its spaces may be held.
+ */
+import { invariant } from '@oxbow/sdk/protocol';
+import type { Reception, SpaceId, Update } from '@oxbow/sdk/protocol';
+import { TRANSACTIONS_FORMAT } from '../log/log-format.js';
+import { hashOf } from '../cluster/placement/space-hash.js';
+import type { Author, Elsewhere, Executed, SpaceActor } from '../space/actor.js';
+import type { SpaceEntries } from '../space/state-store.js';
+import { transactionLimits } from '../transactions/limits.js';
+import type {
+  Committed, Delivered, PartCommitted, Prepared, TransactionWord,
+} from '../transactions/log-words.js';
+import type { CommitMessage } from '../transactions/message.js';
+import type { StuckSpace } from '../transactions/participant.js';
+import type { Call, Ran } from '../transactions/surroundings.js';
+import { Transactions } from '../transactions/transactions.js';
+import { Unsettled } from '../transactions/unsettled.js';
+import type { Barriers } from './barriers.js';
+import type { NodeParts } from './config.js';
+import type { Pipeline } from './pipeline.js';
+import type { SpaceDirectory } from './space-directory.js';
+import { SpaceOpener } from './space-opener.js';
+
+export interface GroupTransactionsParts {
+  readonly node: NodeParts;
+  readonly spaces: SpaceDirectory;
+  readonly pipeline: Pipeline;
+  readonly barriers: Barriers;
+  /**
+   * Writes commits to the log. `word` is what the log says about their transaction, and `author`
+   * the client that has made the update.
+   */
+  readonly add: (
+    actor: SpaceActor, executed: Executed, word?: Committed | PartCommitted, author?: Author,
+  ) => void;
+}
+
+/** An update waits until `isOver` is true. */
+export interface Wait {
+  readonly isOver: boolean;
+  /** Set if the update was not executed, and its author must send it again later. */
+  readonly refusal?: Reception | undefined;
+}
+
+interface Leader {
+  readonly transactions: Transactions;
+  /** The highest timestamp that this leader knows. */
+  timestamp: number;
+  /** Transactions that are delivered to all groups. The log does not say so yet. */
+  delivered: Delivered[];
+  /** When the log must say so, as a time of day. */
+  deliveredDueMs: number;
+}
+
+const WORST_RANDOM = 2 ** 32;
+/**
+ * Nobody waits until the log says that a transaction is delivered. So all groups write this at the
+ * same moments, which are multiples of this time, and share a sync of the disk. Otherwise each
+ * transaction would delay the next one by such a sync.
+ */
+const DELIVERED_MS = 500;
+
+export class GroupTransactions {
+  readonly #parts: GroupTransactionsParts;
+  readonly #opener: SpaceOpener;
+  /** Names this leadership. Undefined: another server leads. */
+  #leadership: string | undefined;
+  /** Undefined until the transactions were read that are not settled. */
+  #leader: Leader | undefined;
+  #randoms = 0;
+  /** What must be done in spaces as soon as they are not held any more. */
+  #tasks: { readonly space: SpaceId; readonly run: () => void }[] = [];
+
+  constructor(parts: GroupTransactionsParts) {
+    this.#parts = parts;
+    this.#opener = new SpaceOpener(parts.spaces);
+  }
+
+  // Who leads.
+
+  /** This server leads. No leader of any group has ever had the same name. */
+  lead(leadership: string): void {
+    this.follow();
+    this.#leadership = leadership;
+    this.#parts.node.outputs.loadUnsettled(leadership);
+  }
+
+  /** Called with the transactions that `NodeOutputs.loadUnsettled` has found. */
+  loaded(leadership: string, words: readonly TransactionWord[]): void {
+    if (leadership !== this.#leadership) return;
+    let timestamp = 0;
+    for (const word of words) {
+      if (word.word !== 'delivered') timestamp = Math.max(timestamp, word.timestamp);
+    }
+    const transactions = this.#transactions(leadership, words);
+    this.#leader = { timestamp, transactions, delivered: [], deliveredDueMs: Infinity };
+  }
+
+  /** Other servers settle what is under way. */
+  follow(): void {
+    this.#leadership = undefined;
+    this.#leader = undefined;
+    this.#tasks = [];
+    this.#opener.forget();
+  }
+
+  /** True while this server leads, and does not know yet which spaces are held. */
+  get isLoading(): boolean {
+    return this.#leadership !== undefined && this.#leader === undefined;
+  }
+
+  #transactions(leadership: string, words: readonly TransactionWord[]): Transactions {
+    const { node: { config, outputs, turn }, pipeline, barriers } = this.#parts;
+    const actorOf = (space: SpaceId): SpaceActor => this.#openActor(space);
+    return new Transactions({
+      limits: transactionLimits,
+      app: config.app.version,
+      random: () => {
+        this.#randoms += 1;
+        return hashOf(`${leadership} ${this.#randoms}`) / WORST_RANDOM;
+      },
+      send: (to, message) => outputs.sayToSpace(to, message),
+      timestamp: (least) => this.#nextTimestamp(least),
+      // A leader that has slept would give too low a timestamp until it knows the time again.
+      isToPropose: (spaces) => pipeline.isToPropose((space) => spaces.includes(space)) ||
+        config.awaitsTime?.() === true,
+      propose: (word) => {
+        if (word.word === 'delivered') return this.#noteDelivered(word);
+        if (word.word === 'dropped') this.#nextTimestamp(word.timestamp);
+        pipeline.addTogether([], turn.now, word);
+      },
+      prove: (then) => barriers.ask({
+        // The log may answer after this server has begun to stop.
+        then: () => {
+          if (this.#leadership === leadership) then();
+        },
+      }),
+      isOpen: (space) => this.#parts.spaces.actor(space) !== undefined,
+      rowsOf: (space) => actorOf(space).rows,
+      whyNot: (space, effects, visit) => actorOf(space).whyNot(effects, visit, turn.now),
+      completed: (space, effects, visit) => actorOf(space).partEffects(effects, visit, turn.now),
+      nextCsn: (space) => actorOf(space).nextCsn,
+      commitPart: (prepared, timestamp) => {
+        this.#nextTimestamp(timestamp);
+        this.#commitPart(actorOf(prepared.space), prepared, timestamp);
+      },
+    }, leadership, new Unsettled(words));
+  }
+
+  #openActor(space: SpaceId): SpaceActor {
+    const actor = this.#parts.spaces.actor(space);
+    invariant(actor !== undefined, 'the spaces of a transaction are open');
+    return actor;
+  }
+
+  /** The log gives later entries higher timestamps than this one. */
+  #nextTimestamp(least: number): number {
+    const leader = this.#leader;
+    invariant(leader !== undefined, 'only a leader gives timestamps');
+    leader.timestamp = this.#parts.node.config.timestamp?.(least)
+      ?? Math.max(least, leader.timestamp + 1);
+    return leader.timestamp;
+  }
+
+  #commitPart(
+    actor: SpaceActor, { transaction, space, homeCsn, effects }: Prepared, timestamp: number,
+  ): void {
+    const { add, node: { turn: { now }, config } } = this.#parts;
+    const of = { space: transaction.home, csn: homeCsn, id: transaction.update };
+    const word = { word: 'part', transaction, space, timestamp } as const;
+    const timestampUs = config.timestamp?.(0) === undefined ? undefined : timestamp;
+    add(actor, actor.commitPart(effects, of, { now: config.date?.() ?? now, timestampUs }), word);
+  }
+
+  // Updates of clients.
+
+  /** Undefined: no transaction holds the space. */
+  waitFor(space: SpaceId, update: Update): Wait | undefined {
+    return this.isHeld(space) ? this.#whileHeld([space], update) : undefined;
+  }
+
+  /**
+   * If the group that must decide has lost its majority, the spaces may be held for long. Then the
+   * update goes back to its author. Otherwise it would stop the author's updates in other spaces,
+   * which wait behind it.
+   */
+  #whileHeld(spaces: readonly SpaceId[], update: Update): Wait {
+    const { turn } = this.#parts.node;
+    const untilMs = turn.elapsedMs + HELD_MS;
+    const isHeld = (): boolean => spaces.some((space) => this.isHeld(space));
+    const refusal = this.#refusal('space-contended', update, HELD);
+    return {
+      get isOver() { return !isHeld() || turn.elapsedMs >= untilMs; },
+      get refusal() { return isHeld() ? refusal : undefined; },
+    };
+  }
+
+  /**
+   * Call this for an update that needs spaces that are not open. Undefined: they only have to be
+   * opened.
+   */
+  begin(
+    actor: SpaceActor, update: Update, author: Author, missing: readonly SpaceId[],
+  ): Wait | undefined {
+    const held = missing.filter((space) => this.isHeld(space));
+    if (missing.every((space) => this.#hasSpace(space))) {
+      return held.length === 0 ? undefined : this.#whileHeld(held, update);
+    }
+    const { node: { config, turn } } = this.#parts;
+    const outdated = config.unreadableBy(TRANSACTIONS_FORMAT);
+    if (outdated.length > 0) {
+      const why = `Update these servers first: ${outdated.join(', ')}.`;
+      return { isOver: true, refusal: this.#refusal('nodes-outdated', update, why) };
+    }
+    const wait: { isOver: boolean; refusal?: Reception } = { isOver: false };
+    const call: Call = {
+      home: actor.space, id: update.id,
+      run: (rowsOf, rejection) => this.#try(actor.space, update, author, { rowsOf, rejection }),
+      refuse: (code) => {
+        wait.refusal = this.#refusal(code, update, WHY[code]);
+        wait.isOver = true;
+      },
+      end: () => { wait.isOver = true; },
+    };
+    this.#leader?.transactions.begin(call, turn.elapsedMs);
+    return wait;
+  }
+
+  #refusal(code: string, { name }: Update, why: string): Reception {
+    const { retryMs } = this.#parts.node.config.limits;
+    return { kind: 'refused', code, message: `'${name}' waits. ${why}`, retryMs };
+  }
+
+  /** See `Call.run`. */
+  #try(
+    home: SpaceId, update: Update, author: Author, elsewhere: Elsewhere,
+  ): Ran | 'opening' | undefined {
+    const { node: { turn }, spaces, add } = this.#parts;
+    const actor = spaces.actor(home);
+    if (actor === undefined) return undefined;
+    // The space is about to move to another group, which gets the update after that.
+    if (!this.#hasSpace(home)) return 'opening';
+    const trial = actor.try(update, author, turn.now, {
+      rejection: elsewhere.rejection,
+      rowsOf: (space) => (this.#hasSpace(space) ? undefined : elsewhere.rowsOf(space)),
+    });
+    if (trial === undefined) return undefined;
+    if ('kind' in trial) {
+      for (const space of trial.spaces) this.#opener.open(space);
+      return 'opening';
+    }
+    return {
+      ...trial,
+      commit: (word) => add(actor, trial.commit(word.parts, word.timestamp), word, author),
+    };
+  }
+
+  #hasSpace(space: SpaceId): boolean {
+    return this.#parts.node.config.hasSpace?.(space) !== false;
+  }
+
+  // Messages of other groups.
+
+  /** Opens the space that the message needs, if there is one. */
+  receive(message: CommitMessage): void {
+    const { spaces, node: { config, turn } } = this.#parts;
+    const transactions = this.#leader?.transactions;
+    if (transactions === undefined) return;
+    const isNew = message.kind === 'read' || message.kind === 'prepare';
+    const isToHere = isNew || message.kind === 'outcome';
+    const to = isToHere ? message.space : message.transaction.home;
+    // Another group has the space now. The sender finds it when it asks again.
+    if (!this.#hasSpace(to) && (isNew || !transactions.isUsing((space) => space === to))) return;
+    if (isNew && config.unreadableBy(TRANSACTIONS_FORMAT).length > 0) return;
+    const needsRows = isNew || (isToHere && transactions.isHeld(to));
+    if (needsRows && spaces.actor(to) === undefined) {
+      return this.#opener.open(to, () => this.receive(message));
+    }
+    transactions.receive(message, turn.elapsedMs);
+    this.#runTasks();
+  }
+
+  /** Call this for each chosen slot, in order. */
+  chosen(batches: readonly SpaceEntries[]): void {
+    const transactions = this.#leader?.transactions;
+    if (transactions === undefined) return;
+    const words = batches.flatMap((batch) => batch.words ?? NO_WORDS);
+    transactions.chosen({ words, batches }, this.#parts.node.turn.elapsedMs);
+  }
+
+  // What the group must know.
+
+  /** True if the server must make no commit in this space now, for a client or for itself. */
+  isHeld(space: SpaceId): boolean {
+    return this.#leader?.transactions.isHeld(space) === true;
+  }
+
+  /** Runs the task as soon as the space is not held, perhaps at once. */
+  whenFree(space: SpaceId, run: () => void): void {
+    if (this.isHeld(space)) this.#tasks.push({ space, run });
+    else run();
+  }
+
+  /** See `Participant.stuck`. */
+  get stuck(): readonly StuckSpace[] {
+    return this.#leader?.transactions.stuck(this.#parts.node.turn.elapsedMs) ?? [];
+  }
+
+  /** See `Transactions.readWaitsFor`. */
+  readWaitsFor(space: SpaceId): string | undefined {
+    return this.#leader?.transactions.readWaitsFor(space);
+  }
+
+  /** True if a transaction that is not settled uses one of these spaces. */
+  isUsing(isMeant: (space: SpaceId) => boolean): boolean {
+    return this.isLoading || this.#leader?.transactions.isUsing(isMeant) === true;
+  }
+
+  /** Call this in each turn, before the new commits are proposed. */
+  tick(): void {
+    this.#leader?.transactions.tick(this.#parts.node.turn.elapsedMs);
+    this.#runTasks();
+    this.#maybeLogDelivered();
+  }
+
+  #noteDelivered(word: Delivered): void {
+    const leader = this.#leader;
+    if (leader === undefined) return;
+    const { now } = this.#parts.node.turn;
+    if (leader.delivered.length === 0) {
+      leader.deliveredDueMs = (Math.floor(now / DELIVERED_MS) + 1) * DELIVERED_MS;
+    }
+    leader.delivered.push(word);
+  }
+
+  #maybeLogDelivered(): void {
+    const leader = this.#leader;
+    if (leader === undefined || leader.delivered.length === 0) return;
+    const { node: { turn: { now } }, pipeline } = this.#parts;
+    const leftMs = leader.deliveredDueMs - now;
+    // If more is left than this, the clock was set back.
+    if (leftMs > 0 && leftMs <= DELIVERED_MS) return;
+    for (const word of leader.delivered) pipeline.addTogether([], now, word);
+    leader.delivered = [];
+    leader.deliveredDueMs = Infinity;
+  }
+
+  /** Call this after each step that may end a hold, before anything else happens in the space. */
+  #runTasks(): void {
+    if (this.#tasks.length === 0) return;
+    const due = this.#tasks.filter(({ space }) => !this.isHeld(space));
+    this.#tasks = this.#tasks.filter(({ space }) => this.isHeld(space));
+    for (const { run } of due) run();
+  }
+
+  /** When the next turn must come at the latest, as a time of day. */
+  get dueMs(): number {
+    const { now, elapsedMs } = this.#parts.node.turn;
+    const leftMs = (this.#leader?.transactions.dueMs ?? Infinity) - elapsedMs;
+    // A smaller fraction than a millisecond could get lost in the sum. The time would stand still.
+    const dueMs = now + Math.max(1, Math.ceil(leftMs));
+    return Math.min(dueMs, this.#leader?.deliveredDueMs ?? Infinity);
+  }
+}
+
+const NO_WORDS: readonly TransactionWord[] = [];
+
+/** An update waits for a held space at most this long. Then its author keeps it for a while. */
+const HELD_MS = 3_000;
+const HELD = 'An update over several spaces is not settled, because the servers of one of them do not answer.';
+const WHY = {
+  'space-contended': 'Others write to its spaces all the time, or the servers of one of them do not answer.',
+  'nodes-outdated': 'The servers run different versions of the app. Update all of them.',
+} as const;

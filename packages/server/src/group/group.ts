@@ -1,0 +1,686 @@
+/**
+ * The open spaces of a server, and their updates on the way through the replicated log. A turn is
+ * one round of the server's work; it handles all messages that have arrived together. A slot is an
+ * entry of the log. It is chosen when a majority of the servers has it on disk.
+ *
+ * An update of a client takes these steps:
+ *
+ * 1. **Receive.** `Link` decodes the message and checks the client's rights. `SpaceFeed` passes
+ *    each update to `execute`.
+ * 2. **Execute.** The space runs the mutation at once, and gives the commit its number. Its tables
+ *    in memory are then ahead of the log.
+ * 3. **Log.** At the end of the turn, `propose` puts all new commits into one slot. `chosen` is
+ *    called when the slot is chosen.
+ * 4. **Tell.** Only now `tell` lets the connections send the commits to their clients.
+ *
+ * If another server becomes the leader before the slot is chosen, no client has heard of its
+ * commits. `forget` drops them, and the clients send their updates again.
+ *
+ * If an update also needs spaces of other groups, its execution takes several turns
+ * (transactions/transactions.ts). Until then it waits at its connection. So does an update that
+ * must follow one of another group (predecessors.ts).
+ *
+ * Connections, tokens, rights and quotas are handled in `machine.ts`.
+ */
+import { Guard } from '@oxbow/sdk/guard';
+import { isLinkUrl } from '@oxbow/sdk/protocol';
+import type { OxbowError, ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
+import { ROWS_CHANGED, TRANSACT } from '@oxbow/sdk/several-spaces';
+import type { LogLeadership } from '../log/commit-log.js';
+import { PARTS_FORMAT } from '../log/log-format.js';
+import { MAP_SPACE } from '../cluster/placement/map-space.js';
+import type { Author, Executed, Intake, SpaceActor } from '../space/actor.js';
+import { SPACE_DELETED, type Erased, type Erasure } from '../space/erasure.js';
+import type { SpaceEntries, StoredSpace } from '../space/state-store.js';
+import type { Committed, PartCommitted, TransactionWord } from '../transactions/log-words.js';
+import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
+import type { StuckSpace } from '../transactions/participant.js';
+import { Barriers, readerOf, type ClientAsk } from './barriers.js';
+import type { NodeParts } from './config.js';
+import { GroupTransactions, type Wait } from './group-transactions.js';
+import { MapWriter, type MapChange } from './map-writer.js';
+import { PastReads } from './past-reads.js';
+import { Pipeline } from './pipeline.js';
+import { Predecessors } from './predecessors.js';
+import { Reservations } from './reservations.js';
+import { SpaceDirectory } from './space-directory.js';
+
+/** Why a client is disconnected. */
+export interface Refused {
+  readonly code: string;
+  readonly message: string;
+  /** True if the client should try again. */
+  readonly isPassing?: boolean;
+  /** How long the client should wait before it tries again. Undefined means the usual time. */
+  readonly retryMs?: number;
+  /** The URL of the server that can serve the client. */
+  readonly redirect?: string;
+}
+
+type Phase =
+  /** The server is reading its log. */
+  | { readonly kind: 'starting' }
+  /**
+   * Another server is the leader. This one writes the committed entries to its database, and sends
+   * clients to the leader.
+   */
+  | { readonly kind: 'following'; readonly refused: Refused }
+  | { readonly kind: 'leading'; readonly term: string }
+  /**
+   * The server is stopping. It completes the updates that it has executed, and accepts no new ones.
+   */
+  | { readonly kind: 'draining' }
+  | { readonly kind: 'drained' };
+
+/** `waits`: the update waits for another group. Try it again when the wait is over. */
+export type Taken = Intake | { readonly kind: 'waits'; readonly wait: Wait };
+
+/** A client's question about a space that may lack the commit of this transaction. */
+interface LateRead {
+  readonly ask: ClientAsk;
+  readonly transaction: string;
+}
+
+interface AskedErasure {
+  readonly erasure: Erasure;
+  readonly tag: number;
+  /** True if the space is closed and the request to delete its data is on its way into the log. */
+  isUnderWay: boolean;
+}
+
+/** How often updates that wait for the time ask whether it is known. */
+const ASK_TIME_MS = 10;
+
+const STARTING: Refused = {
+  code: 'server-starting', message: 'The server is reading its log. Try again.', isPassing: true,
+};
+export const STOPPING: Refused = {
+  code: 'server-stopping', message: 'The server stops. Try again.', isPassing: true,
+};
+
+/**
+ * Before data of a space are deleted, clients that have it open are disconnected from it with one
+ * of these reasons. They open it again at once.
+ */
+const ERASED = {
+  space: { code: SPACE_DELETED, message: 'An operator deletes the space.' },
+  history: { code: 'history-forgotten', message: 'An operator deletes the history of the space.' },
+} as const;
+
+export class Group {
+  readonly spaces: SpaceDirectory;
+  readonly barriers: Barriers;
+  readonly past: PastReads;
+  readonly reservations = new Reservations(() => this.#node.turn.elapsedMs);
+  readonly #node: NodeParts;
+  readonly #pipeline: Pipeline;
+  readonly #predecessors: Predecessors;
+  /** Undefined: the node has only one group. */
+  readonly #transactions: GroupTransactions | undefined;
+  #phase: Phase = { kind: 'starting' };
+  readonly #mapWriter = new MapWriter({
+    want: (writer) => this.spaces.want(MAP_SPACE, writer),
+    leave: (writer) => this.spaces.leave(MAP_SPACE, writer),
+    execute: (actor, update, author) => void this.execute(actor, update, author),
+    now: () => this.#node.turn.now,
+  });
+  /** The spaces with commits that were chosen in this turn. */
+  #changed = new Set<SpaceId>();
+  /** Operators' requests to delete data that are not in the log yet. */
+  #erasures: AskedErasure[] = [];
+  /** Changes of the map that wait for the last commits of the spaces that they give away. */
+  #waitingMapChanges: MapChange[] = [];
+  /** Spaces that were read from the database before it was known which of them are held. */
+  #early: { readonly space: SpaceId; readonly stored: StoredSpace | undefined }[] = [];
+  #lateReads: LateRead[] = [];
+  /** See `tellWhenFree`. */
+  readonly #toTell = new Set<SpaceId>();
+  #leaderships = 0;
+  /** When updates that wait for the time look again. */
+  #askTimeAtMs = 0;
+  /** The replica whose update `execute` is running. */
+  #executing: ReplicaId | undefined;
+
+  constructor(node: NodeParts) {
+    const { config, outputs } = node;
+    const { app, dev, limits, asApp } = config;
+    this.#node = node;
+    this.#pipeline = new Pipeline(config, outputs, node.budgets);
+    this.barriers = new Barriers(limits.barrierRoundsMax, outputs);
+    this.past = new PastReads({
+      outputs, barriers: this.barriers, pipeline: this.#pipeline,
+      hasPassed: (atUs) => config.hasPassed?.(atUs) ?? atUs < node.turn.now * 1_000,
+      // Without the clocks, a timestamp only continues from the last one, and may never pass.
+      presentUs: () => (config.hasPassed?.(0) === false
+        ? undefined : config.timestamp?.(0) ?? Math.trunc(node.turn.now) * 1_000 + 999),
+      isDateAhead: () => config.isDateAhead?.() === true,
+    });
+    const guard = new Guard(app, (error, mutation) => outputs.log('warn', error.code, { mutation, error }));
+    this.spaces = new SpaceDirectory(node, {
+      app, dev, limits, ...(dev ? { guard } : {}), ...(asApp === undefined ? {} : { asApp }),
+      timestamp: () => config.timestamp?.(0), date: config.date,
+      neighbours: {
+        actorOf: (space, evenHeld) =>
+          (!evenHeld && this.#isBarred(space) ? undefined : this.spaces.actor(space)),
+        outdatedNodes: () => config.unreadableBy(PARTS_FORMAT),
+      },
+    }, (space) => this.isHeld(space));
+    this.#predecessors = new Predecessors(node, this.spaces);
+    this.#transactions = config.hasSpace && new GroupTransactions({
+      node, spaces: this.spaces, pipeline: this.#pipeline, barriers: this.barriers,
+      add: (actor, executed, word, author) => {
+        if (author !== undefined) this.#spend(author, executed);
+        this.#addExecuted(actor, executed, word);
+      },
+    });
+  }
+
+  // What happens to an update, in order.
+
+  /** Executes an update of a client at once. Its commit is written to the log later. */
+  execute(actor: SpaceActor, update: Update, sender: Author): Taken {
+    const { tally, config } = this.#node;
+    if (config.lacksTime?.() === true) return lacksTime(update, config.limits.retryMs);
+    if (config.awaitsTime?.() === true) return { kind: 'waits', wait: this.#untilTimeIsKnown() };
+    let author = sender;
+    if (update.order !== undefined && actor.isNext(update, sender)) {
+      const checked = this.#predecessors.check(actor.space, update, sender);
+      if (checked.kind !== 'ready') return checked;
+      if (checked.isAfterUnchosen) this.#pipeline.seal();
+      if (checked.refusal !== undefined) author = { ...sender, refusal: checked.refusal };
+    }
+    const held = this.#transactions?.waitFor(actor.space, update)
+      ?? this.#reservationOf([actor.space], actor, update, sender);
+    if (held !== undefined) return { kind: 'waits', wait: held };
+    const intake = this.#intake(actor, update, author);
+    if (intake.kind === 'executed') {
+      this.#spend(author, intake);
+      this.#addExecuted(actor, intake);
+    } else if (intake.kind === 'duplicate') tally.add('updates_duplicate');
+    else if (intake.kind === 'spaces-missing') {
+      const wait = this.#reservationOf(intake.spaces, actor, update, sender)
+        ?? this.#transactions?.begin(actor, update, author, intake.spaces);
+      if (wait !== undefined) return { kind: 'waits', wait };
+    }
+    return intake;
+  }
+
+  #intake(actor: SpaceActor, update: Update, author: Author): Intake {
+    this.#executing = author.replica;
+    try {
+      return actor.intake(update, author, this.#node.turn.now);
+    } finally {
+      this.#executing = undefined;
+    }
+  }
+
+  /** True if the update that is being executed must not use this other space now. */
+  #isBarred(space: SpaceId): boolean {
+    const replica = this.#executing;
+    return this.isHeld(space)
+      || (replica !== undefined && this.reservations.waitFor(space, replica) !== undefined);
+  }
+
+  /** Set if the update must wait, because a backend has reserved one of these spaces. */
+  #reservationOf(
+    spaces: readonly SpaceId[], home: SpaceActor, update: Update, sender: Author,
+  ): Wait | undefined {
+    for (const space of spaces) {
+      const wait = this.reservations.waitFor(space, sender.replica);
+      if (wait !== undefined && home.isNext(update, sender)) return wait;
+    }
+    return undefined;
+  }
+
+  /** A commit would get too low a timestamp now, because this node has just started or slept. */
+  #untilTimeIsKnown(): Wait {
+    const { config, turn } = this.#node;
+    const isOver = (): boolean => {
+      const isKnown = config.awaitsTime?.() !== true;
+      if (!isKnown) this.#askTimeAtMs = turn.now + ASK_TIME_MS;
+      return isKnown;
+    };
+    return { get isOver() { return isOver(); } };
+  }
+
+  /** Counts what the update has cost for its author. */
+  #spend({ user }: Author, executed: Executed): void {
+    const { entry: { body, outcome }, steps, chars, parts = [], charsElsewhere = 0 } = executed;
+    const { turn, budgets: { quotas } } = this.#node;
+    turn.spend(user, steps);
+    // A run of `transact` that others have got ahead of has written nothing, and is repeated.
+    const isOvertaken = outcome.kind === 'rejected' && outcome.code === ROWS_CHANGED;
+    if (isOvertaken && body?.name === TRANSACT) return;
+    const written = parts.reduce((sum, part) => sum + part.chars, chars + charsElsewhere);
+    quotas.spend(user, written, turn.now);
+  }
+
+  #addExecuted(
+    actor: SpaceActor, { parts = NO_PARTS, ...own }: Executed, word?: Committed | PartCommitted,
+  ): void {
+    if (parts.length === 0 && word === undefined) return this.add(actor, [own]);
+    const { now } = this.#node.turn;
+    const all = [{ actor, ...own }, ...parts];
+    this.#pipeline.addTogether(
+      all.map(({ actor: { space }, entry, chars }) => ({ space, entry, chars })), now, word);
+    for (const one of all) this.add(one.actor, []);
+  }
+
+  /**
+   * Adds commits to the next slot of the log. The space may add a commit of its own, which stores
+   * results of older updates for clients that are offline.
+   */
+  add(actor: SpaceActor, commits: readonly Executed[]): void {
+    const { now } = this.#node.turn;
+    for (const { entry, chars } of commits) this.#pipeline.add(actor.space, entry, chars, now);
+    for (const { entry, chars } of actor.keepOutcomes(now)) {
+      this.#pipeline.add(actor.space, entry, chars, now);
+    }
+  }
+
+  /** Passes everything that was executed in this turn to the log. */
+  propose(): void {
+    this.#transactions?.tick();
+    this.#maybeErase();
+    this.#maybeChangeMap();
+    this.#node.tally.add('slots_proposed', this.#pipeline.propose());
+  }
+
+  /**
+   * Called when a slot is chosen. `payload` is undefined if it changes nothing. `tag` is undefined
+   * if another server has proposed the slot, or this one before it became the leader again. Returns
+   * false if the log now differs from the tables in memory: the caller must then disconnect all
+   * clients and call `forget`. Errors: `log-newer`, `bad-message`. The server cannot continue after
+   * them.
+   */
+  chosen(slot: number, payload: Uint8Array | undefined, tag: number | undefined): boolean {
+    const { tally, outputs, turn } = this.#node;
+    const { batches, sinceMs, isVoid } = this.#pipeline.chosen(slot, payload, tag);
+    let count = 0;
+    for (const { entries } of batches) count += entries.length;
+    tally.add('entries_committed', count);
+    if (sinceMs === undefined) {
+      // Another server has made these commits. Call `isOutdated` for every space, because it also
+      // marks the spaces that are being read from disk.
+      const outdated = batches.filter(({ space }) => this.spaces.isOutdated(space));
+      const hasWords = this.#phase.kind === 'leading' && batches.some(({ words }) => words !== undefined);
+      return !isVoid && outdated.length === 0 && !hasWords;
+    }
+    const erasure = batches[0]?.erasure;
+    if (erasure !== undefined) this.#erased(slot, erasure);
+    else {
+      for (const batch of batches) this.#spaceChosen(batch);
+      this.#transactions?.chosen(batches);
+      outputs.observe('commit_ms', Math.max(0, turn.now - sinceMs));
+      outputs.observe('slot_entries', count);
+    }
+    return true;
+  }
+
+  #spaceChosen({ space, entries }: SpaceEntries): void {
+    for (const { outcome } of entries) {
+      if (outcome.kind === 'rejected') this.#node.tally.add('entries_rejected');
+    }
+    this.spaces.actor(space)?.chosen(entries);
+    this.#changed.add(space);
+  }
+
+  /** Tells the connections which of their spaces have new commits that they may send. */
+  tell(): void {
+    for (const space of this.#changed) {
+      for (const guest of this.spaces.guests(space)) guest.spaceChanged(space);
+    }
+  }
+
+  /**
+   * Call this after the connections have sent the new commits. It answers clients that have asked
+   * for an up-to-date read, and frees memory.
+   */
+  told(): void {
+    this.barriers.maybeAskLog();
+    this.#answerReads();
+    this.#predecessors.tick();
+    this.past.tick();
+    for (const space of this.#changed) this.spaces.actor(space)?.releaseSnapshot();
+    this.#changed = emptied(this.#changed);
+  }
+
+  #answerReads(): void {
+    const answered: ClientAsk[] = [];
+    for (const ask of this.barriers.takeReached(this.#pipeline.chosenSlot)) {
+      if ('then' in ask) {
+        ask.then();
+        continue;
+      }
+      // An update may be committed in another group, and its author may know that, while its commit
+      // is missing here.
+      const transaction = this.#transactions?.readWaitsFor(ask.space);
+      if (transaction === undefined) answered.push(ask);
+      else this.#lateReads.push({ ask, transaction });
+    }
+    for (const late of this.#lateReads.splice(0)) {
+      const { ask, transaction } = late;
+      const { guest, space, id } = ask;
+      // The space may stay held for long. So do not keep closed connections in memory.
+      const hasLeft = !this.spaces.guests(space).has(guest);
+      if (hasLeft) readerOf(ask).barrierFailed(space, id, 'space-not-open');
+      else if (this.#transactions?.readWaitsFor(space) === transaction) this.#lateReads.push(late);
+      else answered.push(ask);
+    }
+    for (const ask of answered) {
+      const { space, id } = ask;
+      const csn = this.spaces.actor(space)?.chosenCsn;
+      if (csn === undefined) readerOf(ask).barrierFailed(space, id, 'space-not-open');
+      else readerOf(ask).barrierReached(space, id, csn);
+    }
+    this.#node.tally.add('barriers_answered', answered.length);
+  }
+
+  // Transactions over several groups.
+
+  /** True if the server must make no commit in this space now, for a client or for itself. */
+  isHeld(space: SpaceId): boolean {
+    return this.#transactions?.isHeld(space) === true;
+  }
+
+  /**
+   * Tells the connections at the end of a turn that the space has changed, as soon as it is not
+   * held any more.
+   */
+  tellWhenFree(space: SpaceId): void {
+    if (this.#toTell.has(space)) return;
+    this.#toTell.add(space);
+    this.#transactions?.whenFree(space, () => {
+      this.#toTell.delete(space);
+      this.#changed.add(space);
+    });
+  }
+
+  /** Makes an empty commit, so that clients can get all rows again. */
+  step(actor: SpaceActor): void {
+    this.#whenFree(actor, () => this.add(actor, [actor.step(this.#node.turn.now)]));
+  }
+
+  /** Makes commits of the server itself, as soon as no transaction holds the space. */
+  #whenFree(actor: SpaceActor, commit: () => void): void {
+    if (!this.isHeld(actor.space)) return commit();
+    this.#transactions?.whenFree(actor.space, () => {
+      if (this.spaces.actor(actor.space) === actor) commit();
+    });
+  }
+
+  /** See `Participant.stuck`. */
+  get stuck(): readonly StuckSpace[] {
+    return this.#transactions?.stuck ?? [];
+  }
+
+  /** Called with a message of another group's leader. */
+  heardOf(message: TransactionMessage): void {
+    if (!isOfOrder(message)) this.#transactions?.receive(message);
+    else if (this.#phase.kind === 'leading') this.#predecessors.receive(message);
+  }
+
+  /** Called with the transactions that `NodeOutputs.loadUnsettled` has found. */
+  unsettledLoaded(leadership: string, words: readonly TransactionWord[]): void {
+    this.#transactions?.loaded(leadership, words);
+    if (this.#transactions?.isLoading === true) return;
+    for (const { space, stored } of this.#early.splice(0)) this.spaceLoaded(space, stored);
+  }
+
+  /** When the next turn must come at the latest, as a time of day. */
+  get dueMs(): number {
+    const timeMs = this.#askTimeAtMs > this.#node.turn.now ? this.#askTimeAtMs : Infinity;
+    return Math.min(timeMs, this.#transactions?.dueMs ?? Infinity, this.#predecessors.dueMs);
+  }
+
+  /** Called when the database has everything up to `slot` on disk. */
+  applied(slot: number): void {
+    this.#pipeline.applied(slot);
+  }
+
+  /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */
+  writeMap(change: MapChange): void {
+    if (this.#phase.kind !== 'leading') return;
+    if (change.givesSpaces === true) this.#waitingMapChanges.push(change);
+    else this.#mapWriter.write(change);
+  }
+
+  /**
+   * Drops a change that gives spaces away, if it waits for other groups. They may have lost their
+   * majorities. The caller must then open the spaces again at once. Returns false if the change
+   * does not wait for them, because it may be in the log already.
+   */
+  takeBackMap(): boolean {
+    // When a change is on its way into the log, no transaction can use its spaces any more. So if
+    // one does, the change still waits here.
+    const isWaiting = this.#waitingMapChanges.length > 0 &&
+      this.#transactions?.isLoading === false && this.#isUsingForeign;
+    if (isWaiting) this.#waitingMapChanges = [];
+    return isWaiting;
+  }
+
+  /** True if an update over several groups is not settled in a space that is about to move. */
+  get #isUsingForeign(): boolean {
+    const { hasSpace = () => true } = this.#node.config;
+    return this.#transactions?.isUsing((space) => !hasSpace(space)) === true;
+  }
+
+  #maybeChangeMap(): void {
+    if (this.#waitingMapChanges.length === 0) return;
+    const { hasSpace = () => true } = this.#node.config;
+    // Other groups send their decisions to this one, until the map says that the spaces have moved.
+    if (this.#isUsingForeign) return;
+    if (!this.spaces.closeForeign()) return;
+    // Commits that were proposed already come before everything that is proposed now.
+    if (this.#pipeline.isToPropose((space) => !hasSpace(space))) return;
+    for (const change of this.#waitingMapChanges.splice(0)) this.#mapWriter.write(change);
+  }
+
+  // Who leads.
+
+  get phase(): Phase['kind'] {
+    return this.#phase.kind;
+  }
+
+  /** Why clients cannot be served now. Undefined if they can. */
+  get closedFor(): Refused | undefined {
+    switch (this.#phase.kind) {
+      case 'leading':
+        return undefined;
+      case 'following':
+        return this.#phase.refused;
+      case 'starting':
+        return STARTING;
+      case 'draining':
+      case 'drained':
+        return STOPPING;
+    }
+  }
+
+  /**
+   * Called when another server has become the leader, or this one. The first call comes when the
+   * log was read. If this server is not the leader, returns the reason with which all clients must
+   * be disconnected. The caller then calls `forget`.
+   */
+  leadership(leadership: LogLeadership): Refused | undefined {
+    const { kind } = this.#phase;
+    if (kind === 'drained') return undefined;
+    if (leadership.kind === 'leading') {
+      const isKnown = this.#phase.kind === 'leading' && this.#phase.term === leadership.term;
+      if (kind === 'draining' || isKnown) return undefined;
+      this.#phase = { kind: 'leading', term: leadership.term };
+      this.#transactions?.lead(leadership.term);
+      return undefined;
+    }
+    const refused = this.#notLeader(leadership.leader?.clientUrl);
+    if (kind !== 'draining') this.#phase = { kind: 'following', refused };
+    return refused;
+  }
+
+  #notLeader(clientUrl: string | undefined): Refused {
+    const { outputs, config: { limits: { noLeaderRetryMs } } } = this.#node;
+    const refused = { code: 'not-leader', isPassing: true, retryMs: noLeaderRetryMs };
+    if (clientUrl === undefined) {
+      return { ...refused, message: 'No server leads at present. Try again.' };
+    }
+    // Members of partitions have no addresses, because clients reach them through a front.
+    if (clientUrl === '') return { ...refused, message: 'Another server leads.' };
+    if (isLinkUrl(clientUrl)) {
+      return { ...refused, message: 'Another server leads.', redirect: clientUrl };
+    }
+    outputs.log('warn', 'client-url-invalid', { clientUrl });
+    return { ...refused, message: 'Another server leads; its address for clients is not valid.' };
+  }
+
+  /**
+   * Removes all spaces from memory, because they differ from the log, or because only another
+   * server knows which commits will be chosen. No client has heard of the commits that are lost.
+   * All clients must have been disconnected before. They connect again and send their updates
+   * again.
+   */
+  forget(): void {
+    this.barriers.forget();
+    this.past.forget();
+    this.#pipeline.forget();
+    this.#predecessors.forget();
+    this.spaces.forget();
+    this.#forgetErasures();
+    this.#waitingMapChanges = [];
+    this.#mapWriter.forget();
+    this.#lateReads = [];
+    this.#toTell.clear();
+    this.#transactions?.follow();
+    // The directory still waits for these spaces. It now drops them, or reads them again.
+    for (const { space, stored } of this.#early.splice(0)) this.spaces.loaded(space, stored);
+    if (this.#phase.kind !== 'leading') return;
+    // What was proposed is lost, but this server still leads.
+    this.#leaderships += 1;
+    this.#transactions?.lead(`${this.#phase.term}.${this.#leaderships}`);
+  }
+
+  /**
+   * Called when the database was replaced by a copy from another server, which includes everything
+   * up to `slot`.
+   */
+  stateReplaced(slot: number): void {
+    this.#pipeline.stateReplaced(slot);
+  }
+
+  /** From now on, no new updates are accepted. */
+  drain(): void {
+    this.#phase = { kind: 'draining' };
+  }
+
+  drained(): void {
+    this.#transactions?.follow();
+    this.#phase = { kind: 'drained' };
+  }
+
+  /** True if everything that was executed is in the log and in the database. */
+  get isIdle(): boolean {
+    return this.#pipeline.isIdle;
+  }
+
+  /** True if clients must wait with their updates. */
+  get isFull(): boolean {
+    return this.#phase.kind !== 'leading' || this.#pipeline.isFull ||
+      this.#transactions?.isLoading === true;
+  }
+
+  get gauges(): Record<'slotsInFlight' | 'entriesInFlight' | 'slotsUnapplied', number> {
+    const { slotsInFlight, entriesInFlight, slotsUnapplied } = this.#pipeline;
+    return { slotsInFlight, entriesInFlight, slotsUnapplied };
+  }
+
+  // Spaces.
+
+  /**
+   * Called when a space was read from the database. `stored` is undefined if nobody has ever
+   * written to it.
+   */
+  spaceLoaded(space: SpaceId, stored: StoredSpace | undefined): void {
+    if (this.#transactions?.isLoading === true) {
+      this.#early.push({ space, stored });
+      return;
+    }
+    const actor = this.spaces.loaded(space, stored);
+    if (actor === undefined) return;
+    // The commit for which the space is held was made for the rows as they are.
+    this.#whenFree(actor, () => this.#lift(actor));
+    this.spaces.open(actor);
+  }
+
+  /** Converts rows that were written by an older version of the app. */
+  #lift(actor: SpaceActor): void {
+    const { space } = actor;
+    const { outputs, turn, config: { app: { version } } } = this.#node;
+    const failed = ({ code, message }: OxbowError): void =>
+      outputs.log('error', 'row-not-migrated', { space, code, reason: message });
+    const commits = actor.lift(turn.now, failed);
+    this.add(actor, commits);
+    if (commits.length === 0) return;
+    outputs.log('info', 'space-migrated', { space, version, commits: commits.length });
+  }
+
+  /** Deletes a space or its history. The answer is `NodeOutputs.erased`. */
+  erase(space: SpaceId, what: Erased, tag: number): void {
+    const at = Math.max(0, Math.trunc(this.#node.config.date?.() ?? this.#node.turn.now));
+    this.#erasures.push({ erasure: { space, what, at }, tag, isUnderWay: false });
+  }
+
+  #maybeErase(): void {
+    if (this.#erasures.length === 0) return;
+    if (this.#phase.kind !== 'leading') return this.#forgetErasures();
+    const { hasSpace = () => true } = this.#node.config;
+    this.#forgetErasures(({ erasure, isUnderWay }) => !isUnderWay && !hasSpace(erasure.space));
+    for (const asked of this.#erasures) {
+      const { erasure } = asked;
+      const { code, message } = ERASED[erasure.what];
+      // A held space makes no commit, not even this one. But it need not wait for other groups that
+      // lack the commits of its updates.
+      const { isLoading = false } = this.#transactions ?? {};
+      if (isLoading || this.#transactions?.isHeld(erasure.space) === true) continue;
+      // Each space can have only one such request at a time.
+      if (asked.isUnderWay || !this.spaces.mayErase(erasure.space, code, message)) continue;
+      asked.isUnderWay = true;
+      this.#pipeline.erase(erasure);
+    }
+  }
+
+  #erased(slot: number, { space, what }: Erasure): void {
+    const { outputs } = this.#node;
+    const done = this.#erasures.find((asked) => asked.isUnderWay && asked.erasure.space === space);
+    this.#erasures = this.#erasures.filter((asked) => asked !== done);
+    outputs.log('info', what === 'space' ? 'space-deleted' : 'history-forgotten', { space, slot });
+    this.past.erased(space);
+    this.spaces.erased(space);
+    if (done !== undefined) outputs.erased(done.tag, slot);
+  }
+
+  /**
+   * Called when this server is no longer the leader, or when some of the spaces have moved to
+   * another group. Only the next leader knows which of these requests are in the log.
+   */
+  #forgetErasures(isLost: (asked: AskedErasure) => boolean = () => true): void {
+    const lost = this.#erasures.filter(isLost);
+    if (lost.length === 0) return;
+    this.#erasures = this.#erasures.filter((asked) => !lost.includes(asked));
+    for (const { tag } of lost) this.#node.outputs.erased(tag, undefined);
+  }
+}
+
+const NO_PARTS: NonNullable<Executed['parts']> = [];
+
+const lacksTime = ({ name }: Update, retryMs: number): Taken => ({
+  kind: 'refused', code: 'clock-unbound', retryMs,
+  message: `'${name}' waits, and is sent again. The servers cannot compare their clocks, and take no updates until they can (--strict-time). ` +
+    '`oxbow cluster doctor` names missing servers and wrong clocks.',
+});
+
+/**
+ * Returns an empty set in place of `set`. `set.clear()` would keep memory in use: JavaScript
+ * engines link the old table of the set to the new one. After a while, all tables that follow stay
+ * in memory, until the garbage collector checks everything. That cost several kilobytes for each
+ * update.
+ */
+export const emptied = <T>(set: Set<T>): Set<T> => (set.size === 0 ? set : new Set());

@@ -1,0 +1,195 @@
+/**
+ * Executes an update only after its *predecessors*: earlier updates of its author that were made in
+ * other spaces and use a space in common with it. The update names them (`Update.order`).
+ *
+ * A client sends an update right after its predecessors. So those of this group have been executed
+ * when the update's turn comes, or they were refused. For a predecessor in another group, this
+ * leader asks that group's leader, who answers as soon as the commit is chosen:
+ *
+ * ```
+ * leader of the update                       leader of the predecessor
+ *   awaits   ──────────────────────────────►
+ *            ◄──────────────────────────────   settled
+ * ```
+ *
+ * If a predecessor does not come, the update goes back to its sender, who knows why.
+ */
+import { refusalByPredecessors } from '@oxbow/sdk/model';
+import type { Standing } from '@oxbow/sdk/model';
+import { updateKey } from '@oxbow/sdk/protocol';
+import type { Outcome, Predecessor, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import type { Author, Intake, SpaceActor } from '../space/actor.js';
+import { transactionLimits } from '../transactions/limits.js';
+import type { OrderMessage } from '../transactions/message.js';
+import type { NodeParts } from './config.js';
+import type { Wait } from './group-transactions.js';
+import { includesRead } from '../clients/rights.js';
+import type { SpaceDirectory } from './space-directory.js';
+import { SpaceOpener } from './space-opener.js';
+
+export const UPDATE_WAITS = 'update-waits';
+
+export type Checked =
+  /** `refusal`: the update must get this outcome. `isAfterUnchosen`: see `Pipeline.seal`. */
+  | { readonly kind: 'ready'; readonly refusal?: Outcome | undefined; isAfterUnchosen: boolean }
+  | (Intake & { readonly kind: 'spaces-missing' | 'refused' })
+  | { readonly kind: 'waits'; readonly wait: Wait };
+
+/** A question about the update `id` in `space`. The leader of `home` asks it. */
+interface Question {
+  readonly space: SpaceId;
+  readonly id: UpdateId;
+  readonly home: SpaceId;
+  readonly untilMs: number;
+}
+/** `dueMs`: when to ask again. */
+type Asked = Question & { dueMs: number };
+/** `csn`: the predecessor is among the commits up to this one. */
+type Heard = Question & { csn?: { readonly of: SpaceActor; readonly reached: number } };
+
+/** An update waits at most this long for another group, because it stops those behind it. */
+const WAIT_MS = 3_000;
+/** The most answers and open questions that are kept. A forgotten question is asked again. */
+const KEPT_MAX = 16_384;
+
+export class Predecessors {
+  readonly #node: NodeParts;
+  readonly #spaces: SpaceDirectory;
+  readonly #opener: SpaceOpener;
+  readonly #asked = new Map<string, Asked>();
+  readonly #answers = new Map<string, Standing>();
+  /** Questions of other groups. */
+  readonly #heard = new Map<string, Heard>();
+
+  constructor(node: NodeParts, spaces: SpaceDirectory) {
+    this.#node = node;
+    this.#spaces = spaces;
+    this.#opener = new SpaceOpener(spaces);
+  }
+
+  /** Call it for the next update of a replica, before it is executed in `home`. */
+  check(home: SpaceId, update: Update, author: Author): Checked {
+    const standings = new Map<Predecessor, Standing>();
+    const missing = new Set<SpaceId>();
+    const elsewhere: Predecessor[] = [];
+    let isAfterUnchosen = false;
+    for (const one of update.order?.follows ?? []) {
+      const { space } = one;
+      if (one.standing !== undefined) continue;
+      // The answer would tell what has happened in that space.
+      if (!includesRead(author.rightTo?.(space) ?? 'none')) return this.#refusal(update, space);
+      const isHere = this.#hasSpace(space);
+      const actor = isHere ? this.#spaces.actor(space) : undefined;
+      const standing = isHere ? actor?.standingOf(one) : this.#answers.get(keyOf(space, one));
+      if (standing !== undefined) standings.set(one, standing);
+      else if (!isHere) elsewhere.push(one);
+      else if (actor === undefined) missing.add(space);
+      else return this.#refusal(update, space);
+      isAfterUnchosen ||= actor !== undefined && actor.entriesInFlight > 0;
+    }
+    if (missing.size > 0) return { kind: 'spaces-missing', spaces: [...missing] };
+    if (elsewhere.length > 0) return { kind: 'waits', wait: this.#ask(home, update, elsewhere) };
+    const refusal = refusalByPredecessors(update, (one) => standings.get(one) ?? 'unknown');
+    return { kind: 'ready', refusal, isAfterUnchosen };
+  }
+
+  #refusal({ name }: Update, space: SpaceId): Intake & { readonly kind: 'refused' } {
+    return {
+      kind: 'refused', code: UPDATE_WAITS, retryMs: this.#node.config.limits.retryMs,
+      message: `'${name}' waits for an earlier update in '${space}', which has not arrived yet.`,
+    };
+  }
+
+  #hasSpace(space: SpaceId): boolean {
+    return this.#node.config.hasSpace?.(space) !== false;
+  }
+
+  // Ask other groups.
+
+  #ask(home: SpaceId, update: Update, all: readonly Predecessor[]): Wait {
+    const { turn } = this.#node;
+    const untilMs = turn.elapsedMs + WAIT_MS;
+    for (const { space, replica, seq } of all) {
+      const asked = { space, id: { replica, seq }, home, untilMs, dueMs: 0 };
+      keep(this.#asked, keyOf(space, asked.id), asked);
+      this.#send(asked);
+    }
+    const open = (): Predecessor | undefined =>
+      all.find((one) => !this.#answers.has(keyOf(one.space, one)));
+    const refusal = (one?: Predecessor): Wait['refusal'] => one && this.#refusal(update, one.space);
+    return {
+      get isOver() { return turn.elapsedMs >= untilMs || open() === undefined; },
+      get refusal() { return refusal(open()); },
+    };
+  }
+
+  #send(asked: Asked): void {
+    const { outputs, turn } = this.#node;
+    const { space, id, home, untilMs } = asked;
+    asked.dueMs = Math.min(untilMs, turn.elapsedMs + transactionLimits.repeatMs);
+    outputs.sayToSpace(space, { kind: 'awaits', space, id, home });
+  }
+
+  receive(message: OrderMessage): void {
+    const { space, id } = message;
+    if (message.kind === 'settled') {
+      if (!this.#asked.delete(keyOf(space, id))) return;
+      return keep(this.#answers, keyOf(space, id), message.standing);
+    }
+    if (!this.#hasSpace(space)) return;
+    const { home } = message;
+    const key = `${home} ${keyOf(space, id)}`;
+    const untilMs = this.#node.turn.elapsedMs + WAIT_MS;
+    keep(this.#heard, key, { ...this.#heard.get(key), space, id, home, untilMs });
+    if (this.#spaces.actor(space) === undefined) this.#opener.open(space);
+  }
+
+  /** Call it at the end of each turn, and at `dueMs`. */
+  tick(): void {
+    const { elapsedMs } = this.#node.turn;
+    for (const [key, asked] of this.#asked) {
+      if (elapsedMs >= asked.untilMs) this.#asked.delete(key);
+      else if (elapsedMs >= asked.dueMs) this.#send(asked);
+    }
+    for (const [key, heard] of this.#heard) {
+      if (this.#maybeAnswer(heard) || elapsedMs >= heard.untilMs) this.#heard.delete(key);
+    }
+  }
+
+  /** An executed update is lost if another server becomes the leader before it is chosen. */
+  #maybeAnswer(heard: Heard): boolean {
+    const { space, id, home } = heard;
+    const actor = this.#spaces.actor(space);
+    const standing = actor?.standingOf(id);
+    if (actor === undefined || standing === undefined) return false;
+    if (heard.csn?.of !== actor) heard.csn = { of: actor, reached: actor.nextCsn - 1 };
+    const isChosen = actor.chosenSeq(id.replica) >= id.seq || actor.chosenCsn >= heard.csn.reached;
+    if (isChosen) this.#node.outputs.sayToSpace(home, { kind: 'settled', space, id, standing });
+    return isChosen;
+  }
+
+  /** When the next turn must come at the latest, as a time of day. */
+  get dueMs(): number {
+    const { now, elapsedMs } = this.#node.turn;
+    let leftMs = Infinity;
+    for (const { dueMs } of this.#asked.values()) leftMs = Math.min(leftMs, dueMs - elapsedMs);
+    return now + Math.max(1, Math.ceil(leftMs));
+  }
+
+  /** Call it when the spaces are removed from memory. */
+  forget(): void {
+    this.#asked.clear();
+    this.#heard.clear();
+    this.#opener.forget();
+  }
+}
+
+const keyOf = (space: SpaceId, id: UpdateId): string => `${space} ${updateKey(id)}`;
+
+/** Adds an item, and drops the oldest one if there are too many. */
+function keep<T>(all: Map<string, T>, key: string, item: T): void {
+  all.set(key, item);
+  if (all.size <= KEPT_MAX) return;
+  const [oldest] = all.keys();
+  if (oldest !== undefined) all.delete(oldest);
+}

@@ -1,0 +1,559 @@
+/**
+ * The main loop of a server. It passes each event from outside (a message, a timer, a completed
+ * write) to the server's state machine, and does what the state machine asks for. The network, the
+ * disk and the clock are passed in, so that tests run the same code with simulated ones.
+ *
+ * Messages that arrive together are handled in one turn: `soon` ends the turn after all of them,
+ * and their updates share one slot, that is, one entry of the replicated log.
+ */
+import type { AppDefinition } from '@oxbow/sdk/model';
+import { OxbowError, type Hello, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import type { OrderResult, SpaceOrder } from '../cluster/outputs.js';
+import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
+import type { HostClock } from '../drivers/process/host-clock.js';
+import type { Logger } from '../drivers/process/log.js';
+import type { Gauges, Meter } from '../drivers/process/metrics.js';
+import type { Verifier } from '../drivers/tokens/auth.js';
+import type { CommitLog, CommitLogEvents } from '../log/commit-log.js';
+import type { NodeConfig } from '../group/config.js';
+import { nodeLimits, type NodeLimits } from '../clients/limits.js';
+import { GroupMachine } from '../group/machine.js';
+import type { MapChange } from '../group/map-writer.js';
+import type {
+  Claims, Counter, Histogram, LinkId, LogLevel, NodeOutputs,
+} from '../clients/outputs.js';
+import { baseFromText, timestampIn } from '../paxos/codec/base-text.js';
+import type { MemberId } from '../paxos/data/ballot.js';
+import type { AsApp } from '../space/actor.js';
+import { ERASURE_FORMAT } from '../space/erasure.js';
+import {
+  SpaceTooLarge, type PastAsk, type SpaceEntries, type StateStore, type StorePlace,
+} from '../space/state-store.js';
+import type { TransactionMessage } from '../transactions/message.js';
+import type { StuckSpace } from '../transactions/participant.js';
+import { Wake } from './wake.js';
+
+export interface GroupHostParts {
+  readonly app: AppDefinition;
+  readonly clock: HostClock;
+  readonly log: CommitLog;
+  readonly store: StateStore;
+  readonly verifier: Verifier;
+  readonly logger: Logger;
+  readonly meter?: Meter;
+  /**
+   * True in development: rows are frozen, and mutations that are not deterministic are reported.
+   */
+  readonly dev: boolean;
+  readonly limits?: NodeLimits;
+  readonly asApp?: AsApp;
+  /** See `NodeConfig.certifier`. */
+  readonly certifier?: NodeConfig['certifier'];
+  /** Called with all commits, in order. After a crash, it may get the last ones again. */
+  readonly committed?: ((batches: readonly SpaceEntries[]) => void) | undefined;
+  /**
+   * Called with the same commits when they are in the database on disk. Undefined: a copy of
+   * another server's database has replaced the present one.
+   */
+  readonly saved?: ((batches: readonly SpaceEntries[] | undefined) => void) | undefined;
+  /**
+   * True if the cluster has other servers, which may be waiting for this one's vote. Default:
+   * false.
+   */
+  readonly hasOthers?: boolean;
+  /** See `NodeConfig.hasSpace`. */
+  readonly hasSpace?: NodeConfig['hasSpace'];
+  /** See `NodeConfig.budgets`. */
+  readonly budgets?: NodeConfig['budgets'];
+  /** See `NodeOutputs.sayToSpace`. Set it if the cluster can have several groups. */
+  readonly sayToSpace?: NodeOutputs['sayToSpace'];
+}
+
+/** A client that the front of a node has greeted and verified. */
+export interface PassedClient {
+  readonly hello: Hello;
+  readonly claims: Claims;
+}
+
+export interface GroupHostEvents {
+  /** Called when the log was read. From now on, clients are served or sent to the leader. */
+  ready(): void;
+  /**
+   * Called if all servers have deleted log entries that this one lacks. Copy the data of the server
+   * `from`.
+   */
+  stateNeeded?(from: MemberId): void;
+  /**
+   * Called once, if the server has failed. It then acknowledges nothing more, and has disconnected
+   * all clients.
+   */
+  failed(error: OxbowError): void;
+}
+
+export type HostState = 'new' | 'starting' | 'ready' | 'draining' | 'stopped' | 'failed';
+
+type Input = (machine: GroupMachine, now: number) => void;
+
+export const EMPTY_GAUGES = {
+  links: 0, spaces: 0, spacesBytes: 0, spacesBytesMax: 0, spaceFullest: 0, userQuotaUsed: 0,
+  slotsInFlight: 0, entriesInFlight: 0, slotsUnapplied: 0, linksWaiting: 0,
+};
+const IN_DOUBT = 'The last run did not end cleanly, so the whole state is checked before it is used. ' +
+  'Until then this node votes, but does not lead.';
+const DEAF: ServerLinkEvents = { received: () => undefined, closed: () => undefined };
+
+export class GroupHost {
+  readonly #parts: GroupHostParts;
+  readonly #events: GroupHostEvents;
+  readonly #wake: Wake;
+  readonly #links = new Map<LinkId, ServerLink>();
+  #state: HostState = 'new';
+  #machine: GroupMachine | undefined;
+  /** The timestamp of the log entry that the state machine handles now. 0: it has none. */
+  #timestampUs = 0;
+  #isLogStarted = false;
+  /** True when all entries of the log were passed on to the database. */
+  #isLogRead = false;
+  #lastLink = 0;
+  /**
+   * True while the state machine is running. Events that arrive meanwhile must wait in `#queued`.
+   */
+  #isInside = false;
+  readonly #queued: Input[] = [];
+  /**
+   * Operators' requests to delete data that are not in the log yet, each with the function to call
+   * afterwards.
+   */
+  readonly #erasures = new Map<number, (result: OrderResult) => void>();
+  #lastErasure = 0;
+  /** Entries that the log has refused because it was full, in order. */
+  readonly #unproposed: { readonly payload: Uint8Array; readonly tag: number }[] = [];
+  #drained: (() => void) | undefined;
+  /** Called when the server has stopped. */
+  #stopped: (() => void) | undefined;
+
+  constructor(parts: GroupHostParts, events: GroupHostEvents) {
+    this.#parts = parts;
+    this.#events = events;
+    this.#wake = new Wake(parts.clock, () => this.#input((machine, now) => machine.tick(now)));
+  }
+
+  get state(): HostState {
+    return this.#state;
+  }
+
+  /**
+   * Opens the database, reads the log entries that the database lacks, and then serves clients. In
+   * the end it calls `ready` or `failed`.
+   */
+  start(): void {
+    this.#state = 'starting';
+    const { store, hasOthers = false } = this.#parts;
+    store.opened(
+      (at, error) => this.#stateOpened(at, error),
+      hasOthers ? (at) => this.#stateForeseen(at) : undefined,
+    );
+  }
+
+  /**
+   * Call this when a client has connected. `passed`: the client comes through the front of a node.
+   */
+  accept(link: ServerLink, passed?: PassedClient): ServerLinkEvents {
+    if (this.#machine === undefined || this.#isOver()) {
+      link.close(this.#state === 'starting' ? 'server-starting' : 'server-stopping');
+      return DEAF;
+    }
+    const id = ++this.#lastLink;
+    this.#links.set(id, link);
+    this.#input((machine, now) => {
+      if (passed === undefined) machine.linkOpened(id, now);
+      else machine.linkPassed(id, passed.hello, passed.claims, now);
+    });
+    return {
+      received: (frame) => {
+        if (!this.#links.has(id)) return;
+        this.#input((machine, now) => machine.frame(id, frame, now));
+      },
+      closed: (code) => {
+        if (!this.#links.has(id)) return;
+        this.#parts.meter?.linkClosed(code);
+        this.#input((machine, now) => {
+          machine.linkClosed(id, now);
+          this.#links.delete(id);
+        });
+      },
+    };
+  }
+
+  /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */
+  writeMap(change: MapChange): void {
+    this.#input((machine, now) => machine.writeMap(change, now));
+  }
+
+  /** Calls `done` if a change of the map was dropped. See `Group.takeBackMap`. */
+  takeBackMap(done: () => void): void {
+    this.#input((machine) => {
+      if (machine.takeBackMap()) done();
+    });
+  }
+
+  /**
+   * Call this with a message that another server has sent with `NodeOutputs.sayToSpace`, if this
+   * one leads the group of the space. If it does not lead, nothing happens.
+   */
+  heardOf(message: TransactionMessage): void {
+    this.#input((machine, now) => machine.heardOf(message, now));
+  }
+
+  /** Deletes a space or its history for an operator. Only the leader can do this. */
+  erase({ kind, name }: SpaceOrder, done: (result: OrderResult) => void): void {
+    const blind = this.#parts.log.unreadableBy(ERASURE_FORMAT);
+    if (blind.length > 0) return done(nodesOutdated(blind));
+    if (this.#parts.hasSpace?.(name) === false) return done(movedAway);
+    if (this.#machine === undefined || this.#isOver()) return done(notLeading);
+    const tag = ++this.#lastErasure;
+    this.#erasures.set(tag, done);
+    const what = kind === 'delete-space' ? 'space' : 'history';
+    this.#input((machine, now) => machine.erase(name, what, tag, now));
+  }
+
+  /**
+   * Accepts no new updates, completes those that were accepted, and closes the log and the
+   * database. Nothing of this object runs after `done`. If the server has failed, it only closes
+   * the database.
+   */
+  stop(done: () => void): void {
+    if (this.#state === 'stopped') return done();
+    if (this.#state === 'failed') return this.#parts.store.close(done, false);
+    this.#state = 'draining';
+    this.#stopped = done;
+    this.#drained = () => {
+      this.#drained = undefined;
+      this.#parts.log.stop(() => this.#closeStore());
+    };
+    if (this.#machine === undefined) this.#drained();
+    else this.#input((machine, now) => machine.drain(now));
+  }
+
+  /** See `Participant.stuck`. */
+  get stuck(): readonly StuckSpace[] {
+    return this.#machine?.stuck ?? [];
+  }
+
+  gauges(): Omit<Gauges, 'ready'> {
+    return {
+      ...(this.#machine?.gauges() ?? EMPTY_GAUGES),
+      logBytesInFlight: this.#parts.log.inFlightBytes,
+    };
+  }
+
+  /**
+   * Starts the log before the database is checked. After a crash, checking a large database takes
+   * minutes, and the other servers may need this one's vote to continue. Log entries that are
+   * committed meanwhile wait until the database is open.
+   */
+  #stateForeseen(at: StorePlace): void {
+    if (this.#state !== 'starting' || !at.isBound) return;
+    this.#parts.logger.log('info', 'state-in-doubt', { slot: at.appliedSlot, message: IN_DOUBT });
+    this.#startLog(at, true);
+  }
+
+  #stateOpened(at: StorePlace, error: Error | undefined): void {
+    if (this.#state === 'draining' || this.#isOver()) return;
+    if (error !== undefined) return this.#fail(error);
+    if (!this.#isLogStarted) return this.#startLog(at, false);
+    this.#parts.logger.log('info', 'state-proven', { slot: at.appliedSlot });
+    this.#parts.log.stateProven();
+  }
+
+  #startLog(
+    { appliedSlot, history, isBound, base, timestampUs = 0 }: StorePlace, isInDoubt: boolean,
+  ): void {
+    this.#isLogStarted = true;
+    try {
+      this.#parts.log.start({
+        isInDoubt,
+        slot: appliedSlot,
+        cluster: isBound ? history : undefined,
+        base: base === undefined ? undefined : baseFromText(base),
+        timestampUs: timestampUs || (base === undefined ? 0 : timestampIn(base)),
+      }, this.#logEvents(appliedSlot));
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #logEvents(appliedSlot: number): CommitLogEvents {
+    return {
+      onJoined: (cluster) => this.#joined(cluster, appliedSlot),
+      onChosen: (slot, payload, tag, timestampUs = 0) => {
+        this.#input((machine, now) => {
+          this.#timestampUs = timestampUs;
+          machine.chosen(slot, payload, tag, now);
+        });
+        this.#proposeAgain();
+      },
+      onLeadership: (leadership) => {
+        // These entries were proposed while this server was the leader before. They are no longer
+        // valid.
+        this.#unproposed.length = 0;
+        this.#isLogRead = true;
+        this.#input((machine, now) => machine.leadership(leadership, now));
+        if (this.#state !== 'starting') return;
+        this.#state = 'ready';
+        this.#events.ready();
+      },
+      onConfigured: () => undefined,
+      // The present database must be open before a copy can replace it.
+      onStateNeeded: (from) => this.#parts.store.opened(() => this.#events.stateNeeded?.(from)),
+      onStateReplaced: (slot) => {
+        this.#input((machine, now) => machine.stateReplaced(slot, now));
+        this.#parts.saved?.(undefined);
+      },
+      onLost: (error) => this.#fail(error),
+      onFatal: (error) => this.#fail(error),
+    };
+  }
+
+  /**
+   * Marks the database as belonging to this cluster. Clients know the id of the cluster as the
+   * "history": commits are numbered separately in each history.
+   */
+  #joined(cluster: string, appliedSlot: number): void {
+    const {
+      app, dev, store, limits = nodeLimits, asApp, hasSpace, budgets, certifier,
+    } = this.#parts;
+    const utf8 = { encode: encodeUtf8, decode: decodeUtf8 };
+    const config = {
+      app, history: cluster, appliedSlot, dev, limits, utf8, certifier,
+      unreadableBy: (format: number) => this.#parts.log.unreadableBy(format),
+      timestamp: (leastUs: number) => this.#parts.log.timestamp?.(leastUs),
+      hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
+      date: this.#parts.clock.date,
+      awaitsTime: () => this.#parts.log.awaitsTime?.() === true,
+      isDateAhead: () => this.#parts.log.isDateAhead?.() === true,
+      lacksTime: () => this.#parts.log.lacksTime?.() === true,
+      ...(asApp === undefined ? {} : { asApp }),
+      ...(hasSpace === undefined ? {} : { hasSpace }),
+      ...(budgets === undefined ? {} : { budgets }),
+    };
+    this.#machine = new GroupMachine(config, this.#outputs());
+    store.bind(cluster, (error) => {
+      if (error !== undefined) this.#fail(error);
+    });
+  }
+
+  /**
+   * Runs one step of the state machine. If it throws, this is a bug, and the server stops, because
+   * its data in memory may be wrong.
+   */
+  #input(input: Input): void {
+    if (this.#isOver()) return;
+    if (this.#isInside) {
+      this.#queued.push(input);
+      return;
+    }
+    this.#isInside = true;
+    try {
+      let next: Input | undefined = input;
+      while (next !== undefined && this.#machine !== undefined && !this.#isOver()) {
+        next(this.#machine, this.#parts.clock.now());
+        next = this.#queued.shift();
+      }
+    } catch (error) {
+      this.#fail(error);
+    } finally {
+      this.#isInside = false;
+    }
+  }
+
+  #outputs(): NodeOutputs {
+    const { clock, log, logger, meter } = this.#parts;
+    return {
+      send: (link, frame) => this.#links.get(link)?.send(frame),
+      closeLink: (link, code) => this.#closeLink(link, code),
+      verify: (link, token, replica) => this.#verify(link, token, replica),
+      loadSpace: (space, bytesMax) => this.#loadSpace(space, bytesMax),
+      loadUnsettled: (leadership) => this.#loadUnsettled(leadership),
+      readPast: (tag, ask) => this.#readPast(tag, ask),
+      propose: (payload, tag) => this.#propose(payload, tag),
+      barrier: (tag) => log.barrier((slot) =>
+        this.#input((machine, now) => machine.barrierDone(tag, slot, now))),
+      sayToSpace: (to, message) => this.#parts.sayToSpace?.(to, message),
+      erased: (tag, slot) => this.#erased(tag, slot),
+      apply: (slot, batches) => this.#apply(slot, batches),
+      trim: (slot) => log.trim(slot),
+      wakeAt: (atMs) => this.#wake.at(atMs),
+      endTurnSoon: () => clock.soon(() => this.#input((machine, now) => machine.endTurn(now))),
+      drained: () => this.#drained?.(),
+      log: (level: LogLevel, event, fields) => logger.log(level, event, this.#withAddress(fields)),
+      count: (counter: Counter, by) => meter?.count(counter, by),
+      observe: (histogram: Histogram, value) => meter?.observe(histogram, value),
+    };
+  }
+
+  /** Adds the client's address to a log line about its connection. */
+  #withAddress(fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+    const { link } = fields;
+    const address = typeof link === 'number' ? this.#links.get(link)?.address : undefined;
+    return address === undefined ? fields : { ...fields, address };
+  }
+
+  #erased(tag: number, slot: number | undefined): void {
+    const done = this.#erasures.get(tag);
+    this.#erasures.delete(tag);
+    done?.(slot === undefined ? notLeading : { code: 'done', message: 'It is erased.', slot });
+  }
+
+  #propose(payload: Uint8Array, tag: number): void {
+    if (this.#unproposed.length > 0 || !this.#isTaken(payload, tag)) {
+      this.#unproposed.push({ payload, tag });
+    }
+  }
+
+  /**
+   * Passes an entry to the log. Returns false if the log is full. The caller then keeps the entry
+   * and passes it again later. It must not execute the updates again, because they were computed on
+   * top of earlier ones that are still on their way.
+   */
+  #isTaken(payload: Uint8Array, tag: number): boolean {
+    try {
+      this.#parts.log.propose(payload, tag);
+    } catch (error) {
+      if (!(error instanceof OxbowError)) throw error;
+      if (error.code === 'log-full') return false;
+      if (error.code !== 'not-leader') throw error;
+      this.#unproposed.length = 0;
+      this.#input((machine, now) => machine.proposalRefused(error.code, now));
+    }
+    return true;
+  }
+
+  /** Called when a log entry was committed or applied, since the log may have room again. */
+  #proposeAgain(): void {
+    for (let [first] = this.#unproposed; first !== undefined; [first] = this.#unproposed) {
+      if (!this.#isTaken(first.payload, first.tag)) return;
+      this.#unproposed.shift();
+    }
+  }
+
+  #closeLink(id: LinkId, code: string): void {
+    const link = this.#links.get(id);
+    if (link === undefined) return;
+    this.#links.delete(id);
+    this.#parts.meter?.linkClosed(code);
+    link.close(code);
+  }
+
+  #verify(link: LinkId, token: string | undefined, replica: ReplicaId): void {
+    this.#parts.verifier.verify(token, replica, (result) => {
+      if (!('code' in result)) this.#links.get(link)?.letIn?.();
+      else if (result.cause !== undefined) {
+        this.#parts.logger.log('error', result.code, { error: result.cause });
+      }
+      this.#input((machine, now) => machine.verified(link, result, now));
+    });
+  }
+
+  /** Reads a space from the database, after all earlier commits were written to it. */
+  #loadSpace(space: SpaceId, bytesMax: number): void {
+    const { log, store } = this.#parts;
+    log.flushed(() => store.load(space, (stored, error) =>
+      this.#input((machine, now) => {
+        if (error === undefined) machine.spaceLoaded(space, stored, now);
+        else if (error instanceof SpaceTooLarge) machine.spaceTooLarge(space, error.bytes, now);
+        else machine.spaceLoadFailed(space, asOxbowError(error), now);
+      }), bytesMax));
+  }
+
+  #loadUnsettled(leadership: string): void {
+    const { log, store } = this.#parts;
+    log.flushed(() => store.unsettled((words, error) => {
+      if (words === undefined) return this.#fail(error);
+      this.#input((machine, now) => machine.unsettledLoaded(leadership, words, now));
+    }));
+  }
+
+  #readPast(tag: number, ask: PastAsk): void {
+    const { log, logger, store } = this.#parts;
+    const read = (): void => store.readPast(ask, (found, error) => {
+      if (error !== undefined) logger.log('warn', 'past-not-read', { space: ask.space, error });
+      this.#input((machine, now) => machine.pastRead(tag, found, now));
+    });
+    if (ask.isSettled) read();
+    else log.flushed(read);
+  }
+
+  #apply(slot: number, batches: readonly SpaceEntries[]): void {
+    const { log, store, committed, saved } = this.#parts;
+    committed?.(batches);
+    const timestampUs = this.#timestampUs;
+    log.flushed(() => store.apply(slot, batches, (error) => {
+      if (error !== undefined) return this.#fail(error);
+      this.#input((machine, now) => machine.applied(slot, now));
+      this.#proposeAgain();
+      saved?.(batches);
+    }, timestampUs));
+  }
+
+  #fail(cause: unknown): void {
+    if (this.#isOver()) return;
+    const error = asOxbowError(cause);
+    this.#end('failed');
+    this.#parts.logger.log('error', 'node-failed', { code: error.code, error });
+    this.#events.failed(error);
+    if (this.#stopped !== undefined) this.#parts.store.close(this.#stopped, false);
+  }
+
+  #closeStore(): void {
+    if (this.#isOver()) return;
+    this.#parts.store.close(() => {
+      this.#end('stopped');
+      this.#stopped?.();
+    }, this.#isLogRead || undefined);
+  }
+
+  #end(state: 'stopped' | 'failed'): void {
+    this.#state = state;
+    this.#wake.at(undefined);
+    this.#queued.length = 0;
+    for (const tag of [...this.#erasures.keys()]) this.#erased(tag, undefined);
+    for (const link of this.#links.values()) link.close(state === 'failed' ? 'server-failed' : 'server-stopping');
+    this.#links.clear();
+  }
+
+  #isOver(): boolean {
+    return this.#state === 'failed' || this.#state === 'stopped';
+  }
+}
+
+const notLeading: OrderResult = {
+  code: 'not-leader',
+  message: 'This node does not lead, or ceased to. If the order was under way, it may have taken effect: look, and give it again.',
+};
+
+const movedAway: OrderResult = {
+  code: 'not-leader',
+  message: 'Nothing was erased: the space has just moved to another node. Give the order again.',
+};
+
+const nodesOutdated = (names: readonly string[]): OrderResult => ({
+  code: 'nodes-outdated',
+  message: `Nothing was erased: ${names.join(', ')} cannot read the order, or have not said that they can since this node started. ` +
+    'Update these nodes, start them, and give the order again.',
+});
+
+function encodeUtf8(text: string): Uint8Array {
+  return Buffer.from(text, 'utf8');
+}
+
+function decodeUtf8(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8');
+}
+
+/** Turns any error into an `OxbowError`, which has a code. */
+function asOxbowError(cause: unknown): OxbowError {
+  if (cause instanceof OxbowError) return cause;
+  const why = cause instanceof Error ? cause.message : String(cause);
+  return new OxbowError('invariant', `The node stopped because of an unexpected error: ${why}`, { cause });
+}

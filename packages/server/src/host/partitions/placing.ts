@@ -1,0 +1,283 @@
+/**
+ * Moves partitions between the nodes. For each partition, the map says which nodes should have it:
+ * the *wish*. The leader of group 0 changes a few wishes at a time (cluster/placement/placer.ts).
+ * It also carries out the orders of operators about partitions. Every node can say how far the
+ * moves have come, and what an order would move.
+ */
+import type { Order, OrderResult } from '../../cluster/outputs.js';
+import type { HostClock } from '../../drivers/process/host-clock.js';
+import { sizeText } from '../../drivers/process/disk-room.js';
+import type { MapChange } from '../../group/map-writer.js';
+import type { GroupReport } from '../../cluster/placement/group-report.js';
+import { mapNode, nodeChanges, type MembersView } from '../../cluster/placement/map-nodes.js';
+import { movesStatus, previewOf, type MovesStatus, type Preview } from '../../cluster/placement/moves.js';
+import type { MapNode, PartitionRow } from '../../cluster/placement/partition-map.js';
+import {
+  COPIES, placedNodes, Placer, type NodeChange, type Placement,
+} from '../../cluster/placement/placer.js';
+import { copiesOn } from '../../cluster/placement/plan.js';
+
+/** What this node knows of the partitions and of the members of the cluster. */
+export interface PlacingView extends MembersView {
+  readonly partitions: number;
+  readonly reports: ReadonlyMap<number, GroupReport>;
+  /** The number of the map's last commit. */
+  readonly csn: number;
+}
+
+export interface PlacingParts {
+  readonly clock: HostClock;
+  readonly monotonicMs: () => number;
+  /** Undefined: the cluster has no partitions yet. */
+  readonly view: () => PlacingView | undefined;
+  /** Whether this node leads group 0. */
+  readonly isLeading: () => boolean;
+  readonly write: (change: MapChange) => void;
+  /** The mean size of the partitions on this node. Undefined: it has none. */
+  readonly partitionBytes: () => number | undefined;
+}
+
+const TICK_MS = 500;
+/**
+ * If a change that this node has written is not in the map after this time, it is lost. It is then
+ * planned again.
+ */
+const LOST_MS = 5_000;
+/**
+ * A node that was not linked for this long gets no more copies until it is back. If it is down for
+ * less, its share of new copies waits for it.
+ */
+const AWAY_MS = 30_000;
+const ORDER_MS = 10_000;
+
+export class Placing {
+  readonly #parts: PlacingParts;
+  #placer = new Placer();
+  /** The planned table for the status, and the last commit of the map from which it was made. */
+  #shown = { csn: -1, placer: new Placer() };
+  /** When each node was last linked. */
+  readonly #seenMs = new Map<string, number>();
+  /** What the last leader of each group has told. */
+  readonly #told = new Map<number, GroupReport>();
+  /** When this node last wrote to the map, and the last commit that it knew then. */
+  #written = { csn: -1, atMs: 0 };
+  #cancelTick = (): void => undefined;
+
+  constructor(parts: PlacingParts) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    this.#tick();
+  }
+
+  #tick(): void {
+    const view = this.#parts.view();
+    if (view !== undefined) this.#see(view);
+    if (!this.#parts.isLeading()) this.#placer = new Placer();
+    else if (view !== undefined) this.#arrange(view);
+    this.#cancelTick = this.#parts.clock.after(TICK_MS, () => this.#tick());
+  }
+
+  stop(): void {
+    this.#cancelTick();
+  }
+
+  /** Undefined: there are no partitions yet. */
+  status(): MovesStatus | undefined {
+    const view = this.#parts.view();
+    if (view === undefined) return undefined;
+    const { csn } = view;
+    if (this.#shown.csn !== csn) this.#shown = { csn, placer: new Placer() };
+    const placement = this.#placement(view);
+    return movesStatus(placement, this.#shown.placer.table(placement));
+  }
+
+  /** Carries out an order on the leader of group 0. See `Arrange`. */
+  order({ kind, name }: Order, done: (result: OrderResult) => void): boolean {
+    const view = this.#viewOfMembers();
+    const node = view?.nodes.find((one) => one.name === name);
+    if (view === undefined || kind === 'transfer') return false;
+    if (kind === 'remove') {
+      const refusal = refusedRemoval(name, view);
+      if (refusal !== undefined) done(refusal);
+      return refusal !== undefined;
+    }
+    if (kind === 'add') {
+      if (node?.isDrained !== true) return false;
+      this.#change({ ...node, isDrained: false }, `'${name}' gets its share of the partitions again.`, done);
+      return true;
+    }
+    const refusal = refusedDrain(name, view);
+    if (refusal !== undefined || node === undefined) done(refusal ?? unknownNode(name));
+    else this.#change({ ...node, isDrained: true }, drainedText(name, view), done);
+    return true;
+  }
+
+  /** Says what the order would move. It changes nothing. */
+  preview({ kind, name }: Order): OrderResult {
+    const view = this.#viewOfMembers();
+    if (view === undefined || kind === 'transfer') return { code: 'done', message: NOTHING_MOVES };
+    const change = changeFor(kind, name, view);
+    if ('code' in change) return change;
+    const preview = previewOf(this.#placement(view), change);
+    return { code: 'done', message: previewText(change, preview, this.#parts.partitionBytes()) };
+  }
+
+  /**
+   * A group without a leader still has the members that its last leader told. It may need each of
+   * them to elect the next one.
+   */
+  #viewOfMembers(): PlacingView | undefined {
+    const view = this.#parts.view();
+    return view && { ...view, reports: new Map([...this.#told, ...view.reports]) };
+  }
+
+  #see({ ready, members, reports }: PlacingView): void {
+    for (const [group, report] of reports) this.#told.set(group, report);
+    const now = this.#parts.monotonicMs();
+    for (const name of members) {
+      if (ready.has(name) || !this.#seenMs.has(name)) this.#seenMs.set(name, now);
+    }
+  }
+
+  #placement(view: PlacingView): Placement {
+    const now = this.#parts.monotonicMs();
+    const isAway = (name: string): boolean => now - (this.#seenMs.get(name) ?? now) > AWAY_MS;
+    return { ...view, away: new Set(view.members.filter(isAway)) };
+  }
+
+  #arrange(view: PlacingView): void {
+    const isAwaited = view.csn === this.#written.csn;
+    if (isAwaited && this.#parts.monotonicMs() - this.#written.atMs < LOST_MS) return;
+    const nodes = nodeChanges(view);
+    if (nodes.length > 0) return this.#write(view, { name: 'nodes', args: { changes: nodes } });
+    const changes = this.#placer.next(this.#placement(view));
+    if (changes.length > 0) this.#write(view, { name: 'wish', args: { changes } });
+  }
+
+  #write({ csn }: PlacingView, change: MapChange): void {
+    this.#written = { csn, atMs: this.#parts.monotonicMs() };
+    this.#parts.write(change);
+  }
+
+  /** Answers when the change is in the map. */
+  #change(node: MapNode, message: string, done: (result: OrderResult) => void): void {
+    const { clock, monotonicMs, view, write } = this.#parts;
+    const untilMs = monotonicMs() + ORDER_MS;
+    const change: NodeChange = { name: node.name, node };
+    write({ name: 'nodes', args: { changes: [change] } });
+    const look = (): void => {
+      const now = view()?.nodes.find(({ name }) => name === node.name);
+      if (now?.isDrained === node.isDrained) done({ code: 'done', message });
+      else if (monotonicMs() > untilMs) done(unanswered);
+      else clock.after(TICK_MS / 5, look);
+    };
+    look();
+  }
+}
+
+/** How many partitions the node has, or is getting. */
+function heldBy(name: string, { rows, reports }: PlacingView): number {
+  return rows.filter((row) => holdersOf(row, reports.get(row.group)).has(name)).length;
+}
+
+const holdersOf = ({ wish }: PartitionRow, report: GroupReport | undefined): ReadonlySet<string> =>
+  new Set([...wish, ...report?.voters ?? [], ...report?.learners ?? []]);
+
+/**
+ * Undefined: the members of group 0 decide whether the node can be removed.
+ *
+ * The map says which nodes should have a partition, and only its leader says which nodes do. While
+ * a partition moves away from the node, the node may still have the only copy.
+ */
+function refusedRemoval(name: string, view: PlacingView): OrderResult | undefined {
+  const held = heldBy(name, view);
+  const unknown = view.rows.filter(({ group }) => !view.reports.has(group)).length;
+  if (held === 0 && unknown === 0) return undefined;
+  if (held > 0 && view.ready.has(name)) {
+    const message = `'${name}' still has ${countOf(held)}. Run \`oxbow cluster drain ${name}\` first, and remove the node when ` +
+      '`oxbow cluster status` shows that it has none.';
+    return { code: 'node-not-empty', message };
+  }
+  const stuck = view.rows.filter(({ group, wish }) => {
+    const voters = view.reports.get(group)?.voters ?? wish;
+    const up = voters.filter((voter) => voter !== name && view.ready.has(voter));
+    return voters.includes(name) && up.length <= voters.length / 2;
+  });
+  if (stuck.length > 0) {
+    const message = `Without '${name}', ${countOf(stuck.length)} would never have a majority again. Start this node or others that ` +
+      'are down, with their data. If the data is lost for good, restore a backup.';
+    return { code: 'quorum-at-risk', message };
+  }
+  if (unknown === 0) return undefined;
+  const message = `'${name}' may have the only copy of ${countOf(unknown)}: no leader has said yet which nodes have them. Try again in a ` +
+    'moment. If this lasts, `oxbow cluster doctor` says which nodes are missing.';
+  return { code: 'no-leader', message };
+}
+
+function refusedDrain(name: string, { nodes }: PlacingView): OrderResult | undefined {
+  if (nodes.some((node) => node.name !== name && !node.isDrained)) return undefined;
+  const message = `No other node can take the partitions of '${name}'. Add a node first.`;
+  return { code: 'quorum-at-risk', message };
+}
+
+/** How the order changes the nodes in the map, or why it would be refused. */
+function changeFor(
+  kind: 'add' | 'drain' | 'remove', name: string, view: PlacingView,
+): NodeChange | OrderResult {
+  const { nodes, members, labelsOf } = view;
+  const node = nodes.find((one) => one.name === name);
+  if (kind === 'add') {
+    const labels = labelsOf(name);
+    if (node === undefined && labels === undefined) return unlinked(name);
+    return { name, node: { ...mapNode(name, labels, node), isDrained: false } };
+  }
+  if (node === undefined) return members.includes(name) ? { name, node } : unknownNode(name);
+  if (kind === 'remove') return refusedRemoval(name, view) ?? { name, node: undefined };
+  return refusedDrain(name, view) ?? { name, node: { ...node, isDrained: true } };
+}
+
+function previewText(
+  { name, node }: NodeChange, { held, flows, copies, fewest, thin }: Preview,
+  meanBytes: number | undefined,
+): string {
+  const moved = flows.reduce((sum, { partitions }) => sum + partitions, 0);
+  if (moved === 0 && held === 0) return NOTHING_MOVES;
+  const where = flows.map(({ to, partitions }) => `${partitions} to '${to}'`).join(', ');
+  const size = meanBytes === undefined ? '' : `, about ${sizeText(meanBytes * moved)} in all`;
+  const parts = [`'${name}' has ${countOf(held)} now.`];
+  if (moved > 0) parts.push(`These copies would be sent: ${where}${size}.`);
+  if (node === undefined && thin > 0) {
+    parts.push(`Until then, ${countOf(thin)} would have ${fewest === 1 ? 'one copy' : `${fewest} copies`}.`);
+  }
+  parts.push(`In the end, each partition has ${copies === 1 ? 'one copy' : `${copies} copies`}.`);
+  return parts.join(' ');
+}
+
+function drainedText(name: string, view: PlacingView): string {
+  const others = view.nodes.filter((node) => node.name !== name);
+  const copies = copiesOn(placedNodes(others), COPIES);
+  const few = copies === 1 ? ' Each partition will have a single copy. Add a node to have more.'
+    : ' Each partition will have two copies, so the next failure stops it. Add a node before that.';
+  return `'${name}' is being emptied: ${countOf(heldBy(name, view))} to move. When \`oxbow cluster status\` shows that it ` +
+    `has none, you can remove it. \`oxbow cluster add ${name}\` gives it partitions again.${copies < COPIES ? few : ''}`;
+}
+
+const countOf = (partitions: number): string =>
+  `${partitions} ${partitions === 1 ? 'partition' : 'partitions'}`;
+
+const NOTHING_MOVES = 'No partition would move.';
+
+const unknownNode = (name: string): OrderResult =>
+  ({ code: 'node-unknown', message: `No member is called '${name}'.` });
+
+const unlinked = (name: string): OrderResult => ({
+  code: 'node-unreachable',
+  message: `There is no link with '${name}'. Start it with the cluster's list and secret, and with --partitions.`,
+});
+
+const unanswered: OrderResult = {
+  code: 'no-leader',
+  message: 'The map did not change in time. It is not known whether it will: look at `oxbow cluster status`.',
+};

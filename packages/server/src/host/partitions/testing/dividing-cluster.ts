@@ -1,0 +1,289 @@
+/**
+ * Three whole nodes in one process and in virtual time. Their disks, states and links are in
+ * memory. Each node can be started with or without partitions, and killed at any moment.
+ */
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { NodeLabels } from '../../../cluster/node-labels.js';
+import { nodeChannels, oldChannels } from '../../../cluster/node-links.js';
+import type { Order, OrderResult, SpaceOrder } from '../../../cluster/order.js';
+import type { ServerLink, ServerLinkEvents } from '../../../drivers/client-links/server-link.js';
+import type { MemberNote } from '../../../drivers/disk/member-note.js';
+import { SPACES, spaceOf } from '../../../store/records/store-keys.js';
+import { movingInMemory } from '../../../drivers/testing/memory-moving.js';
+import { MemoryDisk, MemoryStore } from '../../../drivers/testing/memory-store.js';
+import { ClusterNode } from '../../../engine/embedded/cluster-node.js';
+import { GroupHost } from '../../group-host.js';
+import { LogShare } from '../../../log/log-share.js';
+import { SegmentLog } from '../../../log/segment-log.js';
+import { MemorySegments } from '../../../log/testing/memory-segments.js';
+import { nodeLimits } from '../../../clients/limits.js';
+import { testApp } from '../../../group/testing/test-app.js';
+import { groupOfRecord } from '../../../paxos/codec/record-codec.js';
+import { paxosLimits } from '../../../paxos/data/limits.js';
+import { MapRows } from '../../../cluster/placement/map-app.js';
+import { MAP_SPACE } from '../../../cluster/placement/map-space.js';
+import { Partitions } from '../partitions.js';
+import { shareLinks } from '../../../engine/embedded/share-links.js';
+import { VirtualCluster } from './virtual-cluster.js';
+
+const NAMES = ['a', 'b', 'c'];
+const PARTITIONS = 8;
+
+/** What survives a crash of a node. */
+interface Machine {
+  readonly segments: MemorySegments;
+  readonly states: Map<number, MemoryDisk>;
+  note: MemberNote | undefined;
+  isPurgeDue: boolean;
+}
+
+interface Run {
+  readonly node: ClusterNode;
+  readonly partitions: Partitions | undefined;
+  readonly stores: MemoryStore[];
+  readonly accept: Partitions['accept'];
+  readonly stopLinks: () => void;
+}
+
+export class DividingCluster extends VirtualCluster {
+  /** Where all nodes stand. */
+  labels: NodeLabels | undefined;
+  /** The flag `--together` of the nodes that start next. */
+  together: readonly string[] = ['rooms'];
+  /** How long nodes need to write copies of spaces, if it is not 5 ms. */
+  readonly copyMs = new Map<string, number>();
+  /** The events that the nodes have logged, as `node event`. */
+  readonly logged: string[] = [];
+  /** How much the time of day is behind the time that has passed. */
+  setBackMs = 0;
+  readonly #machines = new Map(NAMES.map((name): [string, Machine] => [name, {
+    segments: new MemorySegments(), states: new Map(), note: undefined, isPurgeDue: false,
+  }]));
+  readonly #runs = new Map<string, Run>();
+  constructor(seed = 1) {
+    super(seed);
+    for (const name of NAMES) this.start(name, false);
+  }
+
+  /** The nodes that run. The one that leads group 0 comes first. */
+  get upNodes(): readonly string[] {
+    const isLeading = (name: string): boolean =>
+      this.#runs.get(name)?.node.leadership.kind === 'leading';
+    return NAMES.filter((name) => this.#runs.has(name))
+      .toSorted((a, b) => Number(isLeading(b)) - Number(isLeading(a)));
+  }
+
+  statusOf(name: string): ReturnType<Partitions['status']> | undefined {
+    return this.#runs.get(name)?.partitions?.status();
+  }
+
+  /** Gives an operator's order to the node that leads group 0. Returns the code of the result. */
+  order(order: Order): string | undefined {
+    return this.#resultOf((done) => this.#leader?.node.order(order, done));
+  }
+
+  /** Gives an order about a space to the node that leads group 0, which passes it on. */
+  erase(order: SpaceOrder): string | undefined {
+    return this.#resultOf((done) => this.#leader?.partitions?.orderErasure(order, done));
+  }
+
+  /** Asks a node to give its partitions to others. */
+  drain(name: string): string | undefined {
+    return this.#resultOf((done) => {
+      const isTaken = this.#leader?.partitions?.order({ kind: 'drain', name }, done);
+      if (isTaken !== true) done({ code: 'change-under-way', message: '' });
+    });
+  }
+
+  /** The nodes that have removed everything that was deleted in the group up to this slot. */
+  async erasedBy(group: number, slot: number): Promise<readonly string[]> {
+    const answers = this.#leader?.partitions?.erasedBy({ group, slot });
+    this.pass(50);
+    return (await answers ?? []).flatMap(({ name, hasErased }) => (hasErased ? [name] : []));
+  }
+
+  /** For each partition, the nodes that should have it, as the map on this node's disk says. */
+  wishes(name: string): readonly (readonly string[])[] {
+    const rows = new MapRows();
+    rows.take(this.stateOf(name, 0).read(MAP_SPACE)?.rows ?? []);
+    return rows.map?.rows.map(({ wish }) => wish) ?? [];
+  }
+
+  /** The groups whose states are on the node's disk. */
+  statesOn(name: string): readonly number[] {
+    return [...this.#machines.get(name)?.states.keys() ?? []].toSorted((a, b) => a - b);
+  }
+
+  /** See `Partitions.canBeReplaced`. */
+  canBeReplaced(name: string, isLogLost: boolean): boolean | undefined {
+    let answer: boolean | undefined;
+    this.#runs.get(name)?.partitions?.canBeReplaced(isLogLost, (found) => (answer = found));
+    this.settle();
+    return answer;
+  }
+
+  get #leader(): Run | undefined {
+    return this.#runs.get(this.upNodes[0] ?? '');
+  }
+
+  #resultOf(give: (done: (result: OrderResult) => void) => void): string | undefined {
+    const codes: string[] = [];
+    give(({ code }) => codes.push(code));
+    for (let waited = 0; codes.length === 0 && waited < 10_000; waited += 5) this.pass(5);
+    return codes[0];
+  }
+
+  /** The state of a group on the node's disk. */
+  stateOf(name: string, group: number): MemoryDisk {
+    const states = this.#machines.get(name)?.states;
+    const state = states?.get(group) ?? new MemoryDisk({ history: `${name}-${group}` });
+    states?.set(group, state);
+    return state;
+  }
+
+  /** The names of the spaces in a group's state, without the map and without spaces that moved. */
+  spacesIn(name: string, group: number): readonly SpaceId[] {
+    const state = this.stateOf(name, group);
+    return [...state.records.range(SPACES.start, SPACES.end)]
+      // reason: the store writes such a key only for a valid name.
+      .map(({ key }) => spaceOf(key) as SpaceId)
+      .filter((space) => space !== MAP_SPACE && state.read(space) !== undefined);
+  }
+
+  /** `listed`: the nodes on the list with which the node is started. */
+  start(name: string, isPartitioned = true, listed: readonly string[] = NAMES): void {
+    const machine = this.#machines.get(name);
+    if (machine === undefined) throw new Error(`no node '${name}'`);
+    const own = this.network.links(name, isPartitioned ? nodeChannels : oldChannels);
+    const stores: MemoryStore[] = [];
+    const soon = (task: () => void): void => void this.after(name, 0, task);
+    const later = (task: () => void): void => void this.after(name, 5, task);
+    const monotonicMs = (): number => this.now;
+    const clock = {
+      now: () => this.now - this.setBackMs, soon,
+      after: (ms: number, task: () => void) => this.after(name, ms, task),
+    };
+    const storeOf = (group: number): MemoryStore => {
+      const store = new MemoryStore(this.stateOf(name, group), later);
+      stores.push(store);
+      return store;
+    };
+    const list = new Map(listed.map((other) => [other, { peerAddress: `${other}:1` }]));
+    const logger = {
+      log: (_level: string, event: string): unknown => this.logged.push(`${this.now} ${name} ${event}`),
+    };
+    const nothing = (): undefined => undefined;
+    const server = {
+      app: testApp, dev: false, clock, logger, limits: nodeLimits,
+      asApp: <T>(work: () => T): T => work(),
+      meter: { count: nothing, observe: nothing, linkClosed: nothing },
+      verifier: {
+        warnings: [],
+        verify: (_token: unknown, _replica: unknown, done: (claims: {
+          user: string; spaces: Record<string, 'rw'>;
+        }) => void) => soon(() => done({ user: 'ann', spaces: { '*': 'rw' } })),
+      },
+    };
+    const failed = (error: { readonly code: string }): unknown =>
+      this.failures.push(`${name} ${error.code}`);
+    const segments = new SegmentLog(machine.segments);
+    const share = isPartitioned ? new LogShare({ wal: segments, groupOf: groupOfRecord }) : undefined;
+    const partitions = share && new Partitions({
+      ...server, node: name, list, share, links: own, together: this.together, partitions: PARTITIONS,
+      states: {
+        store: storeOf,
+        drop: (group, done) => later(() => {
+          machine.states.delete(group);
+          done();
+        }),
+        exportAll: () => Promise.reject(new Error('This cluster takes no backups.')),
+        bytes: () => 0,
+        close: (done) => done(),
+      },
+      monotonicMs, sleepWatch: () => () => false, random: () => this.random(),
+      incarnation: String(this.now), paxos: paxosLimits, failed,
+    });
+    const store = storeOf(0);
+    const node: ClusterNode = new ClusterNode({
+      node: name, list, store, clock, logger,
+      links: partitions === undefined ? own : shareLinks(own, partitions),
+      leads: (leadership) => partitions?.leads(leadership),
+      peerAddress: `${name}:1`, clientUrl: `ws://${name}/`, version: 'test',
+      notes: { read: () => machine.note, write: (note) => (machine.note = note) },
+      purgeNote: { isDue: () => machine.isPurgeDue, setDue: (isDue) => (machine.isPurgeDue = isDue) },
+      erase: (order, done) => (partitions ?? host).erase(order, done),
+      wal: share?.view(0) ?? segments,
+      monotonicMs, random: () => this.random(), fsyncMs: () => 0,
+      randomText: () => `${Math.floor(this.random() * 1e9)}`.padStart(12, '0'),
+      randomCluster: () => 'cluster',
+    });
+    const host = new GroupHost({
+      ...server, store, log: node.log, hasOthers: true,
+      ...(partitions && {
+        budgets: partitions.budgets,
+        hasSpace: (space) => partitions.hasSpace(0, space),
+        sayToSpace: (to, message) => partitions.sayToSpace(to, message),
+        committed: (batches) => partitions.chosen(batches),
+        saved: (batches) => partitions.saved(batches),
+      }),
+    }, {
+      ready: () => partitions?.ready(),
+      stateNeeded: (from) => node.stateNeeded(from),
+      failed,
+    });
+    partitions?.adopt({
+      host, store,
+      belonging: () => node.belonging,
+      configuration: () => node.configuration,
+      isPresent: (member) => node.isPresent(member),
+      isPurging: () => machine.isPurgeDue,
+      labelsOf: () => this.labels,
+      passOn: (leader, order, done) => node.passOn(leader, order, done),
+      isLeading: () => node.leadership.kind === 'leading',
+      hasSpaces: (done) => later(() => done(this.spacesIn(name, 0).length > 0)),
+      unreadableBy: (format) => node.log.unreadableBy(format),
+      moving: movingInMemory(machine.states, (group) => this.stateOf(name, group), later, (task) =>
+        void this.after(name, this.copyMs.get(name) ?? 5, task)),
+      propose: (order) => node.log.propose(order, 0),
+    });
+    this.#runs.set(name, {
+      node, partitions, stores,
+      accept: (link) => (partitions ?? host).accept(link),
+      stopLinks: () => own.stop(() => undefined),
+    });
+    host.start();
+  }
+
+  /** An operator removes a node from the cluster. */
+  remove(name: string): void {
+    const [leader = ''] = this.upNodes;
+    let code = '';
+    this.#runs.get(leader)?.node.order({ kind: 'remove', name }, (result) => (code = result.code));
+    this.pass(1_000);
+    if (code !== 'done') throw new Error(`'${name}' was not removed: ${code}`);
+  }
+
+  /** The process of the node is killed, and the machine loses its power. */
+  kill(name: string): void {
+    const run = this.#runs.get(name);
+    this.#runs.delete(name);
+    for (const store of run?.stores ?? []) store.die(false);
+    run?.stopLinks();
+    this.#machines.get(name)?.segments.crash(() => false);
+    this.ended(name);
+  }
+
+  protected isUp(node: string): boolean {
+    return this.#runs.has(node);
+  }
+
+  protected accept(node: string, link: ServerLink): ServerLinkEvents {
+    const run = this.#runs.get(node);
+    if (run === undefined) throw new Error(`'${node}' is down`);
+    return run.accept(link);
+  }
+
+  protected runDisks(): void {
+    for (const { segments } of this.#machines.values()) segments.run();
+  }
+}

@@ -1,0 +1,112 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import type { StateStore } from '../../space/state-store.js';
+import { apply, close, entry, load, mustLoad, opened, purge, put, space } from '../../space/testing/store-calls.js';
+import { stateStoreLaws, type LawOptions, type StoreUnderTest } from '../../space/testing/state-store-laws.js';
+import { stateTransferLaws } from '../../space/testing/state-transfer-laws.js';
+import type { StateImport } from '../../snapshots/state-transfer.js';
+import { GroupStates } from './group-states.js';
+import { openDatabase } from './lmdb-environment.js';
+
+const inGroup = (options: LawOptions): StoreUnderTest => {
+  const path = mkdtempSync(join(tmpdir(), 'oxbow-groups-'));
+  return {
+    open: () => {
+      const states = new GroupStates({ path, applyDelayMs: 1, ...options });
+      const store = states.store(7);
+      const closeAll = store.close.bind(store);
+      return Object.assign(store, { close: (done: () => void) => closeAll(() => states.close(done)) });
+    },
+    destroy: () => rmSync(path, { recursive: true, force: true }),
+  };
+};
+
+stateStoreLaws('a group\'s part of a shared store', inGroup);
+stateTransferLaws('a group\'s part of a shared store', inGroup);
+
+let path = '';
+beforeEach(() => {
+  path = mkdtempSync(join(tmpdir(), 'oxbow-groups-'));
+});
+afterEach(() => rmSync(path, { recursive: true, force: true }));
+
+const SPACE = space('team');
+const row = (n: number, text = '') => [{ space: SPACE, entries: [entry(n, { effects: [put('a', { n, text })] })] }];
+const closeAll = async (states: GroupStates, ...stores: readonly StateStore[]): Promise<void> => {
+  for (const store of stores) await close(store);
+  await new Promise<void>((done) => states.close(done));
+};
+
+test('groups that share a file have separate slots, and separate spaces even if their names are equal', async () => {
+  const first = new GroupStates({ path, applyDelayMs: 1 });
+  const [one, other] = [first.store(1), first.store(257)];
+  await Promise.all([apply(one, 3, row(1)), apply(other, 8, row(1)), apply(other, 9, row(2))]);
+  await closeAll(first, one, other);
+  const second = new GroupStates({ path, applyDelayMs: 1 });
+  const [again, third] = [second.store(257), second.store(3)];
+  expect([(await opened(again)).appliedSlot, (await opened(third)).appliedSlot]).toEqual([9, 0]);
+  expect((await mustLoad(again, SPACE)).rows[0]?.row).toMatchObject({ n: 2 });
+  expect(await load(third, SPACE)).toBeUndefined();
+  await closeAll(second, again, third);
+});
+
+test('a purge removes all deleted data of a group from the file, and keeps the data of other groups', async () => {
+  const states = new GroupStates({ path, applyDelayMs: 1 });
+  const [one, other] = [states.store(1), states.store(2)];
+  await Promise.all([apply(one, 1, row(1, 'secret text')), apply(other, 1, row(1, 'plain text'))]);
+  await apply(one, 2, [{ space: SPACE, entries: [], erasure: { space: SPACE, what: 'space', at: 5 } }]);
+  await purge(one);
+  const bytes = readFileSync(join(path, 'data.mdb'), 'latin1');
+  expect([bytes.includes('secret text'), bytes.includes('plain text')]).toEqual([false, true]);
+  expect((await mustLoad(other, SPACE)).rows[0]?.row).toMatchObject({ text: 'plain text' });
+  await closeAll(states, one, other);
+});
+
+test('a purge that fails leaves no unfinished file, because the disk may be full', async () => {
+  const first = new GroupStates({ path, applyDelayMs: 1 });
+  const one = first.store(1);
+  await apply(one, 1, row(1, 'plain text'));
+  await closeAll(first, one);
+  const raw = openDatabase(path);
+  for (const { key, value } of raw.getRange()) {
+    if (value.includes('plain text')) await raw.put(key, value.replace('plain', 'false'));
+  }
+  await raw.close();
+  const states = new GroupStates({ path, applyDelayMs: 1 });
+  const again = states.store(1);
+  await expect(purge(again)).rejects.toMatchObject({ code: 'store-damaged' });
+  expect(existsSync(join(path, 'incoming'))).toBe(false);
+  await closeAll(states, again);
+});
+
+test('a copy that is not finished is reported, because its data may still be in the file', async () => {
+  let reports = 0;
+  const states = new GroupStates({ path, applyDelayMs: 1, abandoned: () => (reports += 1) });
+  const one = states.store(1);
+  const taking = await new Promise<StateImport>((resolve, reject) => {
+    one.importState({ slot: 5, cluster: 'c', base: undefined }, (found, error) =>
+      (found === undefined ? reject(error ?? new Error('no import')) : resolve(found)));
+  });
+  expect(reports).toBe(0);
+  await new Promise<void>((done) => taking.abort(done));
+  expect(reports).toBe(1);
+  await closeAll(states, one);
+});
+
+test('the state of a group that this node has left is deleted, and is empty if the node joins the group again', async () => {
+  const states = new GroupStates({ path, applyDelayMs: 1 });
+  const [one, other] = [states.store(1), states.store(2)];
+  await Promise.all([apply(one, 5, row(1)), apply(other, 6, row(1))]);
+  await close(one);
+  await new Promise<void>((resolve, reject) => {
+    states.drop(1, (error) => (error === undefined ? resolve() : reject(error)));
+  });
+  expect(await states.stored()).toEqual([2]);
+  const again = states.store(1);
+  expect((await opened(again)).appliedSlot).toBe(0);
+  expect(await load(again, SPACE)).toBeUndefined();
+  expect(await mustLoad(other, SPACE)).toMatchObject({ head: { csn: 1 } });
+  await closeAll(states, again, other);
+});

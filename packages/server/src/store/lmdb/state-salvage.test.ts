@@ -1,0 +1,100 @@
+/**
+ * Tests what an operator does who follows the error message about a damaged state: back up what can
+ * be read, restore it, and go on.
+ */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import type { StoredSpace } from '../../space/state-store.js';
+import { apply, close, entry, holding, load, opened, put, space } from '../../space/testing/store-calls.js';
+import { backupData, restoreData } from '../../backup/backup-data.js';
+import { openLmdbStore } from './lmdb-store.js';
+
+const SPACES = Array.from({ length: 30 }, (_, index) => space(`space-${String(index).padStart(2, '0')}`));
+const PAGE_BYTES = 4_096;
+const TAKEN_AT = '2026-01-01T00:00:00.000Z';
+
+let folder = '';
+let data = '';
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'oxbow-salvage-'));
+  data = join(folder, 'data');
+  mkdirSync(data);
+  const store = openLmdbStore({ path: join(data, 'state') });
+  // A backup leaves this out.
+  const held = { space: space('a'), entries: [], words: [holding(space('a'), space('b'), 1, [])] };
+  await apply(store, 7, [held, ...SPACES.map((name, index) => ({
+    space: name,
+    entries: [1, 2, 3].map((csn) => entry(csn, {
+      effects: [put(`k${csn}`, { text: `${name} ${'x'.repeat(index * 60)}` })],
+    })),
+  }))]);
+  await close(store);
+});
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+async function contents(path: string): Promise<Map<string, StoredSpace>> {
+  const store = openLmdbStore({ path: join(path, 'state') });
+  try {
+    await opened(store);
+    const found = new Map<string, StoredSpace>();
+    for (const name of SPACES) {
+      const stored = await load(store, name);
+      if (stored !== undefined) found.set(name, stored);
+    }
+    return found;
+  } finally {
+    await close(store);
+  }
+}
+
+/** Damages the page that contains `text`. */
+function damagePage(text: string): void {
+  const path = join(data, 'state', 'data.mdb');
+  const bytes = readFileSync(path);
+  const page = Math.floor(bytes.lastIndexOf(text) / PAGE_BYTES);
+  bytes.fill(0xa5, page * PAGE_BYTES, (page + 1) * PAGE_BYTES);
+  writeFileSync(path, bytes);
+}
+
+it('a backup of a damaged state has every undamaged space, and names the others', async () => {
+  const before = await contents(data);
+  damagePage('space-12 xxx');
+  await expect(contents(data)).rejects.toMatchObject({
+    code: 'store-damaged', message: expect.stringContaining('oxbow backup --data') as string,
+  });
+  const { path, lost, report } = await backupData(data, join(folder, 'backups'), TAKEN_AT);
+  expect(lost).toContain('space-12');
+  expect(lost.length).toBeLessThan(10);
+  expect(report).toMatchObject({ spaces: SPACES.length - lost.length, slot: 7 });
+  expect(report.caution).toContain("'space-12'");
+
+  const restored = join(folder, 'restored');
+  await restoreData(path, restored);
+  const after = await contents(restored);
+  expect([...after.keys()]).toEqual(SPACES.filter((name) => !lost.includes(name)));
+  for (const [name, stored] of after) expect(stored).toEqual(before.get(name));
+
+  const store = openLmdbStore({ path: join(restored, 'state') });
+  await apply(store, 8, [{ space: space('space-12'), entries: [entry(1, { effects: [put('new', { n: 1 })] })] }]);
+  await close(store);
+  const again = await contents(restored);
+  expect(again.get('space-12')?.rows).toHaveLength(1);
+  for (const [name, stored] of after) expect(again.get(name)).toEqual(stored);
+});
+
+it('a backup keeps the rows of a space if only its older commits are damaged', async () => {
+  const path = join(data, 'state', 'data.mdb');
+  const bytes = readFileSync(path);
+  // Only the entry of a space's first commit contains this text.
+  const text = '"csn":1,';
+  for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) bytes[at + 6] = 0x39;
+  writeFileSync(path, bytes);
+  const { lost, path: backup } = await backupData(data, join(folder, 'backups'), TAKEN_AT);
+  expect(lost).toEqual([]);
+  await restoreData(backup, join(folder, 'restored'));
+  const after = await contents(join(folder, 'restored'));
+  expect(after.size).toBe(SPACES.length);
+  for (const { rows, entries } of after.values()) expect([rows.length, entries.length]).toEqual([3, 2]);
+});
