@@ -1,5 +1,5 @@
 /** The allowed directions of imports. They hold for imports of types, too. */
-const pure = '^packages/(sdk/src/(model|protocol|replica|peers)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group))/';
+const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group))/';
 const test = '(\\.test\\.ts|\\.test-d\\.ts|/testing/)';
 
 /**
@@ -19,12 +19,7 @@ const serverRooms = (folder, names) => rooms(folder, names, undefined, 'packages
 
 module.exports = {
   forbidden: [
-    // All rooms use these files: what machines ask of the world, listeners, pauses, stalls.
-    ...rooms('replica', ['log', 'outcomes', 'disk', 'space', 'links', '.', 'tabs'], '/replica/(outputs|listeners|backoff|stall)\\.ts$'),
-    {
-      name: 'replica-ground-knows-no-room', severity: 'error',
-      from: { path: '^packages/sdk/src/replica/(outputs|listeners|backoff|stall)\\.ts$' }, to: { path: '^packages/sdk/src/replica/[^/]+/' },
-    },
+    ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
     ...serverRooms('drivers', ['process', 'settings', 'disk', 'tokens', 'peers', 'client-links', 'node-links']),
     ...serverRooms('paxos', ['data', 'codec', 'slots', 'following', 'leading', '.']),
     { name: 'no-cycles', severity: 'error', from: { pathNot: test }, to: { circular: true } },
@@ -41,12 +36,12 @@ module.exports = {
     {
       name: 'replica-knows-model-and-protocol', severity: 'error',
       from: { path: '^packages/sdk/src/replica/', pathNot: test },
-      to: { path: '^packages/', pathNot: '^packages/sdk/src/(replica|model|protocol)/' },
+      to: { path: '^packages/', pathNot: '^packages/sdk/src/(replica|model|protocol|features/multi-space/machine)/' },
     },
     {
       name: 'peers-extend-the-replica', severity: 'error',
-      from: { path: '^packages/sdk/src/peers/', pathNot: test },
-      to: { path: '^packages/', pathNot: '^packages/sdk/src/(peers|replica|model|protocol)/' },
+      from: { path: '^packages/sdk/src/features/peers/machine/', pathNot: test },
+      to: { path: '^packages/', pathNot: '^packages/sdk/src/(features/peers/machine|replica|model|protocol)/' },
     },
     {
       name: 'drivers-decide-nothing', severity: 'error',
@@ -70,7 +65,7 @@ module.exports = {
     {
       name: 'server-uses-model-protocol-and-disk-only', severity: 'error',
       from: { path: '^packages/server/', pathNot: test },
-      to: { path: '^packages/(sdk/src/(?!(model|protocol|drivers/disk)/index\\.ts|model/(guard|several-spaces)\\.ts)|examples/)' },
+      to: { path: '^packages/(sdk/src/(?!(model|protocol|drivers/disk)/index\\.ts|model/(run/guard|several-spaces)\\.ts)|examples/)' },
     },
     {
       name: 'log-knows-nothing-of-spaces', severity: 'error',

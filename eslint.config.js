@@ -38,7 +38,7 @@ const honestFileName = {
 const house = { rules: { 'cast-with-reason': castWithReason, 'honest-file-name': honestFileName } };
 
 const pureFolders = [
-  'packages/sdk/src/{model,protocol,replica,peers}/**/*.ts',
+  'packages/sdk/src/{model,protocol,replica,features/*/machine}/**/*.ts',
   'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group}/**/*.ts',
 ];
 const tests = ['**/*.test.ts', '**/*.test-d.ts', '**/testing/**', 'test/**'];

@@ -4,7 +4,7 @@
  */
 import {
   errors, outcomes, rejections, type CodeGroup,
-} from '../../packages/sdk/src/protocol/error-codes.js';
+} from './error-codes.js';
 import { wrapped } from './wrapped.js';
 
 export const errorsPage = (): string => `# Error codes
@@ -17,7 +17,7 @@ A cure of "Nothing" means that Oxbow deals with it by itself.
 
 ${[...errors, outcomes, rejections].map(section).join('\n\n')}
 
-<!-- Written by \`npm run docs\` from packages/sdk/src/protocol/error-codes.ts. Change it there. -->
+<!-- Written by \`npm run docs\` from test/docs/error-codes.ts. Change it there. -->
 `;
 
 const section = ({ title, intro, codes }: CodeGroup): string => `## ${title}

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { errors, outcomes, rejections } from '../../packages/sdk/src/protocol/error-codes.js';
+import { errors, outcomes, rejections } from './error-codes.js';
 import { errorsPage } from './errors-page.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -15,7 +15,7 @@ const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--excl
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const pages = tracked.filter((file) => file.endsWith('.md'));
 const sources = tracked.filter((file) =>
-  /^packages\/[^/]+\/src\/.*\.tsx?$/.test(file) && !/\.test(-d)?\.ts|\/testing\/|error-codes/.test(file));
+  /^packages\/[^/]+\/src\/.*\.tsx?$/.test(file) && !/\.test(-d)?\.ts|\/testing\//.test(file));
 
 const LINE_CHARS_MAX = 120;
 const CELL_WORDS_MAX = 40;

@@ -5,7 +5,7 @@ import {
   encodeUpdate, isPeerFrame, isSignedUpdate, limits, spaceTag, type Message,
   type SignedUpdates as UpdatesMessage, type Update,
 } from '../../packages/sdk/src/protocol/index.js';
-import { SignedUpdates } from '../../packages/sdk/src/peers/space/signed-updates.js';
+import { SignedUpdates } from '../../packages/sdk/src/features/peers/machine/space/signed-updates.js';
 import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
 import { World, type Member } from './world.js';
 

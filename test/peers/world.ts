@@ -7,9 +7,9 @@ import { createHash } from 'node:crypto';
 import {
   encodeUpdate, signableUpdate, type ReplicaId, type SignedUpdate, type Update,
 } from '../../packages/sdk/src/protocol/index.js';
-import { PeerMachine } from '../../packages/sdk/src/peers/peer-machine.js';
-import type { PeerOutputs } from '../../packages/sdk/src/peers/outputs.js';
-import type { LinkId } from '../../packages/sdk/src/replica/outputs.js';
+import { PeerMachine } from '../../packages/sdk/src/features/peers/machine/peer-machine.js';
+import type { PeerOutputs } from '../../packages/sdk/src/features/peers/machine/outputs.js';
+import type { LinkId } from '../../packages/sdk/src/replica/primitives/outputs.js';
 import { isSigned, replicaOfKey, SigningKey } from '../../packages/server/src/drivers/peers/ed25519.js';
 import type { Certifier } from '../../packages/server/src/clients/certifier.js';
 import type { Claims } from '../../packages/server/src/clients/outputs.js';

@@ -3,9 +3,9 @@
  * by itself: the test decides when a frame is delivered, when a write reaches the disk, and when a
  * link is cut.
  */
-import { joinSpaces } from '../../packages/sdk/src/replica/joint-spaces.js';
+import { joinSpaces } from '../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { ReplicaMachine } from '../../packages/sdk/src/replica/machine.js';
-import type { ReplicaOutputs } from '../../packages/sdk/src/replica/outputs.js';
+import type { ReplicaOutputs } from '../../packages/sdk/src/replica/primitives/outputs.js';
 import { encodeMessage, type Message, type OxbowError } from '../../packages/sdk/src/protocol/index.js';
 import { balanceOf, testApp } from '../../packages/server/src/group/testing/test-app.js';
 import { spaceOfKey } from '../../packages/sdk/src/replica/disk/store-keys.js';

@@ -9,8 +9,8 @@ import { systemClock } from '../../packages/sdk/src/drivers/system-clock.js';
 import { systemEntropy } from '../../packages/sdk/src/drivers/system-entropy.js';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { promised } from '../../packages/sdk/src/host/promised.js';
-import { TabHost } from '../../packages/sdk/src/host/tabs/tab-host.js';
-import { joinSpaces } from '../../packages/sdk/src/replica/joint-spaces.js';
+import { TabHost } from '../../packages/sdk/src/features/tabs/tab-host.js';
+import { joinSpaces } from '../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import type { SpaceReplica } from '../../packages/sdk/src/replica/space/space.js';
 import { testApp as app } from '../../packages/server/src/group/testing/test-app.js';
 

@@ -2,20 +2,20 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { WebSocket } from 'ws';
-import { keysFile } from './drivers/peers/keys-file.js';
-import { NodeWebRtc } from './drivers/peers/node-webrtc.js';
-import { ReplicaKeys } from './drivers/peers/replica-keys.js';
+import { keysFile } from './features/peers/drivers/keys-file.js';
+import { NodeWebRtc } from './features/peers/drivers/node-webrtc.js';
+import { ReplicaKeys } from './features/peers/drivers/replica-keys.js';
 import { socketTransport, type ServerOptions } from './drivers/transport/transport-websocket.js';
 import type { Transport } from './drivers/transport/transport.js';
-import { openPeers } from './host/peers/open-peers.js';
-import type { Peers } from './host/peers/peers.js';
+import { openPeers } from './features/peers/open-peers.js';
+import type { Peers } from './features/peers/peers.js';
 import type { IceServer } from './peers.js';
 import { OxbowError } from './protocol/index.js';
-import * as limits from './protocol/limits.js';
+import * as limits from './protocol/data/limits.js';
 
 export * from './index.js';
 export { file } from './drivers/storage/storage-file.js';
-export { keysFile } from './drivers/peers/keys-file.js';
+export { keysFile } from './features/peers/drivers/keys-file.js';
 
 /**
  * Syncs with a server over WebSocket, also in versions of Node without a global `WebSocket`.

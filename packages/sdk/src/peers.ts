@@ -1,16 +1,16 @@
 /** Lets replicas sync with each other while the server is away: `@oxbow/sdk/peers`. */
-import type { NewConnection, RtcConnection } from './drivers/peers/rtc-link.js';
-import { indexedDbKeys } from './drivers/peers/keys-indexeddb.js';
-import { ReplicaKeys, type KeyStore } from './drivers/peers/replica-keys.js';
+import type { NewConnection, RtcConnection } from './features/peers/drivers/rtc-link.js';
+import { indexedDbKeys } from './features/peers/drivers/keys-indexeddb.js';
+import { ReplicaKeys, type KeyStore } from './features/peers/drivers/replica-keys.js';
 import type { Storage } from './drivers/storage/storage.js';
-import { openPeers } from './host/peers/open-peers.js';
-import type { Peers } from './host/peers/peers.js';
+import { openPeers } from './features/peers/open-peers.js';
+import type { Peers } from './features/peers/peers.js';
 import { OxbowError } from './protocol/index.js';
 
-export type { KeyStore } from './drivers/peers/replica-keys.js';
+export type { KeyStore } from './features/peers/drivers/replica-keys.js';
 export type {
   ConnectedPeers, HandOverStage, Peers, PeerStatus, VouchRequest, WhyAlone, WhyWithheld,
-} from './host/peers/peers.js';
+} from './features/peers/peers.js';
 
 /** The same as `RTCIceServer` in browsers. */
 export interface IceServer {

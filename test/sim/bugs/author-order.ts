@@ -3,7 +3,7 @@ import { SHARED_MONEY, type Sharing } from '../sharing.js';
 import type { Scene } from '../swarm.js';
 import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
 
-const order = 'packages/sdk/src/replica/order';
+const order = 'packages/sdk/src/features/multi-space/machine';
 const atServer = 'packages/server/src/group/predecessors.ts';
 
 const PLAIN: Sharing = {

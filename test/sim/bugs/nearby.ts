@@ -35,7 +35,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'nearby-space-unsigned',
     what: 'the signature of an update does not cover its space',
-    file: 'packages/sdk/src/protocol/signed.ts',
+    file: 'packages/sdk/src/protocol/wire/signed.ts',
     find: "signable('update', [app, space, of, user,",
     put: "signable('update', [app, of, user,",
     faults: { ...lying('other-space'), spaces: ['team', 'other'] },
@@ -43,7 +43,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'nearby-peer-believed',
     what: 'a replica believes what a peer says about the numbers of its updates',
-    file: 'packages/sdk/src/peers/talk.ts',
+    file: 'packages/sdk/src/features/peers/machine/talk.ts',
     find: 'receiveBase: () => NO_BASE,',
     put: 'receiveBase: () => NO_BASE, learned: (told) => replica.learned(told),',
     faults: lying('boast'),
@@ -55,7 +55,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
     find: 'if (held.signed > held.named) vector[replica] = held.signed;',
     put: '',
     without: {
-      file: 'packages/sdk/src/peers/space/signed-updates.ts',
+      file: 'packages/sdk/src/features/peers/machine/space/signed-updates.ts',
       find: 'return lamport >= this.#newestOwn.lamport;',
       put: 'return true;',
     },
@@ -71,7 +71,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'nearby-unsigned-commit',
     what: 'a replica accepts a commit without a signature from a peer',
-    file: 'packages/sdk/src/peers/peer-machine.ts',
+    file: 'packages/sdk/src/features/peers/machine/peer-machine.ts',
     find: "new Set(['updates', 'commits', 'transfer',",
     put: "new Set(['updates', 'transfer',",
     faults: lying('unsigned-commit'),
@@ -79,7 +79,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'nearby-body-unsigned',
     what: 'the signature of a commit leaves out the update',
-    file: 'packages/sdk/src/protocol/signed.ts',
+    file: 'packages/sdk/src/protocol/wire/signed.ts',
     find: "signable('commit', [app, space, of], content);",
     put: "signable('commit', [app, space, of], content.split('\"body\":')[0]);",
     faults: lying('changed-commit'),
@@ -98,7 +98,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'nearby-revoked-served',
     what: 'a replica goes on sending data to a user whose certificate is revoked',
-    file: 'packages/sdk/src/peers/certificates.ts',
+    file: 'packages/sdk/src/features/peers/machine/space/certificates.ts',
     find: 'return this.#revoked !== undefined && isRevokedBy(this.#revoked.list, certificate);',
     put: 'return false;',
     faults: REVOKED,
@@ -114,7 +114,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'nearby-rivals-shown',
     what: 'peers do not compare the updates that both have, so each shows another of two rivals',
-    file: 'packages/sdk/src/peers/space/rivals.ts',
+    file: 'packages/sdk/src/features/peers/machine/space/rivals.ts',
     find: 'else if (areDifferent(ours, their)) {',
     put: 'else if (false) {',
     faults: { mesh: { ...HONEST, meetEveryMs: 1_000, aloneFromMs: 300, aloneEveryMs: 0, liars: 1, lies: ['rival'], isGathering: true } },
@@ -122,7 +122,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'nearby-newcomer-served',
     what: 'a replica sends data to a device for which it has only vouched',
-    file: 'packages/sdk/src/peers/certificates.ts',
+    file: 'packages/sdk/src/features/peers/machine/space/certificates.ts',
     find: " && certificate.vouched === undefined\n",
     put: '\n',
     faults: { mesh: { ...HONEST, hasNewcomer: true } },

@@ -93,7 +93,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'notice-for-an-unknown-update',
     what: 'the server sends a commit without its update to a replica that does not have the update',
-    file: `${sdk}/protocol/commit-sender.ts`,
+    file: `${sdk}/protocol/exchange/commit-sender.ts`,
     find: 'const entry = isHeld ? bareEntry(full) : full;',
     put: 'const entry = isHeld || full.csn % 2 === 0 ? bareEntry(full) : full;',
   },
@@ -107,7 +107,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'feed-skips-on-reconnect',
     what: 'after a reconnect, the server continues with its newest commit, and not with the first one that the client lacks',
-    file: `${sdk}/protocol/exchange-sender.ts`,
+    file: `${sdk}/protocol/exchange/exchange-sender.ts`,
     find: '    this.#peer.csn = open.summary.csn;',
     put: `    this.#peer.csn = open.summary.csn > 0
       ? Math.max(open.summary.csn, this.#config.holder.summary().csn - 1) : open.summary.csn;`,
@@ -181,7 +181,7 @@ const bugs: readonly ListedBug[] = [
     name: 'needs-forgotten-at-a-restart',
     what: 'the server takes an update for applied that it rejected before its restart',
     faults: { ...DEPENDENT, servers: { crashEveryMs: 1_000 } },
-    file: `${sdk}/model/needs.ts`,
+    file: `${sdk}/model/run/needs.ts`,
     find: 'if (!this.#hasLooked) this.#look();',
     put: 'this.#floors.clear();',
   },
@@ -196,7 +196,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'upgrader-skipped',
     what: 'a mutation gets arguments of an older version without conversion',
-    file: `${sdk}/model/parse-args.ts`,
+    file: `${sdk}/model/run/parse-args.ts`,
     find: 'lifted = mustBeDone(lift(copyValue(lifted)));',
     put: 'lifted = copyValue(lifted);',
   },
@@ -267,18 +267,18 @@ const bugs: readonly ListedBug[] = [
     name: 'bundle-brought',
     what: 'everybody who looks at a bundle sends the updates that its author had read from a file',
     faults: FILES,
-    file: `${sdk}/protocol/bundle.ts`,
+    file: `${sdk}/protocol/exchange/bundle.ts`,
     find: 'message.updates.map(({ rescued: _, ...update }) =>',
     put: 'message.updates.map((update) =>',
   },
   {
     name: 'resumed-at-the-wrong-row',
     what: 'a transfer of all rows that was cut off continues one row too late',
-    file: `${sdk}/protocol/transfer-sender.ts`,
+    file: `${sdk}/protocol/exchange/transfer-sender.ts`,
     find: '=== head.hash)?.rows ?? 0;',
     put: '=== head.hash)?.rows ?? 0; if (from > 0) lines.splice(from, 1);',
     without: {
-      file: `${sdk}/protocol/transfer-receiver.ts`,
+      file: `${sdk}/protocol/exchange/transfer-receiver.ts`,
       find: 'if (!more && pageHash(table, encodeRows(rows)) !== hash) {',
       put: 'if (false) {',
     },
@@ -286,7 +286,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'forgotten-by-its-author',
     what: 'updates from a file keep their ids although their author has used these for other updates',
-    file: `${sdk}/host/rescue/rescued-space.ts`,
+    file: `${sdk}/features/export/rescued-space.ts`,
     find: '    adoptUnknown(updates, replica);\n    adoptUnknown(dropped, replica);\n',
     put: '    void dropped;\n',
   },

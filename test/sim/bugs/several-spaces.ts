@@ -4,7 +4,6 @@ import type { Scene } from '../swarm.js';
 import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
 
 const sdk = 'packages/sdk/src';
-const log = `${sdk}/replica/log`;
 const server = 'packages/server/src';
 
 const GIFTS: Scene = {
@@ -73,14 +72,14 @@ const bugs: readonly ListedBug[] = [
     name: 'change-below-a-part',
     what: 'a replica does not run an update again when something changes in another space',
     faults: SLOW,
-    file: `${log}/joint-rebase.ts`,
+    file: `${sdk}/features/multi-space/machine/joint-rebase.ts`,
     find: 'if (lane.above.meets(part.execution.reads, part.rank)) return true;',
     put: '',
   },
   {
     name: 'part-stays-behind',
     what: 'a replica removes an update from one of its spaces, but still shows its effects in the other one',
-    file: `${log}/joint-rebase.ts`,
+    file: `${sdk}/features/multi-space/machine/joint-rebase.ts`,
     find: 'else this.#removePart(this.#reach(space, part), part);',
     put: '',
   },
@@ -88,7 +87,7 @@ const bugs: readonly ListedBug[] = [
     name: 'old-rows-below-a-part',
     what: 'a replica does not run an update again when all rows of another space are replaced',
     faults: LATE_AND_FORGETFUL,
-    file: `${log}/joint-space.ts`,
+    file: `${sdk}/features/multi-space/machine/joint-space.ts`,
     find: 'this.rerun([...log.entries.filter(isOverSpaces), ...parts], change);',
     put: 'this.rerun([...log.entries.filter(isOverSpaces), ...parts.slice(0, 0)], change);',
   },
@@ -103,7 +102,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'parts-shown-apart',
     what: 'a replica shows what an update did in one space before it has the commit of the other space',
-    file: `${sdk}/replica/links/commits-together.ts`,
+    file: `${sdk}/features/multi-space/machine/commits-together.ts`,
     find: 'return needed.filter(([space, csn]) => (this.#csnOf(space) ?? Infinity) < csn);',
     put: 'return [];',
   },
@@ -111,7 +110,7 @@ const bugs: readonly ListedBug[] = [
     name: 'moment-asked-once',
     what: 'a read of several spaces sees each of them at a different moment',
     faults: { ...BACKENDS, spaces: ['team', 'other'] },
-    file: `${sdk}/host/api/cut.ts`,
+    file: `${sdk}/features/multi-space/cut.ts`,
     find: 'if (haveStood(replicas, second))',
     put: 'if (!haveStood(replicas, second))',
   },
@@ -119,7 +118,7 @@ const bugs: readonly ListedBug[] = [
     name: 'work-done-twice',
     what: 'the server executes a `transact` call of a backend again if the backend repeats it with the same id',
     faults: BACKENDS,
-    file: `${sdk}/model/transacted-ids.ts`,
+    file: `${sdk}/model/run/transacted-ids.ts`,
     find: '.some(({ number }) => reader.row(TRANSACTED_TABLE, keyIn(number, id)) !== undefined);',
     put: '.some(() => id === undefined);',
   },
@@ -127,7 +126,7 @@ const bugs: readonly ListedBug[] = [
     name: 'changed-rows-overwritten',
     what: 'a backend overwrites rows that have changed since it read them',
     faults: BACKENDS,
-    file: `${sdk}/model/transact.ts`,
+    file: `${sdk}/model/run/transact.ts`,
     find: 'return isSame ? undefined : reject(ROWS_CHANGED);',
     put: 'return isSame || ROWS_CHANGED ? undefined : undefined;',
   },
@@ -147,7 +146,7 @@ const bugsBetweenGroups: readonly ListedBug[] = [
   {
     name: 'work-elsewhere-unchecked',
     what: 'a backend overwrites rows of another group that have changed since it read them',
-    file: `${sdk}/model/transact.ts`,
+    file: `${sdk}/model/run/transact.ts`,
     find: '    for (const [table, key] of seen.keys) part.readKey(table, key);\n    for (const range of seen.ranges) part.readRange({ range: () => range });\n',
     put: '',
   },

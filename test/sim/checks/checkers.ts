@@ -9,9 +9,9 @@ import { FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT } from 
 import {
   isOfKey, updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
 } from '@oxbow/sdk/protocol';
-import type { Transacted } from '../../../packages/sdk/src/host/api/transact.js';
-import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/transact.js';
-import { partsWaitMs } from '../../../packages/sdk/src/replica/links/commits-together.js';
+import type { Transacted } from '../../../packages/sdk/src/features/multi-space/transact.js';
+import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/run/transact.js';
+import { partsWaitMs } from '../../../packages/sdk/src/features/multi-space/machine/commits-together.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/erasure.js';
 import { LIFTER } from '../../../packages/server/src/space/lift.js';
 import { EUROS, OVER_SPACES, presentArgs, type Purse } from '../clients/app.js';

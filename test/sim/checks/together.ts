@@ -7,7 +7,7 @@ import { execute, Tables, type AppDefinition } from '@oxbow/sdk/model';
 import { OtherSpaces } from '@oxbow/sdk/several-spaces';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
-import { PartEntry } from '../../../packages/sdk/src/replica/log/joint-log.js';
+import { PartEntry } from '../../../packages/sdk/src/features/multi-space/machine/joint-log.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { canonical, Violation } from './checkers.js';
 
@@ -34,7 +34,7 @@ export function differenceIn(
   for (const { space, entry: { update, user, refusal, parsed } } of all) {
     const done = execute(app, tablesOf(space), {
       update, user, refusal, side: 'client', dev: false, others: new OtherSpaces({ home: space, rowsOf: tablesOf }),
-      // The update may be hidden (peers/space/rivals.ts).
+      // The update may be hidden (features/peers/machine/space/rivals.ts).
       ...(parsed?.kind === 'unknown' && { parsed }),
     });
     tablesOf(space).apply(done.effects);

@@ -6,11 +6,11 @@
  * A file may be read several times, long after it was written, by its own author, and even after
  * the server was restored from a backup.
  */
-import { CarriedUpdate } from '../../../packages/sdk/src/host/rescue/carried-update.js';
-import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from '../../../packages/sdk/src/host/rescue/rescued-space.js';
-import { importBundle } from '../../../packages/sdk/src/host/rescue/space-bundles.js';
-import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from '../../../packages/sdk/src/host/rescue/unsynced-file.js';
-import { updatesIn, writeBundle } from '../../../packages/sdk/src/protocol/bundle.js';
+import { CarriedUpdate } from '../../../packages/sdk/src/features/export/carried-update.js';
+import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from '../../../packages/sdk/src/features/export/rescued-space.js';
+import { importBundle } from '../../../packages/sdk/src/features/export/space-bundles.js';
+import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from '../../../packages/sdk/src/features/export/unsynced-file.js';
+import { updatesIn, writeBundle } from '../../../packages/sdk/src/protocol/exchange/bundle.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { isForeign, OxbowError, updateKey, type SpaceId, type Update } from '@oxbow/sdk/protocol';

@@ -7,12 +7,12 @@
  * not reach a server until the faults end.
  */
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
-import { PeerMachine } from '../../../packages/sdk/src/peers/peer-machine.js';
-import type { PeerOutputs } from '../../../packages/sdk/src/peers/outputs.js';
-import type { SignedPart } from '../../../packages/sdk/src/peers/signed-file.js';
+import { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/peer-machine.js';
+import type { PeerOutputs } from '../../../packages/sdk/src/features/peers/machine/outputs.js';
+import type { SignedPart } from '../../../packages/sdk/src/features/peers/machine/signed-file.js';
 import type { ExtendedHost } from '../../../packages/sdk/src/host/host-config.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
-import type { LinkId } from '../../../packages/sdk/src/replica/outputs.js';
+import type { LinkId } from '../../../packages/sdk/src/replica/primitives/outputs.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import type { SigningKey } from '../../../packages/server/src/drivers/peers/ed25519.js';
 import { keyNamed, replicaWith } from '../../../packages/server/src/group/testing/test-certifier.js';

@@ -10,7 +10,7 @@ import type { WitnessPlace } from '../../../packages/sdk/src/drivers/storage/wit
 import type {
   Collection, Done, KeyRange, Storage, Store, StoreOp,
 } from '../../../packages/sdk/src/drivers/storage/storage.js';
-import { storeRenewalsMax } from '../../../packages/sdk/src/protocol/limits.js';
+import { storeRenewalsMax } from '../../../packages/sdk/src/protocol/data/limits.js';
 import { spaceRange } from '../../../packages/sdk/src/replica/disk/store-keys.js';
 import { Violation } from '../checks/checkers.js';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';

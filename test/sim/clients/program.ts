@@ -8,7 +8,7 @@ import { limits, OxbowError, updateKey, type SpaceId, type UpdateId } from '@oxb
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { joinSpaces } from '../../../packages/sdk/src/replica/joint-spaces.js';
+import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import {
   checkEqualRows, checkReceipt, checkRolledBack, firstIdOf, Violation, type RowsByTable, type ToldOfRestores,
 } from '../checks/checkers.js';

@@ -6,12 +6,12 @@
 import { isSeatOf, isSpaceId, OxbowError, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
 import type { MemoryTab, MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import type { HostConfig } from '../../../packages/sdk/src/host/host-config.js';
-import { comeBack } from '../../../packages/sdk/src/host/rescue/page-return.js';
+import { comeBack } from '../../../packages/sdk/src/features/page-cache/page-return.js';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
-import { TabHost } from '../../../packages/sdk/src/host/tabs/tab-host.js';
+import { TabHost } from '../../../packages/sdk/src/features/tabs/tab-host.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { joinSpaces } from '../../../packages/sdk/src/replica/joint-spaces.js';
+import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { checkEqualRows, checkReceipt, Violation, type RowsByTable, type Truth } from '../checks/checkers.js';
 import { committedRows, tentativeRows } from '../checks/oracle.js';
 import { checkTogether } from '../checks/together.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { openReplica } from '../host/open-replica.js';
+import { openReplica } from '../open-replica.js';
 import { shelfApp as app } from '../replica/testing/shelf-app.js';
 import { memory } from './storage/storage-memory.js';
 

@@ -4,7 +4,7 @@ import { MemoryTabs } from '../drivers/testing/memory-tabs.js';
 import { ReplicaMachine } from '../replica/machine.js';
 import { shelfApp as app } from '../replica/testing/shelf-app.js';
 import { ReplicaHost } from './replica-host.js';
-import { TabHost } from './tabs/tab-host.js';
+import { TabHost } from '../features/tabs/tab-host.js';
 import { ManualClock, seededEntropy } from './testing/manual-clock.js';
 import { ManualStorage } from './testing/manual-storage.js';
 import { world } from './testing/world.js';

@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { SpaceId } from '../protocol/index.js';
-import * as limits from '../protocol/limits.js';
+import * as limits from '../protocol/data/limits.js';
 import { items, put, world } from './testing/world.js';
 
-vi.mock('../protocol/limits.js', async (original) =>
+vi.mock('../protocol/data/limits.js', async (original) =>
   ({ ...await original<object>(), unaskedSpacesMax: 3, lingeringSpacesMax: 2 }));
 
 const room = 'room' as SpaceId;

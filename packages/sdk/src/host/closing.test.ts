@@ -5,8 +5,8 @@ import type { Storage } from '../drivers/storage/storage.js';
 import { MemoryTabs } from '../drivers/testing/memory-tabs.js';
 import { shelfApp as app } from '../replica/testing/shelf-app.js';
 import { Closing } from './closing.js';
-import { openReplica } from './open-replica.js';
-import { tabs } from './tabs/tabs.js';
+import { openReplica } from '../open-replica.js';
+import { tabs } from '../features/tabs/tabs.js';
 
 /** There is no server, so the calls of these tests wait for ever. */
 const opening = () => openReplica({ app, storage: memory(), onReport: () => undefined });

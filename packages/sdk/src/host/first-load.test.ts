@@ -1,7 +1,7 @@
 /** A new device must tell whether a space is empty, still loading, or cannot be loaded. */
 import { describe, expect, it } from 'vitest';
 import type { SpaceId } from '../protocol/index.js';
-import { stallMs } from '../protocol/limits.js';
+import { stallMs } from '../protocol/data/limits.js';
 import { shelfApp as app } from '../replica/testing/shelf-app.js';
 import { ReplicaHost } from './replica-host.js';
 import { seededEntropy } from './testing/manual-clock.js';

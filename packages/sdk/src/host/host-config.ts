@@ -21,7 +21,7 @@ export interface HostConfig<A extends AppDefinition = AppDefinition> {
   readonly entropy: Entropy;
   readonly dev: boolean;
   /**
-   * Creates the guard (model/guard.ts), which reports mutations that are not deterministic. Set
+   * Creates the guard (model/run/guard.ts), which reports mutations that are not deterministic. Set
    * only in development mode.
    */
   readonly newGuard?: NewGuard | undefined;

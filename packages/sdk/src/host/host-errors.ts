@@ -1,6 +1,6 @@
 /** The errors that a host returns or reports. */
 import { OxbowError } from '../protocol/index.js';
-import * as limits from '../protocol/limits.js';
+import * as limits from '../protocol/data/limits.js';
 
 export const badSpace = (space: string): OxbowError =>
   new OxbowError('bad-space', `'${space}' cannot name a space: use 1 to 128 printable ASCII characters without blanks.`);

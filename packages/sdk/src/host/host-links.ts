@@ -4,7 +4,7 @@
  */
 import type { Link, Transport } from '../drivers/transport/transport.js';
 import { invariant } from '../protocol/index.js';
-import type { LinkId } from '../replica/outputs.js';
+import type { LinkId } from '../replica/primitives/outputs.js';
 
 interface Attempt {
   link: Link | undefined;

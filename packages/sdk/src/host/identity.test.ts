@@ -7,7 +7,7 @@ import { items, put, world, type App } from './testing/world.js';
 import type { SpaceId } from '../protocol/index.js';
 import type { SpaceReplica } from '../replica/space/space.js';
 import { Closing } from './closing.js';
-import { seenIn, Session } from './api/guarantees.js';
+import { seenIn, Session } from '../api/guarantees.js';
 
 const total = (space: SpaceReplica<App>, id = 'n') =>
   space.query((tx) => tx.counter.get(id)?.value ?? 0, { view: 'committed' });

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { SpaceId } from '../protocol/index.js';
-import { refusedRetryMs } from '../protocol/limits.js';
+import { refusedRetryMs } from '../protocol/data/limits.js';
 import { items, put, world } from './testing/world.js';
 
 /**

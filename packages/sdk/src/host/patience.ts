@@ -6,7 +6,7 @@
  */
 import { OxbowError } from '../protocol/index.js';
 import type { Clock } from '../drivers/clock.js';
-import * as limits from '../protocol/limits.js';
+import * as limits from '../protocol/data/limits.js';
 
 /** Calls `end` after this many ticks, unless the returned function is called before. */
 export function patience(clock: Clock, ticks: number, end: () => void): () => void {

@@ -6,7 +6,7 @@ import { memoryTransport } from '../drivers/transport/transport-memory.js';
 import type { Transport } from '../drivers/transport/transport.js';
 import { OxbowError } from '../protocol/index.js';
 import { shelfApp as app } from '../replica/testing/shelf-app.js';
-import { openReplica } from './open-replica.js';
+import { openReplica } from '../open-replica.js';
 import { TestServer } from './testing/test-server.js';
 
 const put = (id: string) => ({ id, shelf: 'a', rank: 1 });

@@ -7,7 +7,7 @@ import { memory } from '../drivers/storage/storage-memory.js';
 import { systemClock } from '../drivers/system-clock.js';
 import { memoryTransport } from '../drivers/transport/transport-memory.js';
 import { defineApp, mutation, table, unchecked } from '../model/index.js';
-import { openReplica } from './open-replica.js';
+import { openReplica } from '../open-replica.js';
 import { TestServer } from './testing/test-server.js';
 
 interface Note { readonly id: string; readonly text: string }

@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { memoryTransport } from '../drivers/transport/transport-memory.js';
 import type { SpaceId } from '../protocol/index.js';
-import { partCharsTarget, stallMs, vainLinksMax } from '../protocol/limits.js';
+import { partCharsTarget, stallMs, vainLinksMax } from '../protocol/data/limits.js';
 import { shelfApp as app } from '../replica/testing/shelf-app.js';
 import { ReplicaHost } from './replica-host.js';
 import { seededEntropy } from './testing/manual-clock.js';

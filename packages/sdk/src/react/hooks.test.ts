@@ -2,8 +2,8 @@
 import { Activity, Component, createElement, StrictMode, Suspense, type ReactNode } from 'react';
 import { renderToString } from 'react-dom/server';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Receipt } from '../host/api/receipt.js';
-import type { Replica } from '../host/api/replica.js';
+import type { Receipt } from '../api/receipt.js';
+import type { Replica } from '../api/replica.js';
 import { TestServer } from '../host/testing/test-server.js';
 import { shelfApp } from '../replica/testing/shelf-app.js';
 import { useConflicts, useHealth, usePending, useReceipt, useSpace } from './index.js';

@@ -7,7 +7,7 @@
  */
 import type { AppDefinition, ReadTx } from '../model/index.js';
 import { sameResult } from '../model/index.js';
-import type { Space } from '../host/api/space.js';
+import type { Space } from '../api/space.js';
 import type { LiveQuery, View } from '../replica/space/live.js';
 import type { Store } from './store.js';
 

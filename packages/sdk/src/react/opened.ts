@@ -1,8 +1,8 @@
 /** Replicas and spaces that are still opening. React waits for their promise (Suspense). */
 import { use, useEffect, useInsertionEffect, useReducer } from 'react';
 import type { AppDefinition } from '../model/index.js';
-import type { Replica } from '../host/api/replica.js';
-import type { Space } from '../host/api/space.js';
+import type { Replica } from '../api/replica.js';
+import type { Space } from '../api/space.js';
 
 /**
  * A value, a promise of it, or undefined on a server. Pass the same promise in every render: the

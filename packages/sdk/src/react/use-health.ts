@@ -4,7 +4,7 @@
  * notifications, so it is read again each second, and does not count as a change in between.
  */
 import { useMemo } from 'react';
-import type { ReplicaHealth } from '../host/api/health.js';
+import type { ReplicaHealth } from '../api/health.js';
 import { sameValue } from '../model/index.js';
 import { useOpened, type Opening } from './opened.js';
 import { NOTHING, type Store } from './store.js';

@@ -1,8 +1,8 @@
 /** `usePending` and `useConflicts`. */
 import { useMemo, useSyncExternalStore } from 'react';
 import type { AppDefinition } from '../model/index.js';
-import type { ConflictOf } from '../host/api/conflict.js';
-import type { PendingUpdate, Space } from '../host/api/space.js';
+import type { ConflictOf } from '../api/conflict.js';
+import type { PendingUpdate, Space } from '../api/space.js';
 import { useOpened, type Opening } from './opened.js';
 import type { Store } from './store.js';
 

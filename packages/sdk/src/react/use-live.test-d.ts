@@ -3,9 +3,9 @@
  */
 import { expectTypeOf } from 'vitest';
 import type { FinalOutcome } from '../replica/outcomes/conflict.js';
-import type { Replica } from '../host/api/replica.js';
-import type { Receipt } from '../host/api/receipt.js';
-import type { Space } from '../host/api/space.js';
+import type { Replica } from '../api/replica.js';
+import type { Receipt } from '../api/receipt.js';
+import type { Space } from '../api/space.js';
 import type { shelfApp } from '../replica/testing/shelf-app.js';
 import { useConflicts, useHealth, useLive, useReceipt, useSpace } from './index.js';
 

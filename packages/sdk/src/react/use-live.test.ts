@@ -2,7 +2,7 @@
 import { createElement, StrictMode, Suspense, use, type ReactNode } from 'react';
 import { renderToString } from 'react-dom/server';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Replica } from '../host/api/replica.js';
+import type { Replica } from '../api/replica.js';
 import { useLive } from './use-live.js';
 import { item, newPage, openShelves, probe, settled, type Shelves, type ShelfSpace } from './testing/page.js';
 

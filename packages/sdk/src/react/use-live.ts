@@ -1,7 +1,7 @@
 /** `useLive`: the current result of a query. */
 import { useMemo } from 'react';
 import type { AppDefinition, ReadTx } from '../model/index.js';
-import type { Space } from '../host/api/space.js';
+import type { Space } from '../api/space.js';
 import type { View } from '../replica/space/live.js';
 import { LiveStore } from './live-store.js';
 import { useOpened, type Opening } from './opened.js';

@@ -1,6 +1,6 @@
 /** `useReceipt`: the progress of an own update. */
 import { useMemo } from 'react';
-import type { Receipt } from '../host/api/receipt.js';
+import type { Receipt } from '../api/receipt.js';
 import { NOTHING, storeOf, type Store } from './store.js';
 import { useStore } from './use-store.js';
 

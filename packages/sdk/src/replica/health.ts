@@ -7,10 +7,10 @@
  * given it its final place in the order. *Own* updates were made in this browser or program. A
  * *space* is a part of the data that is synchronised as a whole.
  */
-import * as limits from '../protocol/limits.js';
+import * as limits from '../protocol/data/limits.js';
 import type { IdentityLoss } from './disk/changes.js';
 import type { LinkHealth } from './links/session.js';
-import type { Stall } from './stall.js';
+import type { Stall } from './primitives/stall.js';
 
 /** Facts about one open space. */
 export interface SpaceFacts {

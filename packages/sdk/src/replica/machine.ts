@@ -17,25 +17,25 @@ import {
   type Ack, type BarrierMessage, type Message, type ReplicaId, type SpaceId,
   type SpaceMessage, type Welcome,
 } from '../protocol/index.js';
-import type { CommitSender } from '../protocol/commit-sender.js';
-import { seededRandom } from './backoff.js';
-import type { LinkId, ReplicaOutputs, Token } from './outputs.js';
+import type { CommitSender } from '../protocol/exchange/commit-sender.js';
+import { seededRandom } from './primitives/backoff.js';
+import type { LinkId, ReplicaOutputs, Token } from './primitives/outputs.js';
 import { stallOf, type SpaceFacts } from './health.js';
-import { Identity } from './disk/identity.js';
+import { Identity } from './identity/identity.js';
 import { readSpace, type SpaceReading } from './disk/layout-reading.js';
-import { newListeners } from './listeners.js';
+import { newListeners } from './primitives/listeners.js';
 import { Peer, type NewTogether, type PeerConfig, type PeerOwner } from './links/peer.js';
 import type { Profile } from './disk/profile.js';
 import type { Neighbours } from './log/ground.js';
 import { Reads, type OnCurrent } from './links/reads.js';
 import { SessionPool } from './links/session-pool.js';
 import type { LinkHealth, Session, SessionOwner, Way } from './links/session.js';
-import type { JoinedMachine, SendOrder } from './order/send-order.js';
+import type { JoinedMachine, SendOrder } from '../features/multi-space/machine/send-order.js';
 import { Saving } from './saving.js';
 import { OpenSpace, type Place } from './space/open-space.js';
 import type { SpaceReplica } from './space/space.js';
 import { UnaskedSpaces } from './space/unasked-spaces.js';
-import type { Stall } from './stall.js';
+import type { Stall } from './primitives/stall.js';
 import type { StoredRecords } from './disk/store-keys.js';
 
 export interface MachineConfig<A extends AppDefinition = AppDefinition> {
@@ -90,7 +90,7 @@ export type JoinSpaces = (machine: JoinedMachine) => JointSpaces;
 /**
  * An extension of this state machine, which calls these methods when something happens. It has
  * connections of its own: to other tabs (tabs/tab-machine.ts), or to other replicas
- * (peers/peer-machine.ts).
+ * (features/peers/machine/peer-machine.ts).
  */
 export interface Extension {
   readonly deadlineMs: number;

@@ -10,10 +10,10 @@
  * The pages are rewritten in quiet times.
  */
 import type { OxbowError } from '../protocol/index.js';
-import * as limits from '../protocol/limits.js';
-import { Backoff } from './backoff.js';
-import type { Identity } from './disk/identity.js';
-import type { Change, ReplicaOutputs, Token } from './outputs.js';
+import * as limits from '../protocol/data/limits.js';
+import { Backoff } from './primitives/backoff.js';
+import type { Identity } from './identity/identity.js';
+import type { Change, ReplicaOutputs, Token } from './primitives/outputs.js';
 import type { OpenSpace } from './space/open-space.js';
 
 type Space = Pick<OpenSpace,

@@ -10,9 +10,9 @@
 import type { CollectionConfig } from '@tanstack/db';
 import type { AppDefinition, ReadTx } from '../model/index.js';
 import { OxbowError } from '../protocol/index.js';
-import type { SpaceHealth } from '../host/api/health.js';
-import type { Receipt } from '../host/api/receipt.js';
-import type { Mutate, Space } from '../host/api/space.js';
+import type { SpaceHealth } from '../api/health.js';
+import type { Receipt } from '../api/receipt.js';
+import type { Mutate, Space } from '../api/space.js';
 import type { View } from '../replica/space/live.js';
 import type { Stage } from '../replica/log/receipt.js';
 import { ShownRows } from './shown-rows.js';

@@ -31,7 +31,7 @@ export function fromBytes(bytes: Uint8Array): string {
 }
 
 /**
- * Computes two checksums, in the same way as `checksum` (protocol/page.ts), but from 32-bit words
+ * Computes two checksums, in the same way as `checksum` (protocol/wire/page.ts), but from 32-bit words
  * instead of chars.
  */
 function sumsOf(words: Int32Array): readonly number[] {

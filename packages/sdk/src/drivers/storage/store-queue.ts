@@ -4,7 +4,7 @@
  * connection would come after a later one. The stored log could then have a hole.
  */
 import { OxbowError } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import type { Done, StoreOp } from './storage.js';
 
 export const succeeded = <T>(value: T): { readonly ok: true; readonly value: T } => ({

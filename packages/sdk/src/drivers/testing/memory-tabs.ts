@@ -4,7 +4,7 @@
  * anything more.
  */
 import type { LockEvents } from '../page/lock-events.js';
-import type { LockHow, TabChannel, TabDriver } from '../page/tab-driver.js';
+import type { LockHow, TabChannel, TabDriver } from '../../features/tabs/tab-driver.js';
 
 interface Claim {
   readonly tab: MemoryTab;

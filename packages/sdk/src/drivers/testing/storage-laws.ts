@@ -4,7 +4,7 @@
  * ordinary errors.
  */
 import { OxbowError } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import { COLLECTIONS } from '../storage/storage.js';
 import type { Collection, Done, Storage, Store, StoreOp } from '../storage/storage.js';
 

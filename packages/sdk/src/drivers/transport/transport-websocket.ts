@@ -5,7 +5,7 @@
  * the socket's buffer.
  */
 import { errorMessage, OxbowError } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import type { LinkEvents, Transport } from './transport.js';
 
 /** The used part of a WebSocket. The browser's class and that of `ws` both have it. */

@@ -3,8 +3,8 @@
  * commit changed.
  */
 import { updateKey } from '../../protocol/index.js';
-import type { Inspector } from '../inspector.js';
-import type { EntryView, RowThen } from '../travel.js';
+import type { Inspector } from '../data/inspector.js';
+import type { EntryView, RowThen } from '../data/travel.js';
 import { button, chip, el, ItemList, table, type Item } from './dom.js';
 import { pick, type Tab } from './tab.js';
 import { outcomeWords, pastWords, replicaWords, rowWords, timeWords, turnWords } from './words.js';

@@ -1,6 +1,6 @@
 /** The tab for connections: address, state, round-trip time, unacknowledged data. */
-import type { ConnectionView } from '../../host/inspect/keeper-view.js';
-import type { Inspector } from '../inspector.js';
+import type { ConnectionView } from '../../features/tabs/keeper-view.js';
+import type { Inspector } from '../data/inspector.js';
 import { button, chip, el, facts, ItemList, table, type Item } from './dom.js';
 import type { Tab } from './tab.js';
 import { replicaWords, sizeWords, timeWords } from './words.js';

@@ -4,12 +4,12 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { memory } from '../../drivers/storage/storage-memory.js';
 import { systemClock } from '../../drivers/system-clock.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
-import { openReplica } from '../../host/open-replica.js';
-import type { Replica } from '../../host/api/replica.js';
-import type { Space } from '../../host/api/space.js';
+import { openReplica } from '../../open-replica.js';
+import type { Replica } from '../../api/replica.js';
+import type { Space } from '../../api/space.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
-import { inspect } from '../inspector.js';
+import { inspect } from '../data/inspector.js';
 import { showInspector, type Panel } from './panel.js';
 
 let replica: Replica<typeof app>;

@@ -3,7 +3,7 @@
  * styles from the page nor changes them. Changes appear at the next frame, and only in the visible
  * tab.
  */
-import { inspect, type Inspected } from '../inspector.js';
+import { inspect, type Inspected } from '../data/inspector.js';
 import { button, el } from './dom.js';
 import { historyTab } from './history-tab.js';
 import { linksTab } from './links-tab.js';

@@ -1,6 +1,6 @@
 /** Shows the committed and the tentative value of each row side by side. */
-import type { Inspector } from '../inspector.js';
-import type { RowPair } from '../rows.js';
+import type { Inspector } from '../data/inspector.js';
+import type { RowPair } from '../data/rows.js';
 import { chip, el, facts, ItemList, table, type Item } from './dom.js';
 import { filterField, pick, type Tab } from './tab.js';
 import { idWords, rowWords, turnWords, valueWords } from './words.js';

@@ -1,7 +1,7 @@
 /** Shows which updates ran again in each rebase, and why. */
 import { updateKey } from '../../protocol/index.js';
-import type { Inspector } from '../inspector.js';
-import type { Meeting, RebaseStep, RunView, Writer } from '../steps.js';
+import type { Inspector } from '../data/inspector.js';
+import type { Meeting, RebaseStep, RunView, Writer } from '../data/steps.js';
 import { chip, el, ItemList, type Item } from './dom.js';
 import type { Tab } from './tab.js';
 import { idWords, outcomeWords, rowWords, timeWords } from './words.js';

@@ -1,6 +1,6 @@
 /** Shows what the store holds, its health, and when it was last written. */
-import type { Inspector } from '../inspector.js';
-import type { StorageView, StoreContents } from '../storage-view.js';
+import type { Inspector } from '../data/inspector.js';
+import type { StorageView, StoreContents } from '../data/storage-view.js';
 import { button, el, facts, table } from './dom.js';
 import type { Tab } from './tab.js';
 import { sizeWords, timeWords } from './words.js';

@@ -1,9 +1,9 @@
 /** Shows the log of updates with stage, outcome, stamp, context and effects. */
 import { byReplica, updateKey } from '../../protocol/index.js';
 import type { Effect } from '../../protocol/index.js';
-import { keyWords } from '../key-words.js';
-import type { Inspector } from '../inspector.js';
-import type { UpdateView } from '../updates.js';
+import { keyWords } from '../data/key-words.js';
+import type { Inspector } from '../data/inspector.js';
+import type { UpdateView } from '../data/updates.js';
 import { chip, el, facts, ItemList, table, type Child, type Item } from './dom.js';
 import { filterField, pick, type Tab } from './tab.js';
 import { idWords, outcomeWords, replicaWords, rowWords, timeWords, valueWords } from './words.js';

@@ -1,8 +1,8 @@
 /** How the panel writes values, ids, times and sizes. */
 import type { ReplicaId, Row, UpdateId } from '../../protocol/index.js';
 import type { FinalOutcome } from '../../replica/outcomes/conflict.js';
-import type { FieldTurn } from '../rows.js';
-import type { PastRow } from '../travel.js';
+import type { FieldTurn } from '../data/rows.js';
+import type { PastRow } from '../data/travel.js';
 
 const DEPTH_MAX = 5;
 const CHARS_MAX = 2_000;

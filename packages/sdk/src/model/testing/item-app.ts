@@ -5,9 +5,9 @@
 import type { ReplicaId } from '../../protocol/index.js';
 import { defineApp, table } from '../index.js';
 import type { Reader, Tx } from '../index.js';
-import { keyText } from '../key.js';
-import { Tables } from '../tables.js';
-import { Transaction } from '../transaction.js';
+import { keyText } from '../values/key.js';
+import { Tables } from '../rows/tables.js';
+import { Transaction } from '../rows/transaction.js';
 
 export interface Item {
   readonly id: number;

@@ -10,7 +10,7 @@ import {
   type SnapshotPage, type Summary,
   type TentativeRun, type Update,
 } from '../index.js';
-import { DelayedUpdates } from '../delayed-updates.js';
+import { DelayedUpdates } from '../exchange/delayed-updates.js';
 import { compareStamps } from './stamp-order.js';
 
 export const replica = (name: string): ReplicaId =>

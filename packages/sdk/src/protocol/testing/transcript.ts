@@ -4,7 +4,7 @@
  * protocol, and a test checks that the code still behaves like them.
  */
 import { ExchangePair, side, type Side } from './exchange-pair.js';
-import { PAGE_BOUNDS } from '../page.js';
+import { PAGE_BOUNDS } from '../wire/page.js';
 import { NaiveHolder } from './naive-holder.js';
 
 type Command = (stage: Stage, name: string, words: readonly string[]) => void;

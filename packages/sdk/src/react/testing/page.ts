@@ -4,9 +4,9 @@ import { createRoot } from 'react-dom/client';
 import { memory } from '../../drivers/storage/storage-memory.js';
 import { systemClock } from '../../drivers/system-clock.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
-import { openReplica } from '../../host/open-replica.js';
-import type { Replica } from '../../host/api/replica.js';
-import type { Space } from '../../host/api/space.js';
+import { openReplica } from '../../open-replica.js';
+import type { Replica } from '../../api/replica.js';
+import type { Space } from '../../api/space.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
 

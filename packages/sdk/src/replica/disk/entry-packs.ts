@@ -5,8 +5,8 @@
  * deleted when none of its entries is needed any more.
  */
 import type { CommitEntry } from '../../protocol/index.js';
-import { entryPackCharsMax } from '../../protocol/limits.js';
-import { entryTextAlone } from '../../protocol/record-codec.js';
+import { entryPackCharsMax } from '../../protocol/data/limits.js';
+import { entryTextAlone } from '../../protocol/wire/record-codec.js';
 import { entryKey, sealed } from './store-keys.js';
 
 /** One record with several entries. Its key contains the csn of the first one. */

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defineApp, keyText, table, Tables } from '../../model/index.js';
 import type { PageRow, Row } from '../../protocol/index.js';
-import { rowLines } from '../../protocol/record-codec.js';
+import { rowLines } from '../../protocol/wire/record-codec.js';
 import { KeptPage } from './kept-page.js';
 
 const odd = fc.oneof(

@@ -5,10 +5,10 @@
  * read, its field is searched for in the text.
  */
 import { fieldText, isOutside, type Range } from '../../model/index.js';
-import type { Sleeper } from '../../model/ordered-map.js';
+import type { Sleeper } from '../../model/rows/ordered-map.js';
 import type { KeyText, PageRow, Row } from '../../protocol/index.js';
-import { ofLines } from '../../protocol/record-codec.js';
-import { decodeValue } from '../../protocol/value.js';
+import { ofLines } from '../../protocol/wire/record-codec.js';
+import { decodeValue } from '../../protocol/data/value.js';
 
 export class KeptPage implements Sleeper<Row> {
   readonly from: KeyText;
@@ -59,7 +59,7 @@ const present = (pairs: readonly (readonly [KeyText, Row | null])[]): PageRow[] 
 
 /**
  * The beginning that all texts in the range share, up to the first char that may be escaped in JSON
- * or in keys (model/key.ts). Empty if the range does not consist of texts.
+ * or in keys (model/values/key.ts). Empty if the range does not consist of texts.
  */
 function plainStart({ from, to = '' }: Range): string {
   let end = 0;

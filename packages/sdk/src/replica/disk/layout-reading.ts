@@ -12,7 +12,7 @@ import {
 } from '../../protocol/index.js';
 import type { SpaceHead, StoredReplicaSpace } from './changes.js';
 import { readConflict, readUndo } from '../outcomes/conflict-text.js';
-import type { PersistOp } from '../outputs.js';
+import type { PersistOp } from '../primitives/outputs.js';
 import { EntryPacks } from './entry-packs.js';
 import { KeptPage } from './kept-page.js';
 import {

@@ -11,10 +11,10 @@ import {
   type BaseSnapshot, type CommitEntry, type Effect, type LedgerLine, type ReplicaId, type Update,
   type UpdateId,
 } from '../../protocol/index.js';
-import { pageEndsMax } from '../../protocol/limits.js';
+import { pageEndsMax } from '../../protocol/data/limits.js';
 import type { SpaceHead, StoredReplicaSpace, StoredUpdate } from './changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
-import type { PersistOp } from '../outputs.js';
+import type { PersistOp } from '../primitives/outputs.js';
 import type { Content, LayoutBounds, SpaceLayout } from './layout.js';
 import { readSpace, type SpaceReading } from './layout-reading.js';
 import {

@@ -16,14 +16,14 @@ import {
   type BaseSnapshot, type CommitEntry, type LedgerLine, type PageRow, type Row,
   type SnapshotPage, type Update, type UpdateId,
 } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
-import { PAGE_BOUNDS } from '../../protocol/page.js';
-import type { PageBounds } from '../../protocol/page.js';
-import { rowLines } from '../../protocol/record-codec.js';
+import * as limits from '../../protocol/data/limits.js';
+import { PAGE_BOUNDS } from '../../protocol/wire/page.js';
+import type { PageBounds } from '../../protocol/wire/page.js';
+import { rowLines } from '../../protocol/wire/record-codec.js';
 import type { ReplicaChanges, SpaceHead, StoredUpdate } from './changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import { conflictText, undoText } from '../outcomes/conflict-text.js';
-import type { PersistOp } from '../outputs.js';
+import type { PersistOp } from '../primitives/outputs.js';
 import type { EntryPacks } from './entry-packs.js';
 import type { PageEnd } from './page-ends.js';
 import { pageRecord, slotOfPage, type PageMap, type PageSlot } from './pages.js';

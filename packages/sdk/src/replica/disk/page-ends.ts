@@ -4,13 +4,13 @@
  * continues an old page. That page may not know if its last updates were saved, and a later page
  * has given the following numbers to its own updates. The server may have forgotten which update
  * had which number. Then only this list tells which numbers belong to the old page
- * (host/rescue/page-return.ts).
+ * (features/page-cache/page-return.ts).
  *
  * Each entry also has the Lamport counter and the time of the update. So it cannot be taken for
  * another update with the same number.
  */
 import type { Mark, ReplicaId, Update } from '../../protocol/index.js';
-import { pageEndsMax } from '../../protocol/limits.js';
+import { pageEndsMax } from '../../protocol/data/limits.js';
 
 /**
  * The last update that a web page has made under this replica id, before another page began to use

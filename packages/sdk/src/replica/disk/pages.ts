@@ -11,7 +11,7 @@
 import {
   invariant, OxbowError, pageHash, type KeyText, type PageRow, type SnapshotPage,
 } from '../../protocol/index.js';
-import { ofLines, rowLines } from '../../protocol/record-codec.js';
+import { ofLines, rowLines } from '../../protocol/wire/record-codec.js';
 import { sealed, unsealed } from './store-keys.js';
 
 /** What we know about one page: its rows, its record on disk, and since when it is out of date. */

@@ -5,7 +5,7 @@
  * this record does not have.
  */
 import { isReplicaId, OxbowError, type ReplicaId } from '../../protocol/index.js';
-import type { PersistOp } from '../outputs.js';
+import type { PersistOp } from '../primitives/outputs.js';
 
 export interface Profile {
   readonly replica: ReplicaId;

@@ -7,8 +7,8 @@
 import {
   isSeatOf, updateKey, type ReplicaId, type Update, type UpdateId,
 } from '../../protocol/index.js';
-import { packCharsMax } from '../../protocol/limits.js';
-import { updateText } from '../../protocol/record-codec.js';
+import { packCharsMax } from '../../protocol/data/limits.js';
+import { updateText } from '../../protocol/wire/record-codec.js';
 import { sealed, updateRecordKey } from './store-keys.js';
 
 /** One record with several updates. Its key contains the id of the first one. */

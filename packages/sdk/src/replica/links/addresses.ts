@@ -9,7 +9,7 @@
  * round. A silent address costs the most time, so it is skipped for a while.
  */
 import { isLinkUrl } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 
 export class Addresses {
   /**

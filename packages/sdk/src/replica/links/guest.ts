@@ -8,8 +8,8 @@ import {
   encodeMessage, negotiateVersion, OxbowError,
   type Fail, type Hello, type Message, type ReplicaId,
 } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
-import type { LinkId, ReplicaOutputs } from '../outputs.js';
+import * as limits from '../../protocol/data/limits.js';
+import type { LinkId, ReplicaOutputs } from '../primitives/outputs.js';
 import type { PeerLink } from './peer.js';
 
 export interface GuestOwner {

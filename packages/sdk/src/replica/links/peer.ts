@@ -8,14 +8,14 @@ import {
   OxbowError, type Ack, type Holder, type LinkExchangesConfig, type Message, type Opened,
   type ReplicaId, type SpaceFail, type SpaceId, type SpaceMessage, type Summary,
 } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
-import { LinkExchanges } from '../../protocol/link-exchanges.js';
-import type { FlowTotals } from '../../protocol/link-flow.js';
-import type { CommitSender } from '../../protocol/commit-sender.js';
+import * as limits from '../../protocol/data/limits.js';
+import { LinkExchanges } from '../../protocol/exchange/link-exchanges.js';
+import type { FlowTotals } from '../../protocol/exchange/link-flow.js';
+import type { CommitSender } from '../../protocol/exchange/commit-sender.js';
 import { remedyFor } from './refusal.js';
 import type { Loss } from './session.js';
 import type { OpenSpace } from '../space/open-space.js';
-import type { Stall } from '../stall.js';
+import type { Stall } from '../primitives/stall.js';
 
 /** One space that is exchanged over this connection, and what the peer has said about it. */
 interface Talk {

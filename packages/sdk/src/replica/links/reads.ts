@@ -10,8 +10,8 @@ import {
   BARRIERS_SINCE, OxbowError,
   type BarrierAt, type BarrierFailed,
 } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
-import type { LinkId } from '../outputs.js';
+import * as limits from '../../protocol/data/limits.js';
+import type { LinkId } from '../primitives/outputs.js';
 import type { OpenSpace } from '../space/open-space.js';
 import type { Peer } from './peer.js';
 

@@ -5,7 +5,7 @@
  * (disk/identity.ts).
  */
 import type { ReplicaId } from '../../protocol/index.js';
-import type { LinkId, ReplicaOutputs } from '../outputs.js';
+import type { LinkId, ReplicaOutputs } from '../primitives/outputs.js';
 import { Session, type LinkHealth, type SessionOwner, type Way } from './session.js';
 
 export interface SessionPoolConfig {

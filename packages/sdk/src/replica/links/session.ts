@@ -11,10 +11,10 @@ import {
   encodeMessage, OxbowError, protocolVersions,
   type Fail, type Message, type ReplicaId, type Welcome,
 } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import { Addresses } from './addresses.js';
-import { Backoff } from '../backoff.js';
-import type { LinkId, ReplicaOutputs, Token } from '../outputs.js';
+import { Backoff } from '../primitives/backoff.js';
+import type { LinkId, ReplicaOutputs, Token } from '../primitives/outputs.js';
 import { isOfOneNode, remedyFor } from './refusal.js';
 
 type State =

@@ -5,14 +5,14 @@
  * told at once.
  */
 import { encodeEntry, OxbowError } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
-import { isPlain } from '../../protocol/value.js';
+import * as limits from '../../protocol/data/limits.js';
+import { isPlain } from '../../protocol/data/value.js';
 import type { Execution } from '../../model/index.js';
 import type { Update } from '../../protocol/index.js';
 
 /**
  * The size of rows is counted in units: one for each value, and one for each char of text
- * (model/copy.ts). As JSON, a unit takes at most this many chars. A number takes up to 25.
+ * (model/values/copy.ts). As JSON, a unit takes at most this many chars. A number takes up to 25.
  */
 const UNIT_CHARS_MAX = 32;
 /**

@@ -5,7 +5,7 @@
  */
 import type { CommitEntry, Row, UpdateId } from '../../protocol/index.js';
 import { invariant } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 
 export interface KeptEntry {
   /** The commit, together with the update itself. */

@@ -1,7 +1,7 @@
 /**
  * Migrates rows for display. The stored rows may be of an older version of the app than the one
  * that runs, because the app was updated first, perhaps offline. Then the app sees each row
- * migrated ("lifted", model/form.ts), but the replica stores and sends the original. So no disk is
+ * migrated ("lifted", model/define/form.ts), but the replica stores and sends the original. So no disk is
  * rewritten, no row is migrated twice, and an older version of the app finds everything as it was.
  */
 import {

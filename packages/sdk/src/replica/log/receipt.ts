@@ -3,8 +3,8 @@
  * *update*) has come on its way to the server, and what it did.
  */
 import type { Outcome, Update, UpdateId, Value } from '../../protocol/index.js';
-import { newListeners } from '../listeners.js';
-import type { Listeners } from '../listeners.js';
+import { newListeners } from '../primitives/listeners.js';
+import type { Listeners } from '../primitives/listeners.js';
 
 /**
  * How far an update has come. `local`: it is only in the memory of this program. `saved`: it is on

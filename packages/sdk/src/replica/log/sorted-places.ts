@@ -8,7 +8,7 @@
  */
 import { compareTexts } from '../../model/index.js';
 import type { Range } from '../../model/index.js';
-import { firstAtOrAfter } from '../../model/ordered-map.js';
+import { firstAtOrAfter } from '../../model/rows/ordered-map.js';
 import type { KeyText } from '../../protocol/index.js';
 
 /** A sorted list. `items[i]` is at the place `places[i]`. Each place occurs once. */

@@ -4,7 +4,7 @@
  * undone are converted here, too. Dates, maps and similar values keep their types.
  */
 import type { Effect, Outcome, Row, Value } from '../../protocol/index.js';
-import { decodeValue, encodeValue } from '../../protocol/value.js';
+import { decodeValue, encodeValue } from '../../protocol/data/value.js';
 import type { ConflictRecord, FinalOutcome } from './conflict.js';
 import type { UndoRecord } from './undo.js';
 

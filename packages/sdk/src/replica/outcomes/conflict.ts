@@ -6,7 +6,7 @@
  */
 import type { ReadSet, Shapes } from '../../model/index.js';
 import { updateKey } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import type { Effect, ReplicaId, Row, UpdateId, Value } from '../../protocol/index.js';
 import type { KeptEntry } from '../log/kept-log.js';
 import type { LogEntry } from '../log/log.js';

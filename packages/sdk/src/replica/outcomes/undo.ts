@@ -5,7 +5,7 @@
  * it may be refused, and can be undone itself.
  */
 import { updateKey } from '../../protocol/index.js';
-import { undosMax } from '../../protocol/limits.js';
+import { undosMax } from '../../protocol/data/limits.js';
 import type { UpdateId, Value } from '../../protocol/index.js';
 import type { Receipt } from '../log/receipt.js';
 

@@ -7,7 +7,7 @@
 import { neededBy } from '../../model/index.js';
 import type { ReadSet } from '../../model/index.js';
 import { OxbowError, updateKey } from '../../protocol/index.js';
-import { needsMax } from '../../protocol/limits.js';
+import { needsMax } from '../../protocol/data/limits.js';
 import type { Effect, Needs, ReplicaId, UpdateId } from '../../protocol/index.js';
 import type { LogEntry } from '../log/log.js';
 import { isWithin } from '../log/place.js';

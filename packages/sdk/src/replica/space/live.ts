@@ -7,9 +7,9 @@
 import { NO_READS, sameResult } from '../../model/index.js';
 import type { Observed, ReadSet, Shapes } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
-import { newListeners } from '../listeners.js';
-import type { Report } from '../listeners.js';
+import * as limits from '../../protocol/data/limits.js';
+import { newListeners } from '../primitives/listeners.js';
+import type { Report } from '../primitives/listeners.js';
 import type { RowChange } from '../log/overlay.js';
 import { isWithin } from '../log/place.js';
 import type { Rebased } from '../log/ground.js';

@@ -8,14 +8,14 @@ import {
   isSeatOf, OxbowError, PageStaging, seatId, updateKey,
   type ReplicaId, type SpaceId, type Summary, type Update, type UpdateId,
 } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import type { IdentityLoss, ReplicaChanges, SpaceOwner, StoredUpdate } from '../disk/changes.js';
 import type { CheckpointSource, Content } from '../disk/layout.js';
 import type { SpaceDamage, SpaceReading } from '../disk/layout-reading.js';
 import { pageEndOf, withPageEnds, type PageEnd } from '../disk/page-ends.js';
 import type { Neighbours } from '../log/ground.js';
-import type { Change, PersistOp } from '../outputs.js';
-import type { Stall } from '../stall.js';
+import type { Change, PersistOp } from '../primitives/outputs.js';
+import type { Stall } from '../primitives/stall.js';
 import { SpaceReplica } from './space.js';
 
 /** The role of this tab among the tabs of one browser. */

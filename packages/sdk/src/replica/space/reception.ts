@@ -8,7 +8,7 @@
  */
 import { sameValue } from '../../model/index.js';
 import { byReplica, isRival, updateKey } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import type {
   CommitEntry, Mark, Reception, ReplicaId, Told, Update, UpdateId,
 } from '../../protocol/index.js';

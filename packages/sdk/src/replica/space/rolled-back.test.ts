@@ -4,8 +4,8 @@
  */
 import { expect, test } from 'vitest';
 import { seatId } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
-import { issuedAnew } from '../tabs/tab-side.js';
+import * as limits from '../../protocol/data/limits.js';
+import { issuedAnew } from '../../features/tabs/machine/tab-side.js';
 import { committed, foreign, OneSpace, putBy, replicaId } from '../testing/one-space.js';
 import { Primary } from '../testing/primary.js';
 import { shelfApp } from '../testing/shelf-app.js';

@@ -2,7 +2,7 @@
  * Finds out what became of the updates that were made here, when a server sends all committed rows
  * at once (a *base*). Usually each outcome comes with its commit, but then the single commits are
  * not sent. Instead, the base has a row for each outcome other than `applied`
- * (model/outcome-row.ts). An update without such a row was applied.
+ * (model/rows/outcome-row.ts). An update without such a row was applied.
  *
  * That only holds if we have made all updates under our replica id. If a copy of this replica has
  * made some, the server may have told the copy an outcome, and then the row is gone.

@@ -11,7 +11,7 @@ import { inverseOf, NO_READS, TRANSACT } from '../../model/index.js';
 import {
   byReplica, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, updateKey,
 } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import type {
   BaseSnapshot, CommitEntry, Effect, LedgerLine, ReceivedBase, ReplicaId, Update, UpdateBody,
   UpdateId,

@@ -9,7 +9,7 @@ import type { ReadTx } from '../../model/index.js';
 import { Primary } from '../testing/primary.js';
 import { committed, foreign, OneSpace, putBy, replicaId } from '../testing/one-space.js';
 import { shelfApp } from '../testing/shelf-app.js';
-import { rename } from '../tabs/tab-side.js';
+import { rename } from '../../features/tabs/machine/tab-side.js';
 
 const item = (id: string, shelf: string, rank = 0) => ({ id, shelf, rank });
 const open = () => new OneSpace(shelfApp);

@@ -1,6 +1,6 @@
 /**
  * One open space (a part of the data that is synchronised as a whole): what the app reads and
- * writes, and what is exchanged with servers and other tabs (protocol/holder.ts). The object does
+ * writes, and what is exchanged with servers and other tabs (protocol/wire/holder.ts). The object does
  * no I/O.
  *
  * An *update* is one call of a mutation. It runs here at once, after all updates that are known. It
@@ -21,7 +21,7 @@ import { allBuiltOn, type Undone } from './built-on.js';
 import { PromisedPages } from './base-picture.js';
 import type { IdentityLoss, SpaceHead, SpaceOwner } from '../disk/changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
-import { newListeners } from '../listeners.js';
+import { newListeners } from '../primitives/listeners.js';
 import { LiveQueries, type LiveQuery, type View } from './live.js';
 import type { LogEntry } from '../log/log.js';
 import { runOnTop } from '../log/rebase.js';
@@ -452,7 +452,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     if (user !== this.#state.user) this.#settler.setUser(user);
   }
 
-  // ---- the exchange with servers and other tabs (protocol/holder.ts)
+  // ---- the exchange with servers and other tabs (protocol/wire/holder.ts)
 
   summary(): Summary {
     return this.#state.summary;

@@ -14,7 +14,7 @@ import type {
   CommitEntry, Context, LedgerLine, Mark, OxbowError, ReplicaId, Row, SpaceId, Summary, UpdateId,
   VersionVector,
 } from '../../protocol/index.js';
-import { formerIdsMax } from '../../protocol/limits.js';
+import { formerIdsMax } from '../../protocol/data/limits.js';
 import type {
   IdentityLoss, SpaceHead, StoredReplicaSpace, StoredTable,
 } from '../disk/changes.js';

@@ -12,7 +12,7 @@
  */
 import type { AppDefinition } from '../../model/index.js';
 import type { SpaceId } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import type { OpenSpace } from './open-space.js';
 
 export interface UnaskedConfig<A extends AppDefinition> {

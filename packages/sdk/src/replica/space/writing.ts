@@ -4,10 +4,10 @@
  */
 import { copyValue } from '../../model/index.js';
 import type { AppDefinition, Execution, ParsedArgs } from '../../model/index.js';
-import { copiedUnits } from '../../model/copy.js';
+import { copiedUnits } from '../../model/values/copy.js';
 import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
 import type { Update, UpdateId, Value } from '../../protocol/index.js';
-import * as limits from '../../protocol/limits.js';
+import * as limits from '../../protocol/data/limits.js';
 import { builtOn, needsOf, type Undone } from './built-on.js';
 import { LogEntry } from '../log/log.js';
 import type { Ground } from '../log/ground.js';
@@ -85,7 +85,7 @@ function mustParse(runner: Runner, asked: Pick<Update, 'name' | 'version' | 'arg
 }
 
 /**
- * The size of arguments is counted in units (model/copy.ts). With at most this many, they are never
+ * The size of arguments is counted in units (model/values/copy.ts). With at most this many, they are never
  * too long as text, whatever they contain. The factor is high because a long key is written again
  * for every date, bigint and similar value below it (rich-value.ts).
  */

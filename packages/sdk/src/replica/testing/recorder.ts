@@ -3,7 +3,7 @@
  * that, and answer.
  */
 import { decodeMessage, type Message, type OxbowError, type SpaceId } from '../../protocol/index.js';
-import type { LinkId, PersistOp, ReplicaOutputs, Token } from '../outputs.js';
+import type { LinkId, PersistOp, ReplicaOutputs, Token } from '../primitives/outputs.js';
 
 export type Asked =
   | { readonly kind: 'askToken'; readonly transport: number; readonly ask: Token }

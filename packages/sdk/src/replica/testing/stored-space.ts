@@ -6,7 +6,7 @@ import { ledgerLineOf, updateKey } from '../../protocol/index.js';
 import type {
   BaseSnapshot, CommitEntry, KeyText, LedgerLine, PageRow, ReplicaId, Row, Update, UpdateId,
 } from '../../protocol/index.js';
-import { rowLines } from '../../protocol/record-codec.js';
+import { rowLines } from '../../protocol/wire/record-codec.js';
 import type {
   ReplicaChanges, SpaceHead, StoredReplicaSpace, StoredUpdate,
 } from '../disk/changes.js';

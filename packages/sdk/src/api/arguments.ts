@@ -1,0 +1,24 @@
+/**
+ * Checks the arguments of public calls. Programs in plain JavaScript have no compiler to do that,
+ * and a wrong argument would otherwise fail as a `TypeError` that names one of our variables.
+ */
+import { OxbowError } from '../protocol/index.js';
+
+/** `usage` shows the call as it should be written. */
+export const badArgument = (wanted: string, usage: string): OxbowError =>
+  new OxbowError('bad-argument', `Expected ${wanted}. Write: ${usage}.`);
+
+/** Errors: `bad-argument`. */
+export function mustBeFunction(value: unknown, usage: string): void {
+  if (typeof value !== 'function') throw badArgument('a function', usage);
+}
+
+/** Errors: `bad-argument`. */
+export function mustBeList(value: unknown, usage: string): void {
+  if (!Array.isArray(value)) throw badArgument('a list', usage);
+}
+
+/** Errors: `bad-argument`. */
+export function mustBeOptions(value: unknown, usage: string): void {
+  if (typeof value !== 'object' || value === null) throw badArgument('an object of options', usage);
+}

@@ -1,0 +1,31 @@
+/**
+ * The only access that the inspector has to a replica. It gets the live objects, because copying a
+ * log or all rows would be too expensive for a page in which nobody may look at the copy. So the
+ * access is hidden behind a symbol and is not part of the API. The inspector only reads, with one
+ * exception: it sets `ground.watch` of a space to an object that records each rebase
+ * (replica/log/rebase.ts). Nothing is recorded until the inspector does this.
+ */
+import type { ReplicaMachine } from '../replica/machine.js';
+import type { ReplicaHealth } from './health.js';
+import type { ReplicaHost } from '../host/replica-host.js';
+
+/**
+ * `Symbol.for` gives the same symbol in every copy of this module. The inspector may come from
+ * another bundle.
+ */
+export const INSPECTION: unique symbol = Symbol.for('@oxbow/sdk inspection');
+
+export interface Inspection {
+  readonly host: Pick<ReplicaHost, 'now' | 'beside' | 'facts' | 'hurry'> & {
+    readonly machine: Pick<
+      ReplicaMachine, 'links' | 'spaces' | 'peers' | 'sessions' | 'saving'>;
+    /**
+     * Asks the tab that has the disk and the network to describe its links and its store. Only in
+     * the host of a tab (tab-host.ts).
+     */
+    askKeeper?(isPinging: boolean, seen: (view: unknown) => void): void;
+  };
+  readonly health: ReplicaHealth;
+  /** The present time in ms since 1970. */
+  wallNow(): number;
+}

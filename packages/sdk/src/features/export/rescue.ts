@@ -1,0 +1,255 @@
+/**
+ * Exports unsynced updates to a file, and imports them into another replica. This is the last
+ * resort when a disk fails, a server is gone, or the user gives up a browser. Updates keep their
+ * ids, and the server accepts a user's updates from any replica of that user. So each update
+ * happens once, whether it arrives from the file, from its former replica or from both.
+ *
+ * With `peers()`, the file also has signed updates of all authors (features/peers/machine/signed-file.ts).
+ */
+import type { AppDefinition } from '../../model/index.js';
+import type { SignedPart } from '../peers/machine/signed-file.js';
+import { updatesIn } from '../../protocol/exchange/bundle.js';
+import {
+  isForeign, OxbowError, updateKey, type SpaceId, type Update, type UpdateId,
+} from '../../protocol/index.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+import { CarriedUpdate } from './carried-update.js';
+import type { Waiting } from '../../host/closing.js';
+import type { SpaceHealth } from '../../api/health.js';
+import { withSpace, type LendingParts } from '../../api/lending.js';
+import { Receipt, type ReceiptParts } from '../../api/receipt.js';
+import { refusalWatch } from '../../api/refusal-watch.js';
+import type { OpenedPeers } from '../peers/peers.js';
+import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
+import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from './unsynced-file.js';
+
+/**
+ * These parts are loaded together with this file, because the network may be down when they are
+ * needed.
+ */
+export { moveLocks } from '../../drivers/page/moved-locks.js';
+export { comeBack } from '../page-cache/page-return.js';
+
+interface Opened<A extends AppDefinition> {
+  readonly replica: SpaceReplica<A>;
+  readonly space: {
+    readonly health: Pick<SpaceHealth, 'stalled' | 'storage' | 'subscribe'>;
+    receipt(id: UpdateId): Receipt | undefined;
+  };
+}
+
+export interface RescueParts<A extends AppDefinition> extends LendingParts<Opened<A>> {
+  readonly app: A;
+  readonly user: string | null;
+  readonly report: (error: OxbowError) => void;
+  /** Sends no imported update until the result is called: it may follow one of another space. */
+  readonly holdImported?: () => (() => void) | undefined;
+  readonly peers?: Pick<OpenedPeers, 'files'> | undefined;
+}
+
+export interface ImportOptions extends Waiting {
+  /** How long to wait for the data that the updates build on. Default: 30,000. */
+  readonly timeoutMs?: number;
+  /**
+   * Called for each space that could not be imported. The result contains the others. Without this
+   * function, the first such error is thrown after the others were imported.
+   */
+  readonly onFailed?: (space: string, error: unknown) => void;
+  /**
+   * Set it for the file of a colleague. Then only signed updates are imported, each in the name of
+   * its author. That needs `peers()`. Otherwise the file is trusted like your own. Default: false.
+   */
+  readonly signedOnly?: boolean;
+}
+
+/**
+ * A receipt for each imported update, by space. The updates were written by another replica. So
+ * their receipts go from `local` to `committed` in one step, the updates never appear in
+ * `conflicts`, and only that replica can undo them. Importing the same file again, also after a
+ * restart, gives receipts for the same updates.
+ */
+export type Imported = Readonly<Record<string, readonly Receipt[]>>;
+
+/**
+ * `spaces` names all spaces that may have unsynced updates, open or not. A space that cannot be
+ * read is reported and left out.
+ */
+export async function exportUnsynced<A extends AppDefinition>(
+  parts: RescueParts<A>, spaces: readonly SpaceId[],
+): Promise<Uint8Array<ArrayBuffer>> {
+  const { app, user, report, peers } = parts;
+  const failures: OxbowError[] = [];
+  const attempts = spaces.map((space) => withSpace(parts, space, {}, async ({ replica }) => {
+    // The own updates must be saved even if the tab with the signatures does not answer.
+    const signed = await peers?.files?.write(space).catch((cause: unknown) => {
+      report(new OxbowError('peer-failed', `The file lacks the signed updates of '${space}'. Export it again.`, { cause }));
+      return undefined;
+    });
+    return unsyncedIn(space, replica, signed);
+  }).catch((cause: unknown) => {
+    failures.push(leftOut(space, cause));
+    return undefined;
+  }));
+  const found = (await Promise.all(attempts)).filter((one) => one !== undefined);
+  // Throw instead of returning an empty file, which would look as if nothing were unsynced.
+  if (found.length === 0 && failures[0] !== undefined) throw failures[0];
+  failures.forEach(report);
+  return encodeUnsynced({ app: app.name, user, spaces: found });
+}
+
+/**
+ * Errors: `bad-bundle`, `bundle-other-user`, `bundle-other-app`, `bundle-gap`, `peers-missing`,
+ * those of `open`.
+ */
+export async function importUnsynced<A extends AppDefinition>(
+  parts: RescueParts<A>, bytes: Uint8Array, options: ImportOptions,
+): Promise<Imported> {
+  const { app, user, spaces } = decodeUnsynced(bytes);
+  if (app !== parts.app.name) {
+    throw new OxbowError('bundle-other-app', `The file belongs to the app '${app}', not to '${parts.app.name}'.`);
+  }
+  if (options.signedOnly !== true) mustBeSameUser(user, parts.user);
+  else if (parts.peers?.files === undefined) {
+    throw new OxbowError('peers-missing', '`signedOnly` needs peers() in `sync`. Add it from @oxbow/sdk/peers.');
+  }
+  const release = parts.holdImported?.();
+  const attempts = spaces.map(async (one) => {
+    try {
+      const receipts = await withSpace(parts, one.space, options, (opened) =>
+        importSpace(parts, opened, { ...one, writer: user }, options));
+      return [[one.space, receipts] as const];
+    } catch (error) {
+      if (options.onFailed === undefined) throw error;
+      options.onFailed(one.space, error);
+      return [];
+    }
+  });
+  // Wait for all spaces, so that one failure does not stop the others.
+  await Promise.allSettled(attempts);
+  release?.();
+  return Object.fromEntries((await Promise.all(attempts)).flat());
+}
+
+function mustBeSameUser(writer: string | null, reader: string | null): void {
+  if (writer === null || reader === null || writer === reader) return;
+  throw new OxbowError('bundle-other-user', `The file belongs to '${writer}', not to '${reader}'. Sign in as '${writer}'.`);
+}
+
+/**
+ * Imports the updates as soon as the data that they build on has arrived from the server. `writer`:
+ * the user whom the file names.
+ */
+async function importSpace<A extends AppDefinition>(
+  rescue: RescueParts<A>, { replica, space }: Opened<A>,
+  { writer, ...one }: UnsyncedSpace & { readonly writer: string | null }, options: ImportOptions,
+): Promise<readonly Receipt[]> {
+  const { closing, peers, report } = rescue;
+  let updates: readonly Update[] = [];
+  if (options.signedOnly === true) {
+    if (one.signed === undefined || !hasUpdates(one.signed)) {
+      throw new OxbowError('bad-bundle', `The file has no signed updates of '${one.space}'. Only its own user can import it.`);
+    }
+    updates = await importSigned(rescue, replica, { ...one.signed, keyProofs: [] }, options);
+  } else {
+    if (one.signed !== undefined && peers?.files !== undefined) {
+      // The own updates can be rescued even if the signatures are no longer valid.
+      updates = await importSigned(rescue, replica, one.signed, options).catch((error: unknown) => {
+        if (!(error instanceof OxbowError) || !PASSABLE.has(error.code)) throw error;
+        report(error);
+        return [];
+      });
+      // The server may have verified the user meanwhile.
+      mustBeSameUser(writer, replica.insides.state.user);
+    }
+    const take = (): void => takeUnsynced(one, replica);
+    await whenNoGap(rescue, take, (fn) => replica.subscribe(fn), options);
+    updates = [...updatesIn(one.bundle), ...updates];
+  }
+  const all = new Map(updates.map((update) => [`${updateKey(update.id)} ${update.at}`, update]));
+  const parts: ReceiptParts = {
+    closing,
+    undo: () => { throw writtenElsewhere(); },
+    health: space.health,
+    onRefused: refusalWatch({
+      refusal: () => space.health.stalled, onChange: (fn) => space.health.subscribe(fn),
+    }),
+  };
+  return [...all.values()].map((update) =>
+    ownReceiptOf(update, (id) => space.receipt(id))
+      ?? new Receipt(new CarriedUpdate(update, replica), parts));
+}
+
+const PASSABLE: ReadonlySet<string> = new Set(['bad-bundle', 'bundle-gap', 'peer-failed', 'keys-unavailable']);
+/** How often to look whether the server has answered. An empty space tells no listener. */
+const LOOK_MS = 100;
+
+/** Returns the updates of this replica's user among the signed ones. */
+async function importSigned<A extends AppDefinition>(
+  rescue: RescueParts<A>, replica: SpaceReplica<A>, signed: SignedPart, options: ImportOptions,
+): Promise<readonly Update[]> {
+  const { peers: { files } = {}, clock } = rescue;
+  const { state } = replica.insides;
+  if (files === undefined) return [];
+  const mustBeReady = (): void => {
+    const hasCommits = isForeign(state.history, signed.history) || state.csn >= signed.csn;
+    if (hasCommits && (replica.isLoaded || files.isCertified)) return;
+    throw new OxbowError('bundle-gap', `Cannot import the signed updates of '${state.space}' before the space has loaded from the server.`);
+  };
+  const often = (fn: () => void): (() => void) => {
+    const look = (): void => {
+      cancel = clock.after(LOOK_MS, look);
+      fn();
+    };
+    let cancel = clock.after(LOOK_MS, look);
+    return () => cancel();
+  };
+  try {
+    if (hasUpdates(signed)) await whenNoGap(rescue, mustBeReady, often, options);
+  } catch (error) {
+    // The server needs these proofs for the unsigned updates of the file.
+    if (isGap(error)) await files.read(state.space, { ...signed, waiting: [], left: [] });
+    throw error;
+  }
+  return takeSigned(await files.read(state.space, signed), replica);
+}
+
+/** Repeats `step` while it fails with `bundle-gap`, each time that `subscribe` calls back. */
+function whenNoGap(
+  { closing, clock }: Pick<RescueParts<AppDefinition>, 'closing' | 'clock'>, step: () => void,
+  subscribe: (fn: () => void) => () => void, { signal, timeoutMs = 30_000 }: ImportOptions,
+): Promise<void> {
+  return closing.race<void>((resolve, reject) => {
+    let lack: unknown;
+    const attempt = (): void => {
+      try {
+        step();
+        resolve();
+      } catch (error) {
+        if (!isGap(error)) reject(error);
+        else lack = error;
+      }
+    };
+    const stop = subscribe(attempt);
+    const cancel = clock.after(timeoutMs, () => reject(lack));
+    attempt();
+    return () => {
+      stop();
+      cancel();
+    };
+  }, { signal });
+}
+
+function leftOut(space: SpaceId, cause: unknown): OxbowError {
+  if (!(cause instanceof OxbowError)) throw cause;
+  return new OxbowError(cause.code, `The file lacks the unsynced updates of '${space}': ${cause.message}`, { cause });
+}
+
+const writtenElsewhere = (): OxbowError => new OxbowError(
+  'undo-unknown',
+  'Another replica made this update. Undo it there, or make an update that reverses it.',
+);
+
+const hasUpdates = ({ waiting, left }: SignedPart): boolean => waiting.length + left.length > 0;
+
+const isGap = (error: unknown): boolean =>
+  error instanceof OxbowError && error.code === 'bundle-gap';

@@ -1,0 +1,182 @@
+import { describe, expect, test, vi } from 'vitest';
+import {
+  defineApp, mutation, reject, table, unchecked, type AppDefinition,
+} from '../../model/index.js';
+import type { SpaceId, Update } from '../../protocol/index.js';
+import { ownPendingMax } from '../../protocol/data/limits.js';
+import { foreign, OneSpace } from '../../replica/testing/one-space.js';
+import { Primary } from '../../replica/testing/primary.js';
+import { shelfApp } from '../../replica/testing/shelf-app.js';
+import { takeUnsynced, unsyncedIn } from './rescued-space.js';
+
+// reason: test data may use any text as an id.
+const ROOM = 'room' as SpaceId;
+const item = (id: string) => ({ id, shelf: 'a', rank: 0 });
+
+function fileOf<A extends AppDefinition>(one: OneSpace<A>) {
+  const file = unsyncedIn(ROOM, one.space);
+  if (file === undefined) throw new Error('nothing is unsynced');
+  return file;
+}
+
+test('the files of two copies of a store that have used the same ids can both be imported completely', () => {
+  const [one, copy] = [new OneSpace(shelfApp, 'other'), new OneSpace(shelfApp, 'other')];
+  // The received update raises the Lamport counter of the first copy.
+  one.space.receiveUpdates([foreign(['r', 1, 40], ['later', {}])]);
+  one.mutate('put', item('1'));
+  copy.space.mutate('put', item('2'), 100);
+  copy.space.mutate('put', item('3'), 101);
+  const reader = new OneSpace(shelfApp);
+  for (const each of [one, copy]) takeUnsynced(fileOf(each), reader.space);
+  expect(reader.space.query((tx) => tx.item.all().map(({ id }) => id))).toEqual(['1', '2', '3']);
+});
+
+describe('a file is sent completely', () => {
+  const put = (id: string) => ['put', item(id)] as const;
+
+  /** Sends everything that the replica must bring. Returns what the server has committed. */
+  function committedBy(reader: OneSpace<typeof shelfApp>): string[] {
+    reader.write();
+    const server = new Primary(shelfApp);
+    const { updates } = reader.space.tentativeAfter(0, 100);
+    server.receive(updates.filter((update) => reader.space.isToBring(update)));
+    while (server.commit(0));
+    return server.base().pages.flatMap(({ rows }) => rows.map(([key]) => key));
+  }
+
+  /** The file of a replica that has read these updates from another file. */
+  function fileWith(updates: readonly Update[]) {
+    const tablet = new OneSpace(shelfApp, 'tablet');
+    tablet.space.receiveUpdates(updates.map((update) => ({ ...update, rescued: true })));
+    return fileOf(tablet);
+  }
+
+  /**
+   * The replica `other` has lost its second update in a power failure, and made others. A bundle
+   * had shown the lost one to the reader before.
+   */
+  function afterPowerFailure() {
+    const [other, reader] = [new OneSpace(shelfApp, 'other'), new OneSpace(shelfApp)];
+    other.mutate(...put('1'));
+    other.write();
+    other.mutate(...put('lost'));
+    reader.space.receiveUpdates(other.space.tentative);
+    other.restart();
+    for (const id of ['2', '3']) other.mutate(...put(id));
+    return { other, reader };
+  }
+
+  test('although the reader knows another update by one of its ids', () => {
+    const { other, reader } = afterPowerFailure();
+    for (let times = 0; times < 2; times++) takeUnsynced(fileOf(other), reader.space);
+    expect(reader.space.tentative.map(({ args }) => args)).toEqual(['1', 'lost', '2', '3'].map(item));
+    expect(committedBy(reader)).toEqual(['1', '2', '3']);
+  });
+
+  test('although a bundle has shown its last update on top of another one', () => {
+    const { other, reader } = afterPowerFailure();
+    reader.space.receiveUpdates(other.space.tentative);
+    takeUnsynced(fileOf(other), reader.space);
+    expect(committedBy(reader)).toEqual(['1', '2', '3']);
+  });
+
+  test('or refused when too many updates wait, and then nothing that an earlier file brought is lost', () => {
+    const { other, reader } = afterPowerFailure();
+    // An older build has taken these from files, although it knew another second update.
+    const tab = { ...foreign(['other_1', 1, 9], put('tab')), context: { csn: 0, vector: { other: 3 } } };
+    const stuck = [...other.space.tentative.slice(2), tab];
+    reader.space.receiveUpdates(stuck.map((update) => ({ ...update, rescued: true })));
+    const full = vi.spyOn(reader.space.insides.state.ground.log, 'countOf').mockReturnValue(ownPendingMax);
+    expect(() => takeUnsynced(fileOf(other), reader.space))
+      .toThrow(expect.objectContaining({ code: 'too-many-pending' }));
+    expect(reader.space.tentative.map(({ args }) => args)).toContainEqual(item('tab'));
+    full.mockRestore();
+    takeUnsynced(fileOf(other), reader.space);
+    expect(committedBy(reader)).toEqual(['1', '2', '3', 'tab']);
+  });
+
+  test('although the reader has read the lost update from an earlier file', () => {
+    const { other, reader } = afterPowerFailure();
+    takeUnsynced(fileWith(reader.space.tentative), reader.space);
+    takeUnsynced(fileOf(other), reader.space);
+    expect(committedBy(reader)).toEqual(['1', '2', '3', 'lost']);
+  });
+
+  test('although another tab of its author had seen an update whose id the reader knows otherwise', () => {
+    const { other, reader } = afterPowerFailure();
+    const tab = { ...foreign(['other_1', 1, 9], put('tab')), context: { csn: 0, vector: { other: 3 } } };
+    takeUnsynced(fileWith([...other.space.tentative, tab]), reader.space);
+    expect(committedBy(reader)).toEqual(['1', '2', '3', 'tab']);
+  });
+});
+
+describe('after a crash, when a file has updates that their author has lost', () => {
+  interface Order { readonly id: string; readonly seat: number }
+  interface Payment { readonly id: string; readonly order: string }
+  const tickets = defineApp({
+    name: 'tickets', version: 1,
+    tables: {
+      order: table<Order>()({ key: 'id', indexes: { bySeat: ['seat'] } }),
+      payment: table<Payment>()({ key: 'id' }),
+    },
+    mutations: {
+      order: mutation({
+        args: unchecked<Order>(),
+        check: (tx, { seat }) => tx.order.index('bySeat').get(seat).none(),
+        apply: (tx, order) => tx.order.put(order),
+        merge: () => reject('taken'),
+      }),
+      pay: mutation({
+        args: unchecked<Payment>(),
+        ifNeededIsRefused: 'reject',
+        apply: (tx, payment) => {
+          tx.order.has(payment.order);
+          tx.payment.put(payment);
+        },
+      }),
+    },
+  });
+  const shown = ({ space }: OneSpace<typeof tickets>) => space.query((tx) =>
+    [...tx.order.all(), ...tx.payment.all()].map(({ id }) => id));
+
+  /**
+   * Restarts Ann's replica. Orders 2 and 3 are not on her disk, so number 2 goes to another order,
+   * also for seat 2.
+   */
+  function crash(ann: OneSpace<typeof tickets>): void {
+    ann.restart();
+    ann.mutate('order', { id: 'later', seat: 2 });
+  }
+  function annWithOrders(): OneSpace<typeof tickets> {
+    const ann = new OneSpace(tickets, 'ann');
+    ann.mutate('order', { id: 'first', seat: 1 });
+    ann.write();
+    ann.mutate('order', { id: 'second', seat: 2 });
+    ann.mutate('order', { id: 'third', seat: 3 });
+    return ann;
+  }
+
+  test('a payment from another replica depends on its own order, not on a new one with the same number', () => {
+    const [ann, tablet] = [annWithOrders(), new OneSpace(tickets, 'tablet')];
+    takeUnsynced(fileOf(ann), tablet.space);
+    tablet.mutate('pay', { id: 'payment', order: 'third' });
+    crash(ann);
+    takeUnsynced(fileOf(tablet), ann.space);
+    // Each new update makes the replica check again whether the needed updates still exist.
+    ann.space.receiveUpdates([foreign(['other', 1, 1], ['order', { id: 'z', seat: 9 }])]);
+    expect(shown(ann)).toEqual(['first', 'later', 'third', 'z', 'payment']);
+  });
+
+  test('a payment from a second file still depends on its order, which has a new number', () => {
+    const ann = annWithOrders();
+    const orders = fileOf(ann);
+    ann.mutate('pay', { id: 'payment', order: 'third' });
+    const all = fileOf(ann);
+    crash(ann);
+    takeUnsynced(orders, ann.space);
+    takeUnsynced(all, ann.space);
+    expect(shown(ann)).toEqual(['first', 'later', 'third', 'payment']);
+    const [order, payment] = ann.space.tentative.slice(-2);
+    expect(payment?.needs?.seqs).toEqual({ ann: [order?.id.seq] });
+  });
+});

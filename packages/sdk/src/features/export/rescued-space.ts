@@ -1,0 +1,145 @@
+/**
+ * Exports and imports the unsynced updates of one space (rescue.ts). The functions are synchronous,
+ * so that the simulation can use them, too.
+ */
+import type { AppDefinition } from '../../model/index.js';
+import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
+import { readBundle, updatesIn, writeBundle } from '../../protocol/exchange/bundle.js';
+import {
+  decodeUpdate, OxbowError, profileOf, type ReplicaId, type SpaceId, type Update, type UpdateId,
+} from '../../protocol/index.js';
+import { isSameWish } from '../../replica/log/log.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+import { bringShown, holderOf, unsettledUpdates } from '../../replica/space/unsynced.js';
+import { mustHaveRoom } from '../../replica/space/writing.js';
+import { CarriedUpdate, isForgotten } from './carried-update.js';
+import type { UnsyncedSpace } from './unsynced-file.js';
+
+/** Undefined if all updates of the space are committed. `signed`: what peers add to the file. */
+export function unsyncedIn<A extends AppDefinition>(
+  space: SpaceId, replica: SpaceReplica<A>, signed?: SignedPart,
+): UnsyncedSpace | undefined {
+  const updates = unsettledUpdates(replica);
+  if (updates.length === 0 && signed === undefined) return undefined;
+  const { history } = replica.summary();
+  const bundle = writeBundle(space, holderOf(updates));
+  return { space, history, updates: updates.length, bundle, signed };
+}
+
+/**
+ * Call it after the signed part of a file was read. Sends the updates of this user again that the
+ * server could not settle under their ids. Returns all updates of this user in that part. Errors:
+ * `too-many-pending`.
+ */
+export function takeSigned<A extends AppDefinition>(
+  { taken, toAdopt }: OwnInFile, replica: SpaceReplica<A>,
+): readonly Update[] {
+  const former = toAdopt.map(decodeUpdate).sort((a, b) => a.lamport - b.lamport);
+  adoptUnknown(former, replica);
+  return [...former, ...taken.map(decodeUpdate)];
+}
+
+/** Errors: `bad-bundle`, and `bundle-gap` while the data that the updates build on is missing. */
+export function takeUnsynced<A extends AppDefinition>(
+  one: UnsyncedSpace, replica: SpaceReplica<A>,
+): void {
+  const { history } = replica.summary();
+  const updates = updatesIn(one.bundle);
+  if (one.history === '' || history === one.history) {
+    try {
+      readBundle(one.bundle, replica, 'updates');
+    } catch (error) {
+      // This replica has other updates under the same ids, and cannot continue them with these.
+      if (!(error instanceof OxbowError) || error.code !== 'bad-update') throw error;
+    }
+    const dropped = dropReplaced(updates, replica);
+    adoptUnknown(updates, replica);
+    adoptUnknown(dropped, replica);
+    const held = updates.filter((update) => isHeld(update, replica));
+    return bringShown(replica, held.map(({ id }) => id));
+  }
+  if (history === '') {
+    throw new OxbowError('bundle-gap', `Cannot import the updates of '${one.space}' before the space has loaded from the server.`);
+  }
+  // The history differs: the server was restored or is new. It could not tell what these updates
+  // build on, so they become our own.
+  adoptUnknown(updates, replica);
+}
+
+/**
+ * The receipt of this update if it is one of ours: we wrote it, or it is sent as ours. Another own
+ * update may have the same id if our disk went back in time, so the name and the time must match,
+ * too.
+ */
+export function ownReceiptOf<R extends Pick<Update, 'name' | 'at'>>(
+  { id, name, at }: Update, receiptBy: (id: UpdateId) => R | undefined,
+): R | undefined {
+  const own = receiptBy(id);
+  return own?.name === name && own.at === at ? own : undefined;
+}
+
+/**
+ * Makes those of the updates that are not known here our own, so that they are sent under our id.
+ * Errors: `too-many-pending`.
+ */
+function adoptUnknown<A extends AppDefinition>(
+  updates: readonly Update[], replica: SpaceReplica<A>,
+): void {
+  const unknown = updates.filter((update) => !new CarriedUpdate(update, replica).isKnown);
+  if (unknown.length === 0) return;
+  const { state, settler } = replica.insides;
+  mustHaveRoom(state, unknown.length);
+  settler.adopt(unknown);
+  toKeeper(replica);
+}
+
+/**
+ * Sends own updates that were added to the log. If another tab writes to the disk, they go to that
+ * tab.
+ */
+export function toKeeper<A extends AppDefinition>(
+  { insides: { state, changed }, stages }: SpaceReplica<A>,
+): void {
+  changed();
+  if (state.isKeeper || state.lost !== undefined) return;
+  for (const entry of state.ground.log.unreleasedOwn()) stages.releaseToKeeper(entry);
+}
+
+/**
+ * If an author's disk went back in time, the author gives the same ids to other updates. So the
+ * server or this replica may have another update under an id from the file. Then the later updates
+ * of the file cannot be sent under their ids either, because the server would wait for the missing
+ * one. Removes them from the log, and returns those that this replica must send under new ids.
+ * Errors: `too-many-pending`, before anything is removed.
+ */
+function dropReplaced<A extends AppDefinition>(
+  updates: readonly Update[], replica: SpaceReplica<A>,
+): readonly Update[] {
+  const { state, settler } = replica.insides;
+  const dropped: (readonly Update[])[] = [];
+  // A tab may have seen updates of the profile's other tabs, so look at whole profiles.
+  const replaced = new Set<ReplicaId>();
+  for (const update of updates) {
+    const { id } = update;
+    if (state.wasOurs(id.replica)) continue;
+    const profile = profileOf(id.replica);
+    const held = state.held(id)?.update;
+    // An update from a peer may have got a higher counter here (features/peers/machine/intake.ts).
+    const isHere = held !== undefined && isSameWish(held, update);
+    const isOtherHere = held !== undefined && !isHeld(update, replica);
+    if (isOtherHere || isForgotten(update, state)) replaced.add(profile);
+    if (!isHere || !replaced.has(profile)) continue;
+    // What is removed now must find room again. So check that before the first removal.
+    if (dropped.length === 0) mustHaveRoom(state, updates.length + state.foreignCount);
+    dropped.push(settler.drop(id));
+  }
+  return dropped.flat();
+}
+
+/** Whether we have this very update, and not another one with the same id. */
+function isHeld<A extends AppDefinition>(
+  { id, lamport, at }: Update, { insides: { state } }: SpaceReplica<A>,
+): boolean {
+  const held = state.held(id)?.update;
+  return held?.lamport === lamport && held.at === at;
+}

@@ -1,0 +1,83 @@
+/**
+ * Exports a space to a file and imports it (protocol/exchange/bundle.ts). Few pages need this, so it is
+ * loaded on demand.
+ */
+import type { Clock } from '../../drivers/clock.js';
+import type { AppDefinition } from '../../model/index.js';
+import {
+  readBundle, readBundleHeader, writeBundle, type BundleHeader,
+} from '../../protocol/exchange/bundle.js';
+import { OxbowError, wholeMs, type SpaceId, type Summary } from '../../protocol/index.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+import type { Closing } from '../../host/closing.js';
+
+interface Bundled<A extends AppDefinition> {
+  readonly id: SpaceId;
+  readonly replica: SpaceReplica<A>;
+}
+
+interface Exported<A extends AppDefinition> extends Bundled<A> {
+  readonly clock: Pick<Clock, 'now' | 'after'>;
+  readonly closing: Closing;
+}
+
+/** If the latest updates are not on disk after this time, the export fails. */
+const SAVED_WITHIN_MS = 30_000;
+const LOOK_MS = 10;
+
+/** Errors: `bundle-too-large`, `bundle-unavailable`. */
+export async function exportBundle<A extends AppDefinition>(
+  parts: Exported<A>, base: Summary | undefined,
+): Promise<Uint8Array<ArrayBuffer>> {
+  await whenReleased(parts);
+  return new TextEncoder().encode(writeBundle(parts.id, parts.replica, base));
+}
+
+/**
+ * Waits until the latest updates are on disk. Updates leave a replica only after that, and the file
+ * should contain them.
+ */
+function whenReleased<A extends AppDefinition>(
+  { replica, clock, closing }: Exported<A>,
+): Promise<void> {
+  const { log } = replica.insides.state.ground;
+  const now = wholeMs(clock.now());
+  return closing.race((resolve, reject) => {
+    let cancelLook: (() => void) | undefined;
+    const look = (): void => {
+      if (log.unreleasedOwn().every(({ update }) => update.at > now)) resolve();
+      else cancelLook = clock.after(LOOK_MS, look);
+    };
+    const cancel = clock.after(SAVED_WITHIN_MS, () => reject(unsaved()));
+    look();
+    return () => {
+      cancel();
+      cancelLook?.();
+    };
+  });
+}
+
+const unsaved = (): OxbowError => new OxbowError(
+  'bundle-unavailable',
+  'The latest updates are not on disk yet. Try again, or use exportUnsynced.',
+);
+
+/** Errors: `bad-bundle`, `bundle-gap`, `bundle-other-space`. */
+export function importBundle<A extends AppDefinition>(
+  { id, replica }: Bundled<A>, bytes: Uint8Array,
+): BundleHeader {
+  const text = textOf(bytes);
+  const { space } = readBundleHeader(text);
+  if (space !== id) {
+    throw new OxbowError('bundle-other-space', `The bundle is of space '${space}', this is '${id}'. Open that one.`);
+  }
+  return readBundle(text, replica);
+}
+
+function textOf(bytes: Uint8Array): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch (cause) {
+    throw new OxbowError('bad-bundle', 'Cannot read the bundle: it is no UTF-8 text. Export it again.', { cause });
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * Carries out `replica.read` and `replica.transact`, which work on several spaces. Few pages need
+ * this, so it is loaded on demand.
+ */
+import type { Clock } from '../../drivers/clock.js';
+import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../../model/index.js';
+import { invariant, isSpaceId, OxbowError, type SpaceId } from '../../protocol/index.js';
+import type { PastOptions } from '../../host/closing.js';
+import { badSpace } from '../../host/host-errors.js';
+import type { SpaceFacts } from '../../replica/health.js';
+import { askPast } from './machine/past-questions.js';
+import type { ReplicaMachine } from '../../replica/machine.js';
+import type { RescueParts } from '../export/rescue.js';
+import { mustBeFunction, mustBeList, mustBeOptions } from '../../api/arguments.js';
+import { withSpaces } from '../../api/lending.js';
+import { readTogether, type ReadParts } from './moment.js';
+import { readPast } from './past.js';
+import {
+  mustBeTransactId, reserveSpace, transact as transactIn, type Transacted, type TransactOptions,
+} from './transact.js';
+
+interface Hosted<A extends AppDefinition> {
+  readonly machine: ReplicaMachine<A>;
+  facts(space: SpaceId): SpaceFacts | undefined;
+}
+
+/** What the replica gives to code that is loaded on demand. */
+export interface ReplicaInsides<A extends AppDefinition> extends RescueParts<A> {
+  /** See `PageHost`. */
+  readonly page: {
+    readonly present: Hosted<A>;
+    ask(ask: (host: Hosted<A>) => () => void): () => void;
+  };
+  readonly clock: Clock;
+}
+
+export async function read<A extends AppDefinition, R>(
+  insides: ReplicaInsides<A>, names: readonly string[], fn: (tx: SpacesTx<ReadTx<A>>) => R,
+  options: PastOptions = {},
+): Promise<R> {
+  const usage = "replica.read(['a', 'b'], (tx) => …, { timeoutMs })";
+  mustBeList(names, usage);
+  mustBeFunction(fn, usage);
+  mustBeOptions(options, usage);
+  const { at, signal, timeoutMs = 5_000 } = options;
+  const { page } = insides;
+  const parts = partsOf(insides, names);
+  return withSpaces(insides, parts.spaces, { signal, timeoutMs }, () => {
+    if (at === undefined) return readTogether(parts, options, fn);
+    return readPast({
+      ...parts,
+      askPast: (space, question, answered) =>
+        page.ask(({ machine }) => askPast(machine, space, question, answered)),
+      report: (error) => page.present.machine.out.report(error),
+    }, at, options, fn);
+  });
+}
+
+export async function transact<A extends AppDefinition, R>(
+  insides: ReplicaInsides<A>, names: readonly string[], options: TransactOptions,
+  fn: (tx: SpacesTx<Tx<A>>) => R,
+): Promise<Transacted<Exclude<R, Rejection>>> {
+  const usage = "replica.transact(['a', 'b'], { id }, (tx) => …)";
+  mustBeList(names, usage);
+  mustBeOptions(options, usage);
+  mustBeTransactId(options.id);
+  mustBeFunction(fn, usage);
+  const { app, user, page } = insides;
+  const reserve = (space: SpaceId, reserves: boolean): void =>
+    reserveSpace(page.present.machine, space, reserves);
+  // The first space remembers the id, so it must not depend on the order of the names.
+  const parts = partsOf(insides, [...names].sort());
+  const { signal, timeoutMs = 10_000 } = options;
+  return withSpaces(insides, parts.spaces, { signal, timeoutMs }, () =>
+    transactIn({ ...parts, app, user, reserve }, options, fn));
+}
+
+/** Errors: `bad-space`. */
+function partsOf<A extends AppDefinition>(
+  { page, clock, closing }: ReplicaInsides<A>, names: readonly string[],
+): ReadParts<A> {
+  if (names.length === 0) throw new OxbowError('bad-space', 'Name at least one space.');
+  const spaces = [...new Set(names)].map((name) => {
+    if (!isSpaceId(name)) throw badSpace(name);
+    return name;
+  });
+  return {
+    clock, closing, spaces,
+    replicaOf: (space) => {
+      const replica = page.present.machine.space(space);
+      invariant(replica, 'an open space has its replica');
+      return replica;
+    },
+    health: () => spaces.flatMap((space) => {
+      const facts = page.present.facts(space);
+      return facts === undefined ? [] : { ...facts, space };
+    }),
+    whenCurrent: (space, ready) => page.ask((host) => host.machine.read(space, ready)),
+  };
+}

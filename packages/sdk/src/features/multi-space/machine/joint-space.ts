@@ -1,0 +1,218 @@
+/**
+ * What one open space must know and do if updates can write to several spaces. Until the server has
+ * committed such an update, it waits in the log of the space in which it was made, and the logs of
+ * the other spaces have a *part* of it (joint-log.ts).
+ */
+import { refusalByPredecessors } from '../../../model/index.js';
+import type { Done, DoneThere, Execution, Reader } from '../../../model/index.js';
+import { tablesWith } from '../../../model/run/inverse.js';
+import { OtherSpaces } from '../../../model/run/other-spaces.js';
+import { OxbowError } from '../../../protocol/index.js';
+import type {
+  CommitEntry, Delays, Outcome, Sending, SpaceId, Update,
+} from '../../../protocol/index.js';
+import { neededElsewhere } from './needed-elsewhere.js';
+import { isOverSpaces, type Predecessors } from './predecessors.js';
+import type { SendOrder } from './send-order.js';
+import type { Batch, ChangeLog, Ground, Neighbours } from '../../../replica/log/ground.js';
+import { JointLog, noRows, PartEntry, type Joint } from './joint-log.js';
+import { JointRebase } from './joint-rebase.js';
+import type { LogEntry } from '../../../replica/log/log.js';
+
+/** Keeps the updates of this device in their order across spaces. All spaces share it. */
+export interface AuthorOrder {
+  readonly predecessors: Predecessors;
+  readonly sending: SendOrder;
+}
+
+export class JointSpace implements Neighbours, Joint {
+  readonly space: SpaceId;
+  readonly log: JointLog;
+  readonly find: Joint['find'];
+  readonly #order: AuthorOrder;
+  #isForbidden = false;
+
+  constructor(space: SpaceId, find: Joint['find'], order: AuthorOrder) {
+    this.space = space;
+    this.log = new JointLog(space, () => order.predecessors.forget());
+    this.#order = order;
+    this.find = find;
+  }
+
+  begin(ground: Ground): Batch {
+    return new JointRebase(this, ground);
+  }
+
+  onTop({ runner: { app } }: Ground): OtherSpaces {
+    const rowsOf = (space: SpaceId) => this.find(space)?.ground.overlay.top ?? noRows(app);
+    return new OtherSpaces({ home: this.space, rowsOf });
+  }
+
+  run(ground: Ground, entry: LogEntry): Execution {
+    const run = ground.runner.run(entry, ground.overlay.top, this.onTop(ground));
+    let { lamport, context } = entry.update;
+    for (const space of run.parts?.keys() ?? []) {
+      const { lamport: highest = 0, csn = 0 } = this.find(space) ?? {};
+      lamport = Math.max(lamport, highest + 1);
+      if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
+    }
+    if (run.parts !== undefined) entry.update = { ...entry.update, lamport, context };
+    const made = { home: this.space, entry };
+    this.#order.predecessors.record(made, run, neededElsewhere(made, run, this.find));
+    return run;
+  }
+
+  layOnTop(whole: LogEntry, { outcome, opaque, parts }: Execution): void {
+    const partsIn = new Set<SpaceId>();
+    for (const [space, { effects, reads }] of parts ?? []) {
+      const neighbour = this.find(space);
+      if (neighbour === undefined) continue;
+      const { joint: { log }, ground: { overlay } } = neighbour;
+      const part = new PartEntry(whole, this.space);
+      log.addPart(part);
+      neighbour.saw(whole.update.lamport);
+      partsIn.add(space);
+      const changes = effects.map((effect) => overlay.putOnTop(effect, part));
+      const laid = effects.map(({ table, key }, i) =>
+        ({ table, key, row: changes[i]?.now ?? null }));
+      part.ran({ outcome, opaque, effects: laid, reads });
+      neighbour.wrote(changes.filter(({ before, now }) => before !== now));
+    }
+    if (partsIn.size > 0) whole.partsIn = partsIn;
+    this.#order.predecessors.add({ home: this.space, entry: whole });
+  }
+
+  done({ runner: { app } }: Ground, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
+    const { parsed } = whole;
+    const spaces = parsed?.kind === 'ready' ? parsed.definition.spaces : undefined;
+    if (spaces === undefined) return undefined;
+    return (home, args, effectsOf) => {
+      const rowsOf = (space: SpaceId): Reader => {
+        const done = this.#doneIn(space, whole, parts);
+        return done === undefined ? UNKNOWN_ROWS : tablesWith(app, effectsOf(done));
+      };
+      const others = new OtherSpaces({ home: this.space, rowsOf });
+      others.name(home, spaces, args);
+      return others;
+    };
+  }
+
+  /**
+   * What the update has done in another space. Undefined if this device cannot know. `parts`: if
+   * the update is committed, the numbers of its commits in the other spaces. A space whose commit
+   * has not arrived yet still has the part in its log.
+   */
+  #doneIn(space: SpaceId, whole: LogEntry, parts: CommitEntry['parts']): DoneThere | undefined {
+    const csn = parts?.[space];
+    if (parts !== undefined && csn === undefined) return NOTHING;
+    const neighbour = this.find(space);
+    if (neighbour === undefined) return undefined;
+    const { entry, before } = neighbour.committed(csn ?? 0) ?? {};
+    if (entry !== undefined && before !== undefined) return { effects: entry.effects, before };
+    const { joint: { log }, ground: { overlay }, isLoaded, isForbidden } = neighbour;
+    const part = log.partOf(whole);
+    // A device that has never met a server has no other rows than its own, in any space.
+    const isGuess = isForbidden || (!isLoaded && this.find(this.space)?.isLoaded === true);
+    if (part === undefined || isGuess) return undefined;
+    const { rank, execution: { effects } } = part;
+    return { effects, before: effects.map(({ table, key }) => overlay.rowBelow(table, key, rank)) };
+  }
+
+  replaced(csn: number, isNewHistory: boolean): (change: ChangeLog) => void {
+    const { log } = this;
+    const left = log.entries.filter(({ removed, partsIn }) => removed && partsIn);
+    for (const part of log.parts) {
+      const { dueCsn } = part;
+      // A restored server will not send the commits that were expected before.
+      const isDone = dueCsn !== undefined && (isNewHistory || dueCsn <= csn);
+      if (isDone) log.removePart(part);
+    }
+    if (isNewHistory) for (const entry of log.entries) entry.isDecided = false;
+    return (change) => {
+      change((batch) => {
+        if (batch instanceof JointRebase) for (const entry of left) batch.removeParts(entry);
+      });
+      const parts = log.parts.map(({ whole }) => whole);
+      this.rerun([...log.entries.filter(isOverSpaces), ...parts], change);
+    };
+  }
+
+  /**
+   * Must be called in all spaces when one was opened. Adds the parts that other logs lack, and
+   * returns the updates that must run again afterwards. The runs would add the parts one by one,
+   * and each would move the rest of a log.
+   */
+  addLackingParts(): readonly LogEntry[] {
+    const lacking = new Map<SpaceId, PartEntry[]>();
+    for (const whole of this.log.entries) {
+      if (whole.isDecided === true) continue;
+      for (const space of whole.execution.parts?.keys() ?? []) {
+        const neighbour = this.find(space);
+        if (neighbour === undefined || neighbour.joint.log.partOf(whole) !== undefined) continue;
+        const parts = lacking.get(space) ?? [];
+        lacking.set(space, parts);
+        parts.push(new PartEntry(whole, this.space));
+        whole.partsIn = new Set([...whole.partsIn ?? [], space]);
+        whole.stale = true;
+        neighbour.saw(whole.update.lamport);
+      }
+    }
+    for (const [space, parts] of lacking) this.find(space)?.joint.log.addParts(parts);
+    // The new space may know that a needed update was refused.
+    return this.log.entries.filter(({ stale, update }) => stale || (update.order && update.needs));
+  }
+
+  /** Must be called when that space was closed. Removes what its updates have written here. */
+  closed(space: SpaceId, change: ChangeLog): void {
+    dropParts(this.log.parts.filter(({ home }) => home === space), change);
+  }
+
+  get isForbidden(): boolean {
+    return this.#isForbidden;
+  }
+
+  /**
+   * A space that the user may not read gets no commits. So what a committed update has written here
+   * is a guess that nothing would ever correct, and it is removed.
+   */
+  setForbidden(isForbidden: boolean, change: ChangeLog): void {
+    this.#isForbidden = isForbidden;
+    if (isForbidden) dropParts(this.log.parts.filter(({ dueCsn }) => dueCsn !== undefined), change);
+  }
+
+  /** Runs these updates again. They were made in this space, or also write to it. */
+  rerun(entries: readonly LogEntry[], change: ChangeLog): void {
+    if (entries.length === 0) return;
+    for (const entry of entries) entry.stale = true;
+    change(() => undefined);
+  }
+
+  refusalOf(entry: LogEntry): Outcome | undefined {
+    if (entry.update.order === undefined) return undefined;
+    return refusalByPredecessors(entry.update, (one) => {
+      const standing = this.find(one.space)?.ground.standingOf(one);
+      // The space of a refused update may have been closed since.
+      if (standing === undefined) return entry.refusal === undefined ? 'stands' : 'refused';
+      return standing === 'refused' ? standing : 'stands';
+    });
+  }
+
+  delays(link: Sending, mustWait?: (update: Update) => boolean): Delays {
+    return this.#order.sending.delays(this.space, link, mustWait);
+  }
+}
+
+const NOTHING: DoneThere = { effects: [], before: [] };
+
+const unknown = (): never => {
+  throw new OxbowError('undo-unknown', 'This device does not know the rows of that space.');
+};
+/** An inverse that took these rows for missing ones would delete or blank them. */
+const UNKNOWN_ROWS: Reader = { row: unknown, scan: unknown };
+
+function dropParts(parts: readonly PartEntry[], change: ChangeLog): void {
+  if (parts.length === 0) return;
+  change((batch) => {
+    if (batch instanceof JointRebase) for (const part of parts) batch.dropPart(part);
+  });
+}

@@ -1,0 +1,94 @@
+/**
+ * An update can write to several spaces, parts of the data that are otherwise synchronised
+ * independently. This file connects the open spaces of a replica for that (log/joint-space.ts).
+ * Only pages with an app that has such updates load this file and those that it imports.
+ */
+import type { SpaceId } from '../../../protocol/index.js';
+import { CommitsTogether } from './commits-together.js';
+import type { Neighbour } from './joint-log.js';
+import { JointSpace } from './joint-space.js';
+import type { LogEntry } from '../../../replica/log/log.js';
+import type { JoinSpaces } from '../../../replica/machine.js';
+import { Predecessors } from './predecessors.js';
+import { SendOrder } from './send-order.js';
+import type { OpenSpace } from '../../../replica/space/open-space.js';
+import type { SpaceReplica } from '../../../replica/space/space.js';
+
+export const joinSpaces: JoinSpaces = (machine) => {
+  const { spaces } = machine;
+  const predecessors = new Predecessors(() => [...spaces].flatMap(([home, { replica }]) =>
+    replica.insides.state.ground.log.entries
+      .flatMap((entry) => (entry.isAwaited && !entry.removed ? [{ home, entry }] : []))));
+  const sending = new SendOrder(machine, predecessors);
+  const find = (space: SpaceId): Neighbour | undefined => {
+    const replica = spaces.get(space)?.replica;
+    const joint = replica && jointOf(replica);
+    return joint && neighbour(joint, replica);
+  };
+  const forEach = (what: (joint: JointSpace, replica: SpaceReplica) => void): void => {
+    for (const { replica } of spaces.values()) {
+      const joint = jointOf(replica);
+      if (joint !== undefined) what(joint, replica);
+    }
+  };
+  return {
+    newTogether: (csnOf, isTransferring) => new CommitsTogether(csnOf, isTransferring),
+    neighboursOf: (space) => new JointSpace(space, find, { predecessors, sending }),
+    opened: () => {
+      predecessors.forget();
+      const due = new Map<JointSpace, readonly LogEntry[]>();
+      forEach((joint) => due.set(joint, joint.addLackingParts()));
+      forEach((joint, { insides }) => joint.rerun(due.get(joint) ?? [], insides.settler.change));
+    },
+    closed: (space) => {
+      predecessors.forget();
+      sending.closed(space);
+      forEach((joint, { insides: { settler } }) => {
+        joint.closed(space, settler.change);
+        joint.rerun(joint.log.entries.filter(({ partsIn }) => partsIn?.has(space)), settler.change);
+      });
+    },
+    isNeeded: (space) => hasWaitingPart(spaces.get(space))
+      || [...spaces.values()].some((other) => hasWaitingPart(other, space)),
+    endTurn: (tabs) => {
+      for (const { space, replica, forbidden } of spaces.values()) {
+        const isForbidden = (forbidden ?? tabs?.stallOf(space))?.code === 'forbidden';
+        jointOf(replica)?.setForbidden(isForbidden, replica.insides.settler.change);
+      }
+      sending.endTurn();
+    },
+    order: sending,
+  };
+};
+
+/**
+ * True if the space shows what an update of this replica has done there, and the commit is still to
+ * come. `madeIn`: count only updates that were made in that space.
+ */
+function hasWaitingPart(open: OpenSpace | undefined, madeIn?: SpaceId): boolean {
+  const parts = (open && jointOf(open.replica)?.log.parts) ?? [];
+  return parts.some(({ whole, home }) => whole.isAwaited && (madeIn ?? home) === home);
+}
+
+function jointOf({ insides: { state } }: SpaceReplica): JointSpace | undefined {
+  const { neighbours } = state.ground;
+  return neighbours instanceof JointSpace ? neighbours : undefined;
+}
+
+function neighbour(joint: JointSpace, { insides, isLoaded }: SpaceReplica): Neighbour {
+  const { state, settler } = insides;
+  const { ground, csn, lamport, kept } = state;
+  return {
+    joint, ground, csn, lamport, isLoaded, isForbidden: joint.isForbidden,
+    committed: (of) => kept.since(of - 1).find(({ entry }) => entry.csn === of),
+    saw: (seen) => { state.lamport = Math.max(state.lamport, seen); },
+    wrote: (changes) => {
+      for (const change of changes) insides.onWrite(change);
+      insides.changed();
+    },
+    rebased: (rebased) => {
+      settler.tell(rebased);
+      insides.changed();
+    },
+  };
+}

@@ -1,0 +1,151 @@
+/**
+ * Lets later updates go before one that waits in a space which the user may no longer use.
+ *
+ * The waiting update cannot be dropped: the server may have committed it, and the right may return.
+ * Nor may it be applied later, because it would overwrite what its author wrote after it. So it
+ * stays in its log with a mark, by which the server rejects it. The mark is on disk before any
+ * later update is sent.
+ */
+import { OxbowError } from '../../../protocol/index.js';
+import type { Predecessor, SpaceId, UpdateId } from '../../../protocol/index.js';
+import type { LogEntry } from '../../../replica/log/log.js';
+import type { Saving } from '../../../replica/saving.js';
+import type { OpenSpace } from '../../../replica/space/open-space.js';
+import { isOverSpaces, type Placed } from './predecessors.js';
+
+interface Machine {
+  readonly spaces: ReadonlyMap<SpaceId, OpenSpace>;
+  readonly saving: Saving;
+  report(error: OxbowError): void;
+  onHealth(): void;
+}
+
+interface Lookups {
+  predecessorsOf(entry: LogEntry): readonly Predecessor[];
+  find(one: Predecessor): LogEntry | undefined;
+  isForbidden(space: SpaceId): boolean;
+  /** True if the first update cannot be sent before `later`, although `later` follows it. */
+  isStuckBehind(earlier: Placed, later: Placed): boolean;
+}
+
+/**
+ * `isWhole`: the later update uses the forbidden space itself, so it also overtakes the updates
+ * that use only that space. Otherwise these keep waiting for the right.
+ */
+type Planned = Placed & { readonly later: Placed; readonly isWhole: boolean };
+
+export class Overtaking {
+  readonly #machine: Machine;
+  readonly #lookups: Lookups;
+  #planned: Planned[] = [];
+  /** Updates that may be overtaken now, like all before them. The value is `isWhole`. */
+  readonly #passed = new WeakMap<LogEntry, boolean>();
+  /** Spaces whose marks may not be on disk yet. */
+  readonly #unsaved = new Set<SpaceId>();
+  readonly #marked = new Map<SpaceId, readonly UpdateId[]>();
+
+  constructor(machine: Machine, lookups: Lookups) {
+    this.#machine = machine;
+    this.#lookups = lookups;
+  }
+
+  /** True if a later update may be sent before this one. */
+  isDone({ home, entry }: Placed, isWhole: boolean): boolean {
+    return this.#isPassed(entry, isWhole) && !this.#unsaved.has(home);
+  }
+
+  /** Logs must not change while a link sends, so this takes effect at the next end of a turn. */
+  plan(placed: Placed, later: Placed, isWhole: boolean): void {
+    this.#planned.push({ ...placed, later, isWhole });
+    this.#machine.onHealth();
+  }
+
+  /** Returns true if `isDone` may have another answer now. */
+  endTurn(): boolean {
+    const { spaces, saving } = this.#machine;
+    let isNews = false;
+    for (const home of this.#unsaved) {
+      const open = spaces.get(home);
+      if (open !== undefined && !saving.isSaved(open) && saving.error === undefined) continue;
+      this.#unsaved.delete(home);
+      isNews = true;
+    }
+    if (this.#planned.length === 0) return isNews;
+    return this.#planned.splice(0).map((one) => this.#pass(one)).includes(true) || isNews;
+  }
+
+  /** The updates of the space that were marked since it was opened. A new list after a change. */
+  markedIn(home: SpaceId): readonly UpdateId[] | undefined {
+    return this.#marked.get(home);
+  }
+
+  /** Marks these updates. The tab that has the server tells the other tabs to do the same. */
+  mark(home: SpaceId, ids: readonly UpdateId[]): void {
+    const insides = this.#machine.spaces.get(home)?.replica.insides;
+    if (insides === undefined) return;
+    const { state, settler, owner, changed } = insides;
+    for (const entry of ids.flatMap((id) => state.held(id) ?? [])) {
+      const follows = this.#lookups.predecessorsOf(entry);
+      entry.update = { ...entry.update, order: { follows, isOvertaken: true } };
+      entry.stale = true;
+      if (state.isKeeper) owner.changes.updateAdded({ update: entry.update });
+    }
+    settler.change(() => undefined);
+    changed();
+  }
+
+  closed(home: SpaceId): void {
+    this.#marked.delete(home);
+  }
+
+  #isPassed(entry: LogEntry, isWhole: boolean): boolean {
+    const wasWhole = this.#passed.get(entry);
+    return wasWhole === true || (wasWhole === false && !isWhole);
+  }
+
+  /**
+   * Passes the update and the earlier ones of its replica, oldest first. Stops at one whose own
+   * predecessor waits, because the later update follows that one, too. Returns true if it has
+   * passed any.
+   */
+  #pass({ home, entry: last, later, isWhole }: Planned): boolean {
+    const state = this.#machine.spaces.get(home)?.replica.insides.state;
+    const { replica } = last.update.id;
+    const entries: LogEntry[] = [];
+    for (let { seq } = last.update.id; ; seq--) {
+      const entry = state?.held({ replica, seq });
+      if (entry === undefined || this.#isPassed(entry, isWhole)) break;
+      entries.push(entry);
+    }
+    const stop = entries.reverse().findIndex((entry) =>
+      !this.#lookups.predecessorsOf(entry).every((one) => this.#isOutOfTheWay(one, home, later)));
+    const passed = stop < 0 ? entries : entries.slice(0, stop);
+    for (const entry of passed) this.#passed.set(entry, isWhole);
+    const ids = passed
+      .filter((entry) => (isWhole || isOverSpaces(entry)) && !entry.update.order?.isOvertaken)
+      .map(({ update }) => update.id);
+    if (ids.length > 0) {
+      if (!this.#marked.has(home)) this.#machine.report(overtaken(home));
+      this.#marked.set(home, [...this.#marked.get(home) ?? [], ...ids]);
+      this.#unsaved.add(home);
+      this.mark(home, ids);
+    }
+    return passed.length > 0;
+  }
+
+  /** True if the predecessor is settled, passed or stuck. If it can be passed, that is planned. */
+  #isOutOfTheWay(one: Predecessor, home: SpaceId, later: Placed): boolean {
+    const entry = one.space === home ? undefined : this.#lookups.find(one);
+    if (entry?.isAwaited !== true || this.#isPassed(entry, false)) return true;
+    if (this.#lookups.isForbidden(one.space)) {
+      this.#planned.push({ home: one.space, entry, later, isWhole: false });
+      return false;
+    }
+    return this.#lookups.isStuckBehind({ home: one.space, entry }, later);
+  }
+}
+
+const overtaken = (home: SpaceId): OxbowError => new OxbowError(
+  'overtaken',
+  `You may no longer write to '${home}'. Updates that wait there were taken back, so that later ones in other spaces can go on. Its \`pending()\` lists them, and its \`conflicts\` will when the right returns.`,
+);

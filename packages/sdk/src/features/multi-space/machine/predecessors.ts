@@ -1,0 +1,189 @@
+/**
+ * Records in each new update which waiting updates of this device it follows: its *predecessors*.
+ * Two updates that use a common space must take effect in the order in which they were made. Within
+ * one home, their numbers say so. Between homes only this record does, because the common space may
+ * be closed here, and the updates may reach the server in a file or with a peer.
+ *
+ * An update names only the last update that has used each of its spaces. That one names the one
+ * before it, so the record stays short.
+ */
+import type { Execution } from '../../../model/index.js';
+import { namedSpaces } from '../../../model/run/other-spaces.js';
+import { OxbowError, profileOf } from '../../../protocol/index.js';
+import type { Predecessor, ReplicaId, SpaceId } from '../../../protocol/index.js';
+import { needsMax } from '../../../protocol/data/limits.js';
+import type { LogEntry } from '../../../replica/log/log.js';
+
+/** A waiting update, and the space in which it was made. */
+export interface Placed {
+  readonly home: SpaceId;
+  readonly entry: LogEntry;
+}
+
+/** For one space: the updates that use it and that no other one follows there, by `laneOf`. */
+type Heads = Map<string, Placed>;
+
+export class Predecessors {
+  readonly #waiting: () => readonly Placed[];
+  /** Undefined: the logs have changed, and must be read again. */
+  #heads: Map<SpaceId, Heads> | undefined;
+  /** Settled updates leave their spaces behind in `#heads`. Above this size, it is made anew. */
+  #sizeMax = 0;
+  /** The predecessors of updates that were stored without this record. */
+  #derived = new WeakMap<LogEntry, readonly Predecessor[]>();
+
+  /** `waiting` returns the updates of all open spaces that this device must bring to the server. */
+  constructor(waiting: () => readonly Placed[]) {
+    this.#waiting = waiting;
+  }
+
+  /** Call it when a space was opened or closed, or when updates have arrived in a log. */
+  forget(): void {
+    this.#heads = undefined;
+  }
+
+  /**
+   * Writes the record into a new update. `run`: its first run. `needed`: updates of other spaces
+   * without which it is rejected. Errors: `too-many-needed`.
+   */
+  record(made: Placed, run: Execution, needed: readonly Placed[]): void {
+    const { entry } = made;
+    // An update that has left its log without a commit no longer stands for those before it.
+    const isGone = ({ entry: { removed, stage } }: Placed): boolean => removed && stage !== 'committed';
+    for (const space of spacesOf(made, run)) {
+      if ([...this.#heads?.get(space)?.values() ?? []].some(isGone)) this.forget();
+    }
+    const heads = this.#headsOf(made, run, this.#read());
+    const count = heads.length + needed.length;
+    if (count === 0 && !isOverSpaces(entry)) return;
+    if (count > needsMax) {
+      throw new OxbowError('too-many-needed', `This follows ${count} updates of other spaces that are not committed yet. The limit is ${needsMax}. Sync first.`);
+    }
+    const { parsed } = entry;
+    const policy = parsed?.kind === 'ready' ? parsed.definition.ifNeededIsRefused : undefined;
+    if (needed.length > 0 && (policy === 'reject' || policy === 'review')) {
+      entry.update = { ...entry.update, needs: { policy, seqs: {} } };
+    }
+    const others = heads.filter((head) => !needed.some((one) => one.entry === head.entry));
+    const follows = [
+      ...others.map(nameOf), ...needed.map((one) => ({ ...nameOf(one), isNeeded: true })),
+    ];
+    entry.update = { ...entry.update, order: { follows } };
+  }
+
+  /** Call it when the new update is in its log. */
+  add(made: Placed): void {
+    const all = this.#read();
+    enter(all, made);
+    dropFollowed(all, made, this.of(made.entry));
+    if (all.size > this.#sizeMax) this.forget();
+  }
+
+  of(entry: LogEntry): readonly Predecessor[] {
+    const { order } = entry.update;
+    if (order !== undefined) return order.follows;
+    this.#read();
+    return this.#derived.get(entry) ?? NONE;
+  }
+
+  #headsOf(made: Placed, run: Execution, all: ReadonlyMap<SpaceId, Heads>): readonly Placed[] {
+    const { replica } = made.entry.update.id;
+    const found = new Map<string, Placed>();
+    for (const space of spacesOf(made, run)) {
+      for (const [lane, head] of all.get(space) ?? []) {
+        const { home, entry: { own, removed, stage, update: { id } } } = head;
+        // In its own space, the context of the update names those of all tabs.
+        const isImplied = home === made.home && (own || id.replica === replica);
+        // Another tab may close before its update is saved.
+        const mayGetLost = own && stage === 'local' && tabOf(id.replica) !== tabOf(replica);
+        if (removed || isImplied || mayGetLost) continue;
+        if (id.seq > (found.get(lane)?.entry.update.id.seq ?? 0)) found.set(lane, head);
+      }
+    }
+    return [...found.values()];
+  }
+
+  #read(): Map<SpaceId, Heads> {
+    if (this.#heads !== undefined) return this.#heads;
+    const all = new Map<SpaceId, Heads>();
+    const waiting = this.#waiting();
+    this.#heads = all;
+    this.#derived = new WeakMap();
+    if (waiting.some(({ entry }) => isOverSpaces(entry) && entry.update.order === undefined)) {
+      this.#derive(waiting);
+    }
+    for (const placed of waiting) enter(all, placed);
+    for (const placed of waiting) dropFollowed(all, placed, this.of(placed.entry));
+    this.#sizeMax = 2 * all.size + SPARE_SPACES;
+    return all;
+  }
+
+  /**
+   * Stores and files of version 0.2 have no such records. There the Lamport counters show the order
+   * in all spaces that were open when an update was made.
+   */
+  #derive(waiting: readonly Placed[]): void {
+    const all = new Map<SpaceId, Heads>();
+    const unrecorded = waiting.filter(({ entry }) => entry.update.order === undefined)
+      .sort((a, b) => a.entry.update.lamport - b.entry.update.lamport);
+    for (const placed of unrecorded) {
+      const heads = this.#headsOf(placed, placed.entry.execution, all);
+      const follows = heads.slice(-needsMax).map(nameOf);
+      this.#derived.set(placed.entry, follows);
+      enter(all, placed);
+      dropFollowed(all, placed, follows);
+    }
+  }
+}
+
+const NONE: readonly never[] = [];
+const SPARE_SPACES = 1_024;
+
+export const isOverSpaces = ({ parsed }: LogEntry): boolean =>
+  parsed?.kind === 'ready' && parsed.definition.spaces !== undefined;
+
+/** The home, and the spaces that the update names: for its arguments, and for its alternatives. */
+export function spacesOf({ home, entry }: Placed, run = entry.execution): readonly SpaceId[] {
+  const { parsed } = entry;
+  if (run.parts !== undefined && run.parts.size > 0) return [home, ...run.parts.keys()];
+  // An update that is rejected before it runs has named none. The server may still apply it.
+  const isUnnamed = parsed?.kind === 'ready' && entry.refusal !== undefined;
+  if (!isUnnamed || parsed.definition.spaces === undefined) return [home];
+  try {
+    return [home, ...namedSpaces(parsed.definition.spaces, parsed.args)];
+  } catch {
+    // The server gets the same error, and rejects the update with it.
+    return [home];
+  }
+}
+
+/** A tab has the same number in all spaces, even if the profile has different ids in them. */
+const tabOf = (replica: ReplicaId): string => replica.slice(profileOf(replica).length);
+
+/** The updates of one replica in one home are in order by their numbers. */
+const laneOf = (home: SpaceId, replica: ReplicaId): string => `${replica} ${home}`;
+
+/** An update keeps its first id and its time when it gets a new id. */
+const nameOf = ({ home, entry: { firstId: { replica, seq }, update } }: Placed): Predecessor =>
+  ({ space: home, replica, seq, at: update.at });
+
+function enter(all: Map<SpaceId, Heads>, placed: Placed): void {
+  const lane = laneOf(placed.home, placed.entry.firstId.replica);
+  for (const space of spacesOf(placed)) {
+    const heads = all.get(space) ?? new Map<string, Placed>();
+    all.set(space, heads.set(lane, placed));
+  }
+}
+
+function dropFollowed(
+  all: ReadonlyMap<SpaceId, Heads>, placed: Placed, follows: readonly Predecessor[],
+): void {
+  if (follows.length === 0) return;
+  for (const space of spacesOf(placed)) {
+    const heads = all.get(space);
+    for (const { space: home, replica, seq } of follows) {
+      const lane = laneOf(home, replica);
+      if ((heads?.get(lane)?.entry.firstId.seq ?? Infinity) <= seq) heads?.delete(lane);
+    }
+  }
+}

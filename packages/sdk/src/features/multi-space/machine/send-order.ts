@@ -1,0 +1,335 @@
+/**
+ * Decides when an update may go to the server, given its predecessors (predecessors.ts).
+ *
+ * It goes right after them on the same link, without waiting for their commits. The server executes
+ * it only when it has executed them (server/src/group/predecessors.ts). So a change of direction
+ * between two spaces costs no round trip.
+ *
+ * No update waits for ever for a predecessor that cannot come:
+ *
+ * | the predecessor | the update |
+ * | --- | --- |
+ * | waits in a space that the user may no longer use | overtakes it (overtaking.ts) |
+ * | is neither here nor at the server | goes without it |
+ */
+import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
+import { byReplica, updateKey } from '../../../protocol/index.js';
+import type {
+  Delays, OxbowError, Predecessor, Sending, SpaceId, Update,
+} from '../../../protocol/index.js';
+import type { Peer } from '../../../replica/links/peer.js';
+import type { LogEntry } from '../../../replica/log/log.js';
+import type { Saving } from '../../../replica/saving.js';
+import type { OpenSpace } from '../../../replica/space/open-space.js';
+import type { Stall } from '../../../replica/primitives/stall.js';
+import { Overtaking } from './overtaking.js';
+import { spacesOf, type Placed, type Predecessors } from './predecessors.js';
+
+/** A right that was just given needs a new token and a new connection. */
+const FORBIDDEN_MS = 5_000;
+/** Another tab, the disk or an import may still bring a predecessor. */
+const MISSING_MS = 10_000;
+/** How often to look again at updates that wait. */
+const LOOK_MS = 1_000;
+
+/** What this file needs of the replica's machine. */
+export interface JoinedMachine {
+  readonly now: number;
+  readonly spaces: ReadonlyMap<SpaceId, OpenSpace>;
+  readonly peers: ReadonlyMap<number, Peer>;
+  readonly saving: Saving;
+  report(error: OxbowError): void;
+  onHealth(): void;
+}
+
+/** `waits`, `dropped`: the server need not be told of the predecessor. Else: what to tell it. */
+type Verdict = 'waits' | 'dropped' | Predecessor;
+
+/** Why the next update of a space is not sent. */
+interface Blocked {
+  readonly entry: LogEntry;
+  readonly by: SpaceId;
+  /** The predecessor, if it is here and not sent. */
+  readonly unsent: LogEntry | undefined;
+}
+
+export class SendOrder {
+  readonly overtaking: Overtaking;
+  readonly #machine: JoinedMachine;
+  readonly #predecessors: Predecessors;
+  readonly #blocked = new Map<SpaceId, Blocked>();
+  /** Since when the predecessor of an update has looked as if it might never come. */
+  readonly #doubts = new WeakMap<LogEntry, number>();
+  /** For a space, the others for which it has waited in vain. Later updates do not wait again. */
+  readonly #givenUp = new Map<SpaceId, Set<SpaceId>>();
+  /** Spaces with updates whose predecessors only the server can find. */
+  readonly #asking = new Set<SpaceId>();
+  /** Updates that the server has refused, because it lacks a predecessor. */
+  readonly #refused = new WeakSet<LogEntry>();
+  /** Updates that go first, because their predecessors wait for them. */
+  readonly #outOfCircle = new WeakSet<LogEntry>();
+  /** See `hold`. */
+  readonly #holds = new Set<{ readonly what: 'all' | 'imported' }>();
+  /** When the links must be asked to send again. */
+  deadlineMs = Infinity;
+
+  constructor(machine: JoinedMachine, predecessors: Predecessors) {
+    this.#machine = machine;
+    this.#predecessors = predecessors;
+    this.overtaking = new Overtaking(machine, {
+      predecessorsOf: (entry) => predecessors.of(entry), find: (one) => this.#find(one),
+      isForbidden: (space) => this.#refusalOf(space)?.code === 'forbidden',
+      isStuckBehind: (earlier, later) => this.#isStuckBehind(earlier, later),
+    });
+  }
+
+  /**
+   * Sends none of these updates until the returned function is called. Use it while the updates of
+   * several spaces are read one space after the other.
+   */
+  hold(what: 'all' | 'imported'): () => void {
+    const hold = { what };
+    this.#holds.add(hold);
+    return () => {
+      this.#holds.delete(hold);
+      this.deadlineMs = 0;
+      this.#machine.onHealth();
+    };
+  }
+
+  /** `mustWait`: another reason to hold an update back. */
+  delays(home: SpaceId, link: Sending, mustWait?: (update: Update) => boolean): Delays {
+    const toSend = (update: Update): Update | undefined => this.#toSend(home, update, link);
+    return new DelayedUpdates(
+      (update) => mustWait?.(update) === true || toSend(update) === undefined,
+      (update) => toSend(update) ?? update,
+    );
+  }
+
+  /** The update with the predecessors that the server must look at. Undefined: it must wait. */
+  #toSend(home: SpaceId, update: Update, link: Sending): Update | undefined {
+    const entry = this.#stateOf(home)?.held(update.id);
+    if (entry === undefined) return update;
+    const isImported = entry.update.rescued === true || entry.update.formerly !== undefined;
+    for (const { what } of this.#holds) if (what === 'all' || isImported) return undefined;
+    const recorded = this.#predecessors.of(entry);
+    if (recorded.length === 0) return entry.update;
+    const follows: Predecessor[] = [];
+    for (const one of recorded) {
+      const verdict = this.#verdict({ home, entry }, one, link);
+      if (verdict === 'waits') return undefined;
+      if (verdict !== 'dropped') follows.push(verdict);
+    }
+    if (this.#blocked.get(home)?.entry === entry) this.#blocked.delete(home);
+    return { ...entry.update, order: { ...entry.update.order, follows } };
+  }
+
+  #verdict(placed: Placed, one: Predecessor, link: Sending): Verdict {
+    const { space } = one;
+    const held = this.#find(one);
+    if (held === undefined) return this.#ofAbsent(placed, one, link);
+    if (held.isDecided === true) return 'dropped';
+    const isSent = link.hasSent(space, held.update.id);
+    if (isSent && link.keepsOrder) return { ...one, ...held.update.id };
+    if (!isSent && this.#isInVain(placed, { home: space, entry: held })) {
+      return without(one, held.isAwaited ? 'refused' : 'unknown');
+    }
+    return this.#waits(placed, space, isSent ? undefined : held);
+  }
+
+  /** The predecessor is in no log here. Usually it is settled. */
+  #ofAbsent(placed: Placed, one: Predecessor, link: Sending): Verdict {
+    const { space } = one;
+    // The signature covers the record of a peer's update. The server gives it back if it must.
+    if (!placed.entry.isAwaited) return one;
+    const state = this.#stateOf(space);
+    if (state !== undefined && this.#isSettled(one)) {
+      const standing = one.isNeeded === true ? state.refusals.standingOf(one) : 'stands';
+      if (standing === 'stands') return 'dropped';
+      if (standing === 'refused') return without(one, standing);
+    }
+    // Only the server knows what is settled in a space that is closed here. It is asked until it
+    // has refused the update for some time.
+    const isAsked = link.keepsOrder && (state === undefined || this.#isSettled(one));
+    const isInDoubt = !isAsked || this.#refused.has(placed.entry) ||
+      this.#givenUp.get(placed.home)?.has(space) === true;
+    if (isInDoubt && this.#hasGivenUp(placed, space)) return without(one, 'unknown');
+    if (!isAsked) return this.#waits(placed, space);
+    this.#asking.add(placed.home);
+    return one;
+  }
+
+  /** True if the update may go before a predecessor that is here and was not sent. */
+  #isInVain(placed: Placed, before: Placed): boolean {
+    // A peer may have made up the record, or we may be unable to bring the predecessor.
+    if (!placed.entry.isAwaited || !before.entry.isAwaited) {
+      return this.#hasGivenUp(placed, before.home);
+    }
+    if (this.#isCircular(placed.home) && this.#hasWaited(placed.entry, MISSING_MS)) {
+      this.#outOfCircle.add(placed.entry);
+    }
+    return this.#outOfCircle.has(placed.entry) || this.#mayOvertake(placed, before);
+  }
+
+  #mayOvertake(placed: Placed, before: Placed): boolean {
+    const { home } = before;
+    if (this.#refusalOf(home)?.code !== 'forbidden') return false;
+    const isWhole = spacesOf(placed).includes(home);
+    if (this.overtaking.isDone(before, isWhole)) return true;
+    if (this.#givenUp.get(placed.home)?.has(home) === true ||
+      this.#hasWaited(placed.entry, FORBIDDEN_MS)) {
+      this.#giveUp(placed.home, home);
+      this.overtaking.plan(before, placed, isWhole);
+    }
+    return false;
+  }
+
+  /** Call it at the end of each turn, before the changes are saved. */
+  endTurn(): void {
+    if (this.overtaking.endTurn()) this.deadlineMs = 0;
+    for (const home of this.#asking) {
+      if (!this.#stateOf(home)?.ground.log.size) this.#asking.delete(home);
+      else if (this.#refusalOf(home)?.code === 'update-waits') this.#noteRefused(home);
+    }
+    for (const home of this.#givenUp.keys()) {
+      if (!this.#stateOf(home)?.ground.log.size) this.#givenUp.delete(home);
+    }
+  }
+
+  /** The server does not say which update it has refused. It is the next one of some replica. */
+  #noteRefused(home: SpaceId): void {
+    const state = this.#stateOf(home);
+    for (const [replica] of byReplica(state?.summary.vector ?? {})) {
+      const next = state?.held({ replica, seq: state.settledSeq(replica) + 1 });
+      if (next !== undefined) this.#refused.add(next);
+    }
+  }
+
+  // ---- waiting
+
+  /** Lets the links look again at updates that wait. `isNews`: some space has changed. */
+  offerAgain(isNews: boolean): void {
+    const { now, peers, spaces } = this.#machine;
+    const isDue = now >= this.deadlineMs;
+    if (!isNews && !isDue) return;
+    if (isDue) this.deadlineMs = Infinity;
+    for (const [home, { replica }] of spaces) {
+      if (replica.insides.state.ground.log.size === 0) continue;
+      for (const peer of peers.values()) peer.changed(home);
+    }
+    if (isDue) this.#machine.onHealth();
+  }
+
+  /** What a server has answered on its present connection, if it refuses the space. */
+  #refusalOf(space: SpaceId): Stall | undefined {
+    const open = this.#machine.spaces.get(space);
+    if (open?.isDetached === true) return open.forbidden;
+    for (const peer of this.#machine.peers.values()) {
+      const refusal = peer.freshRefusalOf(space);
+      if (refusal !== undefined) return refusal;
+    }
+    return undefined;
+  }
+
+  #isLoading(space: SpaceId): boolean {
+    const open = this.#machine.spaces.get(space);
+    if (open === undefined || open.isDetached || this.#refusalOf(space) !== undefined) return false;
+    return !open.replica.isLoaded || open.staging.rows !== undefined;
+  }
+
+  #waits({ home, entry }: Placed, by: SpaceId, unsent?: LogEntry): 'waits' {
+    this.#blocked.set(home, { entry, by, unsent });
+    this.deadlineMs = Math.min(this.deadlineMs, this.#machine.now + LOOK_MS);
+    return 'waits';
+  }
+
+  #hasWaited(entry: LogEntry, ms: number): boolean {
+    const { now } = this.#machine;
+    const sinceMs = this.#doubts.get(entry) ?? now;
+    this.#doubts.set(entry, sinceMs);
+    return now - sinceMs >= ms;
+  }
+
+  #hasGivenUp({ home, entry }: Placed, space: SpaceId): boolean {
+    if (this.#givenUp.get(home)?.has(space) === true) return true;
+    // An import in another tab waits for the data of each space.
+    if (this.#isLoading(space)) this.#doubts.delete(entry);
+    if (!this.#hasWaited(entry, MISSING_MS)) return false;
+    this.#giveUp(home, space);
+    return true;
+  }
+
+  #giveUp(home: SpaceId, space: SpaceId): void {
+    this.#givenUp.set(home, (this.#givenUp.get(home) ?? new Set<SpaceId>()).add(space));
+  }
+
+  /** What the space waits for, then what that one waits for, and so on. Each space at most once. */
+  #chainOf(home: SpaceId): readonly Blocked[] {
+    const chain = new Set<Blocked>();
+    let next = this.#blocked.get(home);
+    while (next !== undefined && !next.entry.removed && !chain.has(next)) {
+      chain.add(next);
+      next = this.#blocked.get(next.by);
+    }
+    return [...chain];
+  }
+
+  /** Records can wait for each other if imported updates have got new ids behind newer ones. */
+  #isCircular(home: SpaceId): boolean {
+    const chain = this.#chainOf(home);
+    // Spaces whose updates alternate wait for each other, too, but only for updates that can go.
+    return chain.at(-1)?.by === home && chain.every(({ by, unsent }) =>
+      unsent !== undefined && this.#refusalOf(by) === undefined &&
+      (this.#blocked.get(by)?.entry.rank ?? Infinity) <= unsent.rank);
+  }
+
+  /** The same for a circle that leads through a space which the user may no longer use. */
+  #isStuckBehind({ home, entry }: Placed, later: Placed): boolean {
+    if (!this.#hasWaited(later.entry, MISSING_MS)) return false;
+    if (home === later.home) return entry.rank >= later.entry.rank;
+    const chain = this.#chainOf(home);
+    const way = chain.slice(0, chain.findIndex(({ by }) => by === later.home) + 1);
+    return (way[0]?.entry.rank ?? Infinity) <= entry.rank && way.every(({ unsent }, i) =>
+      (way[i + 1] ?? later).entry.rank <= (unsent?.rank ?? -1));
+  }
+
+  /** Why the updates of the space wait, if a server refuses a space for which they wait. */
+  stallOf(home: SpaceId): Stall | undefined {
+    for (const { by } of this.#chainOf(home)) {
+      const refusal = by === home ? undefined : this.#refusalOf(by);
+      if (refusal === undefined) continue;
+      return { code: 'update-waits', message: `An update waits for an earlier one in '${by}'. ${refusal.message}` };
+    }
+    return undefined;
+  }
+
+  closed(space: SpaceId): void {
+    this.#blocked.delete(space);
+    this.overtaking.closed(space);
+  }
+
+  // ---- finding a predecessor
+
+  #stateOf(space: SpaceId): OpenSpace['replica']['insides']['state'] | undefined {
+    return this.#machine.spaces.get(space)?.replica.insides.state;
+  }
+
+  /** The time tells the update from a later one that has got the same number after a crash. */
+  #find(one: Predecessor): LogEntry | undefined {
+    return this.#stateOf(one.space)?.ground.log.withFirstId(one)
+      .findLast(({ update }) => update.at === one.at);
+  }
+
+  /** For a predecessor that is in no log: true if it has an outcome, under this id or a new one. */
+  #isSettled(one: Predecessor): boolean {
+    const state = this.#stateOf(one.space);
+    if (state === undefined) return false;
+    const { replica, seq } = one;
+    return seq <= Math.max(state.settledSeq(replica), state.anew[replica] ?? 0) ||
+      state.reissued.has(updateKey(one));
+  }
+}
+
+/** The update goes without this predecessor. If it is needed, the server rejects the update. */
+const without = (one: Predecessor, standing: 'refused' | 'unknown'): Verdict =>
+  (one.isNeeded === true ? { ...one, standing } : 'dropped');

@@ -1,0 +1,415 @@
+/** Pages that the user leaves by a link and comes back to. */
+import 'fake-indexeddb/auto';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import type { Done, Storage, Store } from '../../drivers/storage/storage.js';
+import { indexedDb } from '../../drivers/storage/storage-indexeddb.js';
+import { systemClock } from '../../drivers/system-clock.js';
+import { FakeBrowser, type FakePage } from '../../drivers/testing/fake-browser.js';
+import { memoryTransport } from '../../drivers/transport/transport-memory.js';
+import { shelfApp as app } from '../../replica/testing/shelf-app.js';
+import type { Replica } from '../../api/replica.js';
+import type { Space } from '../../api/space.js';
+import { destroyStorage } from '../tabs/destroy-storage.js';
+import { openReplica } from '../../open-replica.js';
+import { tabs } from '../tabs/tabs.js';
+import { TestServer } from '../../host/testing/test-server.js';
+
+const item = (id: string) => ({ id, shelf: 'a', rank: 1 });
+
+afterEach(() => vi.unstubAllGlobals());
+
+/** The machine may be busy. */
+const WAIT = { timeout: 10_000 };
+
+interface Page {
+  readonly page: FakePage;
+  readonly replica: Replica<typeof app>;
+  readonly room: Space<typeof app>;
+  items(): string[];
+}
+
+let stores = 0;
+
+/** A browser with one store, and a server. `over` may change how the store behaves. */
+function scene(isShared: boolean, over = (storage: Storage): Storage => storage) {
+  const browser = new FakeBrowser();
+  const server = new TestServer(app);
+  const name = `returning-${++stores}`;
+  const reports: string[] = [];
+  const begin = () => {
+    const page = browser.open();
+    const link = memoryTransport({ clock: systemClock, accept: server.accept });
+    const replica = openReplica({
+      app, storage: over(indexedDb(name)), offline: true, sync: isShared ? [link, tabs()] : [link],
+      onReport: ({ code }) => reports.push(code),
+    });
+    return { page, replica };
+  };
+  const open = async (): Promise<Page> => {
+    const { page, replica: opening } = begin();
+    const replica = await opening;
+    const room = await replica.open('room');
+    const items = (): string[] => room.query((tx) => tx.item.all().map(({ id }) => id));
+    return { page, replica, room, items };
+  };
+  /** The page learns that its updates are settled, but not which outcomes they had. */
+  const settleAll = async ({ replica, room }: Page) => {
+    const served = server.space('room');
+    const csn = served.primary.csn + room.pending().length;
+    served.isTelling = false;
+    replica.goOnline();
+    await vi.waitFor(() => expect(served.primary.csn).toBe(csn), WAIT);
+    served.keptFrom = csn;
+    served.isTelling = true;
+    server.commit('room');
+    await vi.waitFor(() => expect(room.pending().length).toBe(0), WAIT);
+  };
+  /** The user comes back to the page, and everything that it has written is sent. */
+  const comeBack = async ({ page, replica, room }: Page) => {
+    page.comeBack();
+    replica.goOnline();
+    await vi.waitFor(() => expect(room.pending().length).toBe(0), WAIT);
+  };
+  return { browser, server, name, reports, begin, open, settleAll, comeBack };
+}
+
+/** Writes an update, and waits until it is on disk. */
+const save = ({ room }: Page, id: string) => room.mutate.put(item(id)).until('saved');
+
+describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (_with, isShared) => {
+
+  it('shows what another page has saved when the user comes back, and no two updates get the same id', async () => {
+    const { open, server, reports } = scene(isShared);
+    const first = await open();
+    const live = first.room.live((tx) => tx.item.all().length);
+    const told = vi.fn();
+    live.subscribe(told);
+    const before = first.room.mutate.put(item('before'));
+    await before.until('saved');
+    await first.page.leave();
+
+    const second = await open();
+    const between = second.room.mutate.put(item('between'));
+    await between.until('saved');
+    await second.page.leave();
+
+    first.page.comeBack();
+    await vi.waitFor(() => expect(first.items()).toEqual(['before', 'between']));
+    expect([live.get(), told.mock.calls.length]).toEqual([2, 2]);
+    const after = first.room.mutate.put(item('after'));
+    await after.until('saved');
+    first.replica.goOnline();
+    await Promise.all([before, after].map((receipt) => receipt.until('committed')));
+    const ids = [before, between, after].map(({ id }) => `${id.replica}/${id.seq}`);
+    expect(new Set(ids).size).toBe(3);
+    expect(server.space('room').primary.csn).toBe(3);
+    expect([first.items().length, first.replica.health.storage.status, reports]).toEqual([3, 'ok', []]);
+    await first.replica.close();
+  });
+
+  it('holds no lock and writes nothing while it is in the cache, and saves its new updates when it is back', async () => {
+    const { browser, open } = scene(isShared);
+    const first = await open();
+    // One update is written while the user leaves the page, another one after that.
+    const last = first.room.mutate.put(item('last'));
+    await first.page.leave();
+    const late = first.room.mutate.put(item('late'));
+    await new Promise((resolve) => setTimeout(resolve, 50));
+    expect(browser.held).toEqual([]);
+    const second = await open();
+    expect(second.items()).toEqual(['last']);
+    await second.replica.close();
+
+    first.page.comeBack();
+    await Promise.all([last, late].map((receipt) => receipt.until('saved')));
+    expect(first.items()).toEqual(['last', 'late']);
+    await first.replica.close();
+  });
+
+  it('can be left again before it has opened its store', async () => {
+    const { open } = scene(isShared);
+    const first = await open();
+    await first.room.mutate.put(item('x')).until('saved');
+    for (let times = 0; times < 3; times++) {
+      await first.page.leave();
+      first.page.comeBack();
+      for (let turns = 0; turns < 10 * times; turns++) await Promise.resolve();
+    }
+    const other = await first.replica.open('other');
+    await other.mutate.put(item('y')).until('saved');
+    await first.room.mutate.put(item('z')).until('saved');
+    await first.replica.close();
+    const next = await open();
+    expect(next.items()).toEqual(['x', 'z']);
+    await next.replica.close();
+  });
+
+  it('finishes opening when the user comes back, if they left it meanwhile', async () => {
+    const { begin } = scene(isShared);
+    const { page, replica: opening } = begin();
+    await Promise.resolve();
+    await page.leave();
+    page.comeBack();
+    const replica = await opening;
+    const room = await replica.open('room');
+    await room.mutate.put(item('x')).until('saved');
+    await replica.close();
+  });
+});
+
+/**
+ * What becomes of the last write of a page that is left. `unconfirmed`: it reaches the disk, but
+ * the page never hears of that. `lost`: it does not reach the disk.
+ */
+type LastWrite = 'unconfirmed' | 'lost';
+
+/** A store whose writes end in that way as long as `fate` returns one. */
+function unreliable(storage: Storage, fate: () => LastWrite | undefined): Storage {
+  const opened = (done: Done<Store>): Done<Store> => (result) => {
+    if (result.ok) {
+      const store = result.value;
+      const write = store.write.bind(store);
+      store.write = (ops, written, unless) => {
+        const end = fate();
+        if (end !== 'lost') write(ops, end === undefined ? written : () => undefined, unless);
+      };
+    }
+    done(result);
+  };
+  const { sharedName } = storage;
+  return {
+    open: (done) => storage.open(opened(done)),
+    share: (done) => storage.share?.(opened(done)),
+    ...(sharedName !== undefined && { sharedName }),
+  };
+}
+
+describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s that was left during its last write', (_with, isShared) => {
+  /** The first page is left while it writes `left`. */
+  async function leftWhileWriting(fate: LastWrite) {
+    let present: LastWrite | undefined;
+    const browser = scene(isShared, (storage) => unreliable(storage, () => present));
+    const leaveWhileWriting = async (page: Page, id: string) => {
+      present = fate;
+      const receipt = page.room.mutate.put(item(id));
+      await page.page.leave();
+      present = undefined;
+      return receipt;
+    };
+    const first = await browser.open();
+    await save(first, 'saved');
+    const left = await leaveWhileWriting(first, 'left');
+    return { ...browser, first, left, leaveWhileWriting };
+  }
+
+  it('sends its last update and tells its receipt, even if it had closed the space', async () => {
+    const { server, first, left } = await leftWhileWriting('lost');
+    first.room.close();
+    first.page.comeBack();
+    first.replica.goOnline();
+    expect(await left.until('committed')).toEqual({ kind: 'applied' });
+    expect(server.space('room').primary.csn).toBe(2);
+    await first.replica.close();
+  });
+
+  it('does not repeat its last update if another page has sent it, and made one of its own later', async () => {
+    const { open, server, first, left, settleAll, comeBack } = await leftWhileWriting('unconfirmed');
+    const second = await open();
+    await settleAll(second);
+    await save(second, 'later');
+    await settleAll(second);
+    await second.page.leave();
+    await comeBack(first);
+    await left.until('committed');
+    expect(first.items()).toEqual(['later', 'left', 'saved']);
+    expect(server.space('room').primary.csn).toBe(3);
+    await first.replica.close();
+  });
+
+  it('does not repeat its last update if another page has sent it together with one of its own', async () => {
+    const { open, server, first, left, settleAll, comeBack } = await leftWhileWriting('unconfirmed');
+    const second = await open();
+    await save(second, 'later');
+    await settleAll(second);
+    await second.page.leave();
+    await comeBack(first);
+    await left.until('committed');
+    expect(first.items()).toEqual(['later', 'left', 'saved']);
+    expect(server.space('room').primary.csn).toBe(3);
+    await first.replica.close();
+  });
+
+  it('does not repeat its last update if a third page has sent that', async () => {
+    const { open, server, first, left, leaveWhileWriting, settleAll, comeBack } =
+      await leftWhileWriting('unconfirmed');
+    const second = await open();
+    const leftLater = await leaveWhileWriting(second, 'left later');
+    const third = await open();
+    await save(third, 'last');
+    await settleAll(third);
+    await third.page.leave();
+    await comeBack(first);
+    await left.until('committed');
+    await first.page.leave();
+    await comeBack(second);
+    await leftLater.until('committed');
+    expect(second.items()).toEqual(['last', 'left', 'left later', 'saved']);
+    expect(server.space('room').primary.csn).toBe(4);
+    await second.replica.close();
+  });
+
+  it('repeats an update that did not reach the disk, although another page has used its number', async () => {
+    const { open, server, first, left, settleAll, comeBack } = await leftWhileWriting('lost');
+    const second = await open();
+    await save(second, 'other');
+    await save(second, 'later');
+    await settleAll(second);
+    await second.page.leave();
+    await comeBack(first);
+    await left.until('committed');
+    expect(first.items()).toEqual(['later', 'left', 'other', 'saved']);
+    expect(server.space('room').primary.csn).toBe(4);
+    await first.replica.close();
+  });
+});
+
+describe('a tab that was left before the tab with the disk had saved its update', () => {
+  /** The second tab is left. Later a third one writes under its replica id. */
+  async function leftTab(isReceived: boolean) {
+    const { open, server, settleAll, comeBack } = scene(true);
+    const first = await open();
+    await save(first, 'first');
+    const second = await open();
+    if (!isReceived) await first.page.leave();
+    const left = second.room.mutate.put(item('left'));
+    await second.page.leave();
+    const keeper = isReceived ? first : await open();
+    if (isReceived) await vi.waitFor(() => expect(keeper.items()).toContain('left'), WAIT);
+    const third = await open();
+    for (const id of ['later', 'last']) await save(third, id);
+    await settleAll(keeper);
+    await comeBack(second);
+    await left.until('committed');
+    expect(second.items()).toEqual(['first', 'last', 'later', 'left']);
+    expect(server.space('room').primary.csn).toBe(4);
+    for (const { replica } of [second, third, keeper]) await replica.close();
+  }
+
+  it('does not repeat the update if the other tab had received it', () => leftTab(true));
+
+  it('does not repeat the update if the next page opened the store after the update was committed', async () => {
+    const { open, server, settleAll, comeBack } = scene(true);
+    const first = await open();
+    const keeper = await open();
+    await first.replica.close();
+    await save(keeper, 'keeper');
+    const left = await open();
+    const receipt = left.room.mutate.put(item('left'));
+    await left.page.leave();
+    await vi.waitFor(() => expect(keeper.items()).toContain('left'), WAIT);
+    await settleAll(keeper);
+    await keeper.replica.close();
+    const next = await open();
+    await save(next, 'next');
+    await settleAll(next);
+    expect(next.replica.id).toBe(left.replica.id);
+    await next.replica.close();
+    await comeBack(left);
+    await receipt.until('committed');
+    expect(left.items()).toEqual(['keeper', 'left', 'next']);
+    expect(server.space('room').primary.csn).toBe(3);
+    await left.replica.close();
+  });
+
+  it('sends the update again if no other tab had received it', () => leftTab(false));
+});
+
+describe('signing out', () => {
+  /** Provides `localStorage`, which outlives the store. */
+  const withLocalStorage = (): void => {
+    const items = new Map<string, string>();
+    vi.stubGlobal('localStorage', {
+      getItem: (key: string) => items.get(key) ?? null,
+      setItem: (key: string, value: string) => items.set(key, value),
+      removeItem: (key: string) => items.delete(key),
+    });
+  };
+
+  it('in one tab deletes the store, and ends the replicas of all other tabs with a report', async () => {
+    withLocalStorage();
+    const { name, reports, open } = scene(true);
+    const [first, second, third] = [await open(), await open(), await open()];
+    await third.room.mutate.put(item('x')).until('saved');
+    const waiting = first.room.mutate.put(item('y')).until('committed');
+    const refused = expect(waiting).rejects.toMatchObject({ code: 'replica-closed' });
+    await second.replica.close();
+    await destroyStorage(indexedDb(name));
+    await refused;
+    for (const { replica, room } of [first, third]) {
+      expect(replica.health.storage.code).toBe('store-deleted');
+      expect(() => room.mutate.put(item('z'))).toThrow('closed');
+      await replica.close();
+    }
+    expect(reports).toEqual(['store-deleted', 'store-deleted']);
+    const next = await open();
+    expect(next.items()).toEqual([]);
+    await next.replica.close();
+  });
+
+  it.each([true, false])('is not undone by a page that returns from the cache (with tabs(): %s)', async (isShared) => {
+    withLocalStorage();
+    const { name, open } = scene(isShared);
+    const first = await open();
+    await first.room.mutate.put(item('x')).until('saved');
+    await first.page.leave();
+    const second = await open();
+    await second.replica.close();
+    await destroyStorage(indexedDb(name));
+    first.page.comeBack();
+    await vi.waitFor(() => expect(first.replica.health.storage.code).toBe('store-deleted'));
+    expect(() => first.room.mutate.put(item('y'))).toThrow('closed');
+    const next = await open();
+    expect(next.items()).toEqual([]);
+    await next.replica.close();
+  });
+});
+
+describe('a page without tabs()', () => {
+  it('continues in memory if another page has the store, says so, and sends its updates', async () => {
+    const { open, reports } = scene(false);
+    const first = await open();
+    const saved = first.room.mutate.put(item('saved'));
+    await saved.until('saved');
+    await first.page.leave();
+    const second = await open();
+    first.page.comeBack();
+    const written = first.room.mutate.put(item('written'));
+    await vi.waitFor(() => expect(first.replica.health.storage.status).toBe('memory'), 10_000);
+    expect([first.replica.health.storage.code, reports]).toEqual(['store-in-use', ['store-in-use']]);
+    const receipts = [saved, written, second.room.mutate.put(item('theirs'))];
+    for (const { replica } of [first, second]) replica.goOnline();
+    await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+    for (const { items } of [first, second]) {
+      await vi.waitFor(() => expect(items()).toEqual(['saved', 'theirs', 'written']));
+    }
+    for (const { replica } of [first, second]) await replica.close();
+  }, 20_000);
+
+  it('stops writing to its store when another page has taken its lock by force', async () => {
+    const { browser, open, name, reports } = scene(false);
+    const first = await open();
+    await first.room.mutate.put(item('x')).until('saved');
+    const thief = browser.open();
+    let letGo: (value?: unknown) => void = () => undefined;
+    void browser.request(thief, `oxbow/${name}`, { steal: true }, () =>
+      new Promise((resolve) => { letGo = resolve; }));
+    await vi.waitFor(() => expect(reports).toEqual(['store-in-use']));
+    first.room.mutate.put(item('y'));
+    await new Promise((resolve) => setTimeout(resolve, 50));
+    expect(first.replica.health.storage).toMatchObject({ status: 'memory', code: 'store-in-use' });
+    letGo();
+    const second = await open();
+    expect(second.items()).toEqual(['x']);
+    for (const { replica } of [first, second]) await replica.close();
+  });
+});

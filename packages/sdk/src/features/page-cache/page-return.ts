@@ -1,0 +1,175 @@
+/**
+ * What happens when a page returns from the browser's back/forward cache. Meanwhile another page
+ * may have written to the store, under the very ids that this page would use next. So a new host
+ * opens the store, as in a page that was just loaded. Then everything that the app uses (spaces,
+ * live queries, receipts) moves from the former host to the new one, together with the updates that
+ * had not reached the disk.
+ */
+import type { Storage } from '../../drivers/storage/storage.js';
+import { failed, storeDeleted } from '../../drivers/storage/store-queue.js';
+import type { AppDefinition } from '../../model/index.js';
+import {
+  isForeign, isRival, type OxbowError, type SpaceId, type UpdateId,
+} from '../../protocol/index.js';
+import { returnRetriesMax, returnRetryMs } from '../../protocol/data/limits.js';
+import { catchUp } from '../tabs/machine/bring-together.js';
+import type { LogEntry } from '../../replica/log/log.js';
+import { settledEntry } from '../../replica/space/settlement.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+import { CarriedUpdate } from '../export/carried-update.js';
+import type { HostConfig } from '../../host/host-config.js';
+import { ReplicaHost } from '../../host/replica-host.js';
+import { toKeeper } from '../export/rescued-space.js';
+
+export interface PageReturn<A extends AppDefinition> {
+  /**
+   * The host that the page had before the user left. It is asleep: it has released the store and
+   * its links.
+   */
+  readonly former: ReplicaHost<A>;
+  readonly config: HostConfig<A>;
+  /** The spaces that the app has open. */
+  spaces(): Iterable<SpaceId>;
+  /** Creates a host with the app's options: for one of several tabs, or for a page alone. */
+  newHost(config: HostConfig<A>): ReplicaHost<A>;
+  /**
+   * False as soon as the user has left the page again. The results of this work are ignored then.
+   */
+  isCurrent(): boolean;
+  /** The new host is starting. It must be put to sleep if the user leaves the page again. */
+  starting(next: ReplicaHost<A>): void;
+  /** The app's objects use the new host from now on. */
+  done(next: ReplicaHost<A>): void;
+  /** The store cannot be opened, and the app has chosen not to continue in memory. */
+  failed(error: OxbowError): void;
+}
+
+export function comeBack<A extends AppDefinition>(page: PageReturn<A>): void {
+  const { former, config: { clock } } = page;
+  const { isOnline } = former.machine;
+  const config: HostConfig<A> = { ...page.config, offline: !isOnline };
+
+  // Closed spaces move, too, if the app may still have receipts of their updates.
+  const moving = [...former.machine.spaces.values()]
+    .filter(({ space, hasWork }) => hasWork || former.isAsked(space)).map(({ space }) => space);
+
+  const begin = (next: ReplicaHost<A>, failedWith: (error: OxbowError) => void): void => {
+    page.starting(next);
+    next.start((started) => {
+      if (!page.isCurrent()) return;
+      const [before, now] = [former.deletion, next.deletion];
+      if (started.ok && before !== undefined && now !== undefined && before !== now) {
+        return next.close(() => page.failed(storeDeleted()));
+      }
+      if (started.ok) openAll(next, moving, failedWith);
+      else failedWith(started.error);
+    });
+  };
+
+  const openAll = (
+    next: ReplicaHost<A>, [space, ...rest]: readonly SpaceId[],
+    failedWith: (error: OxbowError) => void,
+  ): void => {
+    if (space === undefined) return finish(next);
+    next.open(space, (opened) => {
+      if (!page.isCurrent()) return;
+      if (opened.ok) return openAll(next, rest, failedWith);
+      next.close(() => failedWith(opened.error));
+    }, 'call');
+  };
+
+  const finish = (next: ReplicaHost<A>): void => {
+    for (const open of former.machine.spaces.values()) {
+      if (moving.includes(open.space)) handOver(former, next, open.space);
+      else config.onDropped?.(open);
+    }
+    for (const space of page.spaces()) next.open(space, () => undefined);
+    for (const space of moving) next.closeSpace(space, 'call');
+    // The app may have gone online or offline since the page is back.
+    if (former.machine.isOnline !== isOnline) next[isOnline ? 'goOffline' : 'goOnline']();
+    page.done(next);
+  };
+
+  /**
+   * The page that the user has just left may still have the store for a moment, so try several
+   * times.
+   */
+  const attempt = (retries: number): void => begin(page.newHost(config), (error) => {
+    if (error.code === 'store-in-use' && retries > 0) {
+      clock.after(returnRetryMs, () => { if (page.isCurrent()) attempt(retries - 1); });
+    } else goOnInMemory(error);
+  });
+
+  const goOnInMemory = (error: OxbowError): void => {
+    if (config.fallbackToMemory === false) return page.failed(error);
+    const storage: Storage = { open: (done) => clock.soon(() => done(failed(error))) };
+    begin(new ReplicaHost({ ...config, storage, startsAnyway: true }), goOnInMemory);
+  };
+
+  attempt(returnRetriesMax);
+}
+
+/** Moves everything that the app uses of a space from the host `former` to the host `next`. */
+function handOver<A extends AppDefinition>(
+  former: ReplicaHost<A>, next: ReplicaHost<A>, space: SpaceId,
+): void {
+  const before = former.machine.spaces.get(space);
+  const now = next.machine.space(space);
+  if (before === undefined || now === undefined) return;
+  const { replica, acknowledged } = before;
+  // The former host may have shown commits that are not on disk yet.
+  const isSameHistory = !isForeign(replica.head.history, now.head.history);
+  if (isSameHistory && replica.csn > now.csn) catchUp(now, replica);
+  bringUnsaved(replica, now);
+  for (const id of acknowledged.values()) now.accept(id);
+  now.takeViewersOf(replica);
+}
+
+/**
+ * Moves the receipts, and issues own updates that the store does not know under new ids. Another
+ * page may have used their numbers in the meantime.
+ */
+function bringUnsaved<A extends AppDefinition>(
+  former: SpaceReplica<A>, now: SpaceReplica<A>,
+): void {
+  const { state, settler } = now.insides;
+  const { log } = former.insides.state.ground;
+  /**
+   * True if this settled number belongs to an update of ours. A page numbers its updates without
+   * gaps. So it is enough that an update of ours with this number or a higher one is the last
+   * settled one, or was the last one when another page continued under this id.
+   */
+  const isOurs = ({ replica, seq }: UpdateId): boolean => {
+    const ends = state.pageEnds.filter((end) => end.replica === replica);
+    return [state.settledMark(replica), ...ends].some((mark) => {
+      if (mark === undefined || mark.seq < seq) return false;
+      const last = log.get({ replica, seq: mark.seq });
+      return last?.own === true && !isRival(last.update, mark);
+    });
+  };
+  const unknown: LogEntry[] = [];
+  const others: LogEntry[] = [];
+  for (const entry of log.entries) {
+    const { own, stage, receipt, update } = entry;
+    if (!own) continue;
+    const carried = new CarriedUpdate(update, now);
+    const { isKnown, held, outcome, settledId: id = update.id } = carried;
+    // The number is settled, but this page never learned that the disk has the update. So the
+    // number may belong to an update of another page.
+    const isAnothers = held === undefined && stage === 'local' && outcome.kind === 'unknown' &&
+      !isOurs(update.id);
+    if (isKnown && !isAnothers) {
+      const settled = { ...update, id, formerly: entry.firstId };
+      if (receipt !== undefined) settler.follow(receipt, held ??
+        settledEntry(settled, state.conflicts.get(id)?.outcome ?? outcome));
+    } else if (stage === 'local' && update.id.replica !== former.replica) {
+      // Another tab had sent this update here, and it did not reach the disk. That tab sends it
+      // again.
+      others.push(entry);
+    } else unknown.push(entry);
+  }
+  settler.bring(unknown);
+  former.insides.settler.forget(others);
+  settler.takePartedOf(former.insides.settler);
+  toKeeper(now);
+}

@@ -1,0 +1,40 @@
+/** A space as a server sees it that settles signed updates, whoever brings them. */
+import type { Holder, Update } from '../../../protocol/index.js';
+import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
+import type { OpenSpace } from '../../../replica/space/open-space.js';
+import type { SignedSpace } from './space/signed-space.js';
+
+export interface CarrierFacts {
+  /** It is asked each time, because a link may take a space up before its signatures are read. */
+  readonly signed: () => SignedSpace | undefined;
+  readonly now: () => number;
+  /** The server has proofs of all ids that we have used. */
+  readonly hasProved: () => boolean;
+}
+
+export const carrierView = (
+  { replica }: OpenSpace, { signed, now, hasProved }: CarrierFacts,
+): Holder => ({
+  summary: () => replica.summary(),
+  settledSeq: (of) => replica.settledSeq(of),
+  newestOf: (of) => replica.newestOf(of),
+  heldSeq: (of) => replica.heldSeq(of),
+  entriesAfter: (csn, max) => replica.entriesAfter(csn, max),
+  tentativeAfter: (cursor, max) => replica.tentativeAfter(cursor, max),
+  isToBring: (update) =>
+    replica.isToBring(update) || signed()?.updates.isBringable(update.id) === true,
+  delays: (link) => {
+    const mustWait = (update: Update): boolean =>
+      !hasProved() || signed()?.updates.mustWait(update, now()) === true;
+    const { neighbours } = replica.insides.state.ground;
+    return neighbours?.delays(link, mustWait) ?? new DelayedUpdates(mustWait);
+  },
+  snapshot: () => replica.snapshot(),
+  receiveUpdates: (updates) => replica.receiveUpdates(updates),
+  receiveAgain: (update) => replica.receiveAgain(update),
+  receiveCommits: (history, entries) => replica.receiveCommits(history, entries),
+  havePages: () => replica.havePages(),
+  pageByHash: (hash) => replica.pageByHash(hash),
+  receiveBase: (base) => replica.receiveBase(base),
+  learned: (told) => replica.learned(told),
+});

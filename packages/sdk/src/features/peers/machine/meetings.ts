@@ -1,0 +1,249 @@
+/**
+ * Finds other replicas to connect with. An *introducer* knows both sides: the server, or a replica
+ * that is connected with both. It names who is present, and passes on how to connect.
+ *
+ * The replicas of a space stand in a ring, in the order of their ids. Each one connects with the
+ * replicas before and after it. So all of them are connected, directly or through others, as soon
+ * as they know the same ones. Without a server each replica adds some at random, so that updates
+ * spread faster and the group does not fall apart when some devices leave.
+ *
+ * A replica with a fixed address needs no introducer. When the server is lost, all others connect
+ * with it. Then it introduces them to each other, also those that have just started.
+ */
+import type { Present, ReplicaId, Signal, SpaceId } from '../../../protocol/index.js';
+import * as limits from '../../../protocol/data/limits.js';
+import type { LinkId, Token } from '../../../replica/primitives/outputs.js';
+
+export interface MeetingOutputs {
+  /**
+   * Prepares a connection, and describes it in a text. `offer`: the text of the other side, if that
+   * has begun. Answer: `described`.
+   */
+  describe(meeting: Token, offer: string | undefined): void;
+  /** The other side has answered. The connection opens soon. */
+  accept(meeting: Token, answer: string): void;
+  /** Connects with a replica at a fixed address. Answer: `described` if that is not possible. */
+  dial(meeting: Token, address: string): void;
+  /** The connection did not open in time, or the other side has begun one, too. */
+  abandon(meeting: Token): void;
+}
+
+export interface MeetingsConfig {
+  readonly out: MeetingOutputs;
+  /** Our own replica id. */
+  readonly self: () => ReplicaId;
+  /** The replica ids to which a connection is open. */
+  readonly linked: () => ReadonlySet<ReplicaId>;
+  /** Whether the replica is still a member of the space, as far as we know. */
+  readonly isMember: (space: SpaceId, replica: ReplicaId) => boolean;
+  readonly say: (introducer: LinkId, message: Signal) => void;
+  /** The members of the space that can be reached without an introduction. */
+  readonly addresses: (space: SpaceId) => ReadonlyMap<ReplicaId, string>;
+  readonly linksMax: number;
+  readonly nextNumber: () => Token;
+  /** From 0 to 1. */
+  readonly random: () => number;
+}
+
+/** A connection that is not open yet. */
+interface Meeting {
+  readonly number: Token;
+  readonly with: ReplicaId;
+  readonly space: SpaceId;
+  /** Undefined: the replica has a fixed address. */
+  readonly introducer: LinkId | undefined;
+  /** We have described the connection first. */
+  readonly isOurs: boolean;
+  readonly endsMs: number;
+}
+
+interface Missed {
+  readonly times: number;
+  /** When to try again. Undefined: now. */
+  readonly againAtMs: number | undefined;
+}
+
+export class Meetings {
+  readonly #config: MeetingsConfig;
+  /** The replicas that each introducer has named. */
+  readonly #named = new Map<LinkId, Map<SpaceId, readonly ReplicaId[]>>();
+  readonly #meetings = new Map<ReplicaId, Meeting>();
+  /** Something has changed since the last look for missing connections. */
+  #isNews = false;
+  /** Replicas with which no connection could be opened, or only a short one. */
+  readonly #missed = new Map<ReplicaId, Missed>();
+
+  constructor(config: MeetingsConfig) {
+    this.#config = config;
+  }
+
+  get deadlineMs(): number {
+    let next = Infinity;
+    for (const { endsMs } of this.#meetings.values()) next = Math.min(next, endsMs);
+    for (const { againAtMs = Infinity } of this.#missed.values()) next = Math.min(next, againAtMs);
+    return next;
+  }
+
+  named(introducer: LinkId, { space, replicas }: Present): void {
+    const named = this.#named.get(introducer) ?? new Map<SpaceId, readonly ReplicaId[]>();
+    this.#named.set(introducer, named);
+    named.set(space, replicas);
+    this.#isNews = true;
+  }
+
+  introducerGone(introducer: LinkId): void {
+    this.#named.delete(introducer);
+    this.#isNews = true;
+  }
+
+  /** Returns true once after something has changed that may make new connections necessary. */
+  takeNews(): boolean {
+    const isNews = this.#isNews;
+    this.#isNews = false;
+    return isNews;
+  }
+
+  /** Gives up connections that have not opened in time. */
+  tick(now: number): void {
+    if (now < this.deadlineMs) return;
+    this.#isNews = true;
+    for (const meeting of this.#meetings.values()) {
+      if (meeting.endsMs <= now) this.#miss(meeting, now);
+    }
+    for (const [replica, { times, againAtMs = Infinity }] of this.#missed) {
+      if (againAtMs <= now) this.#missed.set(replica, { times, againAtMs: undefined });
+    }
+  }
+
+  /** Begins the connections that are missing in this space. */
+  seek(space: SpaceId, isAlone: boolean, now: number): void {
+    if (isAlone) this.#dial(space, now);
+    const { isMember } = this.#config;
+    const self = this.#config.self();
+    const introducers = new Map<ReplicaId, LinkId>();
+    for (const [introducer, named] of this.#named) {
+      for (const replica of named.get(space) ?? []) {
+        if (replica === self || this.#mustWait(replica) || !isMember(space, replica)) continue;
+        introducers.set(replica, introducer);
+      }
+    }
+    const linked = this.#config.linked();
+    const isMet = (replica: ReplicaId): boolean =>
+      linked.has(replica) || this.#meetings.has(replica);
+    const others = [...introducers.keys()].sort();
+    const after = others.findIndex((replica) => replica > self);
+    const next = others[Math.max(0, after)];
+    const previous = others.at(after < 0 ? -1 : after - 1);
+    const near = [next, previous].filter((one) => one !== undefined);
+    const wanted = new Set(near.filter((replica) => !isMet(replica)));
+    const strangers = others.filter((replica) => !isMet(replica) && !wanted.has(replica));
+    const count = isAlone ? limits.peerLinksAlone : limits.peerLinksReady;
+    for (let met = linked.size + this.#meetings.size + wanted.size; met < count; met++) {
+      const [drawn] = strangers.splice(Math.floor(this.#config.random() * strangers.length), 1);
+      if (drawn !== undefined) wanted.add(drawn);
+    }
+    for (const replica of wanted) {
+      const introducer = introducers.get(replica);
+      if (introducer === undefined || !this.#hasRoom) continue;
+      this.#begin({ with: replica, space, introducer, isOurs: true }, undefined, now);
+    }
+  }
+
+  /** Connects with the replicas at fixed addresses. */
+  #dial(space: SpaceId, now: number): void {
+    const { addresses, isMember, linked, out } = this.#config;
+    for (const [replica, address] of addresses(space)) {
+      const isMet = linked().has(replica) || this.#meetings.has(replica);
+      if (isMet || this.#mustWait(replica) || !isMember(space, replica) || !this.#hasRoom) continue;
+      const meeting = { with: replica, space, introducer: undefined, isOurs: true };
+      out.dial(this.#meet(meeting, now), address);
+    }
+  }
+
+  /** True if one of these replicas did not answer when we tried it last. */
+  hasMissed(replicas: Iterable<ReplicaId>): boolean {
+    return [...replicas].some((replica) => this.#missed.has(replica));
+  }
+
+  #mustWait(replica: ReplicaId): boolean {
+    return this.#missed.get(replica)?.againAtMs !== undefined;
+  }
+
+  /** Another replica describes a connection, or answers our description. */
+  onSignal(introducer: LinkId, { space, from, to, text }: Signal, now: number): void {
+    if (!this.#config.isMember(space, from)) return;
+    const known = this.#meetings.get(from);
+    if (text.startsWith(ANSWER)) {
+      if (known?.isOurs === true) this.#config.out.accept(known.number, text);
+      return;
+    }
+    // If both sides have begun, the lower id goes on with its own description.
+    if (known?.isOurs === true && to < from) return;
+    // We may have a connection with that replica. It would not ask if its end were still there.
+    if (known !== undefined) this.#abandon(known);
+    if (this.#hasRoom) this.#begin({ with: from, space, introducer, isOurs: false }, text, now);
+  }
+
+  /** `text`: undefined if the connection could not be prepared. */
+  described(number: Token, text: string | undefined, now: number): void {
+    const meeting = [...this.#meetings.values()].find((one) => one.number === number);
+    if (meeting === undefined) return;
+    if (text === undefined) return this.#miss(meeting, now);
+    const { introducer, space, with: to } = meeting;
+    if (introducer === undefined) return;
+    this.#config.say(introducer, { kind: 'signal', space, from: this.#config.self(), to, text });
+  }
+
+  /** The connection with that replica is open. */
+  met(replica: ReplicaId): void {
+    this.#isNews = true;
+    this.#meetings.delete(replica);
+  }
+
+  /**
+   * The connection with that replica has ended. If it was short, the other side may have refused
+   * us, and would do so each time. So the pause grows as if the connection had not opened.
+   */
+  parted(replica: ReplicaId, lastedMs: number, now: number): void {
+    if (this.#config.linked().has(replica)) return;
+    if (lastedMs < limits.meetingMs) this.#pause(replica, now);
+    else this.#missed.delete(replica);
+  }
+
+  get #hasRoom(): boolean {
+    return this.#config.linked().size + this.#meetings.size < this.#config.linksMax;
+  }
+
+  #begin(of: Omit<Meeting, 'number' | 'endsMs'>, offer: string | undefined, now: number): void {
+    this.#config.out.describe(this.#meet(of, now), offer);
+  }
+
+  #meet(of: Omit<Meeting, 'number' | 'endsMs'>, now: number): Token {
+    const number = this.#config.nextNumber();
+    this.#meetings.set(of.with, { ...of, number, endsMs: now + limits.meetingMs });
+    return number;
+  }
+
+  #miss(meeting: Meeting, now: number): void {
+    this.#abandon(meeting);
+    this.#pause(meeting.with, now);
+  }
+
+  #pause(replica: ReplicaId, now: number): void {
+    const { times } = this.#missed.get(replica) ?? { times: 0 };
+    const pauseMs = Math.min(limits.meetAgainMsMax, limits.meetAgainMsMin * 4 ** times);
+    this.#missed.delete(replica);
+    this.#missed.set(replica, { times: times + 1, againAtMs: now + pauseMs });
+    const [oldest] = this.#missed.keys();
+    if (this.#missed.size > MISSED_MAX && oldest !== undefined) this.#missed.delete(oldest);
+  }
+
+  #abandon(meeting: Meeting): void {
+    this.#meetings.delete(meeting.with);
+    this.#config.out.abandon(meeting.number);
+  }
+}
+
+const MISSED_MAX = 256;
+/** How the text of an answer begins (invitation.ts). */
+const ANSWER = 'a ';

@@ -1,0 +1,134 @@
+/**
+ * A link to another replica: the greeting, what the other side has proved, and the frames that wait
+ * until earlier signatures are checked.
+ */
+import type {
+  Certificate, LinkBinding, Members, PeerMessage, ReplicaId, SpaceId,
+} from '../../../protocol/index.js';
+import { encodePeerMessage, profileOf, SignalBudget, spaceTag } from '../../../protocol/index.js';
+import * as limits from '../../../protocol/data/limits.js';
+import type { Guest } from '../../../replica/links/guest.js';
+import type { Peer } from '../../../replica/links/peer.js';
+import type { LinkId } from '../../../replica/primitives/outputs.js';
+import { rankOf, type Certified } from './space/certificates.js';
+
+export class PeerEnd {
+  readonly guest: Guest;
+  readonly binding: LinkBinding;
+  /** Set once the other side has proved that it holds the key. */
+  peer: Peer | undefined;
+  key: string | undefined;
+  /** Our own proof was sent. */
+  hasProved = false;
+  /** True while a signature is being checked. Later frames wait. */
+  isChecking = false;
+  /** When to send the next ping. */
+  pingAtMs: number;
+  readonly openedMs: number;
+  /** When the last frame arrived. */
+  heardMs: number;
+  /** The other side has lost the server. */
+  isAlone = false;
+  /**
+   * Newer links to the same replica. They are not needed if this one is still alive, so they end
+   * when the next frame arrives here.
+   */
+  readonly spares = new Set<PeerEnd>();
+  readonly signals = new SignalBudget();
+  /** Frames in the order of their arrival. */
+  readonly #inbox: string[] = [];
+  #inboxChars = 0;
+  /** The tags of the spaces of which the other side says that it is a member. */
+  #tags: ReadonlySet<string> = new Set();
+  /** The certificates of the other side itself. */
+  readonly #members = new Map<SpaceId, Certificate>();
+  /** For each replica and right, the rank of the best certificate that the other side was sent. */
+  readonly #shown = new Map<string, number>();
+  readonly #send: (link: LinkId, frame: string) => void;
+
+  constructor(
+    guest: Guest, binding: LinkBinding, now: number,
+    send: (link: LinkId, frame: string) => void,
+  ) {
+    this.guest = guest;
+    this.binding = binding;
+    this.pingAtMs = now + limits.pingIntervalMs;
+    this.openedMs = now;
+    this.heardMs = now;
+    this.#send = send;
+  }
+
+  /** Both sides know who the other one is. */
+  get isProved(): boolean {
+    return this.hasProved && this.key !== undefined;
+  }
+
+  /** Both sides of the connection get the same text, and each connection has another one. */
+  get tag(): string {
+    return [this.binding.here, this.binding.there].sort().join(' ');
+  }
+
+  /** Returns false if the other side has sent more than flow control allows. */
+  arrived(frame: string): boolean {
+    this.#inbox.push(frame);
+    this.#inboxChars += frame.length;
+    return this.#inboxChars <= limits.uncheckedCharsMax;
+  }
+
+  /** The next frame to read. Undefined if there is none. */
+  take(): string | undefined {
+    const frame = this.#inbox.shift();
+    this.#inboxChars -= frame?.length ?? 0;
+    return frame;
+  }
+
+  say(message: PeerMessage): void {
+    this.#send(this.guest.link, encodePeerMessage(message));
+  }
+
+  noteMembers({ spaces, isAlone }: Members): void {
+    this.#tags = new Set(spaces);
+    this.isAlone = isAlone;
+  }
+
+  /** The other side says that it is a member of the space. Its certificate may still be missing. */
+  claims(space: SpaceId): boolean {
+    return this.#tags.has(spaceTag(space, this.binding));
+  }
+
+  /** Returns true if the certificate is that of the other side itself, and its newest one. */
+  noteCertificate(certificate: Certificate): boolean {
+    const { replica, key, space } = certificate;
+    if (!this.isLiveAs(replica) || key !== this.key) return false;
+    const known = this.memberOf(space);
+    if (known !== undefined && rankOf(known) >= rankOf(certificate)) return false;
+    this.#members.set(space, certificate);
+    return true;
+  }
+
+  /** The server has certified the other side in a space that we have, too. */
+  get isMember(): boolean {
+    return this.#members.size > 0;
+  }
+
+  /** The certificates of the other side itself. */
+  get certificates(): readonly Certificate[] {
+    return [...this.#members.values()];
+  }
+
+  memberOf(space: SpaceId): Certificate | undefined {
+    return this.#members.get(space);
+  }
+
+  isLiveAs(replica: ReplicaId): boolean {
+    return this.guest.isLive && profileOf(this.guest.replica) === replica;
+  }
+
+  /** Sends a certificate, unless the other side has it. */
+  show({ certificate, signed }: Certified): void {
+    const key = `${certificate.space} ${certificate.replica} ${certificate.right}`;
+    if ((this.#shown.get(key) ?? -Infinity) >= rankOf(certificate)) return;
+    this.#shown.set(key, rankOf(certificate));
+    this.say({ kind: 'certificate', ...signed });
+  }
+}

@@ -1,0 +1,861 @@
+/**
+ * Syncs this replica with other replicas, without a server in between. It extends the replica's
+ * machine (replica/machine.ts), like the machine of the tabs, and does not change how a replica
+ * works: log, exchange and receipts are the same.
+ *
+ * The rule that carries the rest: accept only what the server can settle later. So a link between
+ * replicas goes through these steps:
+ *
+ * 1. Both ends say `hello`, and prove by a signature that they hold their keys.
+ * 2. Each end names its spaces in a way that only other members recognize.
+ * 3. For the spaces that both have, they show each other the server's certificates.
+ * 4. They exchange these spaces. Each update comes with the signature of its author, and each
+ *    commit with that of the server. What is not signed ends the link (talk.ts).
+ * 5. They compare the updates that both had already, because a liar may have given them different
+ *    ones (space/rivals.ts).
+ *
+ * A replica without a certificate can only hand over its updates (hand-over.ts). When a server is
+ * there again, this replica brings it the updates of others, too (server-links.ts).
+ */
+import type { AppDefinition } from '../../../model/index.js';
+import {
+  decodeCertificate, decodePeerMessage, encodeMessage, invariant, isPeerFrame, OxbowError,
+  profileOf, proofOf, protocolVersions, signableLink, signableRevocations, signableUpdate, spaceTag,
+  type Ack, type Certificate, type CertificateMessage, type LinkBinding, type Message,
+  type PeerMessage, type ReplicaId, type Signal, type Signed, type SpaceId, type SpaceMessage,
+  type Welcome, type WhyWithheld,
+} from '../../../protocol/index.js';
+import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
+import * as limits from '../../../protocol/data/limits.js';
+import type { StoredRecords } from '../../../replica/disk/store-keys.js';
+import { Guest } from '../../../replica/links/guest.js';
+import { Peer, type PeerConfig } from '../../../replica/links/peer.js';
+import type { Session } from '../../../replica/links/session.js';
+import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
+import type { LinkId, Token } from '../../../replica/primitives/outputs.js';
+import type { OpenSpace } from '../../../replica/space/open-space.js';
+import { Addresses } from './addresses.js';
+import { Certificates, mayWrite, type Certified } from './space/certificates.js';
+import { HandingOver, type HandOverStage, type VouchRequest } from './hand-over.js';
+import { Intake, unsigned } from './intake.js';
+import { Meetings } from './meetings.js';
+import type { PeerOutputs } from './outputs.js';
+import { PeerEnd } from './peer-end.js';
+import { ServerLinks } from './server-links.js';
+import { Signatures, type Proof } from './signatures.js';
+import {
+  readSigned, writeSigned, type FileParts, type OwnInFile, type SignedPart,
+} from './signed-file.js';
+import { SignedSpace, type SpaceNotes } from './space/signed-space.js';
+import { Talk, type TalkParts } from './talk.js';
+
+export interface PeerMachineConfig<A extends AppDefinition> {
+  readonly machine: ReplicaMachine<A>;
+  readonly out: PeerOutputs;
+  /** From 0 to 1. */
+  readonly random: () => number;
+  /** Where others reach this replica without an introduction (fixed-address.ts). */
+  readonly address?: string | undefined;
+}
+
+/**
+ * Why a replica is connected with nobody, although it has lost the server and wants connections.
+ *
+ * - `no-introducer`: no other replica has a fixed address. Two people must connect their devices.
+ * - `no-answer`: the replica at the fixed address does not answer.
+ * - `revoked`: the operator has revoked the certificate of this replica, or the server has refused
+ *   all of its spaces.
+ */
+export type WhyAlone = 'no-introducer' | 'no-answer' | 'revoked';
+
+/** A replica that is connected with this one. */
+export interface PeerStatus {
+  readonly replica: ReplicaId;
+  /** As its certificate names the user. Undefined: we have checked none in a common space. */
+  readonly user: string | undefined;
+  /** The spaces that both have. */
+  readonly spaces: readonly SpaceId[];
+  /** Set if one of the two does not send the other one everything. */
+  readonly why?: WhyWithheld | undefined;
+  /** Set if that replica has no certificate, and wants to hand over its updates. See `vouch`. */
+  readonly asks?: VouchRequest | undefined;
+  /** Set after `handOver` was called for that replica. */
+  readonly handOver?: HandOverStage | undefined;
+}
+
+export class PeerMachine<A extends AppDefinition = AppDefinition> implements Extension {
+  readonly #machine: ReplicaMachine<A>;
+  readonly #out: PeerOutputs;
+  readonly #certificates = new Certificates();
+  readonly #addresses = new Addresses();
+  readonly #signatures: Signatures;
+  readonly #intake: Intake;
+  readonly #meetings: Meetings;
+  readonly #servers: ServerLinks<A>;
+  readonly #spaces = new Map<SpaceId, SignedSpace>();
+  readonly #ends = new Map<LinkId, PeerEnd>();
+  readonly #talkParts: TalkParts;
+  readonly #talks = new WeakMap<SignedSpace, WeakMap<PeerEnd, Talk>>();
+  readonly #handOvers = new WeakMap<PeerEnd, HandingOver>();
+  /** The app wants connections to be ready when the server is lost. */
+  isReady = false;
+  /** The server is away, so data is exchanged with other replicas. */
+  #isAlone = false;
+  /** Spaces of which own updates are being signed. */
+  readonly #signingIn = new Set<SpaceId>();
+  /** What our clock said last, and when: the machine itself has no clock. */
+  #clock = { wallMs: 0, atMs: 0 };
+
+  constructor({ machine, out, random, address }: PeerMachineConfig<A>) {
+    this.#machine = machine;
+    this.#out = out;
+    const nextNumber = (): Token => machine.nextNumber();
+    const certificates = this.#certificates;
+    const { name: app } = machine.app;
+    const now = (): number => machine.now;
+    const serverKeys = (): readonly string[] => certificates.serverKeys;
+    this.#signatures = new Signatures({ out, nextNumber, serverKeys });
+    this.#intake = new Intake({ app, certificates, random, now });
+    this.#talkParts = {
+      app, certificates, now, intake: this.#intake,
+      wallMs: () => this.#clock.wallMs + machine.now - this.#clock.atMs,
+      check: (end, proof, then) => this.#check(end, proof, then),
+      pass: (end, message, chars) => machine.toPeer(end.peer, message, chars),
+    };
+    this.#meetings = new Meetings({
+      out, random, nextNumber, self: () => machine.replica,
+      linked: () => new Set([...this.#ends.values()].flatMap((end) =>
+        (end.isMember ? [profileOf(end.guest.replica)] : []))),
+      isMember: (space, replica) => {
+        if (this.#isForbidden(space)) return false;
+        const { certificate } = this.#certificates.of(space, replica) ?? {};
+        return certificate === undefined || !this.#certificates.isRevoked(certificate);
+      },
+      say: (introducer, signal) => {
+        this.#servers.say(introducer, signal);
+        this.#ends.get(introducer)?.say(signal);
+      },
+      addresses: (space) => this.#addresses.of(space),
+      linksMax: address === undefined ? limits.peerLinksMax : limits.fixedLinksMax,
+    });
+    this.#servers = new ServerLinks({
+      machine, out, address, addresses: this.#addresses, spaces: this.#spaces,
+      certificates, signatures: this.#signatures, meetings: this.#meetings,
+      certified: () => {
+        for (const end of this.#ends.values()) this.#sayMembers(end);
+        machine.onHealth();
+      },
+      forbidden: (space) => this.#forbid(space),
+      revoked: (list) => {
+        // The server's keys may have changed, too.
+        if (!this.#revoke(list)) this.#saveRevocations();
+      },
+      changed: (space) => { for (const { peer } of this.#ends.values()) peer?.changed(space); },
+    });
+    invariant(machine.spaces.size === 0, 'a replica is extended before it opens spaces');
+    machine.extensions.push(this);
+  }
+
+  get list(): readonly PeerStatus[] {
+    const isListed = ({ isProved, spares }: PeerEnd): boolean =>
+      isProved && ![...spares].some(({ guest }) => this.#ends.has(guest.link));
+    return [...this.#ends.values()].filter(isListed).map((end) => {
+      const members = [...this.#spaces.keys()].flatMap((space) => end.memberOf(space) ?? []);
+      const talks = this.#isNeeded(end) ? this.#memberTalks(end) : [];
+      const { request: asks, stage: handOver } = this.#handOverOf(end);
+      return {
+        replica: end.guest.replica,
+        user: this.#certificates.serverKeys.length > 0 ? members[0]?.user : undefined,
+        spaces: members.map(({ space }) => space)
+          .filter((space) => !this.#isForbidden(space) && end.claims(space)),
+        why: talks.flatMap(({ why }) => why ?? [])[0], asks, handOver,
+      };
+    });
+  }
+
+  /** True if both ends of the link know who the other one is. */
+  isProved(link: LinkId): boolean {
+    return this.#ends.get(link)?.isProved === true;
+  }
+
+  /** The server has certified this replica for at least one of its open spaces. */
+  get isCertified(): boolean {
+    return [...this.#spaces.keys()].some((space) => this.isCertifiedIn(space));
+  }
+
+  isCertifiedIn(space: SpaceId): boolean {
+    return this.#ownCertificate(space) !== undefined;
+  }
+
+  /** Undefined: other replicas are connected, or there is no need. */
+  get whyAlone(): WhyAlone | undefined {
+    const isWanted = this.isReady && this.#isAlone && this.#machine.isOnline;
+    if (!isWanted || [...this.#ends.values()].some(({ isMember }) => isMember)) return undefined;
+    const own = [...this.#spaces.keys()].flatMap((space) => this.#ownCertificate(space) ?? []);
+    if (own.some(({ certificate }) => this.#certificates.isRevoked(certificate))) return 'revoked';
+    const isRefused = [...this.#spaces.values()].some(({ isForbidden }) => isForbidden);
+    if (isRefused && own.length === 0) return 'revoked';
+    const fixed = this.#fixed;
+    if (fixed.length === 0) return 'no-introducer';
+    return this.#meetings.hasMissed(fixed) ? 'no-answer' : undefined;
+  }
+
+  /** There is a replica that can be reached without an introduction. */
+  get canDial(): boolean {
+    return this.#fixed.length > 0;
+  }
+
+  /** False if another tab writes to the disk. That may also be so after this tab was frozen. */
+  get isKeeper(): boolean {
+    return [...this.#machine.spaces.values()].every(({ replica }) => replica.isKeeper);
+  }
+
+  get #fixed(): readonly ReplicaId[] {
+    return [...this.#spaces.keys()].flatMap((space) => [...this.#addresses.of(space).keys()]);
+  }
+
+  /** For the other tabs of this browser. */
+  get notes(): Readonly<Record<SpaceId, SpaceNotes>> {
+    return Object.fromEntries([...this.#spaces].map(([space, { notes }]) => [space, notes]));
+  }
+
+  // ---- inputs
+
+  /** Another tab has the connections, and has told its `notes`. */
+  told(notes: Readonly<Record<SpaceId, SpaceNotes>>): void {
+    for (const [space, signed] of this.#spaces) {
+      const told = Object.hasOwn(notes, space) ? notes[space] : undefined;
+      if (told !== undefined) signed.told(told);
+    }
+  }
+
+  /** Asks a connected replica to vouch for this one. Errors: `peer-failed`, `user-unknown`. */
+  handOver(to: string, now: number): void {
+    const { replica, user } = this.#machine;
+    this.#machine.turn(now, () => {
+      for (const handOver of this.#handOversWith(to)) handOver.ask(replica, user);
+    });
+    this.#machine.onHealth();
+  }
+
+  /** Errors: `peer-failed`, `not-asked`, `may-not-vouch`. */
+  vouch(replica: string, user: string, now: number): void {
+    // The device may name another user on a second connection.
+    const asking = this.#handOversWith(replica).filter(({ request }) => request?.user === user);
+    if (asking.length === 0) {
+      throw new OxbowError('not-asked', `That device has not asked to hand over updates of '${user}' in a space that is open here. Call handOver there first.`);
+    }
+    this.#machine.turn(now, () => {
+      for (const handOver of asking) handOver.vouch();
+    });
+  }
+
+  /** Two devices may have several connections until they have seen each other's certificates. */
+  #handOversWith(replica: string): readonly HandingOver[] {
+    const ends = [...this.#ends.values()]
+      .filter(({ isProved, guest }) => isProved && guest.replica === replica);
+    if (ends.length > 0) return ends.map((end) => this.#handOverOf(end));
+    throw new OxbowError('peer-failed', `Replica '${replica}' is not connected. Connect the two devices again.`);
+  }
+
+  #handOverOf(end: PeerEnd): HandingOver {
+    const handOver = this.#handOvers.get(end)
+      ?? new HandingOver({ ...this.#fileParts, spaces: this.#spaces }, end);
+    this.#handOvers.set(end, handOver);
+    return handOver;
+  }
+
+  /** What an open space adds to a file of unsynced updates. */
+  writeFile(space: SpaceId, done: (part: SignedPart | undefined) => void): void {
+    const signed = this.#spaces.get(space);
+    if (signed === undefined) done(undefined);
+    else writeSigned(this.#fileParts, signed, done);
+  }
+
+  readFile(space: SpaceId, part: SignedPart, done: (result: OwnInFile | OxbowError) => void): void {
+    const signed = this.#spaces.get(space);
+    if (signed === undefined) done(new OxbowError('peer-failed', `The tab that writes to the disk has not opened '${space}' yet. Try again.`));
+    else readSigned(this.#fileParts, signed, part, done);
+  }
+
+  get #fileParts(): FileParts {
+    const { app: { name: app }, user } = this.#machine;
+    return {
+      app, user, out: this.#out, certificates: this.#certificates, signatures: this.#signatures,
+      intake: this.#intake,
+    };
+  }
+
+  /** From now on, keeps connections to other replicas ready. */
+  prepare(now: number): void {
+    this.isReady = true;
+    this.#machine.turn(now, () => {
+      this.#servers.bePresent(true);
+      this.#introduce();
+    });
+  }
+
+  /** Ends all connections to other replicas, and makes no more by itself. */
+  leave(now: number): void {
+    this.isReady = false;
+    this.#machine.turn(now, () => {
+      this.#servers.bePresent(false);
+      this.#cutAll('the app has ended it');
+    });
+  }
+
+  #cutAll(reason: string): void {
+    for (const { guest } of [...this.#ends.values()]) guest.cut(reason);
+  }
+
+  /** The answer to `describe`. `text`: undefined if the connection could not be prepared. */
+  described(meeting: Token, text: string | undefined, now: number): void {
+    this.#machine.turn(now, () => this.#meetings.described(meeting, text, now));
+  }
+
+  /**
+   * A link to another replica is open. The other end calls this, too. `link`: a new number from
+   * `machine.nextNumber()`. `binding`: the two ends differ, and somebody who relays their frames
+   * cannot take the place of either.
+   */
+  linkOpened(link: LinkId, binding: LinkBinding, now: number): void {
+    const { app, replica } = this.#machine;
+    this.#machine.turn(now, () => {
+      const guest = new Guest({
+        link, app: app.name, now, isMutual: true,
+        out: {
+          send: (to, frame) => this.#out.send(to, frame),
+          cut: (to, reason) => this.#out.cut(to, reason),
+          report: (error) => this.#machine.report(error),
+        },
+        owner: {
+          user: null,
+          onLive: () => undefined,
+          onGone: () => this.#onGone(link),
+        },
+      });
+      const send = (to: LinkId, frame: string): void => this.#out.send(to, frame);
+      const end = new PeerEnd(guest, binding, now, send);
+      this.#ends.set(link, end);
+      guest.send({
+        kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
+      });
+      const key = this.#out.publicKeyOf(replica);
+      if (key === undefined) return guest.cut('this replica has no key yet');
+      this.#signatures.sign(replica, [signableLink(app.name, replica, binding)], ([signature = '']) => {
+        if (!this.#ends.has(link)) return;
+        end.say({ kind: 'prove', key, signature });
+        const { revocations } = this.#certificates;
+        if (revocations !== undefined) end.say({ kind: 'revocations', ...revocations });
+        end.hasProved = true;
+        this.#machine.onHealth();
+        this.#sayMembers(end);
+      });
+    });
+  }
+
+  #onGone(link: LinkId): void {
+    const end = this.#ends.get(link);
+    this.#ends.delete(link);
+    this.#meetings.introducerGone(link);
+    if (end?.isMember === true) {
+      const { now } = this.#machine;
+      this.#meetings.parted(profileOf(end.guest.replica), now - end.openedMs, now);
+    }
+    this.#machine.onHealth();
+  }
+
+  signed(token: Token, signatures: readonly string[], now: number): void {
+    this.#machine.turn(now, () => this.#signatures.signed(token, signatures));
+  }
+
+  /** `wallMs`: the time by our clock, ms since 1970. */
+  checked(token: Token, results: readonly boolean[], wallMs: number, now: number): void {
+    this.#clock = { wallMs, atMs: now };
+    this.#machine.turn(now, () => this.#signatures.checked(token, results));
+  }
+
+  // ---- what the replica's machine tells
+
+  get deadlineMs(): number {
+    let next = Math.min(this.#meetings.deadlineMs, this.#servers.deadlineMs);
+    for (const { guest, peer, pingAtMs } of this.#ends.values()) {
+      next = Math.min(next, guest.deadlineMs, pingAtMs, peer?.deadlineMs ?? Infinity);
+    }
+    return next;
+  }
+
+  onOpened(space: SpaceId, { meta }: StoredRecords): void {
+    const open = this.#machine.spaces.get(space);
+    if (open === undefined) return;
+    const former = this.#spaces.get(space);
+    this.#leave(space);
+    this.#certificates.read(space, meta);
+    const signed = new SignedSpace(open, meta, this.#certificates);
+    if (former?.open === open) signed.takeOver(former);
+    this.#spaces.set(space, signed);
+    this.#addresses.read(space, meta);
+    for (const end of this.#ends.values()) this.#sayMembers(end);
+  }
+
+  /** Others may rely on this replica to bring their updates to the server. */
+  isNeeded({ space, replica }: OpenSpace): boolean {
+    if (!replica.isKeeper || this.#isForbidden(space)) return false;
+    return replica.insides.state.ground.log.size > 0
+      || [...this.#ends.values()].some((end) => end.isChecking && end.memberOf(space));
+  }
+
+  onClosed(space: SpaceId): void {
+    this.#leave(space);
+    this.#addresses.forget(space);
+    // A peer shows each certificate only once on a link.
+    const isShared = [...this.#ends.values()].some((end) => end.memberOf(space));
+    if (!isShared) this.#certificates.forget(space);
+    for (const end of this.#ends.values()) this.#sayMembers(end);
+  }
+
+  /** The space was closed here, or is open again as another object. */
+  #leave(space: SpaceId): void {
+    if (!this.#spaces.delete(space)) return;
+    for (const { peer } of this.#ends.values()) peer?.leave(space);
+  }
+
+  frame(link: LinkId, text: string): boolean | Message {
+    const end = this.#ends.get(link);
+    if (end !== undefined) {
+      end.heardMs = this.#machine.now;
+      this.#cutSpares(end);
+      if (end.arrived(text)) this.#read(end);
+      else end.guest.cut('too much was sent at once');
+      return true;
+    }
+    return this.#servers.frame(link, text) ?? false;
+  }
+
+  linkClosed(link: LinkId): boolean {
+    const end = this.#ends.get(link);
+    end?.guest.closed();
+    return end !== undefined;
+  }
+
+  endTurn(news: readonly SpaceId[]): void {
+    // The app has gone offline on purpose, so nobody gets anything.
+    if (!this.#machine.isOnline) this.#cutAll('the app is offline');
+    if (!this.isKeeper) this.#cutAll('another tab has the connections');
+    this.#servers.endTurn();
+    this.#noteServers();
+    for (const [space, signed] of this.#spaces) {
+      const isDecided = signed.keepUp();
+      if (isDecided) for (const end of this.#ends.values()) this.#memberTalk(end, space)?.compare();
+    }
+    for (const space of news) for (const { peer } of this.#ends.values()) peer?.changed(space);
+    if (this.#meetings.takeNews()) this.#introduce();
+    const isNeeded = [...this.#ends.values()].some((end) => this.#isNeeded(end));
+    for (const signed of this.#spaces.values()) {
+      if (isNeeded) this.#signOwn(signed);
+      // A peer sends refused updates again, so they can leave the log only after the exchange.
+      else if (!this.#isAlone) signed.dropRefused();
+      if (signed.hasNewNotes) this.#machine.onHealth();
+      signed.hasNewNotes = false;
+    }
+    for (const end of this.#ends.values()) {
+      end.peer?.pump(this.#machine.now);
+      if (!this.#isNeeded(end)) continue;
+      for (const talk of this.#memberTalks(end)) if (talk.tellMore()) this.#machine.onHealth();
+      // A hand-over is no longer done when the user writes more.
+      if (news.length > 0 && this.#handOvers.get(end)?.stage) this.#machine.onHealth();
+    }
+  }
+
+  tick(): void {
+    const { now } = this.#machine;
+    this.#meetings.tick(now);
+    this.#servers.tick();
+    for (const end of [...this.#ends.values()]) {
+      end.guest.tick(now);
+      if (end.peer !== undefined && now >= end.peer.deadlineMs) end.peer.tick(now);
+      if (now < end.pingAtMs) continue;
+      end.pingAtMs = now + limits.pingIntervalMs;
+      if (now < end.heardMs + limits.peerSilentMs) end.guest.send({ kind: 'ping' });
+      else end.guest.cut('nothing was heard for long');
+    }
+  }
+
+  onWelcome(
+    session: Session, link: LinkId, welcome: Welcome,
+  ): Pick<PeerConfig, 'role' | 'encode'> | undefined {
+    return this.#servers.onWelcome(session, link, welcome);
+  }
+
+  // ---- peers
+
+  /** Reads the frames of a peer in their order. Stops while a signature is being checked. */
+  #read(end: PeerEnd): void {
+    while (!end.isChecking && this.#ends.has(end.guest.link)) {
+      const text = end.take();
+      if (text === undefined) return;
+      try {
+        if (isPeerFrame(text)) this.#onPeersMessage(end, decodePeerMessage(text), text.length);
+        else this.#onUsualFrame(end, text);
+      } catch (error) {
+        if (!(error instanceof OxbowError)) throw error;
+        end.guest.refuse(error);
+      }
+    }
+  }
+
+  #onUsualFrame(end: PeerEnd, text: string): void {
+    const { guest } = end;
+    const message = this.#machine.decoded(guest, text);
+    if (message === undefined || !guest.onMessage(message, this.#machine.now)) return;
+    if (UNSIGNED.has(message.kind)) throw unsigned(message.kind);
+    if (message.kind === 'barrier') {
+      const { space, id } = message;
+      return guest.send({ kind: 'barrier-failed', space, id, code: 'not-primary' });
+    }
+    if (message.kind === 'open') this.#talk(end, message.space)?.onOpen(message.summary);
+    // reason: a guest keeps to itself what does not concern spaces.
+    this.#machine.toPeer(end.peer, message as SpaceMessage | Ack, text.length);
+  }
+
+  #onPeersMessage(end: PeerEnd, message: PeerMessage, chars: number): void {
+    if (!end.guest.isLive) throw new OxbowError('unexpected-message', `'${message.kind}' before the greeting.`);
+    if (message.kind !== 'prove' && end.key === undefined) throw unsigned(message.kind);
+    switch (message.kind) {
+      case 'prove':
+        return this.#onProve(end, message);
+      case 'members':
+        end.noteMembers(message);
+        this.#machine.onHealth();
+        for (const space of this.#spaces.keys()) this.#maybeJoin(end, space);
+        return;
+      case 'present':
+        if (end.memberOf(message.space) === undefined) return;
+        return this.#meetings.named(end.guest.link, message);
+      case 'signal':
+        return this.#onSignal(end, message);
+      case 'certificate':
+        return this.#onCertificate(end, message);
+      case 'revocations': {
+        // Without a space we do not know the server's keys, and have nothing that could be revoked.
+        if (this.#certificates.serverKeys.length === 0) return;
+        const { text, signature } = message;
+        const list = { text: signableRevocations(text), signature };
+        return this.#check(end, { byServer: [list] }, () => this.#revoke({ text, signature }));
+      }
+      case 'hand-over':
+        this.#handOverOf(end).onRequest(message);
+        return this.#machine.onHealth();
+      case 'taken':
+        this.#handOverOf(end).onTaken(message);
+        return this.#machine.onHealth();
+      case 'signed-updates':
+      case 'signed-commits': {
+        const { space } = message;
+        const talk = this.#memberTalk(end, space);
+        if (talk === undefined) {
+          // The space was closed here in the meantime. The frame must still be acknowledged.
+          return this.#machine.toPeer(end.peer, { kind: 'updates', space, updates: [] }, chars);
+        }
+        if (message.kind === 'signed-commits') return talk.onCommits(message, chars);
+        return talk.onUpdates(message, chars, () => this.#confirm(end, space));
+      }
+      case 'digests':
+        return this.#memberTalk(end, message.space)?.onDigests(message);
+      case 'rival':
+        return this.#memberTalk(end, message.space)?.onRival(message);
+      case 'withheld': {
+        const talk = this.#memberTalk(end, message.space);
+        if (talk !== undefined) talk.theyWithhold = message.why;
+        return this.#machine.onHealth();
+      }
+      case 'certify':
+      case 'refused':
+      case 'unsigned':
+      case 'signatures':
+      case 'address':
+        throw new OxbowError('unexpected-message', `'${message.kind}' is only for servers.`);
+    }
+  }
+
+  #onProve(end: PeerEnd, { key, signature }: Extract<PeerMessage, { kind: 'prove' }>): void {
+    if (end.key !== undefined) return;
+    const { guest, binding: { here, there } } = end;
+    const text = signableLink(this.#machine.app.name, guest.replica, { here: there, there: here });
+    const check = { key, signature, text, replica: profileOf(guest.replica) };
+    this.#check(end, { others: [check] }, () => {
+      const { now } = this.#machine;
+      end.key = key;
+      end.peer = new Peer({
+        session: guest, now, send: (frame) => this.#out.send(guest.link, frame),
+        Commits: CommitSender, newTogether: this.#machine.joint?.newTogether,
+        role: {
+          isAuthority: false, idIn: () => guest.replica,
+          view: ({ space }) => this.#openTalk(end, space).view,
+        },
+        encode: (message) => (message.kind === 'updates' || message.kind === 'commits'
+          ? this.#openTalk(end, message.space).encode(message) : encodeMessage(message)),
+        owner: {
+          endTurnSoon: () => this.#machine.endTurnSoon(),
+          onHealth: () => this.#machine.onHealth(),
+          report: (error) => this.#machine.report(error),
+          // Only a server can tell whose id ours is.
+          onSpaceReplicaRefused: () => undefined,
+        },
+      });
+      this.#sayMembers(end);
+      this.#machine.onHealth();
+    });
+  }
+
+  /**
+   * Two connections between the same replicas can open at the same time. Both sides keep the same
+   * one. But the older one may be dead, for example because the other page was loaded anew. So it
+   * wins only when it has answered a ping. Only a certificate shows that both lead to the same
+   * replica. Otherwise a stranger could end the connections of others.
+   */
+  #keepOne(end: PeerEnd): void {
+    const replica = profileOf(end.guest.replica);
+    for (const other of this.#ends.values()) {
+      if (other === end || !other.isMember || !other.isLiveAs(replica)) continue;
+      if (other.tag < end.tag) {
+        other.spares.add(end);
+        other.guest.send({ kind: 'ping' });
+      } else other.guest.cut(SECOND_LINK);
+    }
+  }
+
+  /** A frame has arrived, so the link is alive. */
+  #cutSpares({ spares }: PeerEnd): void {
+    for (const spare of spares) {
+      spares.delete(spare);
+      if (this.#ends.has(spare.guest.link)) spare.guest.cut(SECOND_LINK);
+    }
+  }
+
+  /** Undefined: the space is not open here, or the server has refused it. */
+  #talk(end: PeerEnd, space: SpaceId): Talk | undefined {
+    const signed = this.#spaces.get(space);
+    if (signed === undefined || signed.isForbidden) return undefined;
+    const ofSpace = this.#talks.get(signed) ?? new WeakMap<PeerEnd, Talk>();
+    const talk = ofSpace.get(end) ?? new Talk(this.#talkParts, end, signed);
+    this.#talks.set(signed, ofSpace.set(end, talk));
+    return talk;
+  }
+
+  /** The same, if the other side is a member of the space. */
+  #memberTalk(end: PeerEnd, space: SpaceId): Talk | undefined {
+    return end.memberOf(space) && this.#talk(end, space);
+  }
+
+  #memberTalks(end: PeerEnd): readonly Talk[] {
+    return end.certificates.flatMap(({ space }) => this.#talk(end, space) ?? []);
+  }
+
+  #openTalk(end: PeerEnd, space: SpaceId): Talk {
+    const talk = this.#talk(end, space);
+    invariant(talk, 'only open spaces are exchanged');
+    return talk;
+  }
+
+  /** A device for which we have vouched wants to know which of its updates we have. */
+  #confirm(end: PeerEnd, space: SpaceId): void {
+    const signed = this.#spaces.get(space);
+    if (signed !== undefined) this.#handOverOf(end).confirm(signed);
+  }
+
+  #sayMembers(end: PeerEnd): void {
+    if (!end.isProved) return;
+    const spaces = [...this.#spaces.keys()].filter((space) => this.#ownCertificate(space, end));
+    const tags = spaces.map((space) => spaceTag(space, end.binding));
+    end.say({ kind: 'members', spaces: tags, isAlone: this.#isAlone });
+    for (const space of spaces) this.#maybeJoin(end, space);
+  }
+
+  /** Data is exchanged only while one side has no server. */
+  #isNeeded(end: PeerEnd): boolean {
+    return this.#isAlone || end.isAlone;
+  }
+
+  /**
+   * Shows our certificate to another member. Exchanges the space once we have seen theirs, if
+   * that is needed.
+   */
+  #maybeJoin(end: PeerEnd, space: SpaceId): void {
+    const open = this.#machine.spaces.get(space);
+    const own = this.#ownCertificate(space, end);
+    if (open === undefined || own === undefined || !end.isProved || !end.claims(space)) return;
+    end.show(own);
+    if (!this.#isNeeded(end)) end.peer?.leave(space);
+    else if (end.memberOf(space) !== undefined) end.peer?.join(open, this.#machine.now);
+  }
+
+  #onCertificate(end: PeerEnd, { text, signature }: CertificateMessage): void {
+    const certified = { certificate: decodeCertificate(text), signed: { text, signature } };
+    const { app, space, replica, vouched } = certified.certificate;
+    if (app !== this.#machine.app.name) throw unsigned('certificate');
+    const handOver = this.#handOverOf(end);
+    const isForUs = vouched !== undefined && handOver.isAnswer(certified);
+    const accept = (): void => {
+      const open = this.#machine.spaces.get(space);
+      if (isForUs) {
+        handOver.vouched.set(space, certified);
+        this.#onMember(end, vouched.by);
+        this.#sayMembers(end);
+      } else if (this.#certificates.fits(certified.certificate)) {
+        this.#certificates.keep(certified, open);
+        this.#onMember(end, certified.certificate);
+      } else this.#talk(end, space)?.passedOver.add(replica);
+    };
+    // Without the server's keys we can check nothing. Our user has chosen the voucher.
+    if (this.#certificates.serverKeys.length === 0) return isForUs ? accept() : undefined;
+    const known = this.#certificates.of(space, replica)?.signed;
+    if (known?.text === text && known.signature === signature) return accept();
+    const { byServer, others } = proofOf(certified.certificate, certified.signed);
+    this.#check(end, { byServer: [byServer], others }, accept);
+  }
+
+  /** Does nothing unless the certificate is that of the other side itself. */
+  #onMember(end: PeerEnd, certificate: Certificate): void {
+    if (!end.noteCertificate(certificate)) return;
+    if (this.#certificates.isRevoked(certificate)) return end.guest.cut(REVOKED);
+    this.#keepOne(end);
+    this.#meetings.met(profileOf(end.guest.replica));
+    this.#machine.onHealth();
+    this.#maybeJoin(end, certificate.space);
+    this.#confirm(end, certificate.space);
+  }
+
+  /**
+   * Ends the connections to replicas whose certificates were revoked, and tells the others. What
+   * such a replica has written is still accepted from others, because honest updates may build on
+   * it. The server decides about it. Returns false if the list is not new.
+   */
+  #revoke(list: Signed): boolean {
+    if (!this.#certificates.revoke(list)) return false;
+    this.#saveRevocations();
+    this.#machine.onHealth();
+    for (const end of [...this.#ends.values()]) {
+      if (end.isProved) end.say({ kind: 'revocations', ...list });
+      const isRevoked = end.certificates.some((one) => this.#certificates.isRevoked(one));
+      if (isRevoked) end.guest.cut(REVOKED);
+    }
+    return true;
+  }
+
+  #saveRevocations(): void {
+    for (const { open } of this.#spaces.values()) this.#certificates.saveCommon(open);
+  }
+
+  /** The server has refused the space. Links that have no other purpose end. */
+  #forbid(space: SpaceId): void {
+    if (this.#isForbidden(space)) return;
+    this.#spaces.get(space)?.setForbidden(true);
+    for (const end of [...this.#ends.values()]) {
+      end.peer?.leave(space);
+      const hasOthers = end.certificates.some((one) => !this.#isForbidden(one.space));
+      if (end.isMember && !hasOthers) end.guest.cut('the server has refused the space');
+      else this.#sayMembers(end);
+    }
+    this.#machine.onHealth();
+  }
+
+  #isForbidden(space: SpaceId): boolean {
+    return this.#spaces.get(space)?.isForbidden === true;
+  }
+
+  // ---- introductions
+
+  /** Begins to exchange data with other replicas when the server is lost, and ends it again. */
+  #noteServers(): void {
+    if (this.#servers.areGone === this.#isAlone) return;
+    this.#isAlone = this.#servers.areGone;
+    if (this.#isAlone) for (const signed of this.#spaces.values()) signed.commits.save();
+    for (const end of this.#ends.values()) this.#sayMembers(end);
+    this.#introduce();
+  }
+
+  /** Looks for missing connections, and tells each replica to which others we are connected. */
+  #introduce(): void {
+    const { isOnline, now } = this.#machine;
+    this.#machine.onHealth();
+    for (const space of this.#spaces.keys()) {
+      if (this.isReady && isOnline && this.isKeeper) this.#meetings.seek(space, this.#isAlone, now);
+      const members = [...this.#ends.values()].filter((end) => this.#talk(end, space)?.mayRead);
+      for (const end of members) {
+        const others = members.filter((one) => one !== end);
+        const replicas = others.map(({ guest }) => profileOf(guest.replica));
+        const text = replicas.join(' ');
+        const talk = this.#openTalk(end, space);
+        if (talk.introduced === text) continue;
+        talk.introduced = text;
+        end.say({ kind: 'present', space, replicas });
+      }
+    }
+  }
+
+  /** The message is for us, or for a replica to which we are connected. */
+  #onSignal(end: PeerEnd, signal: Signal): void {
+    const { space, to } = signal;
+    const { now, replica } = this.#machine;
+    if (end.memberOf(space) === undefined) return;
+    if (to === replica) return this.#meetings.onSignal(end.guest.link, signal, now);
+    if (!end.signals.take(now)) return;
+    const far = [...this.#ends.values()].find((one) => one.isLiveAs(to) && one.memberOf(space));
+    far?.say({ ...signal, from: profileOf(end.guest.replica) });
+  }
+
+  // ---- signatures
+
+  /** `end`: also accept a certificate that the other side of this link has made for us. */
+  #ownCertificate(space: SpaceId, end?: PeerEnd): Certified | undefined {
+    const open = this.#machine.spaces.get(space);
+    if (this.#isForbidden(space)) return undefined;
+    const vouched = end && this.#handOvers.get(end)?.vouched.get(space);
+    return open && (this.#certificates.ownOf(open) ?? vouched);
+  }
+
+  /** Signs own updates that a peer may want. */
+  #signOwn(signed: SignedSpace): void {
+    const { space, replica: { profile } } = signed.open;
+    const [own] = [...this.#ends.values()].flatMap((end) => this.#ownCertificate(space, end) ?? []);
+    const hasKey = this.#out.publicKeyOf(profile) !== undefined;
+    if (own === undefined || own.certificate.replica !== profile || !hasKey) return;
+    if (this.#signingIn.has(space)) return;
+    const { certificate: { user, appVersion } } = own;
+    const { toSign, hasMore } = signed.outbox.collect(mayWrite(own) ? appVersion : 0);
+    if (hasMore) for (const { peer } of this.#ends.values()) peer?.changed(space);
+    if (toSign.length === 0) return;
+    const texts = toSign.map(({ update }) => signed.signable(update));
+    const signable = texts.map(({ text, ...place }) =>
+      signableUpdate({ app: this.#machine.app.name, space, ...place }, user, text));
+    this.#signingIn.add(space);
+    this.#signatures.sign(profile, signable, (signatures) => {
+      this.#signingIn.delete(space);
+      signed.updates.note(toSign.flatMap(({ removed, update: { id } }, i) => {
+        const [text, signature] = [texts[i], signatures[i]];
+        if (removed || text === undefined || signature === undefined) return [];
+        return { id, signed: { ...text, signature } };
+      }));
+    });
+  }
+
+  /** Ends the link if a signature is not valid. Later frames of the link wait. */
+  #check(end: PeerEnd, proof: Proof, then: () => void): void {
+    end.isChecking = true;
+    this.#signatures.check(proof, (isValid) => {
+      end.isChecking = false;
+      if (!this.#ends.has(end.guest.link)) return;
+      if (!isValid) return end.guest.refuse(new OxbowError('forged', 'A signature is not valid.'));
+      then();
+      this.#read(end);
+    });
+  }
+}
+
+/** Between replicas these messages come with signatures, or not at all. */
+const UNSIGNED: ReadonlySet<Message['kind']> =
+  new Set(['updates', 'commits', 'transfer', 'page', 'transferred']);
+
+const REVOKED = 'the certificate is revoked';
+const SECOND_LINK = 'there is another connection';

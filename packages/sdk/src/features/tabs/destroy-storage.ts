@@ -1,0 +1,116 @@
+/**
+ * Deletes a replica from this device. It is not enough to close the replica of this tab. Another
+ * tab has all data in memory, and would write it again as soon as it takes over the store.
+ */
+import type { Storage } from '../../drivers/storage/storage.js';
+import { lockName, webTabs } from './tab-driver.js';
+import { OxbowError } from '../../protocol/index.js';
+import { promised } from '../../host/promised.js';
+import { deletedWord } from './tab-wire.js';
+
+/**
+ * How long to wait for other tabs. They close the store as soon as they are told, unless the
+ * browser has frozen them.
+ */
+const ANSWER_WAIT_MS = 5_000;
+const ASK_AGAIN_MS = 50;
+
+/**
+ * Deletes everything that a replica has stored on this device, in all spaces. Use it when a user
+ * signs out, and close the replica first.
+ *
+ * With `tabs()`, this call also ends the replicas of the other tabs. They report `store-deleted`
+ * and show it in `health.storage`.
+ *
+ * Updates that nobody else has are lost. `health.unsynced` counts those of open spaces, and
+ * `exportUnsynced` saves all of them to a file.
+ *
+ * Works offline. Errors: `store-in-use` (the store is still open, in this tab, in another process,
+ * or in a tab that the browser has frozen; nothing was deleted), `store-unavailable`, and those of
+ * opening the storage.
+ *
+ * @example
+ * await replica.close();
+ * await destroyStorage(indexedDb(`rooms-${user}`));
+ */
+export async function destroyStorage(storage: Storage): Promise<void> {
+  const lead = await takeLead(storage);
+  try {
+    await (lead.othersTold ? destroyOnceClosed(storage) : destroyNow(storage));
+  } finally {
+    lead.release();
+  }
+}
+
+function destroyNow(storage: Storage): Promise<void> {
+  return promised<void>((done) => {
+    if (storage.destroy === undefined) throw undeletable();
+    storage.destroy(done);
+  });
+}
+
+/**
+ * The tab that has the store releases its lock first, and closes the store a moment later. So try
+ * again for a while.
+ */
+async function destroyOnceClosed(storage: Storage): Promise<void> {
+  for (let waited = 0; ; waited += ASK_AGAIN_MS) {
+    try {
+      return await destroyNow(storage);
+    } catch (cause) {
+      const isClosing = cause instanceof OxbowError && cause.code === 'store-in-use';
+      if (!isClosing || waited >= ANSWER_WAIT_MS) throw cause;
+    }
+    await new Promise((resolve) => { setTimeout(resolve, ASK_AGAIN_MS); });
+  }
+}
+
+interface Lead {
+  readonly release: () => void;
+  /**
+   * True if another tab had the store. In that case all tabs were told that the store is deleted.
+   */
+  readonly othersTold: boolean;
+}
+
+/**
+ * Takes the lock that a tab must hold to use the store. As long as this tab holds it, no other tab
+ * can open the store. Tabs that have the store open are told to close it. Errors: `store-in-use`.
+ */
+function takeLead({ sharedName }: Storage): Promise<Lead> {
+  return new Promise((resolve, reject) => {
+    const tabs = webTabs();
+    const alone: Lead = { release: () => undefined, othersTold: false };
+    if (tabs === undefined || sharedName === undefined) return resolve(alone);
+    const name = lockName(sharedName, 'lead');
+    const release = tabs.lock(name, 'at-once', {
+      held: () => resolve({ release, othersTold: false }),
+      // If the page may not hold locks, no other tab shares the store either.
+      lost: () => resolve(alone),
+      taken: () => {
+        const channel = tabs.channel(`oxbow:${sharedName}`, () => undefined);
+        channel.post(deletedWord());
+        const end = (): void => {
+          clearTimeout(timer);
+          channel.close();
+        };
+        const timer = setTimeout(() => {
+          leaveQueue();
+          end();
+          reject(inUse());
+        }, ANSWER_WAIT_MS);
+        const held = (): void => {
+          end();
+          resolve({ release: leaveQueue, othersTold: true });
+        };
+        const leaveQueue = tabs.lock(name, 'queue', { held, lost: held, taken: () => undefined });
+      },
+    });
+  });
+}
+
+const inUse = (): OxbowError =>
+  new OxbowError('store-in-use', 'Cannot delete a store that is open. Close its replica in all tabs.');
+
+const undeletable = (): OxbowError =>
+  new OxbowError('store-unavailable', 'Cannot delete this storage: its driver has no destroy().');

@@ -1,0 +1,175 @@
+/**
+ * Only one tab of a browser uses the disk and the network. The other tabs are connected to it. An
+ * object of this class stands for one of those others. It notes what that tab has asked for and
+ * what it was told last, and tells it the news at the end of each turn.
+ */
+import type { AppDefinition } from '../../../model/index.js';
+import { seatId, type Barrier, type Holder, type SpaceId, type UpdateId } from '../../../protocol/index.js';
+import { conflictText, undoText } from '../../../replica/outcomes/conflict-text.js';
+import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
+import type { LinkId } from '../../../replica/primitives/outputs.js';
+import type { Guest } from '../../../replica/links/guest.js';
+import type { ReplicaMachine } from '../../../replica/machine.js';
+import type { Peer } from '../../../replica/links/peer.js';
+import type { OpenSpace } from '../../../replica/space/open-space.js';
+import { appliedAfter } from '../../../replica/space/settled-by-base.js';
+import { isBeingRenamed, issuedAnew, keptOf } from './tab-side.js';
+import { statusOf, waitingIn, type StorageStatus, type TabWord } from './tab-word.js';
+
+/** What the other tab was told last of a space. */
+interface Told {
+  stages: number;
+  conflicts: readonly ConflictRecord[] | undefined;
+  unlisted: number;
+  overtaken?: readonly UpdateId[];
+}
+
+export interface ServedOutputs {
+  /** Sends a message to the other end of that link, after the frames sent before. */
+  word(link: LinkId, word: TabWord): void;
+  storage(): StorageStatus;
+}
+
+export interface ServedConfig<A extends AppDefinition> {
+  readonly machine: ReplicaMachine<A>;
+  readonly guest: Guest;
+  readonly seat: number;
+  readonly out: ServedOutputs;
+}
+
+export class ServedTab<A extends AppDefinition> {
+  readonly guest: Guest;
+  readonly seat: number;
+  peer: Peer | undefined;
+  /** The spaces that the other tab has asked for. */
+  readonly wanted = new Set<SpaceId>();
+  /**
+   * The other tab has asked for the newest commit, and waits for the answer. Each function cancels
+   * its question.
+   */
+  readonly reads = new Map<() => void, Barrier>();
+  readonly #config: ServedConfig<A>;
+  readonly #told = new Map<SpaceId, Told>();
+  /** The latest text of messages that are sent only when they change. */
+  readonly #said = new Map<string, string>();
+
+  constructor(config: ServedConfig<A>) {
+    this.#config = config;
+    this.guest = config.guest;
+    this.seat = config.seat;
+  }
+
+  /** Begins the exchange of a space, if the tab asked for it and it is ready. */
+  join(space: SpaceId): void {
+    const { spaces, now } = this.#config.machine;
+    const open = spaces.get(space);
+    if (open === undefined || this.peer === undefined || !this.wanted.has(space)) return;
+    if (isBeingRenamed(open.replica)) return;
+    open.notePageEnd(seatId(open.replica.profile, this.seat));
+    this.#say({ kind: 'kept', space, ...issuedAnew(open.replica) });
+    const told: Told = { stages: -1, conflicts: undefined, unlisted: 0 };
+    this.#told.set(space, told);
+    // The summary of the space, which is sent next, lacks updates that are held back or that a
+    // restored server has lost. So first tell the other tab about those.
+    this.#tell(space, told);
+    this.peer.join(open, now);
+  }
+
+  /** The tab has closed the space. If it opens the space again, it is told everything anew. */
+  left(space: SpaceId): void {
+    this.wanted.delete(space);
+    this.#told.delete(space);
+    this.#said.delete(space);
+    this.peer?.leave(space);
+    for (const [stop, { space: of, id }] of this.reads) {
+      if (of !== space) continue;
+      stop();
+      this.reads.delete(stop);
+      this.guest.send({ kind: 'barrier-failed', space, id, code: 'space-not-open' });
+    }
+    this.#config.machine.endTurnSoon();
+  }
+
+  /** Tells the other tab what is new in its spaces, on the disk and on the network. */
+  endTurn(news: readonly SpaceId[], isLeaving: boolean): void {
+    const { machine, out } = this.#config;
+    for (const space of news) this.peer?.changed(space);
+    for (const space of this.wanted) if (!this.#told.has(space)) this.join(space);
+    this.peer?.pump(machine.now);
+    if (!this.guest.isLive) return;
+    for (const [space, last] of this.#told) this.#tell(space, last);
+    if (isLeaving) return;
+    const status = statusOf(machine, out.storage(), [...this.#told.keys()]);
+    const isFirst = !this.#said.has('') && machine.joint !== undefined;
+    const waiting = isFirst ? waitingIn(machine) : [];
+    this.#sayNew('', { kind: 'status', ...status, ...(waiting.length > 0 && { waiting }) });
+  }
+
+  #tell(space: SpaceId, last: Told): void {
+    const open = this.#config.machine.spaces.get(space);
+    if (open === undefined) return;
+    const { replica } = open;
+    const { state } = replica.insides;
+    this.#saySeat(open);
+    this.#sayKept(open, last);
+    const ids = this.#config.machine.joint?.order.overtaking.markedIn(space);
+    if (ids !== undefined && ids !== last.overtaken) {
+      last.overtaken = ids;
+      this.#say({ kind: 'overtaken', space, ids });
+    }
+    const conflicts = replica.conflicts();
+    if (conflicts === last.conflicts && state.unlisted === last.unlisted) return;
+    const isFirst = last.conflicts === undefined;
+    last.conflicts = conflicts;
+    last.unlisted = state.unlisted;
+    this.#say({
+      kind: 'conflicts', space, records: conflicts.map(conflictText),
+      appliedAfter: appliedAfter(state, seatId(replica.profile, this.seat)),
+      ...(isFirst && { undos: state.undos.list.map(undoText), pageEnds: state.pageEnds }),
+    });
+  }
+
+  #sayKept({ space, replica }: OpenSpace<A>, last: Told): void {
+    if (replica.stages.raised === last.stages) return;
+    last.stages = replica.stages.raised;
+    this.#say({ kind: 'kept', space, ...keptOf(replica) });
+  }
+
+  #saySeat({ space, replica: { profile, insides: { state } } }: OpenSpace<A>): void {
+    // Nothing was ever committed, or there is no server to get commits from.
+    const isEmpty = state.isEmpty || this.#config.machine.sessions.all.length === 0;
+    this.#sayNew(space, { kind: 'seat', space, profile, isEmpty });
+  }
+
+  #sayNew(about: string, word: TabWord): void {
+    const text = JSON.stringify(word);
+    if (this.#said.get(about) === text) return;
+    this.#said.set(about, text);
+    this.#say(word);
+  }
+
+  #say(word: TabWord): void {
+    this.#config.out.word(this.guest.link, word);
+  }
+}
+
+/**
+ * Another tab sees a space through this object. It lacks `learned`, because the other tab has made
+ * some of this browser's updates itself. So the updates that it knows do not show that a copy of
+ * this replica exists.
+ */
+export const servedView = (replica: Holder): Holder => ({
+  decidesHistory: true,
+  summary: () => replica.summary(),
+  settledSeq: (of) => replica.settledSeq(of),
+  newestOf: (of) => replica.newestOf?.(of),
+  heldSeq: (of) => replica.heldSeq?.(of) ?? 0,
+  entriesAfter: (csn, max) => replica.entriesAfter(csn, max),
+  tentativeAfter: (cursor, max) => replica.tentativeAfter(cursor, max),
+  snapshot: () => replica.snapshot(),
+  receiveUpdates: (updates) => replica.receiveUpdates(updates),
+  receiveCommits: (history, entries) => replica.receiveCommits(history, entries),
+  havePages: () => replica.havePages(),
+  receiveBase: (base) => replica.receiveBase(base),
+  pageByHash: (hash) => replica.pageByHash(hash),
+});

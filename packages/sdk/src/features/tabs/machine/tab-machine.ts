@@ -1,0 +1,599 @@
+/**
+ * Several tabs of one browser share a store on disk. One of them, the *keeper*, uses the disk and
+ * the network. The other tabs are connected to the keeper. This class is the part of a tab that
+ * deals with that. It extends the state machine of a replica (machine.ts), which does not know of
+ * other tabs. The role of a tab can change at any moment without the app noticing.
+ *
+ * The keeper serves the other tabs as a server would, with two differences: it sends their updates
+ * on only when they are on disk, and it tells them how far the updates of this browser have come.
+ * Any other tab has a single connection, the one to the keeper.
+ *
+ * Each tab has a number, its *seat*, and makes updates under a replica id of its own. The *profile*
+ * is what all tabs of the browser share, with one replica id.
+ */
+import type { AppDefinition } from '../../../model/index.js';
+import {
+  byReplica, seatId, updateKey,
+  type Ack, type Barrier, type ReplicaId, type SpaceId, type SpaceMessage,
+} from '../../../protocol/index.js';
+import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
+import { diskOf, fromDisk, toDisk } from './bring-together.js';
+import { readConflict, readUndo } from '../../../replica/outcomes/conflict-text.js';
+import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
+import type { LinkId } from '../../../replica/primitives/outputs.js';
+import { Guest } from '../../../replica/links/guest.js';
+import type { SpaceFacts } from '../../../replica/health.js';
+import type { SpaceReading } from '../../../replica/disk/layout-reading.js';
+import type { Companion, ReplicaMachine } from '../../../replica/machine.js';
+import { Peer } from '../../../replica/links/peer.js';
+import type { Stall } from '../../../replica/primitives/stall.js';
+import type { Profile } from '../../../replica/disk/profile.js';
+import type { LinkHealth } from '../../../replica/links/session.js';
+import { ServedTab, servedView, type ServedOutputs } from './served-tab.js';
+import type { OpenSpace, Place } from '../../../replica/space/open-space.js';
+import {
+  becomeFollower, becomeKeeper, followRename, forgetConflict, forgetIssuedAnew, forgetUnkept,
+  holdsAll, holdsRenamed, isSeatKept, issuedAnew, rename, replaceConflicts, takeSeat, takeUndos,
+  toldApplied, toldKept,
+} from './tab-side.js';
+import { bringShown } from '../../../replica/space/unsynced.js';
+import type { KeeperFacts, KeeperStatus, TabWord } from './tab-word.js';
+
+export interface TabConfig<A extends AppDefinition> {
+  readonly machine: ReplicaMachine<A>;
+  readonly seat: number;
+  readonly isKeeper: boolean;
+  /**
+   * The number of the transport that leads to the keeper. The keeper itself uses all the other
+   * transports.
+   */
+  readonly toKeeper: number;
+  readonly out: TabOutputs;
+}
+
+export interface TabOutputs extends ServedOutputs {
+  /** Another tab wants a space that is not open here. Open it from disk, or call `refuse`. */
+  want(space: SpaceId): void;
+  /** The app waits for a space that the keeper cannot open. */
+  refused(space: SpaceId, refusal: Stall): void;
+  /** The app may have the space, because everything that the keeper had of it has arrived. */
+  ready(space: SpaceId): void;
+  /** Another tab asks to go offline or online. */
+  online(isOnline: boolean): void;
+}
+
+export class TabMachine<A extends AppDefinition = AppDefinition> implements Companion {
+  readonly Commits = CommitSender;
+  readonly #machine: ReplicaMachine<A>;
+  readonly #config: TabConfig<A>;
+  readonly #served = new Map<LinkId, ServedTab<A>>();
+  #isKeeper: boolean;
+  #isLeaving = false;
+  #status: KeeperStatus | undefined;
+  /**
+   * Whether the app wants to be online, according to its last call of `setOnline`. Undefined as
+   * soon as the keeper has done that.
+   */
+  #wish: boolean | undefined;
+  /** Which messages were already sent to the keeper, on the connection `#saidOn`. */
+  #said = new Set<string>();
+  #saidOn: LinkId | undefined;
+  /**
+   * For each space: the connection on which the keeper has begun to send it, and the replica id
+   * that the browser had then. The keeper knows this tab by an id that is derived from it.
+   */
+  readonly #servedAs = new Map<SpaceId, { readonly link: LinkId; readonly profile: ReplicaId }>();
+
+  constructor(config: TabConfig<A>) {
+    this.#config = config;
+    this.#machine = config.machine;
+    this.#isKeeper = config.isKeeper;
+    this.#useTransports();
+  }
+
+  get place(): Place {
+    return { seat: this.#config.seat, isKeeper: this.#isKeeper };
+  }
+
+  /**
+   * What the keeper has last said about its disk and network. Undefined if this tab is the keeper,
+   * or if it has heard nothing yet.
+   */
+  get status(): KeeperStatus | undefined {
+    return this.#isKeeper ? undefined : this.#status;
+  }
+
+  /** The replica id and the user of this browser, as told to other tabs. */
+  get profile(): Profile {
+    return this.#machine.identity.profile;
+  }
+
+  /**
+   * True if the app may have the space. For that, this tab must know every update that was ever
+   * made under its own number.
+   */
+  isReady(space: SpaceId): boolean {
+    return this.#machine.spaces.get(space)?.replica.insides.state.seat !== undefined;
+  }
+
+  get isOnline(): boolean {
+    if (this.#isKeeper) return this.#machine.sessions.isOnline;
+    return this.#wish ?? this.#status?.isOnline ?? true;
+  }
+
+  /** This tab closes. That ends its connections, but the other tabs stay online. */
+  leave(): void {
+    this.#isLeaving = true;
+  }
+
+  /** Connects or disconnects this browser, whichever tab has the network. */
+  setOnline(isOnline: boolean, now: number): void {
+    this.#machine.turn(now, () => {
+      const { sessions } = this.#machine;
+      if (!this.#isKeeper) this.#wish = isOnline;
+      else if (isOnline) sessions.goOnline(now);
+      else sessions.goOffline();
+      this.#machine.onHealth();
+    });
+  }
+
+  /**
+   * The connections to servers, as the keeper reports them. Undefined if this tab is the keeper, or
+   * if it is not connected to the keeper.
+   */
+  get links(): readonly LinkHealth[] | undefined {
+    if (this.#isKeeper || this.#upstream === undefined) return undefined;
+    return this.#status?.links;
+  }
+
+  /**
+   * Adds what only the keeper knows, because only the keeper is connected to servers. `own`: the
+   * facts of this tab.
+   */
+  facts(own: SpaceFacts, space: SpaceId): SpaceFacts {
+    const told = this.#toldOf(space);
+    if (told === undefined) return own;
+    const { csn, arriving = own.arriving, stalled = own.stalled } = told;
+    return { ...own, arriving, stalled, behind: csn && Math.max(own.behind ?? 0, csn - own.csn) };
+  }
+
+  stallOf(space: SpaceId): Stall | undefined {
+    return this.#toldOf(space)?.stalled;
+  }
+
+  #toldOf(space: SpaceId): KeeperFacts | undefined {
+    return this.#upstream && this.#status?.spaces?.find((one) => one.space === space);
+  }
+
+  get deadlineMs(): number {
+    let next = Infinity;
+    for (const { guest, peer } of this.#served.values()) {
+      next = Math.min(next, guest.deadlineMs, peer?.deadlineMs ?? Infinity);
+    }
+    return next;
+  }
+
+  /**
+   * True if everything that was written in this tab is on disk, and the keeper knows which
+   * conflicts the user has acknowledged here.
+   */
+  get isKept(): boolean {
+    return [...this.#machine.spaces.values()].every(({ replica, acknowledged }) =>
+      acknowledged.size === 0 && isSeatKept(replica));
+  }
+
+  // ---- refusing and closing spaces
+
+  /** Tells all tabs that want the space that it cannot be opened. */
+  refuse(space: SpaceId, refusal: Stall): void {
+    for (const { wanted, peer } of this.#served.values()) {
+      if (wanted.delete(space)) peer?.refuse(space, refusal);
+    }
+  }
+
+  isWanted(space: SpaceId): boolean {
+    // A keeper of an older build could not serve the space again on this connection.
+    if (this.#upstream !== undefined && this.#status && !this.#status.closesSpaces) return true;
+    for (const { wanted } of this.#served.values()) if (wanted.has(space)) return true;
+    return false;
+  }
+
+  /**
+   * The spaces that the apps in other tabs have open. A tab also wants closed spaces in which
+   * updates wait, so spaces with such updates are left out.
+   */
+  get askedByOthers(): readonly SpaceId[] {
+    return [...this.#served.values()].flatMap(({ wanted }) => [...wanted])
+      .filter((space) => this.#machine.spaces.get(space)?.hasWork !== true);
+  }
+
+  onClosed(space: SpaceId): void {
+    this.#servedAs.delete(space);
+    for (const key of this.#said) if (key.startsWith(`${space} `)) this.#said.delete(key);
+  }
+
+  // ---- this tab becomes the keeper, or another one does
+
+  /** This tab has the disk now. `readings`: what the disk has of the open spaces. */
+  becomeKeeper(
+    profile: Profile | undefined, readings: ReadonlyMap<SpaceId, SpaceReading>, now: number,
+  ): void {
+    this.#machine.turn(now, () => {
+      const { identity, sessions, spaces } = this.#machine;
+      const isOnline = this.isOnline;
+      this.#isKeeper = true;
+      this.#status = undefined;
+      this.#wish = undefined;
+      identity.adopt(profile);
+      for (const open of spaces.values()) {
+        const reading = readings.get(open.space);
+        if (reading !== undefined) this.#adopt(open, reading);
+      }
+      this.#useTransports();
+      if (!isOnline) sessions.goOffline();
+      sessions.ensure(identity.replica, now);
+      for (const open of spaces.values()) this.#machine.attach(open);
+      this.#machine.onHealth();
+    });
+  }
+
+  /** Another tab is the keeper now. What is not on disk yet goes there through that tab. */
+  becomeFollower(now: number): void {
+    this.#machine.turn(now, () => {
+      const { saving, spaces, sessions, identity } = this.#machine;
+      this.#isKeeper = false;
+      this.#isLeaving = false;
+      for (const { guest } of [...this.#served.values()]) guest.cut('another tab keeps the disk');
+      saving.startOver();
+      for (const open of spaces.values()) {
+        open.keepIn();
+        becomeFollower(open.replica);
+      }
+      this.#useTransports();
+      sessions.goOnline(now);
+      sessions.ensure(identity.replica, now);
+      this.#machine.onHealth();
+    });
+  }
+
+  // ---- connections that other tabs open to this one
+
+  /**
+   * The tab with the number `seat` opens a link to this one. If it already had a link, that one is
+   * cut.
+   */
+  accept(seat: number, now: number): LinkId {
+    const { out, app, identity } = this.#machine;
+    const link = this.#machine.nextNumber();
+    this.#machine.turn(now, () => {
+      for (const former of [...this.#served.values()]) {
+        if (former.seat === seat) former.guest.cut('the tab has a newer link');
+      }
+      const guest = new Guest({
+        link, app: app.name, now, out,
+        owner: {
+          get user() {
+            return identity.user;
+          },
+          onLive: (live) => this.#onLive(live),
+          onGone: () => this.#onGone(link),
+        },
+      });
+      const { machine, out: outputs } = this.#config;
+      this.#served.set(link, new ServedTab({ machine, guest, seat, out: outputs }));
+    });
+    return link;
+  }
+
+  frame(link: LinkId, text: string): boolean {
+    const served = this.#served.get(link);
+    if (served === undefined) return false;
+    const { guest } = served;
+    const message = this.#machine.decoded(guest, text);
+    if (message === undefined || !guest.onMessage(message, this.#machine.now)) return true;
+    if (message.kind === 'barrier') this.#onBarrier(served, message);
+    // reason: `guest` has already handled all messages that are not about spaces.
+    else this.#machine.toPeer(served.peer, message as SpaceMessage | Ack, text.length);
+    return true;
+  }
+
+  linkClosed(link: LinkId): boolean {
+    const served = this.#served.get(link);
+    served?.guest.closed();
+    if (served === undefined && !this.#isKeeper) this.#keeperGone();
+    return served !== undefined;
+  }
+
+  #keeperGone(): void {
+    for (const { replica } of this.#machine.spaces.values()) forgetUnkept(replica);
+  }
+
+  /** Handles a message from a tab that reaches the disk through this one. */
+  word(link: LinkId, word: TabWord, now: number): void {
+    this.#machine.turn(now, () => { if (this.#served.has(link)) this.#onTabsWord(word); });
+  }
+
+  wordFromKeeper(word: TabWord, now: number): void {
+    this.#machine.turn(now, () => { if (this.#upstream !== undefined) this.#onKeepersWord(word); });
+  }
+
+  // ---- called by the state machine of the replica (machine.ts)
+
+  onOpened(space: SpaceId): void {
+    for (const served of this.#served.values()) served.join(space);
+  }
+
+  /**
+   * Updates of this tab in the space need new ids. The keeper chooses a new replica id for the
+   * browser, and gives new ids to the updates that it has. As soon as this tab has all of those, it
+   * gives new ids to its remaining updates.
+   */
+  onLost(space: SpaceId): void {
+    const open = this.#machine.spaces.get(space);
+    const upstream = this.#upstream;
+    if (open === undefined || upstream === undefined) return;
+    const { nextProfile } = open.replica.insides.state;
+    if (nextProfile === undefined) return this.#sayOnce(`${space} lost`, { kind: 'lost', space });
+    if (open.takeLinkDoubt()) {
+      upstream.peer.session.cut('the profile has another id', this.#machine.now);
+    } else if (this.#holdsAll(open, upstream.peer) && holdsRenamed(open.replica)) {
+      this.#followRename(open);
+    }
+  }
+
+  endTurn(news: readonly SpaceId[]): void {
+    for (const served of this.#served.values()) served.endTurn(news, this.#isLeaving);
+    if (this.#isKeeper) return;
+    const isOnline = this.#wish;
+    if (isOnline !== undefined) this.#sayOnce(`online ${isOnline}`, { kind: 'online', isOnline });
+    for (const open of this.#machine.spaces.values()) {
+      this.#maybeSeat(open);
+      // The keeper cannot use these messages before it has opened the space.
+      if (this.#servedAs.get(open.space)?.link !== this.#upstream?.link) continue;
+      for (const [key, id] of open.acknowledged) {
+        this.#sayOnce(`${open.space} ${key}`, { kind: 'acknowledged', space: open.space, id });
+      }
+      const { space, replica: { insides: { state: { rescued: ids } } } } = open;
+      if (ids.length > 0) this.#sayOnce(`${space} ${ids.length}`, { kind: 'rescued', space, ids });
+    }
+  }
+
+  tick(): void {
+    const { now } = this.#machine;
+    for (const { guest, peer } of [...this.#served.values()]) {
+      guest.tick(now);
+      if (peer !== undefined && now >= peer.deadlineMs) peer.tick(now);
+    }
+  }
+
+  // ---- only in the keeper
+
+  #onLive(guest: Guest): void {
+    const { now, out } = this.#machine;
+    const served = this.#served.get(guest.link);
+    if (served === undefined) return;
+    served.peer = new Peer({
+      session: guest, now, owner: this.#machine,
+      send: (frame) => out.send(guest.link, frame),
+      wanted: (space) => this.#onWanted(served, space),
+      left: (space) => served.left(space),
+      Commits: CommitSender,
+      role: {
+        isAuthority: false,
+        view: ({ replica }) => servedView(replica),
+        idIn: ({ space }) => seatId(this.#profileIn(space), served.seat),
+      },
+    });
+  }
+
+  #onGone(link: LinkId): void {
+    const served = this.#served.get(link);
+    this.#served.delete(link);
+    for (const stop of served?.reads.keys() ?? []) stop();
+    // The tab may be back in a moment, for example after a reload.
+    if (!this.#isKeeper) return;
+    for (const space of served?.wanted ?? []) this.#machine.linger(space, this.#machine.now);
+  }
+
+  #onWanted(served: ServedTab<A>, space: SpaceId): void {
+    served.wanted.add(space);
+    if (this.#machine.spaces.has(space)) served.join(space);
+    else this.#config.out.want(space);
+  }
+
+  #profileIn(space: SpaceId): ReplicaId {
+    return this.#machine.spaces.get(space)?.replica.profile ?? this.#machine.identity.replica;
+  }
+
+  #onBarrier({ guest, reads }: ServedTab<A>, barrier: Barrier): void {
+    const { space, id, past } = barrier;
+    const open = this.#machine.spaces.get(space);
+    const fail = (code: string): void => guest.send({ kind: 'barrier-failed', space, id, code });
+    if (open === undefined) return fail('space-not-open');
+    if (past !== undefined) {
+      // The server answers, and this tab passes the answer on.
+      let hasLeft = false;
+      const leave = (): void => {
+        hasLeft = true;
+      };
+      reads.set(leave, barrier);
+      return this.#machine.reads.ask(open, (answer) => {
+        reads.delete(leave);
+        if (hasLeft) return;
+        if (answer === undefined) fail('not-connected');
+        else guest.send({ ...answer, id });
+      }, past);
+    }
+    const stop = this.#machine.read(space, (isUnbound) => {
+      reads.delete(stop);
+      guest.send({ kind: 'barrier-at', space, id, csn: open.replica.head.csn, isUnbound });
+    });
+    reads.set(stop, barrier);
+  }
+
+  #onTabsWord(word: TabWord): void {
+    if (word.kind === 'online') return this.#config.out.online(word.isOnline);
+    const replica = this.#spaceOf(word)?.replica;
+    if (replica === undefined) return;
+    switch (word.kind) {
+      case 'acknowledged':
+        return forgetConflict(replica, word.id);
+      case 'rescued':
+        return bringShown(replica, word.ids);
+      case 'lost':
+        return replica.disown('cloned');
+    }
+  }
+
+  /** Undefined if the message names no space, or one that is not open here. */
+  #spaceOf(word: TabWord): OpenSpace<A> | undefined {
+    return 'space' in word ? this.#machine.spaces.get(word.space) : undefined;
+  }
+
+  /**
+   * This tab has become the keeper. Merges what the disk has of a space with what is in memory
+   * here, and writes to the disk what is missing there.
+   */
+  #adopt(open: OpenSpace<A>, reading: SpaceReading): void {
+    const { replica: memory } = open;
+    const { state } = memory.insides;
+    const disk = diskOf(this.#machine, memory, reading);
+    rename(memory, disk.profile);
+    forgetIssuedAnew(memory, disk);
+    fromDisk(memory, disk);
+    state.everSaved = {};
+    // Everything that was read from the disk is saved, whichever tab has made it.
+    toldKept(memory, { saved: disk.insides.state.ground.log.seen(disk.replica), shared: {} });
+    toldKept(memory, issuedAnew(disk));
+    if (state.nextProfile !== undefined) this.#followRename(open);
+    const fresh = toDisk(memory, disk);
+    for (const id of open.acknowledged.values()) disk.dismiss(id);
+    open.acknowledged.clear();
+    bringShown(disk, state.rescued.splice(0));
+    replaceConflicts(memory, disk.conflicts());
+    takeUndos(memory, disk.insides.state.undos.list);
+    state.pageEnds = disk.insides.state.pageEnds;
+    state.noteFormer([...disk.insides.state.former, ...state.former]);
+    state.noteAnew(byReplica(disk.insides.state.anew));
+    open.keepIn(reading.layout, fresh);
+    becomeKeeper(memory);
+    const { log } = state.ground;
+    log.withdraw(fresh.flatMap(({ id }) => log.get(id) ?? []).filter(({ own }) => own));
+    if (state.seat === undefined) this.#seated(open);
+    const lost = disk.lost ?? memory.lost;
+    if (lost !== undefined) open.withhold(lost);
+  }
+
+  // ---- only in the other tabs
+
+  get #upstream(): { readonly link: LinkId; readonly peer: Peer } | undefined {
+    if (this.#isKeeper) return undefined;
+    for (const [link, peer] of this.#machine.peers) return { link, peer };
+    return undefined;
+  }
+
+  #onKeepersWord(word: TabWord): void {
+    if (word.kind === 'status') return this.#onStatus(word);
+    const open = this.#spaceOf(word);
+    if (open === undefined) return;
+    switch (word.kind) {
+      case 'seat': {
+        const { space, profile, isEmpty = true } = word;
+        if (isEmpty) open.replica.insides.state.isEmpty = true;
+        this.#machine.onHealth();
+        const link = this.#upstream?.link;
+        if (link !== undefined && this.#servedAs.get(space)?.link !== link) {
+          this.#servedAs.set(space, { link, profile });
+        }
+        return rename(open.replica, profile);
+      }
+      case 'kept':
+        // This is the first message about the space from a new keeper. Updates that the keeper
+        // before it had saved may be gone.
+        if (this.#servedAs.get(word.space)?.link !== this.#upstream?.link) {
+          open.replica.insides.state.everSaved = {};
+        }
+        return toldKept(open.replica, word);
+      case 'overtaken':
+        return this.#machine.joint?.order.overtaking.mark(word.space, word.ids);
+      case 'conflicts': {
+        const records = word.records.map(readConflict);
+        const keys = new Set(records.map(({ id }) => updateKey(id)));
+        for (const key of open.acknowledged.keys()) {
+          if (!keys.has(key)) open.acknowledged.delete(key);
+        }
+        const isOpen = ({ id }: ConflictRecord): boolean => !open.acknowledged.has(updateKey(id));
+        toldApplied(open.replica, records, word.appliedAfter);
+        takeUndos(open.replica, (word.undos ?? []).map(readUndo));
+        if (word.pageEnds !== undefined) open.replica.insides.state.pageEnds = word.pageEnds;
+        return replaceConflicts(open.replica, records.filter(isOpen));
+      }
+    }
+  }
+
+  #onStatus(status: KeeperStatus): void {
+    const { identity, spaces } = this.#machine;
+    this.#status = status;
+    if (status.isOnline === this.#wish) this.#wish = undefined;
+    if (this.#wish === undefined) for (const key of ['online true', 'online false']) this.#said.delete(key);
+    // The connection keeps its replica id, even if the browser has got another id for new spaces.
+    const isOther = identity.told({ ...status.profile, replica: identity.replica });
+    if (isOther) for (const open of spaces.values()) open.replica.setUser(identity.user);
+    this.#machine.onHealth();
+  }
+
+  /**
+   * Lets the app write in the space as soon as this tab has every update that was ever made under
+   * its number. The conflicts and the records for undo arrive last, so it waits for them, too.
+   */
+  #maybeSeat(open: OpenSpace<A>): void {
+    const upstream = this.#upstream;
+    const { seat, toldOf } = open.replica.insides.state;
+    if (seat !== undefined || upstream === undefined) return;
+    if (toldOf && this.#holdsAll(open, upstream.peer)) return this.#seated(open);
+    const refusal = upstream.peer.refusalOf(open.space);
+    // Give up only if the keeper has never opened the space on this connection. Later refusals are
+    // retried.
+    if (!refusal || this.#servedAs.get(open.space)?.link === upstream.link) return;
+    this.#machine.dropSpace(open);
+    this.#config.out.refused(open.space, refusal);
+  }
+
+  #seated(open: OpenSpace<A>): void {
+    takeSeat(open.replica, this.#config.seat);
+    if (this.#isKeeper) open.notePageEnd(open.replica.replica);
+    this.#config.out.ready(open.space);
+  }
+
+  #holdsAll({ space, replica }: OpenSpace<A>, peer: Peer): boolean {
+    const told = peer.toldOf(space);
+    const profile = this.#servedAs.get(space)?.profile ?? replica.profile;
+    return told !== undefined && holdsAll(replica, told, seatId(profile, this.#config.seat));
+  }
+
+  #followRename(open: OpenSpace<A>): void {
+    followRename({ insides: open.replica.insides, reissue: (profile) => open.reissue(profile) });
+  }
+
+  /** Sends a message to the keeper, once on each connection. */
+  #sayOnce(key: string, word: TabWord): void {
+    const link = this.#upstream?.link;
+    if (link === undefined) return;
+    if (this.#saidOn !== link) this.#said.clear();
+    this.#saidOn = link;
+    if (this.#said.has(key)) return;
+    this.#said.add(key);
+    this.#config.out.word(link, word);
+  }
+
+  // ---- private methods
+
+  /**
+   * The keeper uses all transports except the one that leads to itself. Any other tab uses only
+   * that one.
+   */
+  #useTransports(): void {
+    const { toKeeper } = this.#config;
+    this.#machine.sessions.use((transport) => (transport === toKeeper) !== this.#isKeeper);
+  }
+}

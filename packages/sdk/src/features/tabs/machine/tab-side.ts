@@ -1,0 +1,266 @@
+/**
+ * Several tabs of one browser can have the same space open (a part of the data that is synchronised
+ * as a whole). Only one tab, the *keeper*, writes to the disk and talks to the server. The others
+ * send it what they write, and it tells them what is on disk. Another tab can become the keeper.
+ * The functions here are the steps of that change, and none of them loses an update.
+ *
+ * The server knows the updates of this browser, its *profile*, by a replica id. Each tab has a
+ * number, its *seat*, and makes its own updates under an id that consists of both. If the replica
+ * id must change, all tabs have to follow, and waiting updates get new ids.
+ */
+import type { AppDefinition } from '../../../model/index.js';
+import {
+  byReplica, highest, invariant, isSeatOf, updateKey,
+  type ReplicaId, type Summary, type UpdateId, type VersionVector,
+} from '../../../protocol/index.js';
+import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
+import { isSameWish, type LogEntry } from '../../../replica/log/log.js';
+import type { SpaceReplica } from '../../../replica/space/space.js';
+import type { UndoRecord } from '../../../replica/outcomes/undo.js';
+
+type Space<A extends AppDefinition> = Pick<SpaceReplica<A>, 'insides'>;
+
+/**
+ * For each tab of this browser two numbers: up to which of its updates all are on disk (`saved`),
+ * and up to which others have them, too (`shared`).
+ */
+export interface Kept {
+  readonly saved: VersionVector;
+  readonly shared: VersionVector;
+}
+
+/**
+ * True if this tab has everything that the keeper has told it of. That includes every update made
+ * under `self`, the id by which the keeper knows this tab.
+ */
+export function holdsAll<A extends AppDefinition>(
+  { insides: { state } }: Space<A>,
+  { theirs: { history, csn, vector }, knownSeq }: { theirs: Summary; knownSeq: number },
+  self: ReplicaId,
+): boolean {
+  return state.history === history && state.csn >= csn
+    && byReplica(vector).every(([id, seq]) => state.knownSeq(id) >= seq)
+    && (state.seat !== undefined || state.knownSeq(self) >= knownSeq);
+}
+
+/**
+ * The replica id of this browser is about to change. True if this tab has every update that is
+ * already on disk under the new id. The summary that the keeper sends does not tell that: if the
+ * new id is in doubt, too, its updates are held back and missing in the summary.
+ */
+export function holdsRenamed<A extends AppDefinition>({ insides: { state } }: Space<A>): boolean {
+  const { nextProfile, savedByKeeper } = state;
+  return byReplica(savedByKeeper).every(([id, seq]) =>
+    nextProfile === undefined || !isSeatOf(nextProfile, id) || state.knownSeq(id) >= seq);
+}
+
+/**
+ * Gives this tab its number. By now the tab knows every update that was ever made under that
+ * number, so it continues with the next sequence number.
+ */
+export function takeSeat<A extends AppDefinition>({ insides }: Space<A>, seat: number): void {
+  const { state } = insides;
+  state.seat = seat;
+  state.nextSeq = Math.max(state.nextSeq, state.knownSeq(state.replica) + 1);
+}
+
+/**
+ * From now on this tab writes to the disk. The disk has everything that this tab has in memory, or
+ * soon will.
+ */
+export function becomeKeeper<A extends AppDefinition>({ insides: { state } }: Space<A>): void {
+  state.isKeeper = true;
+}
+
+/** Another tab writes to the disk now. Updates of this tab that are not on disk go to that tab. */
+export function becomeFollower<A extends AppDefinition>(space: Space<A>): void {
+  const { insides: { state } } = space;
+  if (!state.isKeeper) return;
+  state.isKeeper = false;
+  forgetUnkept(space);
+  const { log } = state.ground;
+  for (const entry of log.unreleasedOwn()) log.release(entry);
+}
+
+/**
+ * The disk goes to another tab. Removes unsaved updates that other tabs had sent to this one. Those
+ * tabs send them again, because nobody told them that the updates are saved. If a tab has closed
+ * meanwhile, the next tab with its number uses the same sequence numbers for other updates.
+ */
+export function forgetUnkept<A extends AppDefinition>({ insides }: Space<A>): void {
+  const { state, settler } = insides;
+  settler.forget(state.ground.log.entries.filter(({ own, stage, update: { id } }) =>
+    own && stage === 'local' && id.replica !== state.replica));
+  insides.changed();
+}
+
+/**
+ * True if everything that was written in this tab is on disk. Other tabs check that for their own
+ * updates.
+ */
+export function isSeatKept<A extends AppDefinition>({ insides: { state } }: Space<A>): boolean {
+  const { ground: { log }, replica } = state;
+  return log.get({ replica, seq: log.lastSeq(replica) ?? 0 })?.stage !== 'local';
+}
+
+/** The keeper has told how far the updates of this browser have come. */
+export function toldKept<A extends AppDefinition>(
+  { insides: { state }, stages }: Pick<SpaceReplica<A>, 'insides' | 'stages'>,
+  { saved, shared }: Kept,
+): void {
+  state.savedByKeeper = saved;
+  state.everSaved = highest([...byReplica(state.everSaved), ...byReplica(saved)]);
+  stages.raise('saved', saved);
+  stages.raise('shared', shared);
+}
+
+/** In the keeper: how far the updates of this browser have come, to be told to the other tabs. */
+export function keptOf<A extends AppDefinition>({ insides: { state } }: Space<A>): Kept {
+  const saved: Record<ReplicaId, number> = {};
+  const shared: Record<ReplicaId, number> = {};
+  for (const { own, stage, update: { id: { replica, seq } } } of state.ground.log.entries) {
+    if (!own || stage === 'local') continue;
+    saved[replica] = Math.max(saved[replica] ?? 0, seq);
+    if (stage === 'shared') shared[replica] = Math.max(shared[replica] ?? 0, seq);
+  }
+  return { saved, shared };
+}
+
+/**
+ * Tells for former replica ids up to which number their updates have new ids, so that no other tab
+ * gives them new ids once more. Ids that this browser uses now are left out, because their numbers
+ * may belong to other updates.
+ */
+export function issuedAnew<A extends AppDefinition>({ insides: { state } }: Space<A>): Kept {
+  const held = state.ground.log.entries.map(({ update }) => update.formerly);
+  const settled = state.kept.entries().map(({ body }) => body?.formerly);
+  const reached = [...held, ...settled].filter((id) => id !== undefined)
+    .map(({ replica, seq }) => [replica, seq] as const)
+    .filter(([replica]) => !state.isOurs(replica));
+  return { saved: highest([...byReplica(state.anew), ...reached]), shared: {} };
+}
+
+/**
+ * The keeper has given this browser another replica id in this space. The updates of this tab get
+ * that id when everything that was made under the old one is known here.
+ */
+export function rename<A extends AppDefinition>({ insides }: Space<A>, profile: ReplicaId): void {
+  const { state } = insides;
+  if (profile === state.profile && state.nextProfile === undefined) return;
+  if (profile === state.nextProfile) return;
+  if (state.seat === undefined) {
+    state.profile = profile;
+    return;
+  }
+  state.nextProfile = profile;
+  if (state.lost === undefined) insides.withhold();
+  else insides.owner.identityLost(state.lost);
+}
+
+/**
+ * Some updates were given new ids in memory, but were never saved under them, and the disk still
+ * has them under their first ids. Removes them here, and they come back from the disk. Otherwise
+ * they would be done twice.
+ */
+export function forgetIssuedAnew<A extends AppDefinition>(
+  { insides: { state, settler } }: Space<A>, { insides: disk }: Space<A>,
+): void {
+  settler.forget(state.ground.log.entries.filter(({ own, stage, update }) => {
+    const first = update.formerly && disk.state.held(update.formerly);
+    return own && stage === 'local' && first !== undefined && isSameWish(first.update, update);
+  }));
+}
+
+/**
+ * True while some updates have new ids that are not on disk yet. Until then the space cannot be
+ * sent to other tabs. A tab that heard of the new ids would drop its own copies of the updates, and
+ * they would be lost if this tab crashed. A tab that did not hear of them would give its updates
+ * new ids once more.
+ */
+export function isBeingRenamed<A extends AppDefinition>({ insides }: Space<A>): boolean {
+  return insides.state.ground.log.entries.some(({ own, stage, update: { formerly } }) =>
+    own && stage === 'local' && formerly !== undefined);
+}
+
+/**
+ * The keeper has given this browser a new replica id, and this tab now has everything that the
+ * keeper had then. The updates that are still here under the former id are now sent under the new
+ * one. There are three exceptions:
+ *
+ * - An update that had reached the disk was given its new id there. It may have been committed
+ *   since, and the committed rows of a restored server do not show that.
+ * - An update in the list of conflicts was committed, too.
+ * - Updates of other tabs are sent by those tabs, or were on the disk as well.
+ */
+export function followRename<A extends AppDefinition>(
+  { insides, reissue }: Space<A> & { reissue(profile: ReplicaId): void },
+): void {
+  const { state, settler } = insides;
+  const { nextProfile, replica, ground: { log }, everSaved, conflicts } = state;
+  invariant(nextProfile, 'a profile is renamed before it is followed');
+  const isKept = ({ update: { id, formerly = id } }: LogEntry): boolean =>
+    // If the first id belongs to the present replica id of this browser, another tab may have used
+    // it for another update by now. So do not look for it.
+    [id, state.isOurs(formerly.replica) ? id : formerly]
+      .some((of) => of.seq <= (everSaved[of.replica] ?? 0) || conflicts.get(of));
+  const gone = log.entries.filter((entry) => {
+    const { own, update: { id } } = entry;
+    return own && (id.replica !== replica || isKept(entry)) && !isSeatOf(nextProfile, id.replica);
+  });
+  settler.forget(gone);
+  for (const entry of log.entries) settler.rejoin(entry);
+  for (const { update } of gone) settler.settleParted(update, { kind: 'unknown' });
+  reissue(nextProfile);
+  for (const entry of log.unreleasedOwn()) log.release(entry);
+}
+
+/** Makes the list of conflicts the same as in the keeper. */
+export function replaceConflicts<A extends AppDefinition>(
+  { insides }: Space<A>, records: readonly ConflictRecord[],
+): void {
+  const { conflicts } = insides.state;
+  const wanted = new Set(records.map(({ id }) => updateKey(id)));
+  for (const { id } of conflicts.list) if (!wanted.has(updateKey(id))) conflicts.remove(id);
+  for (const record of records) {
+    const known = conflicts.get(record.id);
+    if (known?.outcome.kind !== record.outcome.kind) conflicts.put(record);
+  }
+  insides.changed();
+}
+
+/**
+ * Remembers what the keeper knows about the outcomes of updates that were made in this browser.
+ * `records` is its list of conflicts. `after` has a number for each tab: committed updates of that
+ * tab with a higher number were applied, unless `records` names them. This tab's own list of
+ * conflicts cannot tell that, because the user may have dismissed some of them meanwhile.
+ */
+export function toldApplied<A extends AppDefinition>(
+  { insides: { state } }: Space<A>, records: readonly ConflictRecord[], after: VersionVector = {},
+): void {
+  const listed = new Map(records.map(({ id, outcome }) => [updateKey(id), outcome]));
+  state.toldOf = ({ stage, update: { id } }) => {
+    if (state.isKeeper || stage === 'local') return undefined;
+    const kind = id.seq > (after[id.replica] ?? Infinity) ? 'applied' : 'unknown';
+    return listed.get(updateKey(id)) ?? { kind };
+  };
+}
+
+/**
+ * Notes which updates can be undone, as the keeper has told. Leaves out those that were undone
+ * already.
+ */
+export function takeUndos<A extends AppDefinition>(
+  { insides: { state: { undos } } }: Space<A>, records: readonly UndoRecord[],
+): void {
+  for (const record of records) if (undos.doneFor(record.id) === undefined) undos.put(record);
+}
+
+/**
+ * The user has acknowledged the conflict in another tab. That tab waits for a new list of
+ * conflicts, so report a change even if the conflict was already gone here.
+ */
+export function forgetConflict<A extends AppDefinition>({ insides }: Space<A>, id: UpdateId): void {
+  insides.state.conflicts.remove(id);
+  insides.owner.changes.conflictRemoved(id);
+  insides.changed();
+}

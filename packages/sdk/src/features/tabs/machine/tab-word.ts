@@ -1,0 +1,138 @@
+/**
+ * Only one tab of a browser, the *keeper*, uses the disk and the network. The other tabs are
+ * connected to it. They exchange updates and commits in the same way as a client and a server. This
+ * file lists the additional messages between them. The tabs may run different builds of the app, so
+ * unknown messages are ignored.
+ *
+ * Each tab has a number, its *seat*, and counts its own updates. The *profile* is what all tabs of
+ * the browser share, with one replica id.
+ */
+import type { AppDefinition } from '../../../model/index.js';
+import type { ReplicaId, SpaceId, UpdateId, VersionVector } from '../../../protocol/index.js';
+import type { SpaceFacts } from '../../../replica/health.js';
+import type { ReplicaMachine } from '../../../replica/machine.js';
+import type { Kept } from './tab-side.js';
+import type { LinkHealth } from '../../../replica/links/session.js';
+import type { PageEnd } from '../../../replica/disk/page-ends.js';
+import type { Profile } from '../../../replica/disk/profile.js';
+
+/**
+ * The state of the disk and the network. The keeper sends it to the other tabs, so that every tab
+ * can show it.
+ */
+export interface KeeperStatus {
+  readonly profile: Profile;
+  readonly isOnline: boolean;
+  readonly links: readonly LinkHealth[];
+  /** The spaces that the other tab has open. Older builds do not send this field. */
+  readonly spaces?: readonly KeeperFacts[];
+  readonly storage: StorageStatus;
+  /** Older builds lack this field. They cannot serve a space again that the tab has left. */
+  readonly closesSpaces?: true;
+  /**
+   * Only in the first status on a connection, and only if updates can write to several spaces: the
+   * spaces in which updates wait. The next updates of the other tab may have to follow these.
+   */
+  readonly waiting?: readonly SpaceId[];
+}
+
+/** How far the keeper has come with a space. */
+export interface KeeperFacts extends Pick<SpaceFacts, 'arriving' | 'stalled'> {
+  readonly space: SpaceId;
+  /**
+   * The number of the last commit that is known to exist. Undefined until a server has named one.
+   */
+  readonly csn: number | undefined;
+}
+
+export function statusOf<A extends AppDefinition>(
+  machine: ReplicaMachine<A>, storage: StorageStatus, open: readonly SpaceId[],
+): KeeperStatus {
+  const { identity: { profile }, sessions, now } = machine;
+  const spaces = open.map((space) => {
+    const { csn = 0, behind, arriving, stalled } = machine.facts(space, now) ?? {};
+    return { space, csn: behind && csn + behind, arriving, stalled };
+  });
+  const { isOnline } = sessions;
+  return { profile, isOnline, links: sessions.health(), spaces, storage, closesSpaces: true };
+}
+
+/** The spaces of all tabs together are limited, so a tab is told only of a few. */
+const WAITING_MAX = 32;
+
+export const waitingIn = <A extends AppDefinition>({ spaces }: ReplicaMachine<A>): SpaceId[] =>
+  [...spaces.values()].filter(({ replica }) => replica.awaitedCount > 0)
+    .map(({ space }) => space).slice(-WAITING_MAX);
+
+export interface StorageStatus {
+  readonly kind: string;
+  readonly persisted?: boolean;
+  readonly usageBytes?: number;
+  readonly quotaBytes?: number;
+  /**
+   * Documented codes: why writes fail at present (`failing`), and why this is not the store that
+   * the app asked for (`loss`).
+   */
+  readonly failing?: string | undefined;
+  readonly loss?: string | undefined;
+  /** What was lost with a store that the browser had emptied. */
+  readonly evicted?: { readonly unsynced: readonly string[] } | undefined;
+}
+
+export type TabWord =
+  // Messages from the keeper, the tab that has the disk.
+  /** The first message about a space: the profile's id in it. */
+  | {
+      readonly kind: 'seat'; readonly space: SpaceId; readonly profile: ReplicaId;
+      /**
+       * True if nothing was ever committed in the space. Older builds do not send this field. The
+       * receiver then assumes that the rows it gets are complete.
+       */
+      readonly isEmpty?: boolean;
+    }
+  /** How far the updates of all tabs have come: on disk, or known to others. */
+  | ({ readonly kind: 'kept'; readonly space: SpaceId } & Kept)
+  /** All conflicts of the space, as conflict-text.ts writes them. */
+  | {
+      readonly kind: 'conflicts'; readonly space: SpaceId; readonly records: readonly string[];
+      /**
+       * A number for each tab. Committed updates of that tab with a higher number were applied,
+       * unless `records` names them.
+       */
+      readonly appliedAfter?: VersionVector;
+      /**
+       * Which updates can be undone. Only in the first such message on a connection, because each
+       * tab sees later changes itself.
+       */
+      readonly undos?: readonly string[];
+      /**
+       * The last update of each earlier web page (page-ends.ts). Only in the first such message on
+       * a connection.
+       */
+      readonly pageEnds?: readonly PageEnd[];
+    }
+  /** Later updates have gone before these (order/overtaking.ts). */
+  | { readonly kind: 'overtaken'; readonly space: SpaceId; readonly ids: readonly UpdateId[] }
+  | ({ readonly kind: 'status' } & KeeperStatus)
+  /**
+   * The connections and the store of the keeper, for an inspector in another tab
+   * (features/tabs/keeper-view.ts).
+   */
+  | { readonly kind: 'seen'; readonly view: unknown }
+  // The user has acknowledged this conflict.
+  | { readonly kind: 'acknowledged'; readonly space: SpaceId; readonly id: UpdateId }
+  /**
+   * This tab has read these updates from a file of unsynced updates, so the keeper must send them
+   * to the server. Otherwise the keeper might leave that to their author, if it knows them from a
+   * bundle (a file that only shows data).
+   */
+  | { readonly kind: 'rescued'; readonly space: SpaceId; readonly ids: readonly UpdateId[] }
+  /**
+   * Updates of this tab cannot be sent under the present replica id, so the keeper must choose a
+   * new one.
+   */
+  | { readonly kind: 'lost'; readonly space: SpaceId }
+  /** The app has asked to go online or offline. */
+  | { readonly kind: 'online'; readonly isOnline: boolean }
+  /** For an inspector: the keeper answers with `seen`. `isPinging`: it first pings the servers. */
+  | { readonly kind: 'look'; readonly isPinging: boolean };

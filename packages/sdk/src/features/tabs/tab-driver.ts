@@ -1,0 +1,87 @@
+/**
+ * What the tabs of one browser profile share in addition to the store: locks that become free when
+ * the tab that holds them dies, and a channel on which each tab receives the messages of all
+ * others. `Web Locks` and `BroadcastChannel` exist in every browser, also in workers. Some browsers
+ * have no `SharedWorker`.
+ */
+import type { LockEvents } from '../../drivers/page/lock-events.js';
+import { holdLock, pageLocks, tabs } from '../../drivers/page/page-locks.js';
+
+/**
+ * `at-once`: now or not at all. `queue`: as soon as the holder releases the lock. `steal`: take it
+ * from the holder by force.
+ */
+export type LockHow = 'at-once' | 'queue' | 'steal';
+
+export interface TabChannel {
+  /** Sends plain data to all other tabs on the channel, in order. */
+  post(message: unknown): void;
+  close(): void;
+}
+
+export interface TabDriver {
+  /**
+   * Requests a lock. Events come in a later turn, never during the call. The returned function
+   * releases the lock or leaves the queue for it. No event comes after that.
+   */
+  lock(name: string, how: LockHow, events: LockEvents): () => void;
+  channel(name: string, received: (message: unknown) => void): TabChannel;
+}
+
+/**
+ * The name of a lock among the tabs that share a store. `what` is `lead` for the lock of the tab
+ * that writes to the store. Each open tab also holds a lock `seat:N`, where N is a number of its
+ * own.
+ */
+export const lockName = (sharedName: string, what: string): string =>
+  `oxbow:${sharedName}:${what}`;
+
+/**
+ * The locks and the channel of the browser. Undefined if the platform has no Web Locks or no
+ * `BroadcastChannel`, such as old versions of Node and pages that are not secure.
+ */
+export function webTabs(): TabDriver | undefined {
+  if (pageLocks() === undefined || typeof BroadcastChannel === 'undefined') return undefined;
+  return { lock, channel };
+}
+
+function lock(name: string, how: LockHow, events: LockEvents): () => void {
+  const abort = new AbortController();
+  // reason: `webTabs` returns a driver only if the page has locks.
+  const letGo = holdLock(pageLocks() as LockManager, name, optionsOf(how, abort.signal), events);
+  return () => {
+    letGo();
+    abort.abort();
+  };
+}
+
+function optionsOf(how: LockHow, signal: AbortSignal): LockOptions {
+  switch (how) {
+    case 'at-once': return { ifAvailable: true };
+    case 'queue': return { signal };
+    case 'steal': return { steal: true };
+  }
+}
+
+/**
+ * The message that tells the drivers in other tabs to request their locks again. Drivers do not
+ * pass it on to the replica.
+ */
+const LOCKS_MOVED = 'locks-moved';
+
+function channel(name: string, received: (message: unknown) => void): TabChannel {
+  const line = new BroadcastChannel(name);
+  line.onmessage = ({ data }) => {
+    if (data !== LOCKS_MOVED) return received(data);
+    import('../../drivers/page/moved-locks.js').then(({ followLocks }) => followLocks()).catch(() => undefined);
+  };
+  const tellMoved = (): void => line.postMessage(LOCKS_MOVED);
+  tabs.add(tellMoved);
+  return {
+    post: (message) => line.postMessage(message),
+    close: () => {
+      tabs.delete(tellMoved);
+      line.close();
+    },
+  };
+}

@@ -1,0 +1,618 @@
+/**
+ * Runs the replica of one tab. One tab of a browser profile, the keeper, has the disk and the
+ * network, and the others reach both through it. While the app runs, another tab can become the
+ * keeper. The replica's state machine, its spaces and everything that the app uses stay the same.
+ * Two more state machines decide (features/tabs/machine/election.ts, features/tabs/machine/tab-machine.ts). This file
+ * connects them with the locks, the channel and the store.
+ *
+ * A page starts like this:
+ *
+ * 1. `start`: the tab takes the lock of a free number, its seat. Each tab numbers its own updates.
+ * 2. `#newElection`: it waits for the lock of the keeper, and asks whether there is a keeper.
+ * 3. If it gets the lock, it opens the store (`#rise`), reads the profile and starts the replica's
+ *   state machine on the disk (`#useTaken`). If a keeper answers first, the state machine starts
+ *   without a disk, and with a link to the keeper (`#heard`).
+ * 4. `#startedWith`: `openReplica` goes on. Spaces come from the disk or from the keeper (`bring`).
+ */
+import { takeOver } from '../../drivers/storage/fenced-store.js';
+import { failed, storeDeleted, succeeded } from '../../drivers/storage/store-queue.js';
+import { lockName, type TabDriver } from './tab-driver.js';
+import type { Done, Storage, Store } from '../../drivers/storage/storage.js';
+import type { Transport } from '../../drivers/transport/transport.js';
+import type { AppDefinition } from '../../model/index.js';
+import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import * as limits from '../../protocol/data/limits.js';
+import type { LinkId, PersistOp, Token } from '../../replica/primitives/outputs.js';
+import { Election } from './machine/election.js';
+import { readSpace, type SpaceReading } from '../../replica/disk/layout-reading.js';
+import type { SpaceFacts } from '../../replica/health.js';
+import type { MachineConfig } from '../../replica/machine.js';
+import type { Profile } from '../../replica/disk/profile.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+import type { StoredRecords } from '../../replica/disk/store-keys.js';
+import { TabMachine } from './machine/tab-machine.js';
+import type { TabWord } from './machine/tab-word.js';
+import type { HostConfig } from '../../host/host-config.js';
+import { tooManySpaces } from '../../host/host-errors.js';
+import { ReplicaHost } from '../../host/replica-host.js';
+import { closeUnsaved, replicaClosed } from '../../host/closing.js';
+import { loadKeeperView } from '../../host/on-demand.js';
+import { patience, storeSilent } from '../../host/patience.js';
+import { caught, orFail, readStoredProfile, refusalOf, type Result } from '../../host/stored-profile.js';
+import { readStoredSpace } from '../../host/stored-space.js';
+import { TabWire, type FarEnd } from './tab-wire.js';
+
+const noLocks = (): OxbowError => new OxbowError(
+  'store-unavailable', 'This page is not allowed to use Web Locks. Allow storage for this site.',
+);
+const seatTaken = (): OxbowError => new OxbowError(
+  'store-in-use', 'Another tab has taken the place of this one. Reload the page.',
+);
+const NOTHING: StoredRecords = { meta: [], updates: [], entries: [], pages: [] };
+
+type SharedStorage = Storage & Required<Pick<Storage, 'share' | 'sharedName'>>;
+
+export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHost<A> {
+  readonly #driver: TabDriver;
+  readonly #storage: SharedStorage;
+  readonly #election: Election;
+  readonly #wire: TabWire;
+  /** The links that other tabs have opened to this one. */
+  readonly #ends = new Map<LinkId, FarEnd>();
+  readonly #letGo: (() => void)[] = [];
+  #leaveLead: (() => void) | undefined;
+  /**
+   * The callback of the inspector in this tab. It gets the description of the links and the store
+   * that the tab with the disk has sent.
+   */
+  #seen: ((view: unknown) => void) | undefined;
+  #tabs: TabMachine<A> | undefined;
+  #started: Done<void> | undefined;
+  /**
+   * Counts how often this tab has taken over the disk or lost it. Work that began before such a
+   * change is outdated, and its results are ignored.
+   */
+  #turn = 0;
+  #isLeading = false;
+  /** The error code that was reported when this tab could not take over the store. */
+  #riseFailure: string | undefined;
+  #closing: ((error: OxbowError | undefined) => void) | undefined;
+  /** The callback of `close` while this tab has the disk and saves the last changes. */
+  #ending: ((error: OxbowError | undefined) => void) | undefined;
+
+  constructor(config: HostConfig<A>, driver: TabDriver, storage: SharedStorage) {
+    const late: { wire?: TabWire; election?: Election } = {};
+    // The transport that leads to the tab with the disk.
+    const toKeeper: Transport = {
+      name: 'tabs',
+      connect: (events) =>
+        late.wire?.connect(late.election?.seat ?? 0, events) ?? (() => undefined),
+    };
+    super({ ...config, transports: [...config.transports, toKeeper] });
+    this.#driver = driver;
+    this.#storage = storage;
+    this.#election = late.election = this.#newElection();
+    this.#wire = late.wire = this.#newWire();
+  }
+
+  // ---- the start, in this order
+
+  override start(done: Done<void>): void {
+    this.phase = 'starting';
+    this.#started = done;
+    this.#election.start();
+  }
+
+  #newElection(): Election {
+    const name = (what: string): string => lockName(this.#storage.sharedName, what);
+    return new Election({
+      holdSeat: (seat) => {
+        // Remember at once how to give up the lock. The user may leave the page before the lock is
+        // held, and then no event may come any more.
+        this.#letGo.push(this.#driver.lock(name(`seat:${seat}`), 'at-once', {
+          held: () => this.#election.seatHeld(),
+          taken: () => this.#election.seatTaken(),
+          lost: () => (this.#election.hasSeat ? this.#seatLost() : this.#startAlone()),
+        }));
+      },
+      queueForLead: () => this.#askForLead(name('lead'), 'queue'),
+      stealLead: () => this.#askForLead(name('lead'), 'steal'),
+      leaveLead: () => {
+        this.#leaveLead?.();
+        this.#leaveLead = undefined;
+      },
+      rise: () => this.#rise(),
+      fall: () => this.#fall(),
+      seek: () => this.#wire.seek(),
+      failed: (error) => this.#startedWith(failed(error)),
+      tickIn: (ms) => this.config.clock.after(ms, () => {
+        if (this.phase !== 'closed') this.#election.tick();
+      }),
+    });
+  }
+
+  #askForLead(name: string, how: 'queue' | 'steal'): void {
+    this.#leaveLead?.();
+    this.#leaveLead = this.#driver.lock(name, how, {
+      held: () => this.#election.leadHeld(),
+      taken: () => undefined,
+      lost: () => this.#election.leadLost(),
+    });
+  }
+
+  #rise(): void {
+    const turn = ++this.#turn;
+    this.#wire.rising();
+    const risen: Done<Store> = (opened) => {
+      stop();
+      const isVoid = turn !== this.#turn || this.phase === 'closed';
+      if (isVoid) return opened.ok ? opened.value.close(() => undefined) : undefined;
+      if (opened.ok) return this.#useTaken(opened.value, turn);
+      const { error } = opened;
+      if (error.code !== 'store-unavailable' || this.config.fallbackToMemory === false) {
+        return this.#cannotRise(error);
+      }
+      // The store may still open later. Ignore it then.
+      const next = ++this.#turn;
+      this.goOnInMemory(error, (store) => this.#useTaken(store, next));
+    };
+    const stop = patience(this.config.clock, limits.storeReadTicks, () =>
+      risen(failed(storeSilent('store-unavailable'))));
+    takeOver(this.#storage, risen);
+  }
+
+  #useTaken(store: Store, turn: number): void {
+    readStoredProfile(store, this.config, this.inTime((profile) => {
+      if (turn !== this.#turn || this.phase === 'closed') return store.close(() => undefined);
+      if (!profile.ok) {
+        store.close(() => undefined);
+        return this.#cannotRise(profile.error);
+      }
+      if (this.phase === 'running') return this.#readOpen(store, turn, profile.value);
+      this.watch(store);
+      this.#runOrEnd(profile.value, store);
+      this.#risen();
+    }));
+  }
+
+  /** If the machine cannot be made, the start fails, and the store is left to other tabs. */
+  #runOrEnd(profile: Profile | undefined, store?: Store): void {
+    orFail(() => this.run(profile), (error) => {
+      this.phase = 'starting';
+      store?.close(() => undefined);
+      this.#cannotRise(error);
+    });
+  }
+
+  #risen(): void {
+    this.#isLeading = true;
+    this.#riseFailure = undefined;
+    this.#election.risen();
+    this.#announce();
+    for (const space of this.waiting.keys()) this.bring(space);
+    this.openUnsettled(() => this.#startedWith(succeeded(undefined)));
+    this.#pursueClose();
+  }
+
+  #heard(profile: Profile | undefined): void {
+    this.#election.heard();
+    if (profile === undefined || !this.#election.hasSeat || this.#isLeading) return;
+    if (this.phase === 'starting' && this.#election.phase === 'tab') {
+      const refusal = refusalOf(profile, this.config);
+      if (refusal !== undefined) return this.#cannotRise(refusal);
+      this.#runOrEnd(profile);
+      this.machine.goOnline(this.now);
+      this.#startedWith(succeeded(undefined));
+    } else if (this.phase === 'running' && this.#election.phase === 'tab') {
+      this.machine.hurry(this.now);
+    }
+  }
+
+  #startedWith(result: Result<void>): void {
+    const done = this.#started;
+    this.#started = undefined;
+    if (!result.ok) this.phase = 'closed';
+    done?.(result);
+  }
+
+  /**
+   * The page gets no locks, because the user blocks storage for this site. So it has nothing to
+   * share with other tabs, and runs alone.
+   */
+  #startAlone(): void {
+    if (this.config.fallbackToMemory === false) return this.#startedWith(failed(noLocks()));
+    this.goOnInMemory(noLocks(), (store) => this.#useTaken(store, this.#turn));
+  }
+
+  /**
+   * This tab cannot take over the store. Until it or another tab can, it goes on with what it has
+   * in memory, and tries again.
+   */
+  #cannotRise(error: OxbowError): void {
+    this.#turn++;
+    if (this.phase === 'starting') {
+      this.#leave();
+      return this.#startedWith(failed(error));
+    }
+    if (error.code !== this.#riseFailure) this.config.onReport?.(error);
+    this.#riseFailure = error.code;
+    this.#election.notRisen();
+  }
+
+  // ---- another tab becomes the keeper, or this one
+
+  /** This tab has taken over the disk, which has these records of the open spaces. */
+  #tellExtensions(found: ReadonlyMap<SpaceId, StoredRecords>): void {
+    const { machine } = this;
+    const others = machine.extensions.filter((extension) => extension !== this.#tabs);
+    machine.turn(this.now, () => {
+      for (const [space, stored] of found) for (const one of others) one.onOpened(space, stored);
+    });
+  }
+
+  /** Reads the stored data of the spaces that are open here, one after the other. */
+  #readOpen(store: Store, turn: number, profile: Profile | undefined): void {
+    const readings = new Map<SpaceId, SpaceReading>();
+    const found = new Map<SpaceId, StoredRecords>();
+    const next = (): void => {
+      const space = this.machine.spaceIds.find((open) => !readings.has(open));
+      if (space === undefined) {
+        this.#takeOver(store, profile, readings);
+        return this.#tellExtensions(found);
+      }
+      readStoredSpace(store, space, this.inTime((read) => {
+        if (turn !== this.#turn || this.phase === 'closed') return store.close(() => undefined);
+        const reading = read.ok
+          ? caught(() => readSpace(space, read.value, { replica: this.machine.replica }))
+          : read;
+        if (!reading.ok) {
+          store.close(() => undefined);
+          return this.#cannotRise(reading.error);
+        }
+        readings.set(space, reading.value);
+        if (read.ok) found.set(space, read.value);
+        next();
+      }));
+    };
+    next();
+  }
+
+  #takeOver(
+    store: Store, profile: Profile | undefined, readings: ReadonlyMap<SpaceId, SpaceReading>,
+  ): void {
+    this.watch(store);
+    this.#tabs?.becomeKeeper(profile, readings, this.now);
+    this.#risen();
+  }
+
+  #fall(): void {
+    this.#turn++;
+    const { store } = this;
+    this.store = undefined;
+    this.#isLeading = false;
+    store?.close(() => undefined);
+    if (this.phase === 'closing') {
+      this.abandonClose();
+      this.#closing = this.#ending;
+    }
+    if (this.phase !== 'running') return;
+    this.#tabs?.becomeFollower(this.now);
+    for (const space of this.waiting.keys()) {
+      if (this.isAsked(space)) this.bring(space);
+      else this.waiting.delete(space);
+    }
+    this.maybeEndFirst();
+  }
+
+  #seatLost(): void {
+    if (this.phase !== 'running') return;
+    if (this.#isLeading) return this.leaveStore(seatTaken());
+    this.#leaveOthers();
+    this.disown();
+    const turn = ++this.#turn;
+    this.goOnInMemory(seatTaken(), (store) => this.#useTaken(store, turn));
+  }
+
+  /** Leaves the group of tabs: ends each link to another tab and releases the locks. */
+  #leaveOthers(): void {
+    // Do this before the channel is closed, because a closed channel throws.
+    for (const link of this.#ends.keys()) {
+      this.cut(link, 'another tab keeps the disk');
+      this.machine.linkClosed(link, '', this.now);
+    }
+    this.#leave();
+  }
+
+  protected override isStillOurs(store: Store, written: Result<void>): boolean {
+    if (this.phase === 'asleep') return super.isStillOurs(store, written);
+    if (this.store !== store) return false;
+    const isOvertaken = !written.ok && written.error.code === 'store-overtaken';
+    if (isOvertaken) this.#election.leadLost();
+    return !isOvertaken;
+  }
+
+  protected override leaveStore(error: OxbowError): void {
+    if (error.code === 'store-in-use') this.#leaveOthers();
+    super.leaveStore(error);
+  }
+
+  /** If another tab has the disk, there is nothing to write here, and the write counts as done. */
+  protected override persist(ops: readonly PersistOp[], token: Token): void {
+    if (this.store !== undefined || this.phase === 'asleep') return super.persist(ops, token);
+    this.config.clock.soon(() => {
+      if (this.phase !== 'closed') this.machine.persisted(token, this.now);
+    });
+  }
+
+  // ---- spaces
+
+  protected override opened(space: SpaceId): SpaceReplica<A> | undefined {
+    return this.#tabs?.isReady(space) === true ? super.opened(space) : undefined;
+  }
+
+  protected override hasRoomFor(space: SpaceId): boolean {
+    return super.hasRoomFor(space, this.#tabs?.askedByOthers);
+  }
+
+  /** Another tab wants a space that is not open here. */
+  #wantForOther(space: SpaceId): void {
+    if (!this.hasRoomFor(space)) return this.#tabs?.refuse(space, tooManySpaces());
+    this.want(space, (opened) => {
+      if (!opened.ok) this.#tabs?.refuse(space, opened.error);
+    });
+  }
+
+  /**
+   * Gets a space from the disk, or from the tab that has the disk. If neither is possible at the
+   * moment, the space comes later.
+   */
+  protected override bring(space: SpaceId): void {
+    if (!this.#isLeading) {
+      if (this.machine.space(space) === undefined) {
+        this.machine.openSpace(space, NOTHING, this.now);
+      }
+      return;
+    }
+    if (this.machine.space(space) !== undefined) return this.#ready(space);
+    const turn = this.#turn;
+    this.readSpace(space, (read) => {
+      if (turn === this.#turn && this.phase !== 'closed') {
+        this.answer(space, this.openRead(space, read));
+      }
+    });
+  }
+
+  #ready(space: SpaceId): void {
+    const replica = this.machine.space(space);
+    // The app may write as soon as it has the space. So answer after the present work is done.
+    this.config.clock.soon(() => {
+      if (replica !== undefined) this.answer(space, succeeded(replica));
+    });
+  }
+
+  // ---- links between the tabs
+
+  protected override companion(): MachineConfig<A>['companion'] {
+    return (machine) => {
+      this.#tabs = new TabMachine<A>({
+        machine, seat: this.#election.seat, isKeeper: this.store !== undefined,
+        toKeeper: this.config.transports.length - 1,
+        out: {
+          word: (link, word) => this.#word(link, word),
+          want: (space) => this.#wantForOther(space),
+          refused: (space, { code, message }) =>
+            this.answer(space, failed(new OxbowError(code, message))),
+          ready: (space) => this.#ready(space),
+          online: (isOnline) => this.#tabs?.setOnline(isOnline, this.now),
+          storage: () => {
+            const { kind, condition, failing, loss, evicted } = this.storage;
+            return { kind, ...condition, failing: failing?.code, loss: loss?.code, evicted };
+          },
+        },
+      });
+      return this.#tabs;
+    };
+  }
+
+  #newWire(): TabWire {
+    const { clock, entropy } = this.config;
+    return new TabWire({
+      self: entropy.id(),
+      soon: (task) => clock.soon(task),
+      channel: (received) =>
+        this.#driver.channel(`oxbow:${this.#storage.sharedName}`, (message) => {
+          if (this.phase !== 'closed') received(message);
+        }),
+      events: {
+        sought: () => this.#announce(),
+        heard: (profile) => this.#heard(profile),
+        deleted: () => this.#deleted(),
+        connected: (seat, far) => this.#connected(seat, far),
+        word: (word) => this.#wordFromKeeper(word),
+      },
+    });
+  }
+
+  #announce(): void {
+    const { phase } = this.#election;
+    if (phase === 'leading' && this.#tabs !== undefined) this.#wire.lead(this.#tabs.profile);
+    else if (phase === 'rising') this.#wire.rising();
+  }
+
+  #connected(seat: number, far: FarEnd): ReturnType<
+    ConstructorParameters<typeof TabWire>[0]['events']['connected']
+  > {
+    const tabs = this.#tabs;
+    if (!this.#isLeading || tabs === undefined || this.phase !== 'running') return undefined;
+    const link = tabs.accept(seat, this.now);
+    this.#ends.set(link, far);
+    return {
+      received: (text) => this.machine.frame(link, text, this.now),
+      word: (word) => {
+        if (word.kind === 'look') this.#look(far, word.isPinging);
+        else tabs.word(link, word, this.now);
+      },
+      closed: (reason) => {
+        this.#ends.delete(link);
+        this.machine.linkClosed(link, reason, this.now);
+      },
+    };
+  }
+
+  #word(link: LinkId, word: TabWord): void {
+    const end = this.#ends.get(link);
+    if (end === undefined) this.#wire.word(word);
+    else end.word(word);
+  }
+
+  #wordFromKeeper(word: TabWord): void {
+    if (word.kind === 'seen') return this.#seen?.(word.view);
+    this.#tabs?.wordFromKeeper(word, this.now);
+    if (word.kind === 'status' && word.waiting !== undefined) this.openFirst(word.waiting);
+    this.#pursueClose();
+  }
+
+  #deleted(): void {
+    const started = this.#started;
+    if (this.phase === 'running') return this.end(storeDeleted());
+    if (this.phase !== 'starting') return;
+    this.sleep(true);
+    started?.(failed(storeDeleted()));
+  }
+
+  protected override send(link: LinkId, frame: string): void {
+    const end = this.#ends.get(link);
+    if (end === undefined) super.send(link, frame);
+    else end.send(frame);
+  }
+
+  protected override cut(link: LinkId, reason: string): void {
+    const end = this.#ends.get(link);
+    if (end === undefined) return super.cut(link, reason);
+    this.#ends.delete(link);
+    end.close(reason);
+  }
+
+  // ---- what the app and the inspector see
+
+  override get storage(): ReplicaHost<A>['storage'] {
+    const told = this.#tabs?.status?.storage;
+    if (told === undefined || this.#isLeading || this.phase === 'asleep') return super.storage;
+    const { kind, failing, loss, evicted, ...condition } = told;
+    // This tab may have asked the browser to keep the store. If the browser agreed, the tab with
+    // the disk does not know that.
+    const isKept = super.storage.condition.persisted === true;
+    return {
+      kind, condition: { ...condition, ...(isKept && { persisted: true }) }, evicted,
+      failing: failing === undefined ? undefined : { code: failing },
+      loss: loss === undefined ? undefined : { code: loss },
+    };
+  }
+
+  override facts(space: SpaceId): SpaceFacts | undefined {
+    const own = super.facts(space);
+    return own && this.#tabs?.facts(own, space);
+  }
+
+  override goOffline(): void {
+    this.#tabs?.setOnline(false, this.now);
+  }
+
+  override goOnline(): void {
+    this.#tabs?.setOnline(true, this.now);
+  }
+
+  /**
+   * Lends the store to `use`. If another tab has the disk, this tab opens the store as well,
+   * because the other tab may be frozen. Undefined if the store cannot be opened.
+   */
+  override beside(use: (store: Store | undefined, end: () => void) => void): void {
+    if (this.store !== undefined) return use(this.store, () => undefined);
+    this.#storage.share((opened) => {
+      if (!opened.ok) {
+        this.config.onReport?.(opened.error);
+        return use(undefined, () => undefined);
+      }
+      use(opened.value, () => opened.value.close(() => undefined));
+    });
+  }
+
+  /**
+   * For the inspector: asks the tab with the disk and the network to describe its links and its
+   * store. `seen` is called with each answer. If this is that tab, there is no answer.
+   */
+  askKeeper(isPinging: boolean, seen: (view: unknown) => void): void {
+    this.#seen = seen;
+    this.#wire.word({ kind: 'look', isPinging });
+  }
+
+  /** The inspector of another tab asks for the links and the store. */
+  #look(far: FarEnd, isPinging: boolean): void {
+    if (isPinging) this.hurry();
+    const looked = { host: this, wallNow: () => this.config.clock.now() };
+    loadKeeperView().then(
+      ({ keeperView }) => far.word({ kind: 'seen', view: keeperView(looked) }),
+      (error: OxbowError) => this.config.onReport?.(error),
+    );
+  }
+
+  // ---- the end
+
+  override close(done: Done<void>): void {
+    if (this.phase !== 'running') return super.close(done);
+    if (this.#closing !== undefined) return this.later(done, replicaClosed());
+    const end = (error: OxbowError | undefined): void => {
+      cancel();
+      this.#closing = undefined;
+      this.phase = 'closed';
+      this.#leave();
+      done(error === undefined ? succeeded(undefined) : failed(error));
+    };
+    const cancel = this.config.clock.after(limits.closeTimeoutMs, () => {
+      const told = this.#tabs?.status?.storage.failing;
+      const why = closeUnsaved(this.machine.saveError ?? (told ? { message: told } : undefined));
+      if (this.phase === 'closing') this.finishClose(() => end(why), why);
+      else end(why);
+    });
+    this.#closing = end;
+    // The latest changes are only in this tab. This sends them to the tab with the disk.
+    this.machine.endTurn(this.now);
+    this.#pursueClose();
+  }
+
+  /**
+   * Continues closing. First the last changes are saved, here or by the tab that has the disk. Then
+   * this tab releases its locks and ends its links.
+   */
+  #pursueClose(): void {
+    const end = this.#closing;
+    if (end === undefined || this.#election.phase === 'rising') return;
+    if (!this.#isLeading) {
+      if (this.#tabs?.isKept !== false) end(undefined);
+      return;
+    }
+    this.#closing = undefined;
+    this.#ending = end;
+    this.#tabs?.leave();
+    super.close((closed) => {
+      end(closed.ok ? undefined : closed.error);
+    });
+  }
+
+  override sleep(isOver?: boolean): void {
+    // The user is leaving the page, so an answer of the tab with the disk would come too late.
+    if (this.#closing !== undefined) {
+      return this.#closing(this.#tabs?.isKept === false ? closeUnsaved(undefined) : undefined);
+    }
+    super.sleep(isOver);
+    if (this.phase === 'closing') return;
+    this.#turn++;
+    this.#leaveOthers();
+  }
+
+  #leave(): void {
+    this.#election.leave();
+    this.#wire.close();
+    for (const letGo of this.#letGo) letGo();
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Reports why updates cannot be sent. If the token is wrong or no server runs, a program that
+ * awaits `committed` would wait silently. `health.stalled` has the reason, but only for code that
+ * reads it.
+ */
+import type { Clock } from '../drivers/clock.js';
+import { OxbowError, type SpaceId } from '../protocol/index.js';
+import { unreachableMs } from '../protocol/data/limits.js';
+import type { Stall } from '../replica/primitives/stall.js';
+import type { ReplicaMachine } from '../replica/machine.js';
+
+/**
+ * The part of `PageHost` that is needed here. `present` is the object that runs the replica of the
+ * page. It is replaced when the page returns from the back/forward cache.
+ */
+interface WatchedPage {
+  readonly present: Watched;
+  ask(ask: (host: Watched) => () => void): void;
+}
+
+interface Watched {
+  readonly machine: Pick<ReplicaMachine, 'links' | 'spaceIds' | 'onHealth' | 'onHealthChange'>;
+  /** Milliseconds since the replica started. Never decreases. */
+  readonly now: number;
+  facts(space: SpaceId): { readonly stalled: Stall | undefined } | undefined;
+}
+
+interface Reporting {
+  readonly onReport: (error: OxbowError) => void;
+  readonly dev: boolean;
+  readonly app: { readonly version: number };
+}
+
+/**
+ * The pause between a change and the check for problems. A check after each single change would
+ * make a mutation a quarter slower.
+ */
+const LOOK_MS = 100;
+
+/** Refusals that concern only one space. */
+const REFUSALS: ReadonlySet<string> =
+  new Set(['forbidden', 'space-too-large', 'too-many-replicas', 'user-quota-used']);
+
+/**
+ * Reports each code once. A refusal is reported immediately, and so is a newer version of the app
+ * on the server. An unreachable server is reported only after a while. In a browser that is normal,
+ * so there it is reported only in development mode (`dev`). Refusals that concern one space are
+ * reported once for each space.
+ */
+export function reportStalls(
+  page: WatchedPage, clock: Pick<Clock, 'after'>, { onReport, dev, app }: Reporting,
+): void {
+  const told = new Set<string>();
+  const tell = ({ code, message }: Stall, once = code): void => {
+    if (told.has(once)) return;
+    told.add(once);
+    onReport(new OxbowError(code, message));
+  };
+  let downSinceMs: number | undefined;
+  const look = (): void => {
+    isLookDue = false;
+    const host = page.present;
+    const { links, spaceIds } = host.machine;
+    for (const { state, code, reason = '', appVersion = 0 } of links) {
+      if (state === 'refused' && code !== undefined) tell({ code, message: reason });
+      if (appVersion > app.version) tell(outdated(appVersion, app.version));
+    }
+    const stalls = spaceIds.map((space) => host.facts(space)?.stalled);
+    for (const stall of stalls) {
+      // These refusals are reported once for each space. Their message contains the name of the
+      // space, so each message is reported once.
+      if (stall !== undefined && REFUSALS.has(stall.code)) tell(stall, stall.message);
+    }
+    const down = stalls.find((stall) => stall?.code === 'not-connected');
+    downSinceMs = down && (downSinceMs ?? host.now);
+    if (down === undefined || downSinceMs === undefined || (isBrowser() && !dev)) return;
+    // While the replica tries to connect, the reason is not known. Wait for the next failure.
+    const isKnown = links.some(({ reason }) => reason !== undefined);
+    if (isKnown && host.now - downSinceMs >= unreachableMs) tell(down);
+  };
+  let isLookDue = false;
+  page.ask(({ machine }) => machine.onHealthChange(() => {
+    if (isLookDue) return;
+    isLookDue = true;
+    clock.after(LOOK_MS, look);
+  }));
+  page.present.machine.onHealth();
+}
+
+const outdated = (theirs: number, ours: number): Stall => ({
+  code: 'app-outdated',
+  message: `The server runs version ${theirs} of the app, this is version ${ours}. ` +
+    'Your updates are safe. Reload the page.',
+});
+
+/** This is true in workers, too. Node's `navigator` has no `onLine`. */
+const isBrowser = (): boolean => typeof navigator === 'object' && 'onLine' in navigator;

@@ -1,0 +1,174 @@
+/**
+ * `defineApp` joins tables and mutations into one value that browser, Node and server all load. It
+ * checks the whole definition at once and names each mistake. Otherwise a mistake would show only
+ * when the first update fails.
+ */
+import { isReserved, OxbowError } from '../../protocol/index.js';
+import type { MutationDefinition, RefusalPolicy, ServerRules } from './definition.js';
+import type { AnyTables, App, MutationOf } from './inference.js';
+import * as modelLimits from '../values/limits.js';
+import type { AnySchema } from '../values/schema.js';
+import { TableDefinition } from './table.js';
+import type { TableShape } from '../rows/table-shape.js';
+import { RESERVED, txClass } from '../rows/tx.js';
+
+/**
+ * Declares an app. `name` and `version` (a whole number from 1) are sent to every peer. Errors:
+ * `bad-app`, with a message that says what is wrong and where.
+ *
+ *     export const calendar = defineApp({
+ *       name: 'calendar',
+ *       version: 1,
+ *       tables: {
+ *         booking: table({ schema: Booking, key: 'id', indexes: { bySlot: ['room', 'start'] } }),
+ *       },
+ *       mutations: { book: mutation({ args: BookArgs, check: …, apply: … }) },
+ *     });
+ */
+export function defineApp<const T extends AnyTables, M extends Record<string, unknown>>(options: {
+  readonly name: string;
+  readonly version: number;
+  readonly tables: T;
+  readonly mutations: { readonly [N in keyof M]: MutationOf<T, M[N]> };
+}): App<T, M> {
+  must(typeof options === 'object' && options !== null, 'defineApp takes an object');
+  const { name, version, tables, mutations } = options;
+  mustBeName(name, 'the app');
+  mustBeVersion(version, 'the app');
+  mustBeRecord(tables, 'tables', modelLimits.tablesMax);
+  mustBeRecord(mutations, 'mutations', modelLimits.mutationsMax);
+  const shapes = new Map<string, TableShape>();
+  for (const [table, definition] of Object.entries(tables)) {
+    shapes.set(table, shapeOf(table, definition, version));
+  }
+  const definitions = new Map<string, MutationDefinition>();
+  for (const [mutation, given] of Object.entries(mutations)) {
+    definitions.set(mutation, definitionOf(mutation, given));
+  }
+  const schemas = Object.fromEntries([...definitions].map(([key, { args }]) => [key, args]));
+  return Object.freeze({
+    name, version, tables, shapes, definitions, Tx: txClass(shapes.values()),
+    // reason: `schemas` was filled above with the schema of each mutation, and these are the types
+    // that M lists.
+    schemas: schemas as M,
+  });
+}
+
+function shapeOf(name: string, definition: unknown, version: number): TableShape {
+  const where = `table '${name}'`;
+  mustBeName(name, where);
+  must(!RESERVED.has(name), `${where} has a reserved name: tx.${name} is something else`);
+  must(definition instanceof TableDefinition, `${where} is not made by table({…})`);
+  const { key, indexes, schema, migrate } = definition;
+  mustBeField(key, `the key of ${where}`);
+  mustBeRecord(indexes, `the indexes of ${where}`, modelLimits.indexesPerTableMax);
+  if (schema !== undefined) mustBeSchema(schema, `the schema of ${where}`);
+  const steps = Object.entries(migrate).map(([to, step]) => {
+    const isFitting = Number(to) > 1 && Number(to) <= version;
+    must(isFitting, `${where} migrates to version ${to}, which is not between 2 and the app's version`);
+    must(typeof step === 'function', `the step of ${where} to version ${to} is not a function`);
+    return [Number(to), step] as const;
+  });
+  return {
+    name, key, schema, steps: new Map(steps),
+    indexes: Object.entries(indexes).map(([index, fields]) => {
+      mustBeFields(index, fields, where);
+      return { name: index, fields: [...fields] };
+    }),
+  };
+}
+
+function mustBeFields(index: string, fields: readonly string[], where: string): void {
+  const what = `index '${index}' of ${where}`;
+  mustBeName(index, what);
+  must(Array.isArray(fields) && fields.length > 0, `${what} is not a list of fields`);
+  must(fields.length <= modelLimits.indexFieldsMax, `${what} has too many fields`);
+  must(new Set(fields).size === fields.length, `${what} names a field twice`);
+  for (const field of fields) mustBeField(field, `a field of ${what}`);
+}
+
+function definitionOf(name: string, given: unknown): MutationDefinition {
+  const where = `mutation '${name}'`;
+  mustBeName(name, where);
+  must(typeof given === 'function', `${where} is not made by mutation({…})`);
+  const options: unknown = given();
+  must(typeof options === 'object' && options !== null, `${where} is not made by mutation({…})`);
+  // reason: the compiler checked the types where the mutation was written. The lines below check
+  // what is visible at run time.
+  const definition = options as MutationDefinition;
+  must(typeof definition.apply === 'function', `${where} has no apply`);
+  mustBeFunctions(definition, ['spaces', 'check', 'alternatives', 'merge', 'inverse'], where);
+  const { ifNeededIsRefused: policy = 'keep' } = definition;
+  must(POLICIES.has(policy), `ifNeededIsRefused of ${where} is not keep, reject or review`);
+  if (definition.server !== undefined) {
+    mustBeFunctions(definition.server, ['authorize', 'check', 'after'], `the server part of ${where}`);
+  }
+  if (definition.args !== undefined) mustBeSchema(definition.args, `args of ${where}`);
+  mustBeVersion(definition.version ?? 1, where);
+  mustLiftOn(definition, where);
+  return definition;
+}
+
+/**
+ * A mutation whose arguments have changed must be able to upgrade every older version, step by
+ * step, up to its own. Otherwise old updates that still wait in browsers would be rejected.
+ */
+function mustLiftOn({ version = 1, upgrade = {} }: MutationDefinition, where: string): void {
+  const steps = Object.entries(upgrade);
+  for (const [from, lift] of steps) {
+    const below = Number(from) >= 1 && Number(from) < version;
+    must(below, `${where} has an upgrade of version ${from}, which is not below its own`);
+    must(typeof lift === 'function', `the upgrade of version ${from} of ${where} is not a function`);
+    const next = Number(from) + 1;
+    const isLed = next === version || next in upgrade;
+    must(isLed, `${where} has an upgrade of version ${from}, but none of version ${next}`);
+  }
+}
+
+const POLICIES: ReadonlySet<string> = new Set<RefusalPolicy>(['keep', 'reject', 'review']);
+
+function mustBeFunctions(
+  rules: MutationDefinition | ServerRules, names: readonly string[], where: string,
+): void {
+  const found = new Map<string, unknown>(Object.entries(rules));
+  for (const name of names) {
+    const rule = found.get(name);
+    must(rule === undefined || typeof rule === 'function', `${name} of ${where} is not a function`);
+  }
+}
+
+const NAME = /^[A-Za-z_][A-Za-z0-9_-]*$/;
+
+/**
+ * Names must be short and simple. `then` is refused as well: `await` would call a method of that
+ * name.
+ */
+const mustBeName = (name: string, where: string): void => {
+  must(
+    typeof name === 'string' && name.length <= modelLimits.nameCharsMax && NAME.test(name),
+    `the name of ${where} is not 1 to ${modelLimits.nameCharsMax} letters, digits, _ or -`,
+  );
+  must(!isReserved(name) && name !== 'then', `the name of ${where} is reserved in JavaScript`);
+};
+
+const mustBeField = (field: string, where: string): void =>
+  must(typeof field === 'string' && field !== '' && !isReserved(field), `${where} is not a field's name`);
+
+const mustBeVersion = (version: number, where: string): void =>
+  must(Number.isSafeInteger(version) && version >= 1, `the version of ${where} is not a whole number from 1`);
+
+function mustBeSchema(schema: AnySchema, where: string): void {
+  // reason: a schema may be an object or a function with properties, so its property is read as
+  // unknown.
+  const found = schema as { readonly '~standard'?: { readonly validate?: unknown } } | null;
+  must(typeof found?.['~standard']?.validate === 'function', `${where} is not a Standard Schema`);
+}
+
+function mustBeRecord(value: object, where: string, max: number): void {
+  must(typeof value === 'object' && value !== null && !Array.isArray(value), `${where} is not an object`);
+  must(Object.keys(value).length <= max, `${where} has more than ${max} entries`);
+}
+
+function must(condition: boolean, sentence: string): asserts condition {
+  if (!condition) throw new OxbowError('bad-app', `Cannot define the app: ${sentence}.`);
+}

@@ -1,0 +1,67 @@
+/**
+ * The types of an app's tables and mutations, as the client and the server need them to work with
+ * any app. The types that the author of an app sees are in inference.ts.
+ */
+import type { Needs, Outcome, Value } from '../../protocol/index.js';
+import type { Rejection } from './rejection.js';
+import type { AnySchema } from '../values/schema.js';
+import type { Shapes } from '../rows/table-shape.js';
+import type { TxClass, TxCore } from '../rows/tx.js';
+
+export type Verdict = boolean | Rejection;
+
+/**
+ * What happens to an update when another update that it was built on is rejected (needs.ts).
+ * `keep`: its check runs again, and the update stays if the check passes. `reject`: it is rejected
+ * as well. `review`: it is rejected as well, and its author is asked what to do.
+ */
+export type RefusalPolicy = 'keep' | Needs['policy'];
+
+/** The call of a mutation that undoes an update. */
+export interface Inverse {
+  readonly name: string;
+  readonly args?: Value;
+}
+
+/**
+ * What an update did, as an `inverse` gets it. `before` and `after` give access to the rows that
+ * the update wrote, as they were before and after it.
+ */
+export interface Deed<Tx = TxCore, Args = Value> {
+  readonly before: Tx;
+  readonly after: Tx;
+  /**
+   * The arguments that the author of the update gave. If an alternative was applied, its arguments
+   * are others.
+   */
+  readonly asked: Args;
+  readonly outcome: Exclude<Outcome['kind'], 'rejected'>;
+}
+
+export interface ServerRules {
+  readonly authorize?: (tx: TxCore, args: Value) => Verdict;
+  readonly check?: (tx: TxCore, args: Value) => Verdict;
+  readonly after?: (tx: TxCore, args: Value) => void | Rejection;
+}
+
+export interface MutationDefinition {
+  readonly args?: AnySchema;
+  readonly version?: number;
+  readonly ifNeededIsRefused?: RefusalPolicy;
+  readonly inverse?: (args: Value, deed: Deed) => Inverse | undefined;
+  /** For each older version of the arguments, a function that converts them to the next version. */
+  readonly upgrade?: Readonly<Record<number, (args: Value) => Value>>;
+  readonly spaces?: (args: Value) => readonly string[];
+  readonly check?: (tx: TxCore, args: Value) => Verdict;
+  readonly apply: (tx: TxCore, args: Value) => void | Rejection;
+  readonly alternatives?: (args: Value) => readonly Value[];
+  readonly merge?: (tx: TxCore, args: Value) => void | Rejection;
+  readonly server?: ServerRules;
+}
+
+export interface AppDefinition extends Shapes {
+  readonly name: string;
+  readonly version: number;
+  readonly definitions: ReadonlyMap<string, MutationDefinition>;
+  readonly Tx: TxClass;
+}

@@ -1,0 +1,122 @@
+/**
+ * Migrates rows that older versions of the app wrote. Each table says how a row of one version
+ * becomes a row of the next (`migrate`).
+ *
+ * A space records which version its committed rows belong to. We call this the *form* of the rows.
+ * It is stored in one row of a table that no app can name. The server migrates a space by ordinary
+ * commits, in pieces, before it executes anything else there (docs/decisions/migrating-rows.md). A
+ * replica whose app is newer than the server's migrates only the rows that it shows.
+ */
+import { OxbowError } from '../../protocol/index.js';
+import type { Effect, KeyText, Row } from '../../protocol/index.js';
+import { copyValue } from '../values/copy.js';
+import { keyText } from '../values/key.js';
+import { isPromise } from '../values/synchronous.js';
+import { keyOfRow } from '../rows/table-shape.js';
+import type { Shapes, TableShape } from '../rows/table-shape.js';
+
+/** Tables of apps cannot have a dot in their name, so no app can use this table. */
+export const FORM_TABLE = '.form';
+const FORM_KEY: KeyText = keyText('form');
+
+/** The version of the app to which the rows of a space belong. */
+export interface Form {
+  readonly version: number;
+  /**
+   * Set only while the server migrates the space. The rows up to `until`, in the order of tables
+   * and keys, already have the new `version`. The other rows still have the version `from`.
+   */
+  readonly from?: number;
+  readonly until?: readonly [table: string, key: KeyText];
+}
+
+/** The form of a space that does not record one: its rows are older than any migration. */
+export const FIRST_FORM: Form = { version: 1 };
+
+/** Anything that finds rows by key, such as tables or a stored space. */
+interface Rows {
+  row(table: string, key: KeyText): Row | undefined;
+}
+
+export const formRowOf = (rows: Rows): Row | undefined => rows.row(FORM_TABLE, FORM_KEY);
+
+export function formOf(rows: Rows): Form {
+  return readForm(formRowOf(rows)) ?? FIRST_FORM;
+}
+
+/**
+ * Reads the row that records the version of the rows. Only the server writes this row, by
+ * `formEffect`. If a dishonest peer has sent other contents, they are ignored.
+ */
+function readForm(row: Row | null | undefined): Form | undefined {
+  const { version, from, until } = row ?? {};
+  if (typeof version !== 'number') return undefined;
+  if (typeof from !== 'number' || !Array.isArray(until)) return { version };
+  const [table, key]: readonly unknown[] = until;
+  if (typeof table !== 'string' || typeof key !== 'string') return { version };
+  return { version, from, until: [table, key] };
+}
+
+/** `ran`: see steps-run.ts. */
+export const formEffect = (form: Form & { readonly ran?: object }): Effect =>
+  ({ table: FORM_TABLE, key: FORM_KEY, row: { ...form } });
+
+/** Returns the form that these effects write, or undefined if they do not write one. */
+export function formIn(effects: readonly Effect[]): Form | undefined {
+  for (const { table, row } of effects) {
+    if (table === FORM_TABLE) return readForm(row);
+  }
+  return undefined;
+}
+
+/** True if a table has a migration to a version above `above`, up to the app's own version. */
+export function hasSteps(
+  { shapes, version }: Shapes & { readonly version: number }, above: number,
+): boolean {
+  for (const { steps } of shapes.values()) {
+    for (const step of steps.keys()) if (step > above && step <= version) return true;
+  }
+  return false;
+}
+
+/** The version of the app to which the row with this key belongs. */
+export function formAt({ version, from, until }: Form, table: string, key: KeyText): number {
+  if (from === undefined || until === undefined) return version;
+  const [lastTable, lastKey] = until;
+  const isLifted = table < lastTable || (table === lastTable && key <= lastKey);
+  return isLifted ? version : from;
+}
+
+/**
+ * Migrates a row from the version `from` to the version `to`. Returns the same object if there is
+ * no step between them. Errors: `bad-migration`.
+ */
+export function liftRow(shape: TableShape, row: Row, from: number, to: number): Row {
+  let lifted = row;
+  for (let version = from + 1; version <= to; version++) {
+    const step = shape.steps.get(version);
+    if (step === undefined) continue;
+    /**
+     * The migration step gets a copy of the row, and its result is copied, too. So it cannot change
+     * a stored row, not even later.
+     */
+    const given = step(mustBeRow(shape, copyValue(lifted)));
+    if (isPromise(given)) throw bad(shape, 'gave a promise');
+    lifted = mustBeRow(shape, copyValue(given));
+  }
+  if (lifted !== row && keyOfRow(shape, lifted) !== keyOfRow(shape, row)) {
+    throw bad(shape, 'gave a row with another key');
+  }
+  return lifted;
+}
+
+function mustBeRow(shape: TableShape, value: unknown): Row {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
+    // reason: an object with named fields, as `put` takes it.
+    return value as Row;
+  }
+  throw bad(shape, 'gave no row');
+}
+
+const bad = (shape: TableShape, problem: string): OxbowError =>
+  new OxbowError('bad-migration', `Migrating a row of '${shape.name}' ${problem}. It stays as it was.`);

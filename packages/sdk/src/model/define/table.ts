@@ -1,0 +1,107 @@
+/**
+ * `table()` defines one table. It can be called in three ways, because TypeScript cannot infer some
+ * type parameters of a function while others are given by hand.
+ */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { OxbowError } from '../../protocol/index.js';
+import type { IndexFields, KeyField, NoIndexes, TableOf } from './inference.js';
+import type { AnySchema } from '../values/schema.js';
+
+/**
+ * What `table()` returns. It is a class, so that `defineApp` can refuse plain objects, which
+ * somebody may pass by mistake.
+ */
+export class TableDefinition {
+  readonly key: string;
+  readonly indexes: Readonly<Record<string, readonly string[]>>;
+  readonly schema: AnySchema | undefined;
+  readonly migrate: Steps;
+
+  constructor(options: LooseOptions) {
+    this.key = options.key;
+    this.indexes = options.indexes ?? {};
+    this.schema = options.schema;
+    this.migrate = options.migrate ?? {};
+  }
+}
+
+/**
+ * The type of one migration. It is written as a method, because TypeScript checks methods less
+ * strictly. So a migration may declare the exact type of its parameter.
+ */
+type Step = { step(row: unknown): unknown }['step'];
+
+/**
+ * The migrations of a table's rows. The key is a version of the app. The function turns a row of
+ * the version before it into a row of this version: it renames a field, or adds one. It must keep
+ * the key, depend on nothing but the row, and change nothing else. New tables, new indexes and
+ * optional fields need no migration. Keep all migrations as long as there may be data of older
+ * versions anywhere.
+ */
+export type Steps = { readonly [version: number]: Step };
+
+interface LooseOptions {
+  readonly key: string;
+  readonly indexes?: Readonly<Record<string, readonly string[]>>;
+  readonly schema?: AnySchema;
+  readonly migrate?: Steps;
+}
+
+type RowOut<S> = S extends StandardSchemaV1<unknown, infer Out> ? Out : never;
+type RowIn<S> = S extends StandardSchemaV1<infer In, unknown> ? In : never;
+/**
+ * If a table has no `indexes`, TypeScript infers a type that allows any name of an index. This type
+ * replaces it by one that allows none.
+ */
+type Named<I> = string extends keyof I ? NoIndexes : I;
+/** The type of indexes whose names are not known at compile time. */
+type AnyIndexes = { readonly [name: string]: readonly string[] };
+
+/**
+ * What `table<Booking>()` returns: a function that takes the key and the indexes. The type is an
+ * intersection with an object on purpose. TypeScript looks last at calls that return plain
+ * functions, but it must know the tables before it looks at the mutations (see `MutationOf`).
+ */
+type CurriedTable<R> = { readonly waitsFor?: 'key and indexes' } & (<
+  const K extends KeyField<R>,
+  const I extends IndexFields<R> = NoIndexes,
+>(options: {
+  readonly key: K;
+  readonly indexes?: I;
+  readonly migrate?: Steps;
+}) => TableOf<R, R, K, Named<I>>);
+
+/**
+ * Defines a table whose rows and indexes get their types from the schema: `table({ schema: Booking,
+ * key: 'id', indexes: { bySlot: ['room', 'start'] } })`. The schema must leave its own output
+ * unchanged, because it runs again over rows that an update has changed. Committed rows of other
+ * versions of the app are taken as they are. An indexed value that cannot be a key counts as null
+ * there.
+ */
+export function table<
+  S extends StandardSchemaV1<unknown, object>,
+  const K extends KeyField<RowOut<S>>,
+  const I extends IndexFields<RowOut<S>> = NoIndexes,
+>(options: {
+  readonly schema: S;
+  readonly key: K;
+  readonly indexes?: I;
+  readonly migrate?: Steps;
+}): TableOf<RowOut<S>, RowIn<S>, K, Named<I>>;
+/** Without a schema: `table<Booking>()({ key: 'id', indexes: { bySlot: ['room', 'start'] } })`. */
+export function table<R extends object>(): CurriedTable<R>;
+/**
+ * The short form `table<Booking>({…})`. If one type is given by hand, TypeScript infers no others.
+ * So the names and parts of indexes are checked when they are used (`bad-query`), not at compile
+ * time.
+ */
+export function table<R extends object>(options: {
+  readonly key: KeyField<R>;
+  readonly indexes?: { readonly [name: string]: readonly KeyField<R>[] };
+  readonly migrate?: Steps;
+}): TableOf<R, R, KeyField<R>, AnyIndexes>;
+export function table(options?: LooseOptions): unknown {
+  if (options === undefined) return (later: LooseOptions) => new TableDefinition(later);
+  if (typeof options === 'object' && options !== null) return new TableDefinition(options);
+  throw new OxbowError('bad-app', "table() takes an object: { key, indexes, schema }.");
+}

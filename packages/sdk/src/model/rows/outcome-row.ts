@@ -1,0 +1,57 @@
+/**
+ * Stores the outcomes of updates as rows of the committed state. Usually an author learns the
+ * outcome of an update from its commit. But an author that was offline for long gets all rows
+ * instead of the commits, and would not learn the outcomes of its own updates. So the server keeps
+ * each outcome other than `applied` in a table that no app can name, until the author has seen it.
+ * If an update is settled and has no such row, it was applied.
+ */
+import { updateKey } from '../../protocol/index.js';
+import type { Effect, KeyText, Outcome, Row, UpdateId } from '../../protocol/index.js';
+import { keyText } from '../values/key.js';
+
+/**
+ * The table with the stored outcomes. No app can have this table, because names of tables contain
+ * no dot.
+ */
+export const OUTCOME_TABLE = '.outcome';
+
+export interface SettledOutcome {
+  /** The number of the commit that decided the update. */
+  readonly csn: number;
+  readonly outcome: Outcome;
+  /**
+   * The author's clock when the update was made. It distinguishes the update from another one with
+   * the same id.
+   */
+  readonly madeAt?: number | undefined;
+}
+
+const keyOf = (id: UpdateId): KeyText => keyText(updateKey(id));
+
+export const outcomeEffect = (
+  id: UpdateId, { csn, outcome, madeAt }: SettledOutcome,
+): Effect & { readonly row: Row } => ({
+  table: OUTCOME_TABLE,
+  key: keyOf(id),
+  row: { csn, replica: id.replica, ...(madeAt === undefined ? {} : { madeAt }), ...outcome },
+});
+
+/**
+ * Reads the stored outcome of an update. Returns undefined if there is none, or if the row does not
+ * have the form that servers write.
+ */
+export function outcomeIn(
+  rows: { row(table: string, key: KeyText): Row | undefined }, id: UpdateId,
+): SettledOutcome | undefined {
+  const { csn, madeAt: at, ...said } = rows.row(OUTCOME_TABLE, keyOf(id)) ?? {};
+  const outcome = outcomeOf(said);
+  if (typeof csn !== 'number' || outcome === undefined) return undefined;
+  return { csn, outcome, madeAt: typeof at === 'number' ? at : undefined };
+}
+
+function outcomeOf({ kind, index, code, detail }: Row): Outcome | undefined {
+  if (kind === 'merged' || kind === 'applied') return { kind };
+  if (kind === 'alternative' && typeof index === 'number') return { kind, index };
+  if (kind !== 'rejected' || typeof code !== 'string') return undefined;
+  return detail === undefined ? { kind, code } : { kind, code, detail };
+}

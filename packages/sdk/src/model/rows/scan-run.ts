@@ -1,0 +1,118 @@
+/**
+ * Reads a range of an index within a transaction. The result has the rows from before the
+ * transaction and those that the transaction itself has written, merged in the order of the index.
+ */
+import type { Hits, IndexHit, Range, RangeRead } from './reader.js';
+import { freezeValue } from '../values/freeze.js';
+import { afterPlace } from '../values/key.js';
+import type { KeyText } from '../../protocol/index.js';
+import type { Ordered, TablePart } from './table-part.js';
+import type { RangeSource, Transaction } from './transaction.js';
+
+export interface ScanBounds extends Range {
+  readonly reverse: boolean;
+  /** The most rows to return. With `reverse`, these are the last rows of the range. */
+  readonly limit: number;
+}
+
+/**
+ * One pass over a range. It sees the rows that the transaction had written before the pass began.
+ *
+ * It also records which range was read. This range ends at the last row that was returned, or at
+ * its bound if there were no more rows. If the transaction itself wrote the last row, the range
+ * ends just before that row.
+ */
+export class ScanRun implements RangeSource {
+  readonly #transaction: Transaction;
+  readonly #table: string;
+  readonly #index: string;
+  readonly #bounds: ScanBounds;
+  readonly #below: Hits;
+  /**
+   * The rows that the transaction itself has written to this table. Undefined if there are none, as
+   * in most executions.
+   */
+  readonly #own: Hits | undefined;
+  readonly #hidden: Ordered['hidden'] | undefined;
+  #nextBelow: IndexHit | undefined;
+  #nextOwn: IndexHit | undefined;
+  #begun = false;
+  #left: number;
+  #last: KeyText | undefined;
+  #lastIsOwn = false;
+  #exhausted = false;
+
+  constructor(part: TablePart, index: string, bounds: ScanBounds) {
+    const { transaction, shape } = part;
+    transaction.step();
+    this.#transaction = transaction;
+    this.#table = shape.name;
+    this.#index = index;
+    this.#bounds = bounds;
+    this.#left = bounds.limit;
+    const own = part.ownRows();
+    this.#hidden = own?.hidden;
+    this.#own = own?.rows.scan(index, bounds, bounds.reverse);
+    this.#below = transaction.reader.scan(shape.name, index, bounds, bounds.reverse);
+    transaction.readRange(this);
+  }
+
+  next(): IndexHit | undefined {
+    if (this.#left <= 0 || this.#exhausted) return undefined;
+    this.#transaction.step();
+    if (this.#own === undefined) return this.#give(this.#below.take(), false);
+    if (!this.#begun) this.#begin(this.#own);
+    const below = this.#nextBelow;
+    const own = this.#nextOwn;
+    if (below !== undefined && (own === undefined || this.#isFirst(below, own))) {
+      this.#nextBelow = this.#pullBelow();
+      return this.#give(below, false);
+    }
+    this.#nextOwn = this.#own.take();
+    return this.#give(own, true);
+  }
+
+  range(): RangeRead | undefined {
+    const { from, to, reverse } = this.#bounds;
+    if (this.#exhausted) return this.#read(from, to);
+    const last = this.#last;
+    if (last === undefined) return undefined;
+    // If the transaction itself wrote the last row, other rows at that place were hidden, so they
+    // do not matter. The range ends just before it.
+    if (reverse) return this.#read(this.#lastIsOwn ? afterPlace(last) : last, to);
+    return this.#read(from, this.#lastIsOwn ? last : afterPlace(last));
+  }
+
+  #begin(own: Hits): void {
+    this.#begun = true;
+    this.#nextBelow = this.#pullBelow();
+    this.#nextOwn = own.take();
+  }
+
+  #pullBelow(): IndexHit | undefined {
+    let hit = this.#below.take();
+    while (hit !== undefined && this.#hidden?.get(hit.key) === true) hit = this.#below.take();
+    return hit;
+  }
+
+  #isFirst(a: IndexHit, b: IndexHit): boolean {
+    return this.#bounds.reverse ? a.place > b.place : a.place < b.place;
+  }
+
+  #give(hit: IndexHit | undefined, isOwn: boolean): IndexHit | undefined {
+    if (hit === undefined) {
+      this.#exhausted = true;
+      return undefined;
+    }
+    if (this.#transaction.dev) freezeValue(hit.row);
+    this.#left -= 1;
+    this.#last = hit.place;
+    this.#lastIsOwn = isOwn;
+    return hit;
+  }
+
+  #read(from: KeyText, to: KeyText | undefined): RangeRead | undefined {
+    if (to !== undefined && from >= to) return undefined;
+    return { table: this.#table, index: this.#index, from, to };
+  }
+}

@@ -1,0 +1,202 @@
+/**
+ * One table in memory. It has its rows by key. For each index it has an ordered map that leads from
+ * index keys to rows.
+ */
+import { invariant, OxbowError } from '../../protocol/index.js';
+import type { KeyText, PageRow, Row } from '../../protocol/index.js';
+import { OrderedMap, pairsOf } from './ordered-map.js';
+import type { MapCursor, Sleeper } from './ordered-map.js';
+import { ALL, covers, Hits, PARTS_MAX, PRIMARY } from './reader.js';
+import type { IndexHit, Range } from './reader.js';
+import { placeOf, placeWithin, samePlace } from './table-shape.js';
+import type { IndexShape } from './table-shape.js';
+
+interface IndexTree {
+  readonly shape: IndexShape;
+  /**
+   * The sorted parts of the index. At first, there is one part for each range that a query has
+   * asked for. After a few ranges, there is a single part for all rows. To sort every index at the
+   * start would double the time of the start, and many pages look only at one day, again and again.
+   */
+  parts: IndexPart[];
+}
+
+interface IndexPart {
+  readonly range: Range;
+  /**
+   * One entry for each row in the range, by index key. The entries refer to the row objects in
+   * `#rows`.
+   */
+  readonly hits: OrderedMap<IndexHit>;
+}
+
+export class TableData {
+  readonly #rows: OrderedMap<Row>;
+  readonly #indexes: readonly IndexTree[];
+
+  private constructor(rows: OrderedMap<Row>, indexes: readonly IndexTree[]) {
+    this.#rows = rows;
+    this.#indexes = indexes;
+  }
+
+  static empty(indexes: readonly IndexShape[]): TableData {
+    const trees = indexes.map((shape) =>
+      ({ shape, parts: [{ range: ALL, hits: new OrderedMap<IndexHit>() }] }));
+    return new TableData(new OrderedMap<Row>(), trees);
+  }
+
+  get size(): number {
+    return this.#rows.size;
+  }
+
+  row(key: KeyText): Row | undefined {
+    return this.#rows.get(key);
+  }
+
+  /** `old` is the row that this key has before the call, if any. */
+  put(key: KeyText, row: Row, old: Row | undefined): void {
+    const indexes = this.#indexes;
+    for (let i = 0; i < indexes.length; i++) {
+      const index = indexes[i];
+      if (index !== undefined) moveHit(index, key, old, row);
+    }
+    this.#rows.set(key, row);
+  }
+
+  /** `old` is the row that this key has before the call, if any. */
+  delete(key: KeyText, old: Row | undefined): void {
+    if (old === undefined) return;
+    for (const index of this.#indexes) takeHit(index, key, old);
+    this.#rows.delete(key);
+  }
+
+  /** Makes a table of these rows. They must be in ascending order of their keys. */
+  static load(
+    indexes: readonly IndexShape[], entries: Iterable<PageRow>,
+  ): TableData {
+    const keys: KeyText[] = [];
+    const rows: Row[] = [];
+    for (const [key, row] of entries) {
+      invariant(keys.length === 0 || key > (keys.at(-1) ?? ''), 'rows are loaded in key order');
+      keys.push(key);
+      rows.push(row);
+    }
+    return TableData.#of(indexes, OrderedMap.load(keys, rows));
+  }
+
+  /** Makes a table of rows that are loaded only when somebody reads them. */
+  static asleep(
+    indexes: readonly IndexShape[], pages: readonly Sleeper<Row>[],
+  ): TableData {
+    return TableData.#of(indexes, OrderedMap.asleep(pages));
+  }
+
+  static #of(indexes: readonly IndexShape[], rows: OrderedMap<Row>): TableData {
+    return new TableData(rows, indexes.map((shape) => ({ shape, parts: [] })));
+  }
+
+  /**
+   * Returns a copy, without copying any rows: both tables share their maps until one of them is
+   * changed.
+   */
+  clone(): TableData {
+    const indexes = this.#indexes.map(({ shape, parts }) =>
+      ({ shape, parts: parts.map(({ range, hits }) => ({ range, hits: hits.clone() })) }));
+    return new TableData(this.#rows.clone(), indexes);
+  }
+
+  /**
+   * Finds rows one by one, as they are asked for. The table must not change while the scan is in
+   * use. Errors: `bad-query` for an unknown index.
+   */
+  scan(index: string, range: Range, reverse: boolean): Hits {
+    const { from, to } = range;
+    if (index === PRIMARY) return new RowHits(this.#rows.cursor(from, to, reverse));
+    const tree = this.#indexes.find(({ shape }) => shape.name === index);
+    if (tree === undefined) throw new OxbowError('bad-query', `There is no index '${index}'.`);
+    const part = tree.parts.find((one) => covers(one.range, range)) ?? this.#look(tree, range);
+    return new PartHits(part.hits.cursor(from, to, reverse));
+  }
+
+  #look(tree: IndexTree, range: Range): IndexPart {
+    const isPart = range.to !== undefined && tree.parts.length < PARTS_MAX;
+    const part = loadPart(tree.shape, this.#rows, isPart ? range : ALL);
+    tree.parts = isPart ? [...tree.parts, part] : [part];
+    return part;
+  }
+
+  /** All rows in key order. */
+  *entries(): Generator<[key: KeyText, row: Row], void, undefined> {
+    for (const { key, row } of this.scan(PRIMARY, ALL, false)) yield [key, row];
+  }
+}
+
+function loadPart(shape: IndexShape, rows: OrderedMap<Row>, range: Range): IndexPart {
+  const hits: IndexHit[] = [];
+  const [field = ''] = shape.fields;
+  for (const leaf of rows.leaves) {
+    for (const [key, row] of leaf.asleep?.within(field, range) ?? pairsOf(leaf)) {
+      const place = placeWithin(shape, range, row, key);
+      if (place === undefined) continue;
+      // V8 joins a concatenated string only when a char is read. Read one now, which halves the
+      // time of the sort.
+      place.charCodeAt(0);
+      hits.push({ place, key, row });
+    }
+  }
+  hits.sort(byPlace);
+  return { range, hits: OrderedMap.load(hits.map(({ place }) => place), hits) };
+}
+
+const byPlace = (a: IndexHit, b: IndexHit): number => (a.place < b.place ? -1 : 1);
+
+function moveHit(index: IndexTree, key: KeyText, old: Row | undefined, row: Row): void {
+  const { shape, parts } = index;
+  if (old !== undefined && !samePlace(shape, old, row)) takeHit(index, key, old);
+  for (const { range, hits } of parts) {
+    const place = placeInPart(shape, range, row, key);
+    if (place !== undefined) hits.set(place, { place, key, row });
+  }
+}
+
+function takeHit({ shape, parts }: IndexTree, key: KeyText, old: Row): void {
+  for (const { range, hits } of parts) {
+    const place = placeInPart(shape, range, old, key);
+    if (place !== undefined) hits.delete(place);
+  }
+}
+
+const placeInPart = (
+  shape: IndexShape, range: Range, row: Row, key: KeyText,
+): KeyText | undefined =>
+  range === ALL ? placeOf(shape, row, key) : placeWithin(shape, range, row, key);
+
+/** Rows in the order of the table itself, where the place of a row is its primary key. */
+class RowHits extends Hits {
+  readonly #cursor: MapCursor<Row>;
+
+  constructor(cursor: MapCursor<Row>) {
+    super();
+    this.#cursor = cursor;
+  }
+
+  take(): IndexHit | undefined {
+    const row = this.#cursor.next();
+    if (row === undefined) return undefined;
+    const { key } = this.#cursor;
+    return { place: key, key, row };
+  }
+}
+
+class PartHits extends Hits {
+  readonly #cursor: MapCursor<IndexHit>;
+
+  constructor(cursor: MapCursor<IndexHit>) {
+    super();
+    this.#cursor = cursor;
+  }
+
+  take(): IndexHit | undefined {
+    return this.#cursor.next();
+  }
+}

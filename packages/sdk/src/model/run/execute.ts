@@ -1,0 +1,250 @@
+/**
+ * Executes one update, as Bayou executes a write (Terry et al., SOSP'95 §4.3). First the mutation's
+ * check runs. If it fails, each alternative is tried with the same check. If none of them passes,
+ * the merge procedure runs.
+ *
+ * Every replica runs these steps each time that it executes the update, on the rows that it has at
+ * that time. A mutation that fails becomes a rejection without effects, and never blocks the
+ * updates after it.
+ */
+import { errorMessage, OxbowError } from '../../protocol/index.js';
+import type { Outcome, Value } from '../../protocol/index.js';
+import { copyValue } from '../values/copy.js';
+import type { AppDefinition, MutationDefinition, ServerRules, Verdict } from '../define/definition.js';
+import type { Execution, Invocation, NamedSpaces } from './execution.js';
+import { freezeValue } from '../values/freeze.js';
+import type { Guard } from './guard.js';
+import * as modelLimits from '../values/limits.js';
+import { parseArgs } from './parse-args.js';
+import type { Reader } from '../rows/reader.js';
+import { Rejection } from '../define/rejection.js';
+import { isPromise, mustBeDone } from '../values/synchronous.js';
+import { NO_EFFECTS, NO_READS, Transaction } from '../rows/transaction.js';
+import type { TxCore } from '../rows/tx.js';
+
+/** What the steps of one execution share. */
+interface Run {
+  readonly transaction: Transaction;
+  readonly tx: TxCore;
+  readonly definition: MutationDefinition;
+  /** The mutation's `server` rules. Undefined on a client, and if the mutation has none. */
+  readonly rules: ServerRules | undefined;
+  /** Reports mistakes in the mutation. Undefined outside development. */
+  readonly guard: Guard | undefined;
+  /** The other spaces that the mutation may use. Undefined if the mutation has no `spaces`. */
+  readonly others: NamedSpaces | undefined;
+}
+
+type Predicates = Pick<ServerRules, 'authorize' | 'check'>;
+
+const APPLIED: Outcome = Object.freeze({ kind: 'applied' });
+const MERGED: Outcome = Object.freeze({ kind: 'merged' });
+const CHECK_FAILED = new Rejection('check-failed', undefined);
+const FORBIDDEN = new Rejection('forbidden', undefined);
+const OPAQUE: Execution = Object.freeze({
+  outcome: APPLIED, effects: NO_EFFECTS, reads: NO_READS, opaque: true,
+});
+
+/**
+ * Executes an update on the rows of `reader`. Never throws because of a mutation or its arguments:
+ * their errors become rejections.
+ */
+export function execute(app: AppDefinition, reader: Reader, invocation: Invocation): Execution {
+  const { update, refusal: unmet } = invocation;
+  if (unmet !== undefined) return unread(unmet);
+  const parsed = invocation.parsed ?? parseArgs(app, update.name, update.version, update.args);
+  switch (parsed.kind) {
+    case 'ready':
+      return executeParsed(app, reader, invocation, parsed);
+    case 'unknown':
+      // This code does not know the mutation. A client keeps the update, and passes it on to
+      // replicas that know the mutation. The server must decide now, so it rejects the update.
+      if (invocation.side === 'client') return OPAQUE;
+      return unread(rejected('mutation-unknown', { name: update.name, version: update.version }));
+    case 'invalid': {
+      const { code, message, issues } = parsed;
+      return unread(rejected(code, { message, issues }));
+    }
+  }
+}
+
+function executeParsed(
+  app: AppDefinition,
+  reader: Reader,
+  invocation: Invocation,
+  { definition, args }: { readonly definition: MutationDefinition; readonly args: Value },
+): Execution {
+  const { side, dev } = invocation;
+  const transaction = new Transaction(reader, invocation, dev);
+  const rules = side === 'server' ? definition.server : undefined;
+  const guard = dev ? invocation.guard : undefined;
+  const others = definition.spaces && invocation.others;
+  transaction.others = others;
+  const run = { transaction, tx: new app.Tx(transaction), definition, rules, guard, others };
+  // All executions of the update share these arguments. If a mutation changed them, the next
+  // execution would get other ones. In development, that fails here.
+  if (dev) freezeValue(args);
+  let outcome = guard === undefined
+    ? outcomeOf(run, args)
+    : guarded(guard, invocation.update.name, run, args);
+  transaction.end();
+  // If a limit was exceeded, the update is rejected, even if the mutation caught the error.
+  if (transaction.exceeded !== undefined) outcome = failed(transaction.exceeded);
+  const isRejected = outcome.kind === 'rejected';
+  const effects = isRejected ? NO_EFFECTS : transaction.effects();
+  const { steps, units } = transaction;
+  const execution = { outcome, effects, reads: transaction.reads(), opaque: false, steps, units };
+  return others === undefined ? execution : { ...execution, ...others.result(isRejected) };
+}
+
+const guarded = (guard: Guard, name: string, run: Run, args: Value): Outcome =>
+  guard.execute(name, run.transaction, () => outcomeOf(run, args));
+
+function outcomeOf(run: Run, args: Value): Outcome {
+  try {
+    try {
+      return decide(run, args);
+    } catch (thrown) {
+      return rejectedBy(mustBeRejection(thrown));
+    }
+  } catch (error) {
+    run.guard?.failed(error);
+    return failed(error);
+  }
+}
+
+/** A thrown rejection counts like a returned one. Any other error is thrown again. */
+function mustBeRejection(thrown: unknown): Rejection {
+  if (thrown instanceof Rejection) return thrown;
+  throw thrown;
+}
+
+/**
+ * Makes the spaces available that the mutation names for these arguments. Returns a rejection if
+ * the author may not use one of them. Call this before the mutation's check, because the check
+ * could tell the author what is in these spaces.
+ */
+const nameSpaces = (
+  { definition: { spaces }, transaction, others }: Run, args: Value,
+): Rejection | undefined => spaces && others?.name(transaction, spaces, args);
+
+function decide(run: Run, args: Value): Outcome {
+  const forbidden = nameSpaces(run, args) ?? refusal(run, args, run.rules, 'authorize');
+  if (forbidden !== undefined) return rejectedBy(forbidden);
+  const misfit = misfitOf(run, args);
+  if (misfit === undefined) return apply(run, args, APPLIED);
+  const { alternatives, merge } = run.definition;
+  if (alternatives !== undefined) {
+    const outcome = tryEach(run, alternativesTo(args, alternatives));
+    if (outcome !== undefined) return outcome;
+  }
+  if (merge === undefined) return rejectedBy(misfit);
+  // `merge` gets the original arguments. The last alternative may have named other spaces, so name
+  // those of the original arguments again.
+  nameSpaces(run, args);
+  run.transaction.enter('writing');
+  return settle(run, args, MERGED, merge(run.tx, args));
+}
+
+/**
+ * Applies the first alternative that fits. Skips those that the author is not allowed to choose.
+ * Returns undefined if none is left.
+ */
+function tryEach(run: Run, alternatives: readonly Value[]): Outcome | undefined {
+  for (let index = 0; index < alternatives.length; index++) {
+    const args = alternatives[index];
+    const forbidden = nameSpaces(run, args) ?? refusal(run, args, run.rules, 'authorize');
+    if (forbidden !== undefined || misfitOf(run, args) !== undefined) continue;
+    return apply(run, args, { kind: 'alternative', index });
+  }
+  return undefined;
+}
+
+function alternativesTo(
+  args: Value, alternatives: (args: Value) => readonly Value[],
+): readonly Value[] {
+  const offered: unknown = mustBeDone(alternatives(args));
+  if (!Array.isArray(offered)) throw misbehaved('alternatives must return a list of arguments');
+  if (offered.length > modelLimits.alternativesMax) {
+    throw new OxbowError(
+      'limit-exceeded',
+      `Too many alternatives: found ${offered.length}, at most ${modelLimits.alternativesMax}.`,
+    );
+  }
+  // An alternative may wrongly be a promise. If it failed later and nobody handled that, Node would
+  // end the process. `isPromise` handles it, so call it for all promises before `mustBeDone` throws
+  // because of the first one.
+  offered.filter(isPromise).forEach(mustBeDone);
+  return offered;
+}
+
+function apply(run: Run, args: Value, outcome: Outcome): Outcome {
+  run.transaction.enter('writing');
+  return settle(run, args, outcome, run.definition.apply(run.tx, args));
+}
+
+/**
+ * Returns the final outcome after `apply` or `merge` has returned `result`. If `result` is a
+ * rejection, the update is rejected. Otherwise the server still runs the mutation's `after` on the
+ * written rows, which can also reject the update.
+ */
+function settle(run: Run, args: Value, outcome: Outcome, result: unknown): Outcome {
+  if (result instanceof Rejection) return rejectedBy(result);
+  mustBeDone(result);
+  if (run.rules?.after === undefined) return outcome;
+  const last: unknown = run.rules.after(run.tx, args);
+  if (last instanceof Rejection) return rejectedBy(last);
+  mustBeDone(last);
+  return outcome;
+}
+
+/**
+ * Runs the mutation's check, and on the server also `server.check`. Returns the reason if the
+ * arguments do not fit the rows, and undefined if they fit.
+ */
+const misfitOf = (run: Run, args: Value): Rejection | undefined =>
+  refusal(run, args, run.definition, 'check') ?? refusal(run, args, run.rules, 'check');
+
+/**
+ * Runs one rule, `check` or `authorize`. Returns the reason if the rule refuses the arguments.
+ * Returns undefined if it accepts them, or if there is no such rule. A rule may return a rejection
+ * instead of `false`, to give a reason. A promise is an error, because it would otherwise count as
+ * `true`.
+ */
+function refusal(
+  { transaction, tx }: Run, args: Value, rules: Predicates | undefined, name: keyof Predicates,
+): Rejection | undefined {
+  if (rules?.[name] === undefined) return undefined;
+  transaction.enter('reading');
+  let verdict: Verdict;
+  try {
+    verdict = rules[name](tx, args);
+  } catch (thrown) {
+    return mustBeRejection(thrown);
+  }
+  if (verdict === true) return undefined;
+  if (verdict === false) return name === 'check' ? CHECK_FAILED : FORBIDDEN;
+  if (verdict instanceof Rejection) return verdict;
+  mustBeDone(verdict);
+  throw misbehaved(`${name} must return true, false or reject(…)`);
+}
+
+const misbehaved = (what: string): OxbowError => new OxbowError('bad-mutation', `${what}.`);
+
+const unread = (outcome: Outcome): Execution => ({
+  outcome, effects: NO_EFFECTS, reads: NO_READS, opaque: false,
+});
+
+const rejectedBy = ({ code, detail }: Rejection): Outcome => rejected(code, copyValue(detail));
+
+const rejected = (code: string, detail: Value): Outcome =>
+  detail === undefined ? { kind: 'rejected', code } : { kind: 'rejected', code, detail };
+
+function failed(error: unknown): Outcome {
+  const detail = { message: errorMessage(error).slice(0, modelLimits.messageCharsMax) };
+  if (error instanceof OxbowError) {
+    if (error.code === 'limit-exceeded') return rejected('limit-exceeded', detail);
+    return rejected('mutation-failed', { ...detail, code: error.code });
+  }
+  return rejected('mutation-failed', detail);
+}

@@ -1,0 +1,90 @@
+/** The input and the result of one execution of a mutation. */
+import type { Effect, Outcome, SpaceId, Update, Value } from '../../protocol/index.js';
+import type { Guard } from './guard.js';
+import type { ParsedArgs } from './parse-args.js';
+import type { ReadSet } from '../rows/reader.js';
+import type { Rejection } from '../define/rejection.js';
+import type { Others, Transaction } from '../rows/transaction.js';
+
+/**
+ * What the execution of one update did in a space other than the one in which the mutation was
+ * called.
+ */
+export interface Part {
+  /** Empty if the update was rejected. */
+  readonly effects: readonly Effect[];
+  readonly reads: ReadSet;
+}
+
+/**
+ * The other spaces that one execution uses. `OtherSpaces` (other-spaces.ts) implements this
+ * interface. Other code uses only the interface, so that pages load `OtherSpaces` only for apps
+ * that need it.
+ */
+export interface NamedSpaces extends Others {
+  name(
+    home: Transaction, spaces: (args: Value) => readonly string[], args: Value,
+  ): Rejection | undefined;
+  result(isRejected: boolean): Pick<Execution, 'parts' | 'missing'>;
+}
+
+export interface Execution {
+  readonly outcome: Outcome;
+  /**
+   * One effect for each key that was written, in the order of the first writes. Empty if the update
+   * was rejected.
+   */
+  readonly effects: readonly Effect[];
+  readonly reads: ReadSet;
+  /** What the update did in other spaces. Undefined if its mutation uses only one space. */
+  readonly parts?: ReadonlyMap<SpaceId, Part> | undefined;
+  /**
+   * If set, nothing else in this result counts. The mutation needs these spaces, and they are not
+   * open. The update must wait until they are.
+   */
+  readonly missing?: readonly SpaceId[] | undefined;
+  /**
+   * True if this code is too old to know the mutation. The update is then kept and forwarded, but
+   * not executed.
+   */
+  readonly opaque: boolean;
+  /** How many rows were read, written or scanned. Undefined if the mutation did not run. */
+  readonly steps?: number;
+  /**
+   * The size of all rows that were written, as `copyValue` measures it. Undefined if the mutation
+   * did not run.
+   */
+  readonly units?: number;
+}
+
+/** What an execution needs besides the rows: the update, its author, and some options. */
+export interface Invocation {
+  readonly update: Pick<Update, 'id' | 'name' | 'version' | 'args' | 'at'>;
+  /** The author of the update; null without a sign-in. */
+  readonly user: string | null;
+  readonly side: 'client' | 'server';
+  /** True in development. Then rows are frozen, and mistakes in mutations are reported. */
+  readonly dev: boolean;
+  /**
+   * The result of `parseArgs`, computed once for each update. Without it, every execution parses
+   * the arguments again.
+   */
+  readonly parsed?: ParsedArgs;
+  /**
+   * True if rows may come from a newer version of the app than this one. Rows that do not fit the
+   * schemas of this version are then accepted.
+   */
+  readonly isBehind?: boolean | undefined;
+  /**
+   * Set if the update must be rejected because another update was rejected that it needs
+   * (needs.ts). The mutation does not run then.
+   */
+  readonly refusal?: Outcome | undefined;
+  /**
+   * Gives the mutation access to other spaces. Pass a new object for each execution. Without it, a
+   * mutation can use only the space in which it was called.
+   */
+  readonly others?: NamedSpaces | undefined;
+  /** Reports mistakes in mutations, such as a use of the clock (guard.ts). Only for development. */
+  readonly guard?: Guard | undefined;
+}

@@ -1,0 +1,145 @@
+/**
+ * Decides what happens to an update when another one that it was built on is rejected. For most
+ * mutations it is enough to run the check again. For some it is not: a payment makes no sense
+ * without its booking. The author of such a mutation chooses another policy, and then each update
+ * lists the updates that it needs.
+ *
+ * The server knows the outcomes of the needed updates when it executes an update, so its decision
+ * is final. Replicas make the same decision in advance. In Bayou, an update is protected only by
+ * its check (Terry et al., SOSP'95 §4.3).
+ */
+import { byReplica, updateKey } from '../../protocol/index.js';
+import { refusalsMax } from '../../protocol/data/limits.js';
+import type {
+  CommitEntry, LedgerLine, Needs, Outcome, Predecessor, ReplicaId, Update, UpdateId,
+} from '../../protocol/index.js';
+
+/**
+ * What has become of an update that another one needs. `stands`: it was not rejected. `refused`: it
+ * was rejected. `unknown`: its outcome is final, but this side no longer remembers it.
+ */
+export type Standing = 'stands' | 'refused' | 'unknown';
+
+const CODES = { reject: 'dependency-refused', review: 'dependency-review' } as const;
+
+/**
+ * Returns the rejection of an update if one of the updates that it needs was rejected, or if nobody
+ * here remembers the outcome of one. Otherwise returns undefined.
+ */
+export function refusalByNeeds(
+  needs: Needs | undefined, standingOf: (id: UpdateId) => Standing,
+): Outcome | undefined {
+  if (needs === undefined) return undefined;
+  for (const id of neededBy(needs)) {
+    const standing = standingOf(id);
+    if (standing !== 'stands') return refusal(needs, standing, id);
+  }
+  return undefined;
+}
+
+/** The same for needed updates of other spaces. An update that was overtaken is rejected, too. */
+export function refusalByPredecessors(
+  { order, needs }: Pick<Update, 'order' | 'needs'>, standingOf: (one: Predecessor) => Standing,
+): Outcome | undefined {
+  if (order?.isOvertaken === true) return { kind: 'rejected', code: 'overtaken' };
+  if (order === undefined || needs === undefined) return undefined;
+  for (const one of order.follows) {
+    const standing = one.isNeeded === true ? one.standing ?? standingOf(one) : 'stands';
+    if (standing !== 'stands') return refusal(needs, standing, one);
+  }
+  return undefined;
+}
+
+/** The detail leaves out the space of a predecessor, whose name not all readers may know. */
+function refusal({ policy }: Needs, standing: Standing, { replica, seq }: UpdateId): Outcome {
+  const code = standing === 'unknown' ? 'dependency-unknown' : CODES[policy];
+  return { kind: 'rejected', code, detail: { replica, seq } };
+}
+
+export function* neededBy({ seqs }: Needs): Generator<UpdateId, void, undefined> {
+  for (const [replica, of] of byReplica(seqs)) {
+    for (const seq of of) yield { replica, seq };
+  }
+}
+
+interface RefusalsConfig {
+  /**
+   * The last settled update of each replica at the moment when the `Refusals` object is created.
+   */
+  readonly ledger: readonly LedgerLine[];
+  /**
+   * Returns the commits from before the `Refusals` object was created, as far as the log still has
+   * them.
+   */
+  readonly older: () => Iterable<CommitEntry>;
+  /** Returns the number of that replica's last update whose outcome is final now. */
+  readonly settledSeq: (replica: ReplicaId) => number;
+  /** True if the settled updates of that replica belong to another user than `user`. */
+  readonly isAnothers: (replica: ReplicaId, user: string | null) => boolean;
+}
+
+/**
+ * Remembers which updates were rejected. Outcomes from before this object was created are looked up
+ * in the log when `standingOf` is called for the first time.
+ */
+export class Refusals {
+  readonly #older: () => Iterable<CommitEntry>;
+  readonly #settledSeq: RefusalsConfig['settledSeq'];
+  readonly #isAnothers: RefusalsConfig['isAnothers'];
+  /** For each replica: the outcomes of updates up to this sequence number are not known. */
+  readonly #floors = new Map<ReplicaId, number>();
+  /** The rejected updates, in the order of their rejections. */
+  readonly #refused = new Map<string, UpdateId>();
+  #hasLooked = false;
+
+  constructor({ ledger, older, settledSeq, isAnothers }: RefusalsConfig) {
+    this.#settledSeq = settledSeq;
+    this.#isAnothers = isAnothers;
+    for (const { replica, seq } of ledger) this.#floors.set(replica, seq);
+    this.#older = older;
+  }
+
+  note({ id, user, outcome, body }: Pick<CommitEntry, 'id' | 'user' | 'outcome' | 'body'>): void {
+    if (outcome.kind !== 'rejected') {
+      if (this.#refused.size > 0) this.#refused.delete(updateKey(id));
+      return;
+    }
+    this.#add(id);
+    // Other updates may need this one and know it only by its first id (`formerly`). So this id
+    // counts as rejected, too, with two exceptions. It may belong to another user. And it may be
+    // settled already: after a browser profile was copied, two updates can have the same id, and
+    // each has its own outcome.
+    const { formerly } = body ?? {};
+    if (formerly === undefined || this.#isAnothers(formerly.replica, user)) return;
+    if (formerly.seq > this.#settledSeq(formerly.replica)) this.#add(formerly);
+  }
+
+  /** Call it only for updates whose outcome is final. */
+  standingOf(id: UpdateId): Standing {
+    if (!this.#hasLooked) this.#look();
+    if (this.#refused.has(updateKey(id))) return 'refused';
+    return id.seq > (this.#floors.get(id.replica) ?? 0) ? 'stands' : 'unknown';
+  }
+
+  #look(): void {
+    this.#hasLooked = true;
+    const later = [...this.#refused.values()];
+    this.#refused.clear();
+    for (const entry of this.#older()) {
+      const { replica, seq } = entry.id;
+      if (seq <= (this.#floors.get(replica) ?? 0)) this.#floors.set(replica, seq - 1);
+      this.note(entry);
+    }
+    for (const id of later) this.#add(id);
+  }
+
+  #add(id: UpdateId): void {
+    this.#refused.set(updateKey(id), id);
+    if (this.#refused.size <= refusalsMax) return;
+    const [oldest] = this.#refused.values();
+    if (oldest === undefined) return;
+    this.#refused.delete(updateKey(oldest));
+    const floor = this.#floors.get(oldest.replica) ?? 0;
+    this.#floors.set(oldest.replica, Math.max(floor, oldest.seq));
+  }
+}

@@ -1,0 +1,278 @@
+/**
+ * Implements `replica.transact`, with which a backend reads and writes rows of several spaces
+ * without a mutation.
+ *
+ * The backend runs the app's function on its own committed rows. It sends the server the rows that
+ * the function wrote, and a digest of the rows that the function read. If the server's rows have
+ * the same digest, the server writes the new rows. Otherwise it refuses, and the backend runs the
+ * function again on newer rows (Kung and Robinson 1981).
+ *
+ * The digest includes rows that the function overwrites without reading them. So an update that
+ * arrives late never replaces newer rows.
+ *
+ * The caller gives each piece of work an id, so that it is done only once even if it is sent twice.
+ * The server stores this id in the first space of the call (transacted-ids.ts). Each other space
+ * that the work changes stores it by itself (`workIdOf`).
+ */
+import { encodeRow, invariant, OxbowError } from '../../protocol/index.js';
+import type { KeyText, ReplicaId, Row, SpaceId, Update, Value } from '../../protocol/index.js';
+import { lanesOf } from '../rows/chance.js';
+import type { AppDefinition, MutationDefinition } from '../define/definition.js';
+import type { Tx } from '../define/inference.js';
+import { keyValue } from '../values/key.js';
+import type { Part } from './execution.js';
+import { OtherSpaces } from './other-spaces.js';
+import type { SpacesTx } from './query.js';
+import type { Reader, RangeRead } from '../rows/reader.js';
+import { TRANSACT } from './parse-args.js';
+import { reject, Rejection } from '../define/rejection.js';
+import { mustBeDone } from '../values/synchronous.js';
+import { TableAccess } from '../rows/table-access.js';
+import { hasRun, idElsewhere, remembering } from './transacted-ids.js';
+import { Transaction } from '../rows/transaction.js';
+import { TxCore, txClass } from '../rows/tx.js';
+
+export { TRANSACTED_TABLE } from './transacted-ids.js';
+
+/**
+ * With these codes, the server tells `transact` why it refused. They contain a dot, which no code
+ * in docs/errors.md does.
+ */
+export const ROWS_CHANGED = '.rows-changed';
+export const ALREADY_RUN = '.already-run';
+/** The function itself has returned a rejection, so there is nothing to write. */
+export const DECLINED = '.declined';
+
+type KeyRead = readonly [table: string, key: KeyText];
+type Write = readonly [table: string, key: KeyText, row: Row | null];
+
+/** Names rows of a space, by their keys or as ranges of an index. */
+export interface NamedRows {
+  readonly keys: readonly KeyRead[];
+  readonly ranges: readonly RangeRead[];
+}
+
+/** What the function did in one space. */
+export interface SpaceWork extends NamedRows {
+  readonly space: SpaceId;
+  /** A hash of all rows that `keys` and `ranges` name, as the backend had them. */
+  readonly digest: string;
+  readonly writes: readonly Write[];
+}
+
+/** The arguments of the update that a call of `transact` sends to the server. */
+export interface Work {
+  readonly id: string;
+  /** The version of the app that runs on the backend. */
+  readonly app: number;
+  readonly isDeclined: boolean;
+  readonly spaces: readonly SpaceWork[];
+}
+
+export interface TransactCall {
+  readonly id: string;
+  /** The time that `tx.now` returns in the function. */
+  readonly at: number;
+  readonly user: string | null;
+  readonly dev: boolean;
+}
+
+// What the backend runs
+
+/**
+ * Runs the function on the backend's rows of these spaces. Returns its result, and the arguments of
+ * the update to send. The update belongs to the first of the spaces. A rejection that the function
+ * throws counts as its result. Errors: `limit-exceeded`, `space-not-named`, `bad-mutation` for a
+ * promise, and those of `fn`.
+ */
+export function work<A extends AppDefinition, R>(
+  app: A, rows: ReadonlyMap<SpaceId, Reader>, call: TransactCall, fn: (tx: SpacesTx<Tx<A>>) => R,
+): { readonly result: R | Rejection; readonly args: Work } {
+  const spaces = [...rows.keys()];
+  const [home] = spaces;
+  const reader = home === undefined ? undefined : rows.get(home);
+  if (home === undefined || reader === undefined) throw new OxbowError('bad-space', 'Name at least one space.');
+  const { id, at, user, dev } = call;
+  // `tx.id()` derives new ids from this update id. It contains the id of the work, so each piece of
+  // work gets other ones.
+  // reason: any text can be a replica id.
+  const update = { id: { replica: `transact/${id}` as ReplicaId, seq: 1 }, at };
+  const others = new OtherSpaces({ home, rowsOf: (space) => rows.get(space) });
+  const transaction = new Transaction(reader, { update, user }, dev);
+  transaction.others = others;
+  others.name(transaction, () => spaces, undefined);
+  transaction.enter('writing');
+  const result = resultOf(fn, spaces, transaction, new app.Tx(transaction));
+  if (transaction.exceeded !== undefined) throw transaction.exceeded;
+  const isDeclined = result instanceof Rejection;
+  const parts = new Map<SpaceId, Part>([
+    [home, { effects: transaction.effects(), reads: transaction.reads() }],
+    ...others.result(false).parts ?? [],
+  ]);
+  const args: Work = {
+    id, app: app.version, isDeclined,
+    spaces: Array.from(parts, ([space, part]) =>
+      workIn(space, part, rows.get(space) ?? reader, isDeclined)),
+  };
+  return { result, args };
+}
+
+function resultOf<A extends AppDefinition, R>(
+  fn: (tx: SpacesTx<Tx<A>>) => R, spaces: readonly string[], transaction: Transaction, tx: TxCore,
+): R | Rejection {
+  const within = (space: string): Tx<A> => {
+    // reason: the app's class has a getter for each table that A names (tx.ts).
+    if (spaces.includes(space)) return tx.in(space) as unknown as Tx<A>;
+    throw new OxbowError(
+      'space-not-named', `Cannot use tx.in('${space}'): name that space in the call of \`transact\`.`,
+    );
+  };
+  try {
+    return mustBeDone(fn({ in: within }));
+  } catch (thrown) {
+    if (thrown instanceof Rejection) return thrown;
+    throw thrown;
+  } finally {
+    transaction.end();
+  }
+}
+
+function workIn(
+  space: SpaceId, { effects, reads }: Part, reader: Reader, isDeclined: boolean,
+): SpaceWork {
+  const keys = new Map<string, KeyRead>();
+  const add = (table: string, key: KeyText): void => {
+    keys.set(`${table}\u0000${key}`, [table, key]);
+  };
+  for (const [table, read] of reads.keys) for (const key of read) add(table, key);
+  if (!isDeclined) for (const { table, key } of effects) add(table, key);
+  const seen = { keys: [...keys.values()], ranges: reads.ranges };
+  const writes = isDeclined ? [] : effects.map(({ table, key, row }): Write => [table, key, row]);
+  return { space, ...seen, digest: digestOf(reader, seen), writes };
+}
+
+// What the server runs
+
+const transactApps = new WeakMap<AppDefinition, AppDefinition>();
+
+/**
+ * The app with which the server executes the updates of `transact`. It has the same tables, and one
+ * mutation that compares the digest and writes the rows. It also has its own `Tx` class: the one of
+ * a bundled app belongs to another copy of the SDK, whose objects cannot be used here.
+ */
+export function transactApp(app: AppDefinition): AppDefinition {
+  let own = transactApps.get(app);
+  if (own === undefined) {
+    const definitions = new Map([[TRANSACT, mutationOf(app)]]);
+    own = { ...app, definitions, Tx: txClass(app.shapes.values()) };
+    transactApps.set(app, own);
+  }
+  return own;
+}
+
+const mutationOf = (app: AppDefinition): MutationDefinition => ({
+  spaces: (args) => workFrom(args).spaces.map(({ space }) => space),
+  check: (tx, args) => misfitOf(app, TxCore.transaction(tx), workFrom(args)) ?? true,
+  apply: (tx, args) => {
+    const given = workFrom(args);
+    return given.isDeclined ? reject(DECLINED) : apply(app, TxCore.transaction(tx), given);
+  },
+});
+
+/**
+ * reason: only `work` makes these arguments. If a backend sends others, this mutation throws, and
+ * the update is rejected like any other whose mutation fails.
+ */
+const workFrom = (args: Value): Work => args as Work;
+
+function misfitOf(
+  app: AppDefinition, home: Transaction, { id, app: version, spaces }: Work,
+): Rejection | undefined {
+  if (hasRun(home.reader, id)) return reject(ALREADY_RUN);
+  // If the backend runs an older version of the app, its rows lack what the migrations have added.
+  if (version !== app.version) {
+    const message = `It was written with version ${version} of the app, and the server runs ${app.version}. Install that version.`;
+    return reject('app-outdated', { message });
+  }
+  const isSame = spaces.every(({ space, digest, ...seen }) => {
+    const part = partIn(home, space);
+    // If another group has the space, its leader must compare these rows again before the commit.
+    for (const [table, key] of seen.keys) part.readKey(table, key);
+    for (const range of seen.ranges) part.readRange({ range: () => range });
+    return digestOf(part.reader, seen, () => part.step()) === digest;
+  });
+  return isSame ? undefined : reject(ROWS_CHANGED);
+}
+
+function apply(app: AppDefinition, home: Transaction, { id, spaces }: Work): void {
+  for (const { space, writes } of spaces) writeRows(app, partIn(home, space), writes);
+  for (const effect of remembering(home.reader, id, home.callNow().update.at)) {
+    home.stepToWrite();
+    home.addWrite(effect, effect.key.length);
+  }
+}
+
+/**
+ * The id that the other spaces of this update must look for, and store. Undefined if it is no work
+ * of `transact`. The mutation cannot do that: it would have to fetch all ids from other partitions.
+ */
+export function workIdOf(
+  home: SpaceId, { name, args }: Pick<Update, 'name' | 'args'>,
+): string | undefined {
+  const id = name === TRANSACT && args ? workFrom(args).id : undefined;
+  return typeof id === 'string' ? idElsewhere(home, id) : undefined;
+}
+
+function partIn(home: Transaction, space: SpaceId): Transaction {
+  const part = home.in(space);
+  invariant(part !== undefined, 'the work names all its spaces');
+  return part;
+}
+
+function writeRows(
+  app: AppDefinition, transaction: Transaction, writes: readonly Write[],
+): void {
+  for (const [table, key, row] of writes) {
+    const shape = app.shapes.get(table);
+    if (shape === undefined) throw new OxbowError('bad-row', `There is no table '${table}'.`);
+    const access = new TableAccess(transaction, shape);
+    if (row === null) access.delete(keyValue(key));
+    else access.put(row);
+  }
+}
+
+// What both sides run
+
+/**
+ * Hashes these rows. If the result is still the same later, none of them has changed. `step` is
+ * called for each row, so that the server can count its work.
+ */
+export function digestOf(
+  reader: Reader, { keys, ranges }: NamedRows, step: () => void = () => undefined,
+): string {
+  let digest = '';
+  const add = (key: KeyText, row: Row | undefined): void => {
+    step();
+    digest = lanesOf(digest + rowText(key, row)).map(hexOf).join('');
+  };
+  for (const [table, key] of keys) add(key, reader.row(table, key));
+  for (const { table, index, from, to } of ranges) {
+    const hits = reader.scan(table, index, { from, to }, false);
+    for (let hit = hits.take(); hit !== undefined; hit = hits.take()) add(hit.key, hit.row);
+    // Without this separator, rows that moved from the end of one range to the beginning of the
+    // next would give the same digest.
+    digest += '/';
+  }
+  return digest;
+}
+
+const hexOf = (lane: number): string => (lane >>> 0).toString(16).padStart(8, '0');
+
+/** Equal rows give the same text, even if their fields were written in another order. */
+const rowText = (key: KeyText, row: Row | undefined): string =>
+  row === undefined ? key : JSON.stringify(JSON.parse(encodeRow([key, row])), withSortedFields);
+
+function withSortedFields(_name: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+}

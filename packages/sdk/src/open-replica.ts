@@ -1,0 +1,169 @@
+/**
+ * `openReplica` connects the parts of a replica: the app, the storage, the transports, and the
+ * platform's clock and random numbers. It turns callbacks into promises.
+ */
+import { mustBeApp } from './model/index.js';
+import type { AppDefinition, NewGuard } from './model/index.js';
+import { reportOnConsole } from './drivers/console-report.js';
+import { onNetworkHint } from './drivers/page/network-hints.js';
+import { mustHaveBuiltIns } from './drivers/platform.js';
+import { systemClock } from './drivers/system-clock.js';
+import { systemEntropy } from './drivers/system-entropy.js';
+import type { Storage } from './drivers/storage/storage.js';
+import type { Transport } from './drivers/transport/transport.js';
+import { OxbowError } from './protocol/index.js';
+import { Closing, type Waiting } from './host/closing.js';
+import { loadGuard, loadJointSpaces, prefetchRescue, reportStalls } from './host/on-demand.js';
+import { PageHost } from './host/page-host.js';
+import { mustBeList, mustBeOptions } from './api/arguments.js';
+import { Replica } from './api/replica.js';
+import type { HostConfig } from './host/host-config.js';
+import type { Peers } from './features/peers/peers.js';
+import { ReplicaHost } from './host/replica-host.js';
+import type { Tabs } from './features/tabs/tabs.js';
+
+export interface OpenOptions<A extends AppDefinition> extends Waiting {
+  readonly app: A;
+  /**
+   * `indexedDb(name)`, `memory()`, or `file(path)` from `@oxbow/sdk/node`. Use a separate store for
+   * each signed-in user.
+   */
+  readonly storage: Storage;
+  /**
+   * The connections to servers and other tabs, such as `[server(url, { token }), tabs()]`. Default:
+   * none, so nothing is synced.
+   */
+  readonly sync?: readonly (Transport | Tabs | Peers)[];
+  /**
+   * The user's name as the server will verify it. Mutations then see it in `tx.user` even before
+   * the server has answered.
+   */
+  readonly user?: string | null;
+  /**
+   * Development mode: freezes rows and the results of live queries, and reports mistakes. It
+   * reports mutations that throw, that use the clock, its time zone, `Math.random`, timers or
+   * `fetch`, and that make a rejection without returning it. It also reports row schemas that
+   * change their own output. Default: true if `process.env.NODE_ENV` is set to anything but
+   * `production`. Bundlers and test runners set it.
+   */
+  readonly dev?: boolean;
+  /** Do not connect until `goOnline()` is called. Default: false. */
+  readonly offline?: boolean;
+  /** Continue in memory if the store cannot be used. `health.storage` shows this. Default: true. */
+  readonly fallbackToMemory?: boolean;
+  /**
+   * Called with errors that the replica has handled itself. Also called once for each reason why
+   * the server refuses this replica or cannot be reached; in browsers, an unreachable server is
+   * reported only in development mode. Default: prints a warning on the console.
+   */
+  readonly onReport?: (error: OxbowError) => void;
+}
+
+/**
+ * Opens the replica of this browser profile or process. It can be used at once, also offline, and
+ * connects in the background. Errors: `platform-unsupported`, `bad-argument`, `bad-app`,
+ * `storage-missing`, `store-in-use`, `store-newer`, `store-damaged`, `store-unavailable` (only if
+ * `fallbackToMemory` is false), and the reason of the signal. A replica that opens after the signal
+ * was aborted is closed at once.
+ *
+ * @example
+ * const replica = await openReplica({
+ *   app: calendar,
+ *   storage: indexedDb('calendar'),
+ *   sync: [server('wss://sync.example/sync', { token: () => fetchToken() }), tabs()],
+ * });
+ * const team = await replica.open('team-42');
+ */
+export async function openReplica<A extends AppDefinition>(
+  options: OpenOptions<A>,
+): Promise<Replica<A>> {
+  mustHaveBuiltIns();
+  const usage = 'openReplica({ app, storage, sync: [server(url)] })';
+  mustBeOptions(options, usage);
+  const { app, storage, sync = [], user, offline, fallbackToMemory, signal } = options;
+  const { dev = isDevelopment() } = options;
+  const onReport = outdatedOnce(options.onReport ?? reportOnConsole);
+  mustBeApp(app);
+  mustBeList(sync, usage);
+  // Programs in plain JavaScript may forget this option.
+  if (!storage) {
+    throw new OxbowError('storage-missing', 'There is no storage. Use indexedDb(name) or memory().');
+  }
+  const isJoint = [...app.definitions.values()].some(({ spaces }) => spaces);
+  const near = sync.find(isPeers);
+  const peers = near && await near.open(storage, onReport, systemEntropy);
+  const config: HostConfig<A> = {
+    app, storage, user, offline, fallbackToMemory,
+    transports: sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way)),
+    clock: systemClock,
+    entropy: peers?.entropy ?? systemEntropy,
+    extend: peers?.extend,
+    dev,
+    newGuard: dev ? await guardOr(app, onReport) : undefined,
+    joinSpaces: isJoint ? (await loadJointSpaces()).joinSpaces : undefined,
+    onReport,
+  };
+  // Check the signal first, because a tab contacts other tabs as soon as its host is created.
+  signal?.throwIfAborted();
+  const tabs = sync.find(isTabs);
+  const page = new PageHost(config, (of) => tabs?.host(of) ?? new ReplicaHost(of));
+  await new Closing().race<void>((resolve, reject) => {
+    page.start((started) => {
+      if (!started.ok) reject(started.error);
+      else if (signal?.aborted === true) page.close(() => undefined);
+      else resolve();
+    });
+    return () => undefined;
+  }, { signal });
+  prefetchRescue();
+  reportStalls(page, systemClock, { onReport, dev, app });
+  const stopHints = onNetworkHint(() => page.present.hurry());
+  const onClose = (): void => {
+    stopHints();
+    peers?.close();
+  };
+  return new Replica({ app, page, peers, clock: systemClock, onClose, onReport });
+}
+
+/**
+ * Reports `app-outdated` only once. The server reports its newer version, and so do the rows of
+ * each space.
+ */
+function outdatedOnce(report: (error: OxbowError) => void): typeof report {
+  let first: typeof report | undefined = report;
+  return (error) => {
+    if (error.code !== 'app-outdated') return report(error);
+    first?.(error);
+    first = undefined;
+  };
+}
+
+type Way = Transport | Tabs | Peers;
+const isTabs = (way: Way): way is Tabs => 'kind' in way && way.kind === 'tabs';
+const isPeers = (way: Way): way is Peers => 'kind' in way && way.kind === 'peers';
+
+/**
+ * Loads the guard, which reports mistakes in mutations during development (model/run/guard.ts). If it
+ * cannot be loaded, the app still works, so the failure is only reported.
+ */
+async function guardOr(
+  app: AppDefinition, report: (error: OxbowError) => void,
+): Promise<NewGuard | undefined> {
+  try {
+    const { Guard } = await loadGuard();
+    return (onReport) => new Guard(app, onReport);
+  } catch (error) {
+    if (!(error instanceof OxbowError)) throw error;
+    report(error);
+    return undefined;
+  }
+}
+
+function isDevelopment(): boolean {
+  try {
+    return process.env.NODE_ENV !== undefined && process.env.NODE_ENV !== 'production';
+  } catch {
+    // Without a bundler, browsers have no `process`.
+    return false;
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * The two things that replicas exchange: updates and commits. An update is the call of a mutation.
+ * A commit (`CommitEntry`) is its final place in the order, its outcome, and the rows that it
+ * wrote. Petersen et al., SOSP'97 §3. These rows are sent with the commit, so that committed data
+ * never depends on the receiver's code.
+ */
+import type { ReplicaId, SpaceId, UpdateId, VersionVector } from './ids.js';
+
+/** A value that can be sent (rich-value.ts lists the types). Plain JSON values are the fastest. */
+export type Value = unknown;
+export type Row = Readonly<Record<string, Value>>;
+
+/**
+ * A key as text. JavaScript's `<` sorts these texts in the documented order of keys (model/values/key.ts).
+ */
+export type KeyText = string;
+
+/** What the author had seen: everything up to `csn`, and the tentative updates in `vector`. */
+export interface Context {
+  readonly csn: number;
+  /**
+   * The tentative updates of other replicas that the author had. Its own earlier updates always
+   * belong to the context.
+   */
+  readonly vector: VersionVector;
+  /**
+   * For the other spaces that the update names: the last commit that the author had of each, if
+   * any. It shows whether the author knew that such a space was deleted. Commits leave it out.
+   */
+  readonly spaces?: Readonly<Record<SpaceId, number>> | undefined;
+}
+
+/**
+ * The tentative updates that this update was built on. If one of them is rejected, this update is
+ * rejected, too. The server decides by this field alone, not by its own version of the mutation.
+ */
+export interface Needs {
+  /**
+   * What happens if one of the needed updates is rejected. This update is rejected in both cases,
+   * with different codes. With `review` the author is asked what to do.
+   */
+  readonly policy: 'reject' | 'review';
+  /**
+   * The needed updates: their numbers by replica, in ascending order. The author had each of them,
+   * and each comes before this update in the tentative order.
+   */
+  readonly seqs: Readonly<Record<ReplicaId, readonly number[]>>;
+  /** The update that this one undoes, whatever the outcome of that update is. */
+  readonly undoes?: UpdateId | undefined;
+}
+
+/**
+ * An earlier update that this one must follow, although it was made in another space. `replica` and
+ * `seq` are its id there.
+ */
+export interface Predecessor extends UpdateId {
+  readonly space: SpaceId;
+  /** Its time (`Update.at`). After a crash, another update may have the same id. */
+  readonly at: number;
+  /** True if the update is rejected with its predecessor, as for `Needs`. */
+  readonly isNeeded?: boolean | undefined;
+  /** Set by the sender if the server must not wait for a needed update, and why. */
+  readonly standing?: 'refused' | 'unknown' | undefined;
+}
+
+/** The place of an update among those of its author in other spaces. */
+export interface Order {
+  readonly follows: readonly Predecessor[];
+  /** True if later updates have gone before this one. Then the server must reject it. */
+  readonly isOvertaken?: boolean | undefined;
+}
+
+export interface Update {
+  readonly id: UpdateId;
+  readonly lamport: number;
+  readonly context: Context;
+  readonly name: string;
+  /** The version of the mutation in the author's app. */
+  readonly version: number;
+  /** The arguments as the author gave them. Each replica parses them with its own schema. */
+  readonly args: Value;
+  /**
+   * The author's clock when the mutation was called, in ms since 1970. It is the value of `tx.now`.
+   * No order depends on it.
+   */
+  readonly at: number;
+  /**
+   * The first id of an update that its author has sent again under a new id. A replica that has the
+   * update under its first id, such as a copy of the author, sees by this field that the update was
+   * replaced. Random numbers are also derived from the first id, because later updates may refer to
+   * rows by the ids that were drawn.
+   */
+  readonly formerly?: UpdateId | undefined;
+  readonly needs?: Needs | undefined;
+  /** The version of the author's app, if it is not 1. */
+  readonly app?: number | undefined;
+  /**
+   * True if the update comes from a file that was exported because its author will not sync again
+   * (`exportUnsynced`). Then any replica that has it may send it to the server. All other updates
+   * must come from their authors, because a server knows only the user of the link.
+   */
+  readonly rescued?: boolean | undefined;
+  /**
+   * Set if the mutation can write to several spaces, or if the update has predecessors. Commits
+   * leave it out.
+   */
+  readonly order?: Order | undefined;
+}
+
+export type Outcome =
+  | { readonly kind: 'applied' }
+  /** `index` counts from 0 in the list that `alternatives` returned. */
+  | { readonly kind: 'alternative'; readonly index: number }
+  | { readonly kind: 'merged' }
+  | { readonly kind: 'rejected'; readonly code: string; readonly detail?: Value };
+
+/** A row that an update wrote, as it is after the commit; `row: null` if the row was deleted. */
+export interface Effect {
+  readonly table: string;
+  readonly key: KeyText;
+  readonly row: Row | null;
+}
+
+export interface CommitEntry {
+  readonly csn: number;
+  /** The date of the commit, in ms since 1970. It never decreases within a space. */
+  readonly at: number;
+  /**
+   * The moment from which reads of the past show the commit, in microseconds since 1970. All
+   * commits of one update have the same. Undefined: an older server has made the commit.
+   */
+  readonly timestampUs?: number | undefined;
+  readonly id: UpdateId;
+  readonly lamport: number;
+  /** The author as the server verified it. */
+  readonly user: string | null;
+  readonly outcome: Outcome;
+  readonly effects: readonly Effect[];
+  /**
+   * The update itself, without its id. It is left out for a receiver that has the update already.
+   */
+  readonly body?: UpdateBody;
+  /**
+   * The time of the update (`at`), if the body was left out. It distinguishes the update from
+   * another one with the same id.
+   */
+  readonly madeAt?: number;
+  /** Set if the update also wrote to other spaces: the csn of its commit in each of them. */
+  readonly parts?: Parts | undefined;
+  /**
+   * Set if the update was made in another space, and this commit contains only what it wrote to
+   * this one: the place of the update in its own space.
+   */
+  readonly of?: PlaceOfUpdate | undefined;
+}
+
+export type Parts = Readonly<Record<SpaceId, number>>;
+export interface PlaceOfUpdate {
+  readonly space: SpaceId;
+  readonly csn: number;
+  readonly id: UpdateId;
+}
+
+export type UpdateBody = Pick<
+  Update,
+  'context' | 'name' | 'version' | 'args' | 'at' | 'formerly' | 'needs' | 'app' | 'rescued'
+>;
+
+/**
+ * The last update of a replica that has a final outcome, and who owns the replica. It is part of
+ * the committed data. ledger-line.ts explains the counter and the time.
+ */
+export interface LedgerLine extends Partial<Mark> {
+  readonly replica: ReplicaId;
+  readonly seq: number;
+  readonly user: string | null;
+}
+
+/**
+ * Identifies an update by more than its number: also by its Lamport counter and the author's clock
+ * when it was made. After a store was copied, two updates may have the same number, but their
+ * counters or clocks differ.
+ */
+export interface Mark {
+  readonly seq: number;
+  readonly lamport: number;
+  readonly madeAt: number;
+}

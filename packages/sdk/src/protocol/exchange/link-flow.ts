@@ -1,0 +1,102 @@
+/**
+ * Flow control: limits how much may be on its way on a link, in each direction. Only large frames
+ * count, in chars. The receiver acknowledges from time to time how much it has got. The sender
+ * stops when more than a fixed amount, the window, is not acknowledged. So a slow reader costs the
+ * sender one window of memory, not all that is left to send. A dead reader is noticed because its
+ * acks stop.
+ */
+import * as limits from '../data/limits.js';
+import type { Ack } from '../wire/message.js';
+
+/**
+ * How many chars were sent and received since the link began, and how many of them were
+ * acknowledged. Only large frames count.
+ */
+export interface FlowTotals {
+  // acked ≤ sent
+  readonly sent: number;
+  readonly acked: number;
+  // reported ≤ received
+  readonly received: number;
+  readonly reported: number;
+}
+
+export class LinkFlow {
+  // acked ≤ sent
+  #sent = 0;
+  #acked = 0;
+  /** When the last ack came in, or when we began to wait for one. */
+  #progressMs = 0;
+  // reported ≤ received
+  #received = 0;
+  #reported = 0;
+  /** When the oldest frame arrived that we have not acknowledged yet. */
+  #receivedMs = 0;
+
+  get inFlightChars(): number {
+    return this.#sent - this.#acked;
+  }
+
+  get totals(): FlowTotals {
+    const [sent, acked, received] = [this.#sent, this.#acked, this.#received];
+    return { sent, acked, received, reported: this.#reported };
+  }
+
+  /** How many chars may be sent now; 0 if the window is used up. */
+  get roomChars(): number {
+    return Math.max(0, limits.windowChars - this.inFlightChars);
+  }
+
+  onSent(chars: number, nowMs: number): void {
+    if (this.inFlightChars === 0) this.#progressMs = nowMs;
+    this.#sent += chars;
+  }
+
+  /** If the link duplicates frames, an ack can name more than was sent. The surplus is ignored. */
+  onAck(ack: Ack, nowMs: number): void {
+    const acked = Math.min(ack.received, this.#sent);
+    if (acked <= this.#acked) return;
+    this.#acked = acked;
+    this.#progressMs = nowMs;
+  }
+
+  /** Counts a received frame. Returns an ack if enough chars have accumulated. */
+  onReceived(chars: number, nowMs: number): Ack | undefined {
+    if (this.#received === this.#reported) this.#receivedMs = nowMs;
+    this.#received += chars;
+    // An ack may wait behind this frame on a slow link. So the time that the frame needed does not
+    // count as silence.
+    const tookMs = Math.floor(chars / limits.slowCharsPerMs);
+    this.#progressMs = Math.min(nowMs, this.#progressMs + tookMs);
+    return this.#received - this.#reported >= limits.ackEveryChars ? this.#report() : undefined;
+  }
+
+  /** Returns an ack for the remaining chars if they have waited long enough. */
+  dueAck(nowMs: number): Ack | undefined {
+    if (this.#received === this.#reported) return undefined;
+    return nowMs >= this.#receivedMs + limits.ackDelayMs ? this.#report() : undefined;
+  }
+
+  /**
+   * Since when the other side has acknowledged nothing, although something is on its way. Undefined
+   * if that is not long enough to call the link stalled.
+   */
+  stalledSince(nowMs: number): number | undefined {
+    const isStalled = this.inFlightChars > 0 && nowMs >= this.#progressMs + limits.stallMs;
+    return isStalled ? this.#progressMs : undefined;
+  }
+
+  /** When to check again, in ms; undefined if there is nothing to wait for. */
+  get wakeAtMs(): number | undefined {
+    const owesAck = this.#received > this.#reported;
+    const ackMs = owesAck ? this.#receivedMs + limits.ackDelayMs : Infinity;
+    const stallMs = this.inFlightChars > 0 ? this.#progressMs + limits.stallMs : Infinity;
+    const nextMs = Math.min(ackMs, stallMs);
+    return nextMs === Infinity ? undefined : nextMs;
+  }
+
+  #report(): Ack {
+    this.#reported = this.#received;
+    return { kind: 'ack', received: this.#received };
+  }
+}

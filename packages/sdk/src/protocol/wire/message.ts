@@ -1,0 +1,291 @@
+/**
+ * All messages on a link, in either direction, between any pair: client and server, two replicas,
+ * two tabs. To get the data of a space, a side sends `open`: "this is my summary; send me what I
+ * lack, and whatever comes later". A stream of `commits` and `updates` follows. If the sender no
+ * longer keeps all the missing commits, it first sends all rows (a full transfer). If both sides
+ * send `open`, they synchronize in both directions. Petersen et al., SOSP'97 §3-4.
+ */
+import type { ReplicaId, SpaceId, Summary } from '../data/ids.js';
+import type { CommitEntry, KeyText, Mark, Row, Update } from '../data/update.js';
+
+/** The first message, from the side that opened the link. */
+export interface Hello {
+  readonly kind: 'hello';
+  /** The oldest and the newest protocol version that the sender speaks. */
+  readonly versions: readonly [oldest: number, newest: number];
+  readonly app: string;
+  readonly appVersion: number;
+  readonly replica: ReplicaId;
+  readonly token?: string;
+}
+/**
+ * The answer to `hello`: the protocol version for this link, and the user whom the sender has
+ * recognized.
+ */
+export interface Welcome {
+  readonly kind: 'welcome';
+  readonly version: number;
+  readonly replica: ReplicaId;
+  readonly user: string | null;
+  /** The version of the app that the sender runs. An older page can offer to reload. */
+  readonly appVersion?: number;
+  /**
+   * The public keys of the server, if it certifies replicas so that they can sync with each other
+   * (signed.ts).
+   */
+  readonly keys?: readonly string[];
+}
+/**
+ * "This is what I hold of the space. Send me the rest, and whatever comes later." Sending it again
+ * starts again from the new summary.
+ */
+export interface Open {
+  readonly kind: 'open';
+  readonly space: SpaceId;
+  /**
+   * Grows with each of the sender's opens of this space on this link, also after a `leave`. The
+   * answer repeats it.
+   */
+  readonly round: number;
+  /** What the sender asks for. A server makes the commits itself, so it asks only for `updates`. */
+  readonly wants: 'all' | 'updates';
+  readonly summary: Summary;
+  /**
+   * The number of the receiver's last update that has a final outcome, as far as the sender knows;
+   * 0 if it knows none.
+   */
+  readonly settledSeq: number;
+  /**
+   * The newest of the receiver's own updates that the sender knows, with or without an outcome. It
+   * shows the receiver whether a copy of it exists.
+   */
+  readonly newest?: Mark;
+  /**
+   * True if the sender is a server that executes each update only after its predecessors in other
+   * spaces (`Order`). Otherwise the receiver must wait for their commits itself.
+   */
+  readonly keepsOrder?: boolean;
+}
+/**
+ * The answer to `open`: what the sender holds, and how far the receiver's own updates are settled
+ * there. It is sent again, without a question, after everything that its summary names has been
+ * sent. A receiver that still lacks something then knows that frames were lost, and asks again. A
+ * receiver that has everything answers `held`.
+ */
+export interface Opened {
+  readonly kind: 'opened';
+  readonly space: SpaceId;
+  readonly round: number;
+  readonly summary: Summary;
+  readonly settledSeq: number;
+  /** The newest of the receiver's own updates that the sender knows, as in `Open`. */
+  readonly newest?: Mark;
+  /**
+   * 0: this is the answer to `open`, and more follows. Otherwise it counts how often everything was
+   * sent.
+   */
+  readonly completion: number;
+}
+/**
+ * The answer to an `opened` whose `completion` is above 0: the sender of this message lacks
+ * nothing.
+ */
+export interface Held {
+  readonly kind: 'held';
+  readonly space: SpaceId;
+  readonly completion: number;
+}
+export interface Updates {
+  readonly kind: 'updates';
+  readonly space: SpaceId;
+  /**
+   * The updates of each replica come in the order of their numbers, and each update comes after
+   * everything that its author had seen.
+   */
+  readonly updates: readonly Update[];
+}
+export interface Commits {
+  readonly kind: 'commits';
+  readonly space: SpaceId;
+  readonly history: string;
+  /** In csn order without gaps. */
+  readonly entries: readonly CommitEntry[];
+}
+/**
+ * Starts a full transfer of all committed rows as they are at `csn` (the base). The receiver
+ * answers with `have`. The ledger is sent first, as pages of the table `LEDGER_TABLE`.
+ */
+export interface Transfer {
+  readonly kind: 'transfer';
+  readonly space: SpaceId;
+  readonly history: string;
+  readonly csn: number;
+  /** The time and the Lamport counter of the last commit. */
+  readonly at: number;
+  readonly lamport: number;
+  /**
+   * The transfer contains the outcome of each update that was committed after this csn, unless the
+   * author has seen it already (model/rows/outcome-row.ts). If absent, the transfer contains no
+   * outcomes.
+   */
+  readonly outcomesSince?: number;
+  /**
+   * The csn at which the space was last deleted. A replica with fewer commits must drop its rows.
+   * Absent: the space was never deleted.
+   */
+  readonly deletedCsn?: number | undefined;
+}
+/**
+ * Hashes of the pages that the receiver has already, from its own committed rows or from an
+ * interrupted transfer.
+ */
+export interface Have {
+  readonly kind: 'have';
+  readonly space: SpaceId;
+  readonly csn: number;
+  readonly hashes: readonly string[];
+  /**
+   * Pages that arrived only in part. A receiver that sends this field, even empty, accepts pages in
+   * parts.
+   */
+  readonly begun?: readonly BegunPage[];
+}
+export interface BegunPage {
+  readonly hash: string;
+  /** How many rows have arrived, counted from the start of the page. */
+  readonly rows: number;
+}
+/**
+ * The name of the table in which the ledger is sent: for each replica, its last update with a final
+ * outcome. The key is the replica id, and the row is `{ seq, user, lamport, madeAt }`. Tables of
+ * apps cannot have an empty name.
+ */
+export const LEDGER_TABLE = '';
+export type PageRow = readonly [key: KeyText, row: Row];
+/**
+ * One page or a part of it. `rows` is left out if the receiver said that it has the page with this
+ * hash.
+ */
+export interface Page {
+  readonly kind: 'page';
+  readonly space: SpaceId;
+  readonly csn: number;
+  /** Counts the pages of a transfer from 0 without gaps. */
+  readonly index: number;
+  readonly table: string;
+  readonly hash: string;
+  readonly rows?: readonly PageRow[];
+  /** Only in a part: how many rows of the page come before these, and whether more rows follow. */
+  readonly from?: number;
+  readonly more?: boolean;
+}
+export interface Transferred {
+  readonly kind: 'transferred';
+  readonly space: SpaceId;
+  readonly csn: number;
+  readonly pages: number;
+}
+/**
+ * Flow control: how many chars of frames were received on this link so far, of the kinds that are
+ * counted (`isCounted`).
+ */
+export interface Ack {
+  readonly kind: 'ack';
+  readonly received: number;
+}
+export interface Leave {
+  readonly kind: 'leave';
+  readonly space: SpaceId;
+}
+/** The sender refuses something. Without `space` it refuses the whole link, which then closes. */
+export interface Fail {
+  readonly kind: 'fail';
+  readonly code: string;
+  readonly message: string;
+  readonly space?: SpaceId;
+  /** Only the data that the receiver of this message sends is refused. It still gets all data. */
+  readonly sendingOnly?: true;
+  /** After how many ms another attempt makes sense. If absent, something must be changed first. */
+  readonly retryMs?: number;
+  /**
+   * If the whole link is refused: the URL of a server that accepts it. Connect there instead of
+   * waiting.
+   */
+  readonly redirect?: string;
+}
+/**
+ * "Up to which csn must I read, to see everything that was acknowledged to anybody before I asked?"
+ * The server first makes sure that it is still the leader. It answers after it has sent the commits
+ * up to that csn, as far as flow control allows. Since version 2.
+ */
+export interface Barrier {
+  readonly kind: 'barrier';
+  readonly space: SpaceId;
+  /** Chosen by the side that asks. The answer repeats it. */
+  readonly id: number;
+  /**
+   * "Instead, send me rows as they were at this moment" (`PastQuestion`). Sides that do not know
+   * this field answer without one.
+   */
+  readonly past?: unknown;
+  /**
+   * True: "let the updates of others wait for a moment, because my `transact` keeps failing". False
+   * ends that. It needs the right `all`. The server may ignore it, and older servers do.
+   */
+  readonly reserves?: boolean | undefined;
+}
+export interface BarrierAt {
+  readonly kind: 'barrier-at';
+  readonly space: SpaceId;
+  readonly id: number;
+  /**
+   * The csn up to which the asking side must read. It belongs to the history that `opened` named on
+   * this link.
+   */
+  readonly csn: number;
+  /**
+   * True if the timestamps of the space's latest commits may be in the wrong order with those of
+   * other partitions, because the servers do not know the time.
+   */
+  readonly isUnbound?: boolean | undefined;
+  /** The rows that the question asked for (`PastPage`). Then `csn` is 0 and says nothing. */
+  readonly past?: unknown;
+}
+/**
+ * The server cannot answer now. Ask again with a new `id`, but not after `history-off` and
+ * `history-missing`.
+ */
+export interface BarrierFailed {
+  readonly kind: 'barrier-failed';
+  readonly space: SpaceId;
+  readonly id: number;
+  readonly code: string;
+  /** With `history-missing`: since when the past is known, in microseconds since 1970. */
+  readonly past?: unknown;
+}
+export interface Ping {
+  readonly kind: 'ping';
+}
+export interface Pong {
+  readonly kind: 'pong';
+}
+
+/** Messages of one space, which its `Exchange` sends and receives. */
+export type SpaceMessage =
+  | Open | Opened | Held | Updates | Commits | Transfer | Have | Page | Transferred | Leave
+  | (Fail & { readonly space: SpaceId });
+
+/** For linearizable reads. They belong to a space, but not to its exchange. */
+export type BarrierMessage = Barrier | BarrierAt | BarrierFailed;
+
+export type Message =
+  | Hello | Welcome | Open | Opened | Held | Updates | Commits
+  | Transfer | Have | Page | Transferred
+  | Ack | Leave | Fail | Ping | Pong | BarrierMessage;
+
+/**
+ * Flow control applies only to these kinds, which can be large. All others are small and may always
+ * be sent.
+ */
+export const isCounted = (kind: Message['kind']): boolean =>
+  kind === 'updates' || kind === 'commits' || kind === 'page';

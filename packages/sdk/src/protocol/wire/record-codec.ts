@@ -1,0 +1,414 @@
+/**
+ * Turns updates and commits (entries) into text and back. Messages, stores and the server's log use
+ * exactly the same text. A commit is sent on many links, so the text of each object is made once
+ * and remembered. This is safe because updates and commits never change.
+ */
+import {
+  BadField, fieldsOf, integer, keyString, list, name, replicaId, spaceId, text, vector,
+  type Fields,
+} from '../data/check.js';
+import { OxbowError } from '../data/error.js';
+import type { ReplicaId, UpdateId } from '../data/ids.js';
+import * as limits from '../data/limits.js';
+import type { PageRow } from './message.js';
+import type {
+  CommitEntry, Effect, LedgerLine, Mark, Needs, Order, Outcome, PlaceOfUpdate, Predecessor, Row,
+  Update, UpdateBody,
+} from '../data/update.js';
+import { decodeValue, encodeValue, isPlain, valueFields } from '../data/value.js';
+
+const texts = new WeakMap<object, string>();
+/**
+ * The property in which some commits keep their own text (made-entry.ts). A WeakMap would be slowed
+ * down by ten thousand new commits a second.
+ */
+export const OWN_TEXT: unique symbol = Symbol('own text');
+/** The property in which such a commit keeps a copy without the update itself (the body). */
+export const OWN_BARE: unique symbol = Symbol('own bare entry');
+const bareEntries = new WeakMap<CommitEntry, CommitEntry>();
+
+/**
+ * The text of an update, at most `limits.updateCharsMax`. Errors: `bad-value`, `message-too-large`.
+ */
+export function encodeUpdate(update: Update): string {
+  return remembered(update, limits.updateCharsMax, updateText);
+}
+
+/**
+ * The text of an entry, at most `limits.entryCharsMax`. Errors: `bad-value`, `message-too-large`.
+ */
+export function encodeEntry(entry: CommitEntry & { readonly [OWN_TEXT]?: string }): string {
+  return entry[OWN_TEXT] ?? remembered(entry, limits.entryCharsMax, entryText);
+}
+
+/**
+ * The commit without the update itself (the body), for a receiver that has the update already. The
+ * text of this form is also made only once.
+ */
+export function bareEntry(entry: CommitEntry & { readonly [OWN_BARE]?: CommitEntry }): CommitEntry {
+  const own = entry[OWN_BARE];
+  if (own !== undefined) return own;
+  if (entry.body === undefined) return entry;
+  let bare = bareEntries.get(entry);
+  if (bare === undefined) {
+    const { csn, at, timestampUs, id, lamport, user, outcome, effects, body, parts, of } = entry;
+    bare = {
+      csn, at, timestampUs, id, lamport, user, outcome, effects, madeAt: body.at, parts, of,
+    };
+    bareEntries.set(entry, bare);
+  }
+  return bare;
+}
+
+/** Rows of a page as text: `[[key,row],[key,row,meta],…]`. */
+export const encodeRows = (rows: readonly PageRow[]): string => ofLines(rowLines(rows));
+
+/** The text of each row on a line of its own. JSON text contains no line breaks. */
+export const rowLines = (rows: readonly PageRow[]): string =>
+  remembered(rows, Infinity, (all) => all.map(encodeRow).join('\n'));
+
+/** Turns the result of `rowLines` into that of `encodeRows`. */
+export const ofLines = (lines: string): string => `[${lines.replaceAll('\n', ',')}]`;
+
+/**
+ * Call this if you have made the text of each row already, so that `encodeRows` need not make it
+ * again.
+ */
+export function rememberRowLines(rows: readonly PageRow[], lines: string): void {
+  texts.set(rows, lines);
+}
+
+export function encodeRow([key, row]: PageRow): string {
+  const { json, meta } = encodeValue(row);
+  return meta === undefined
+    ? `[${JSON.stringify(key)},${json}]`
+    : `[${JSON.stringify(key)},${json},${meta}]`;
+}
+
+/** Reads an update. Errors: `bad-message`. */
+export const decodeUpdate = (string: string): Update =>
+  parsed(string, 'update', limits.updateCharsMax, readUpdate);
+
+/** Reads a commit. Errors: `bad-message`. */
+export const decodeEntry = (string: string): CommitEntry =>
+  parsed(string, 'entry', limits.entryCharsMax, readEntry);
+
+/** Reads the rows of a page. Errors: `bad-message`. */
+export const decodeRows = (string: string): PageRow[] =>
+  parsed(string, 'rows', limits.frameCharsMax, (value) => readRows(value, ''));
+
+/** The text of single rows, each with its table and key. Errors: `bad-value`. */
+export const encodeEffects = (effects: readonly Effect[]): string =>
+  `[${effects.map(effectText).join(',')}]`;
+
+/** Reads the text of `encodeEffects`. Errors: `bad-message`, `message-too-large`. */
+export const decodeEffects = (string: string): readonly Effect[] =>
+  parsed(string, 'effects', limits.frameCharsMax, (value) =>
+    list(value, '', limits.effectsPerEntryMax, readEffect));
+
+/** Parses and reads a text. Any mistake becomes one `bad-message` that says where it is. */
+export function parsed<T>(
+  string: string, what: string, charsMax: number, read: (value: unknown) => T,
+): T {
+  if (string.length > charsMax) {
+    throw new OxbowError(
+      'message-too-large',
+      `Cannot read ${what}: found ${string.length} chars, at most ${charsMax} are allowed. ` +
+        'Send less at once.',
+    );
+  }
+  try {
+    return read(JSON.parse(string));
+  } catch (error) {
+    if (!(error instanceof BadField) && !(error instanceof SyntaxError)) throw error;
+    throw new OxbowError(
+      'bad-message',
+      `Cannot read ${what}: ${error.message}. ` +
+        'The other side is broken, or speaks another protocol.',
+      { cause: error },
+    );
+  }
+}
+
+function remembered<T extends object>(
+  thing: T, charsMax: number, make: (thing: T) => string,
+): string {
+  let string = texts.get(thing);
+  if (string === undefined) {
+    string = make(thing);
+    if (string.length > charsMax) {
+      throw new OxbowError(
+        'message-too-large',
+        `Cannot send ${string.length} chars: at most ${charsMax} are allowed. ` +
+          'Write less at once.',
+      );
+    }
+    texts.set(thing, string);
+  }
+  return string;
+}
+
+/**
+ * Makes the text of an update without remembering it, for a store, which needs it only once. If all
+ * values are plain, one call of `JSON.stringify` does it, several times faster than joining parts.
+ */
+export function updateText(update: Update): string {
+  const { id, lamport, order } = update;
+  if (isPlain(update.args)) {
+    return JSON.stringify({ id: idOf(id), lamport, ...bodyOf(update), order });
+  }
+  const rest = order === undefined ? '' : `,"order":${JSON.stringify(order)}`;
+  return `{"id":${idText(id)},"lamport":${lamport},${bodyFields(update)}${rest}}`;
+}
+
+/**
+ * Makes the text of a commit with its update. A server sends some clients commits without the
+ * update. So the text without it is made first, and remembered for them.
+ */
+const entryText = (entry: CommitEntry): string =>
+  withBody(entry.body, remembered(bareEntry(entry), limits.entryCharsMax, bareText));
+
+/** Makes the text without remembering it, like `updateText`. */
+export const entryTextAlone = (entry: CommitEntry & { readonly [OWN_TEXT]?: string }): string =>
+  entry[OWN_TEXT] ?? withBody(entry.body, bareText({ madeAt: entry.body?.at, ...entry }));
+
+export const withBody = (body: UpdateBody | undefined, bare: string): string =>
+  body === undefined ? bare : `${bare.slice(0, -1)},"body":${bodyText(body)}}`;
+
+const bodyText = (body: UpdateBody): string =>
+  isPlain(body.args) ? JSON.stringify(bodyOf(body)) : `{${bodyFields(body)}}`;
+
+type BareFields = Omit<CommitEntry, 'body' | 'madeAt'> & { readonly madeAt?: number | undefined };
+
+/**
+ * Makes the text of a commit without the update itself (the body). The fields always have the same
+ * order, whatever their order in the object is, because entry-text.ts relies on it.
+ *
+ * The timestamp is written into the outcome. Older servers keep that part of the text as it is. A
+ * field of its own would be dropped by them, and the nodes of a cluster would have different data.
+ */
+export function bareText(fields: BareFields): string {
+  const { csn, at, id, lamport, user, outcome, effects, madeAt, parts, of } = fields;
+  const us = fields.timestampUs;
+  if (isPlainOutcome(outcome) && effects.every(({ row }) => isPlain(row))) {
+    return JSON.stringify({
+      csn, at, id: idOf(id), lamport, user, outcome: { us, ...outcomeOf(outcome) },
+      effects: effects.map(effectOf), madeAt, parts, of,
+    });
+  }
+  const rest = JSON.stringify({ madeAt, parts, of }).slice(1);
+  const timed = us === undefined ? '' : `"us":${us},`;
+  return `{"csn":${csn},"at":${at},"id":${idText(id)},"lamport":${lamport},` +
+    `"user":${JSON.stringify(user)},"outcome":{${timed}${outcomeText(outcome).slice(1)},` +
+    `"effects":[${effects.map(effectText).join(',')}]${rest === '}' ? '' : ','}${rest}`;
+}
+
+const isPlainOutcome = (outcome: Outcome): boolean =>
+  outcome.kind !== 'rejected' || isPlain(outcome.detail);
+
+const idOf = ({ replica, seq }: UpdateId): UpdateId => ({ replica, seq });
+const bodyOf = (body: UpdateBody): UpdateBody => {
+  const { context, name, version, at, args, formerly, needs, app, rescued } = body;
+  return {
+    context, name, version, at, args, formerly: formerly && idOf(formerly), needs, app, rescued,
+  };
+};
+const effectOf = ({ table, key, row }: Effect): Effect => ({ table, key, row });
+
+function outcomeOf(outcome: Outcome): Outcome {
+  if (outcome.kind !== 'rejected') return outcome;
+  return { kind: outcome.kind, code: outcome.code, detail: outcome.detail };
+}
+
+const idText = (id: UpdateId): string => `{"replica":"${id.replica}","seq":${id.seq}}`;
+
+function bodyFields(body: UpdateBody): string {
+  const { context, name, version, at, args, formerly, needs, app, rescued } = body;
+  return `"context":${JSON.stringify(context)},"name":${JSON.stringify(name)},` +
+    `"version":${version},"at":${at}${valueFields('args', args)}` +
+    `${formerly === undefined ? '' : `,"formerly":${idText(formerly)}`}` +
+    `${needs === undefined ? '' : `,"needs":${JSON.stringify(needs)}`}` +
+    `${app === undefined ? '' : `,"app":${app}`}` +
+    `${rescued === true ? ',"rescued":true' : ''}`;
+}
+
+function outcomeText(outcome: Outcome): string {
+  if (outcome.kind !== 'rejected') return JSON.stringify(outcome);
+  return `{"kind":"rejected","code":${JSON.stringify(outcome.code)}` +
+    `${valueFields('detail', outcome.detail)}}`;
+}
+
+function effectText(effect: Effect): string {
+  return `{"table":${JSON.stringify(effect.table)},"key":${JSON.stringify(effect.key)}` +
+    `${valueFields('row', effect.row)}}`;
+}
+
+export function readUpdate(value: unknown): Update {
+  const fields = fieldsOf(value, '');
+  return {
+    id: readId(fields.id, 'id'),
+    lamport: integer(fields.lamport, 'lamport', 1, limits.lamportMax),
+    ...readBody(fields, ''),
+    ...(fields.order !== undefined && { order: readOrder(fields.order) }),
+  };
+}
+
+function readOrder(value: unknown): Order {
+  const { follows, isOvertaken } = fieldsOf(value, 'order');
+  return {
+    follows: list(follows, 'order', limits.needsMax, (one): Predecessor => {
+      const { space, at, isNeeded, standing } = fieldsOf(one, '');
+      return {
+        space: spaceId(space, 'space'), ...readId(one, ''), at: integer(at, 'at', 0, limits.atMax),
+        ...(isNeeded === true && { isNeeded }),
+        ...((standing === 'refused' || standing === 'unknown') && { standing }),
+      };
+    }),
+    ...(isOvertaken === true && { isOvertaken }),
+  };
+}
+
+export function readEntry(value: unknown): CommitEntry {
+  const fields = fieldsOf(value, '');
+  const { parts, of } = fields;
+  const { us } = fieldsOf(fields.outcome, 'outcome');
+  const entry: CommitEntry = {
+    csn: integer(fields.csn, 'csn', 1),
+    at: integer(fields.at, 'at', 0, limits.atMax),
+    ...(us !== undefined && { timestampUs: integer(us, 'us') }),
+    id: readId(fields.id, 'id'),
+    lamport: integer(fields.lamport, 'lamport', 1, limits.lamportMax),
+    user: readUser(fields.user, 'user'),
+    outcome: readOutcome(fields.outcome),
+    effects: list(fields.effects, 'effects', limits.effectsPerEntryMax, readEffect),
+    ...(parts !== undefined && { parts: vector(parts, 'parts', spaceId) }),
+    ...(of !== undefined && { of: readPlace(of) }),
+  };
+  if (fields.body === undefined) {
+    if (fields.madeAt === undefined) return entry;
+    return { ...entry, madeAt: integer(fields.madeAt, 'madeAt', 0, limits.atMax) };
+  }
+  return { ...entry, body: readBody(fieldsOf(fields.body, 'body'), 'body.') };
+}
+
+function readPlace(value: unknown): PlaceOfUpdate {
+  const { space, csn, id } = fieldsOf(value, 'of');
+  return { space: spaceId(space, 'of'), csn: integer(csn, 'of', 1), id: readId(id, 'of') };
+}
+
+function readId(value: unknown, path: string): UpdateId {
+  const fields = fieldsOf(value, path);
+  return {
+    replica: replicaId(fields.replica, `${path}.replica`),
+    seq: integer(fields.seq, `${path}.seq`, 1),
+  };
+}
+
+function readBody(fields: Fields, at: string): UpdateBody {
+  const context = fieldsOf(fields.context, `${at}context`);
+  const body: UpdateBody = {
+    context: {
+      csn: integer(context.csn, `${at}context.csn`),
+      vector: vector(context.vector, `${at}context.vector`),
+      ...(context.spaces !== undefined && { spaces: vector(context.spaces, 'spaces', spaceId) }),
+    },
+    name: name(fields.name, `${at}name`, limits.nameCharsMax),
+    version: integer(fields.version, `${at}version`),
+    args: decodeValue(fields.args, fields.argsMeta, `${at}args`),
+    at: integer(fields.at, `${at}at`, 0, limits.atMax),
+  };
+  const { formerly, needs, app, rescued } = fields;
+  const isPlain = formerly === undefined && needs === undefined && app === undefined;
+  if (isPlain && rescued === undefined) return body;
+  return {
+    ...body,
+    ...(formerly !== undefined && { formerly: readId(formerly, `${at}formerly`) }),
+    ...(needs !== undefined && { needs: readNeeds(needs, `${at}needs`) }),
+    ...(app !== undefined && { app: integer(app, `${at}app`, 1) }),
+    ...(rescued === true && { rescued }),
+  };
+}
+
+function readNeeds(value: unknown, path: string): Needs {
+  const { policy, seqs: given, undoes } = fieldsOf(value, path);
+  if (policy !== 'reject' && policy !== 'review') throw new BadField(path, 'has no policy');
+  const found = fieldsOf(given, path);
+  const seqs: Record<ReplicaId, number[]> = {};
+  let room: number = limits.needsMax;
+  for (const replica in found) {
+    if (!Object.hasOwn(found, replica)) continue;
+    const of = list(found[replica], path, room, (seq) => integer(seq, '', 1));
+    room -= Math.max(1, of.length);
+    if (room < 0) throw new BadField(path, 'names too many updates');
+    seqs[replicaId(replica, path)] = of;
+  }
+  const needs: Needs = { policy, seqs };
+  return undoes === undefined ? needs : { ...needs, undoes: readId(undoes, path) };
+}
+
+function readOutcome(value: unknown): Outcome {
+  const fields = fieldsOf(value, 'outcome');
+  switch (fields.kind) {
+    case 'applied':
+      return { kind: 'applied' };
+    case 'merged':
+      return { kind: 'merged' };
+    case 'alternative':
+      return { kind: 'alternative', index: integer(fields.index, 'outcome.index') };
+    case 'rejected': {
+      const code = text(fields.code, 'outcome.code', limits.codeCharsMax);
+      const detail = decodeValue(fields.detail, fields.detailMeta, 'outcome.detail');
+      return detail === undefined ? { kind: 'rejected', code } : { kind: 'rejected', code, detail };
+    }
+    default:
+      throw new BadField('outcome.kind', 'is not an outcome');
+  }
+}
+
+function readEffect(value: unknown): Effect {
+  const fields = fieldsOf(value, '');
+  const table = name(fields.table, 'table', limits.tableCharsMax);
+  const key = keyString(fields.key, 'key', limits.keyCharsMax);
+  const row = fields.row === null ? null : readRow(fields.row, fields.rowMeta, 'row');
+  return { table, key, row };
+}
+
+function readRow(json: unknown, meta: unknown, path: string): Row {
+  fieldsOf(json, path);
+  // Check the decoded value, too: `meta` can turn the row into something else, such as a list.
+  return fieldsOf(decodeValue(json, meta, path), path);
+}
+
+export function readRows(value: unknown, path: string): PageRow[] {
+  return list(value, path, limits.rowsPerPageMax, (item): PageRow => {
+    if (!Array.isArray(item) || item.length < 2 || item.length > 3) {
+      throw new BadField('', 'is not a row');
+    }
+    const key = keyString(item[0], '[0]', limits.keyCharsMax);
+    return [key, readRow(item[1], item[2], '[1]')];
+  });
+}
+
+export function readUser(value: unknown, path: string): string | null {
+  return value === null ? null : text(value, path, limits.userCharsMax);
+}
+
+export function readLedgerLine(value: unknown): LedgerLine {
+  const fields = fieldsOf(value, '');
+  const line: LedgerLine = {
+    replica: replicaId(fields.replica, 'replica'),
+    seq: integer(fields.seq, 'seq', 1),
+    user: readUser(fields.user, 'user'),
+  };
+  return fields.lamport === undefined ? line : { ...line, ...readMark(value) };
+}
+
+export function readMark(value: unknown): Mark {
+  const fields = fieldsOf(value, '');
+  return {
+    seq: integer(fields.seq, 'seq', 1),
+    lamport: integer(fields.lamport, 'lamport', 1, limits.lamportMax),
+    madeAt: integer(fields.madeAt, 'madeAt', 0, limits.atMax),
+  };
+}
+
