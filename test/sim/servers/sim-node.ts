@@ -13,14 +13,14 @@ import type { PurgeNote } from '../../../packages/server/src/drivers/disk/purge-
 import { spaceKey } from '../../../packages/server/src/store/records/store-keys.js';
 import type { MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import type { MemoryDisk } from '../../../packages/server/src/drivers/testing/memory-store.js';
-import { ClusterNode, type Refill } from '../../../packages/server/src/engine/embedded/cluster-node.js';
+import { ClusterNode, type Refill } from '../../../packages/server/src/engine/embedded/system-group.js';
 import { GroupHost, type GroupHostParts } from '../../../packages/server/src/host/group-host.js';
 import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
 import type { LogShare } from '../../../packages/server/src/log/log-share.js';
 import { SegmentLog, segmentLogLimits } from '../../../packages/server/src/log/segment-log.js';
 import { nodeLimits, type NodeLimits } from '../../../packages/server/src/clients/limits.js';
 import { GroupPurging } from '../../../packages/server/src/engine/embedded/group-purging.js';
-import type { Partitions, PartitionsParts } from '../../../packages/server/src/host/partitions/partitions.js';
+import type { Partitions, PartitionsParts } from '../../../packages/server/src/engine/embedded/map-follower.js';
 import { MAP_SPACE } from '../../../packages/server/src/cluster/placement/map-space.js';
 import { MapRows } from '../../../packages/server/src/cluster/placement/map-app.js';
 import type { PartitionRow } from '../../../packages/server/src/cluster/placement/partition-map.js';

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../../packages/sdk/src/drivers/clock.js';
 import type { Configuration } from '../../../packages/server/src/paxos/data/configuration.js';
-import { Partitions, type PartitionsParts } from '../../../packages/server/src/host/partitions/partitions.js';
+import { Partitions, type PartitionsParts } from '../../../packages/server/src/engine/embedded/map-follower.js';
 import { MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import { putInto } from '../../../packages/server/src/drivers/testing/memory-moving.js';
 import {

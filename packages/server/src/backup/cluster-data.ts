@@ -16,7 +16,7 @@ import { MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { StateStore, StoredSpace } from '../space/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
-import type { PartitionedNode } from '../host/partitions/partitioned-node.js';
+import type { PartitionedNode } from '../engine/embedded/groups.js';
 import { picturePartitions, type PicturedNode } from './partitions-backup.js';
 import {
   textSource, type ReadQuestion, type ReadSource, type RemoteReads, type WantedState,

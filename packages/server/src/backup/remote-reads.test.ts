@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
-import { groupOfBulk } from '../engine/embedded/group-travel.js';
+import { groupOfBulk } from '../cluster/group-frame.js';
 import { RemoteReads, textSource, type ReadSource } from './remote-reads.js';
 
 /** Two nodes with a link. `b` gives these sources. */

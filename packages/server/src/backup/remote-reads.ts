@@ -15,7 +15,7 @@ import type { SpacePart } from './space-figures.js';
 import type {
   StateChunk, StateExport, StateHead,
 } from '../snapshots/state-transfer.js';
-import { groupHead } from '../engine/embedded/group-travel.js';
+import { groupHead } from '../cluster/group-frame.js';
 
 /** Frames of a group begin with its number. These frames begin with one that no group has. */
 export const READS = 0xffff_ffff;

@@ -6,7 +6,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import { parseLabels } from '../cluster/node-labels.js';
 import { parseNodeList, type NodeList } from '../cluster/node-list.js';
 import { readClusterSecret } from '../drivers/settings/settings-file.js';
-import type { ClusterNodeOptions, ClusterOptions } from '../host/cluster-options.js';
+import type { ClusterNodeOptions, ClusterOptions } from '../engine/embedded/cluster-options.js';
 import { readClusterFile, type ClusterFile } from './cluster-file.js';
 
 export interface ClusterFlags {

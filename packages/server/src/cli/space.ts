@@ -16,7 +16,7 @@ import {
 } from '../backup/space-figures.js';
 import { printable } from '../drivers/process/printable.js';
 import type { ClusterStatus } from '../admin/cluster-status.js';
-import { setAsideIn } from '../host/composition.js';
+import { setAsideIn } from '../engine/embedded/open.js';
 import { eraseOffline } from '../host/lone-node.js';
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
 import { table } from './table.js';

@@ -41,15 +41,15 @@ import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/lim
 import type { UserQuotas } from '../clients/user-quotas.js';
 import { backupSource } from '../backup/backup-source.js';
 import { diagnose } from '../admin/cluster-doctor.js';
-import { isStateLoss } from '../engine/embedded/cluster-node.js';
-import type { ClusterNode, Refill } from '../engine/embedded/cluster-node.js';
+import { isStateLoss } from '../engine/embedded/system-group.js';
+import type { ClusterNode, Refill } from '../engine/embedded/system-group.js';
 import {
   resolveAdminToken, resolveCluster, type ClusterOptions, type ResolvedCluster,
-} from './cluster-options.js';
+} from '../engine/embedded/cluster-options.js';
 import type { ClusterStatus } from '../admin/cluster-status.js';
 import {
   compose, setAside, setAsideIn, type Composition, type CompositionParts,
-} from './composition.js';
+} from '../engine/embedded/open.js';
 import { SERVER_VERSION } from './version.js';
 
 export interface ServerOptions {

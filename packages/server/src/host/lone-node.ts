@@ -15,8 +15,8 @@ import { createMetrics } from '../drivers/process/metrics.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { hasState } from '../store/lmdb/lmdb-environment.js';
 import { nodeLimits } from '../clients/limits.js';
-import { resolveCluster } from './cluster-options.js';
-import { compose, type Composition } from './composition.js';
+import { resolveCluster } from '../engine/embedded/cluster-options.js';
+import { compose, type Composition } from '../engine/embedded/open.js';
 import { EMPTY_GAUGES } from './group-host.js';
 import { SERVER_VERSION } from './version.js';
 

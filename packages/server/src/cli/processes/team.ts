@@ -25,7 +25,7 @@ import { memberNotes } from '../../drivers/disk/member-note.js';
 import { clearProcess, dataOfProcess, otherProcesses } from '../../drivers/disk/process-data.js';
 import { listenError } from '../../admin/http.js';
 import type { Logger } from '../../drivers/process/log.js';
-import { resolveCluster } from '../../host/cluster-options.js';
+import { resolveCluster } from '../../engine/embedded/cluster-options.js';
 import type { OxbowServer } from '../../host/create-server.js';
 import { MetricsRound } from './joined-metrics.js';
 import type { CommonOptions, FromProcess, Task, ToProcess } from './messages.js';

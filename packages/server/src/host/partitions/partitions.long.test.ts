@@ -10,7 +10,7 @@ import { silentLogger } from '../../drivers/process/log.js';
 import { fetchWhenLed, openedIn, writeFirstRow } from '../../drivers/testing/any-leader.js';
 import { RawClient } from '../../drivers/testing/raw-client.js';
 import { app } from '../../drivers/testing/test-app.js';
-import type { ClusterOptions } from '../cluster-options.js';
+import type { ClusterOptions } from '../../engine/embedded/cluster-options.js';
 import type { ClusterStatus } from '../../admin/cluster-status.js';
 import { createServer, type OxbowServer } from '../create-server.js';
 

@@ -11,7 +11,7 @@ import type { MemberNote } from '../../../drivers/disk/member-note.js';
 import { SPACES, spaceOf } from '../../../store/records/store-keys.js';
 import { movingInMemory } from '../../../drivers/testing/memory-moving.js';
 import { MemoryDisk, MemoryStore } from '../../../drivers/testing/memory-store.js';
-import { ClusterNode } from '../../../engine/embedded/cluster-node.js';
+import { ClusterNode } from '../../../engine/embedded/system-group.js';
 import { GroupHost } from '../../group-host.js';
 import { LogShare } from '../../../log/log-share.js';
 import { SegmentLog } from '../../../log/segment-log.js';
@@ -22,7 +22,7 @@ import { groupOfRecord } from '../../../paxos/codec/record-codec.js';
 import { paxosLimits } from '../../../paxos/data/limits.js';
 import { MapRows } from '../../../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../../../cluster/placement/map-space.js';
-import { Partitions } from '../partitions.js';
+import { Partitions } from '../../../engine/embedded/map-follower.js';
 import { shareLinks } from '../../../engine/embedded/share-links.js';
 import { VirtualCluster } from './virtual-cluster.js';
 

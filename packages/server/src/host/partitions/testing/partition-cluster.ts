@@ -24,7 +24,7 @@ import {
 import { planTable } from '../../../cluster/placement/plan.js';
 import type { SpaceEntries } from '../../../space/state-store.js';
 import { GroupPurging } from '../../../engine/embedded/group-purging.js';
-import { PartitionedNode } from '../partitioned-node.js';
+import { PartitionedNode } from '../../../engine/embedded/groups.js';
 import { VirtualCluster } from './virtual-cluster.js';
 
 const FOUNDERS = ['a', 'b', 'c'];

@@ -4,15 +4,15 @@
  * share the bulk links, so each begins with the number of its group.
  */
 import type { OxbowError } from '@oxbow/sdk/protocol';
-import { nameOfMember } from '../../cluster/node-name.js';
-import type { Logger } from '../../drivers/process/log.js';
-import { StateTravel } from './state-travel.js';
-import type { PaxosLog } from '../../log/paxos-log.js';
-import { baseFromText, baseToText, timestampIn } from '../../paxos/codec/base-text.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
-import type { StateStore } from '../../space/state-store.js';
-import type { TransferLimits } from '../../snapshots/limits.js';
-import type { TimedLog } from '../../time/timed-log.js';
+import { nameOfMember } from './node-name.js';
+import type { Logger } from '../drivers/process/log.js';
+import { StateTravel } from '../engine/embedded/state-travel.js';
+import type { PaxosLog } from '../log/paxos-log.js';
+import { baseFromText, baseToText, timestampIn } from '../paxos/codec/base-text.js';
+import type { MemberId } from '../paxos/data/ballot.js';
+import type { StateStore } from '../space/state-store.js';
+import type { TransferLimits } from '../snapshots/limits.js';
+import type { TimedLog } from '../time/timed-log.js';
 
 /** Frames of group 0 never begin with this byte. */
 const GROUP_FRAME = 0xff;

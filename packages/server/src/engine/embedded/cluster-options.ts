@@ -1,14 +1,14 @@
 /** The options for a server in a cluster. They are checked before any file or port is opened. */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { mustBeLabels, type NodeLabels } from '../cluster/node-labels.js';
+import { mustBeLabels, type NodeLabels } from '../../cluster/node-labels.js';
 import {
   checkClientUrl, checkNodeList, mustListed, parseNodeList, splitAddress,
   type ListedNode, type NodeList,
-} from '../cluster/node-list.js';
-import { nameOfMember } from '../cluster/node-name.js';
-import type { MemberNote } from '../drivers/disk/member-note.js';
-import { adminTokenOf, mustAdminToken } from '../admin/admin-http.js';
-import type { NodeTrust } from '../drivers/node-links/node-links.js';
+} from '../../cluster/node-list.js';
+import { nameOfMember } from '../../cluster/node-name.js';
+import type { MemberNote } from '../../drivers/disk/member-note.js';
+import { adminTokenOf, mustAdminToken } from '../../admin/admin-http.js';
+import type { NodeTrust } from '../../drivers/node-links/node-links.js';
 
 export interface ClusterNodeOptions {
   /** The address at which other servers reach this one, as `host:port`. */

@@ -16,7 +16,7 @@ import type {
 } from '../../cluster/order.js';
 import type { Belonging } from '../../cluster/outputs.js';
 import type { ServerLink, ServerLinkEvents } from '../../drivers/client-links/server-link.js';
-import type { GroupHost } from '../group-host.js';
+import type { GroupHost } from '../../host/group-host.js';
 import type { LogLeadership } from '../../log/commit-log.js';
 import type { NodeBudgets } from '../../group/budgets.js';
 import type { Configuration, Member } from '../../paxos/data/configuration.js';
@@ -35,11 +35,11 @@ import type { StateExport } from '../../snapshots/state-transfer.js';
 import type { TransactionMessage } from '../../transactions/message.js';
 import { ClusterData } from '../../backup/cluster-data.js';
 import { Division, type MovingSpaces } from '../../resharding/division.js';
-import { EarlyLinks } from './early-links.js';
-import { PartitionedNode, type PartitionedNodeParts } from './partitioned-node.js';
+import { EarlyLinks } from '../../host/partitions/early-links.js';
+import { PartitionedNode, type PartitionedNodeParts } from './groups.js';
 import { partitionsStatus, togetherIgnored, type PartitionsStatus } from '../../admin/partitions-status.js';
 import { Placing, type PlacingView } from './placing.js';
-import type { GroupLinks } from '../../engine/embedded/share-links.js';
+import type { GroupLinks } from './share-links.js';
 
 /** What `Partitions` gives to its `PartitionedNode` itself. */
 type OwnParts = 'storeOf' | 'dropState' | 'unreadableBy' | 'hasOldCopies' | 'give' | 'failed';

@@ -19,8 +19,8 @@ import type { OrderResult, SpaceOrder } from '../../cluster/order.js';
 import type { ServerLink, ServerLinkEvents } from '../../drivers/client-links/server-link.js';
 import type { Gauges } from '../../drivers/process/metrics.js';
 import { Front } from '../../clients/router/front.js';
-import type { GroupHost } from '../group-host.js';
-import { Wake } from '../wake.js';
+import type { GroupHost } from '../../host/group-host.js';
+import { Wake } from '../../host/wake.js';
 import type { LogLeadership } from '../../log/commit-log.js';
 import type { PaxosLog } from '../../log/paxos-log.js';
 import { NodeBudgets } from '../../group/budgets.js';
@@ -32,17 +32,17 @@ import type { GroupReport } from '../../cluster/placement/group-report.js';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import { joinedId, type PartitionMap, type PartitionRow } from '../../cluster/placement/partition-map.js';
 import type { TransactionMessage } from '../../transactions/message.js';
-import { GroupEvents } from '../../engine/embedded/group-events.js';
-import { GroupLeaders, type LeaderNews } from '../../engine/embedded/group-leaders.js';
-import { GroupPorts } from '../../engine/embedded/group-ports.js';
-import { groupOfBulk } from '../../engine/embedded/group-travel.js';
-import { LocalGroup, type GroupSurroundings } from '../../engine/embedded/local-group.js';
-import { nextMembers } from '../../engine/embedded/next-members.js';
+import { GroupEvents } from './group-events.js';
+import { GroupLeaders, type LeaderNews } from './group-leaders.js';
+import { GroupPorts } from './group-ports.js';
+import { groupOfBulk } from '../../cluster/group-frame.js';
+import { LocalGroup, type GroupSurroundings } from './replicated-group.js';
+import { nextMembers } from './next-members.js';
 import type { GroupView } from '../../admin/partitions-status.js';
-import { PassedLinks } from './passed-links.js';
+import { PassedLinks } from '../../host/partitions/passed-links.js';
 import { QuietTimes } from '../../backup/quiet-times.js';
 import { READS, RemoteReads, type ReadQuestion, type ReadSource } from '../../backup/remote-reads.js';
-import { SharedTimers } from '../../engine/embedded/shared-timers.js';
+import { SharedTimers } from './shared-timers.js';
 
 export interface PartitionedNodeParts extends GroupSurroundings {
   /** This node's name. */

@@ -25,7 +25,7 @@ import { groupLog } from './group-log.js';
 import { groupMeter } from '../../host/partitions/group-meter.js';
 import type { GroupPorts } from './group-ports.js';
 import type { GroupPurging } from './group-purging.js';
-import { groupHead, GroupTravel } from './group-travel.js';
+import { groupHead, GroupTravel } from '../../cluster/group-frame.js';
 
 /** What a node gives to all its groups. */
 export interface GroupSurroundings {
