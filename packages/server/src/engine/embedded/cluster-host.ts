@@ -27,6 +27,7 @@ import {
   quorumSize, type Configuration, type Member, type Membership,
 } from '../../paxos/data/configuration.js';
 import type { ClusterTime } from './cluster-time.js';
+import { OpenQuestions } from './open-questions.js';
 
 export interface ClusterHostParts {
   readonly node: string;
@@ -134,10 +135,8 @@ export class ClusterHost {
   readonly #nameByMember = new Map<MemberId, string>();
   readonly #bulkUp = new Set<string>();
   readonly #positions = new Map<string, HeardPosition>();
-  readonly #orders = new Map<number, (result: OrderResult) => void>();
-  #lastOrder = 0;
-  readonly #barriers = new Map<number, (slot: number | undefined) => void>();
-  #lastBarrier = 0;
+  readonly #orders: OpenQuestions<OrderResult>;
+  readonly #barriers: OpenQuestions<number | undefined>;
   #ticks = 0;
   #tickDueMs = 0;
   #cancelTick = (): void => undefined;
@@ -152,6 +151,8 @@ export class ClusterHost {
 
   constructor(parts: ClusterHostParts) {
     this.#parts = parts;
+    this.#orders = new OpenQuestions(parts.clock);
+    this.#barriers = new OpenQuestions(parts.clock);
     parts.time?.connect((to, message) => {
       const name = this.#nameByMember.get(to);
       const tellsTime = name !== undefined && this.#machine?.heard.get(name)?.tellsTime === true;
@@ -266,19 +267,12 @@ export class ClusterHost {
     if (name !== undefined) return this.passOn(name, order, done);
     if (isOfSpace(order)) return this.#parts.erase(order, done);
     if (this.#machine.isLeading && this.#parts.arrange?.(order, done) === true) return;
-    const tag = ++this.#lastOrder;
-    this.#orders.set(tag, done);
-    this.#machine.order(order, tag);
+    this.#machine.order(order, this.#orders.ask(done));
   }
 
   /** Gives an operator's command to the node `name`, which leads. */
   passOn(name: string, order: Order | SpaceOrder, done: (result: OrderResult) => void): void {
-    const tag = ++this.#lastOrder;
-    const cancel = this.#parts.clock.after(ORDER_MS, () => this.#answer(tag, unanswered(name)));
-    this.#orders.set(tag, (result) => {
-      cancel();
-      done(result);
-    });
+    const tag = this.#orders.ask(done, { ms: ORDER_MS, answer: unanswered(name) });
     this.#tell(name, isOfSpace(order)
       ? { kind: 'order', tag, what: order.kind, name: order.name }
       : { kind: 'order', tag, what: order.kind, name: order.name });
@@ -291,9 +285,7 @@ export class ClusterHost {
   barrierOf(leader: MemberId, done: (slot: number | undefined) => void): void {
     const name = this.#nameByMember.get(leader);
     if (name === undefined) return done(undefined);
-    const tag = ++this.#lastBarrier;
-    this.#barriers.set(tag, done);
-    this.#parts.clock.after(BARRIER_MS, () => this.#barrierDone(tag, undefined));
+    const tag = this.#barriers.ask(done, { ms: BARRIER_MS, answer: undefined });
     this.#tell(name, { kind: 'barrier', tag });
   }
 
@@ -310,7 +302,7 @@ export class ClusterHost {
     this.#isOver = true;
     this.#cancelTick();
     this.#parts.time?.stop();
-    this.#answerAll({ code: 'server-stopping', message: 'This node stops. It is not known whether the order took effect.' });
+    this.#orders.answerAll({ code: 'server-stopping', message: 'This node stops. It is not known whether the order took effect.' });
     if (this.#parts.links === undefined) done();
     else this.#parts.links.stop(done);
   }
@@ -336,7 +328,7 @@ export class ClusterHost {
     return {
       clocksAllow: time && (() => time.change()),
       isRefused: (order, tag) =>
-        this.#parts.arrange?.(order, (result) => this.#answer(tag, result)) === true,
+        this.#parts.arrange?.(order, (result) => this.#orders.answer(tag, result)) === true,
       want: (nodes) => links?.want(new Map([...nodes].filter(([, address]) => address.includes(':')))),
       send: (name, message) => this.#tell(name, message),
       persist: (belonging) => this.#persist(belonging),
@@ -347,9 +339,9 @@ export class ClusterHost {
       transfer: ({ id, name }, tag) => this.#ask((log) => {
         log.transfer(id);
         const scope = this.#parts.arrange === undefined ? '' : ` ${ONLY_GROUP_ZERO}`;
-        this.#answer(tag, { code: 'done', message: `'${name}' was asked to take over.${scope}` });
-      }, (code, message) => this.#answer(tag, { code, message })),
-      answer: (tag, result) => this.#answer(tag, result),
+        this.#orders.answer(tag, { code: 'done', message: `'${name}' was asked to take over.${scope}` });
+      }, (code, message) => this.#orders.answer(tag, { code, message })),
+      answer: (tag, result) => this.#orders.answer(tag, result),
       log: (level, event, fields) => logger.log(level, event, fields),
     };
   }
@@ -433,13 +425,13 @@ export class ClusterHost {
       case 'barrier':
         return this.#log?.barrier((slot) =>
           this.#tell(name, { kind: 'barrier-slot', tag: message.tag, slot }));
-      case 'barrier-slot': return this.#barrierDone(message.tag, message.slot);
+      case 'barrier-slot': return this.#barriers.answer(message.tag, message.slot);
       case 'order':
         return this.order(orderIn(message), undefined, (result) =>
           this.#tell(name, { kind: 'order-result', tag: message.tag, ...result }));
       case 'order-result': {
         const { tag, code, message: text, slot, group } = message;
-        return this.#answer(tag, { code, message: text, slot, group });
+        return this.#orders.answer(tag, { code, message: text, slot, group });
       }
       case 'time-question':
       case 'time-answer': {
@@ -449,12 +441,6 @@ export class ClusterHost {
       }
       default: this.#machine?.message(name, message);
     }
-  }
-
-  #barrierDone(tag: number, slot: number | undefined): void {
-    const done = this.#barriers.get(tag);
-    this.#barriers.delete(tag);
-    done?.(slot);
   }
 
   #heard(name: string, position: Position): void {
@@ -553,16 +539,6 @@ export class ClusterHost {
     this.#advice = { code: advice?.code ?? '', ticks: isSame ? this.#advice.ticks + 1 : 0 };
     if (advice === undefined || this.#advice.ticks !== ADVICE_TICKS) return;
     this.#parts.logger.log('warn', advice.code, { message: advice.message });
-  }
-
-  #answer(tag: number, result: OrderResult): void {
-    const done = this.#orders.get(tag);
-    this.#orders.delete(tag);
-    done?.(result);
-  }
-
-  #answerAll(result: OrderResult): void {
-    for (const tag of [...this.#orders.keys()]) this.#answer(tag, result);
   }
 
   #newId(): MemberId {

@@ -35,6 +35,7 @@ import {
   decodeTransactionMessage, encodeTransactionMessage, type TransactionMessage,
 } from '../../transactions/message.js';
 import type { LeaderNews } from './group-leaders.js';
+import { OpenQuestions } from './open-questions.js';
 
 export interface GroupPortsParts {
   /** Sends a frame to another node. Returns false if it is lost. */
@@ -106,12 +107,17 @@ export class GroupPorts {
   /** The ids of the linked nodes in each group: group → node → id. */
   readonly #heard = new Map<number, Map<string, MemberId>>();
   readonly #waiting = new Map<string, Waiting>();
-  readonly #asked = new Map<number, (slot: number | undefined) => void>();
-  #lastAsked = 0;
+  readonly #asked: OpenQuestions<number | undefined>;
   #isOver = false;
 
   constructor(parts: GroupPortsParts) {
     this.#parts = parts;
+    this.#asked = new OpenQuestions({
+      after: (delayMs, task) => {
+        parts.after(delayMs, task);
+        return () => undefined;
+      },
+    });
   }
 
   /** `selfOf` returns this node's id in the group. It is called when the port starts. */
@@ -168,10 +174,7 @@ export class GroupPorts {
   #ask(
     node: string, kind: number, group: number, done: (slot: number | undefined) => void,
   ): void {
-    this.#lastAsked = this.#lastAsked + 1 >>> 0;
-    const number = this.#lastAsked;
-    this.#asked.set(number, done);
-    this.#parts.after(ANSWER_MS, () => this.#answered(number, undefined));
+    const number = this.#asked.ask(done, { ms: ANSWER_MS, answer: undefined });
     this.#send(node, kind, questionOf(group, number));
   }
 
@@ -203,12 +206,6 @@ export class GroupPorts {
     if (bytes.length > SAID_BYTES_MAX) return false;
     this.#send(node, KIND.said, bytes);
     return true;
-  }
-
-  #answered(number: number, slot: number | undefined): void {
-    const done = this.#asked.get(number);
-    this.#asked.delete(number);
-    done?.(slot);
   }
 
   /** The members of the group that are linked with this node. */
@@ -309,7 +306,7 @@ export class GroupPorts {
     if (message.length < ASK_BYTES) return false;
     const view = new DataView(message.buffer, message.byteOffset, message.length);
     const slot = message.length < ANSWER_BYTES ? undefined : view.getFloat64(ASK_BYTES, true);
-    this.#answered(view.getUint32(4, true), slot);
+    this.#asked.answer(view.getUint32(4, true), slot);
     return true;
   }
 

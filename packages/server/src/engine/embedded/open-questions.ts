@@ -1,0 +1,44 @@
+/**
+ * The questions that this node has asked and that have no answer yet. Each has a number, which its
+ * answer repeats. Links lose frames, so a question to another node needs a timeout.
+ */
+import type { HostClock } from '../../drivers/process/host-clock.js';
+
+export class OpenQuestions<Answer> {
+  readonly #clock: Pick<HostClock, 'after'>;
+  readonly #open = new Map<number, (answer: Answer) => void>();
+  #last = 0;
+
+  constructor(clock: Pick<HostClock, 'after'>) {
+    this.#clock = clock;
+  }
+
+  /**
+   * Returns the number of a new question, which fits into 32 bits. `done` is called once: with the
+   * answer, or with `timeout.answer` after `timeout.ms`.
+   */
+  ask(
+    done: (answer: Answer) => void, timeout?: { readonly ms: number; readonly answer: Answer },
+  ): number {
+    this.#last = this.#last + 1 >>> 0;
+    const number = this.#last;
+    const cancel = timeout &&
+      this.#clock.after(timeout.ms, () => this.answer(number, timeout.answer));
+    this.#open.set(number, (answer) => {
+      cancel?.();
+      done(answer);
+    });
+    return number;
+  }
+
+  /** Ignores an answer that comes late, or twice. */
+  answer(number: number, answer: Answer): void {
+    const done = this.#open.get(number);
+    this.#open.delete(number);
+    done?.(answer);
+  }
+
+  answerAll(answer: Answer): void {
+    for (const number of [...this.#open.keys()]) this.answer(number, answer);
+  }
+}
