@@ -53,9 +53,16 @@ export class Hosts {
 
   /** The host still receives what the other hosts send, but nothing that it sends arrives there. */
   mute(host: number): void {
-    for (const other of this.#others(host)) {
-      ip('-n', this.#name(host), 'route', 'add', 'blackhole', `${this.address(other)}/32`);
-    }
+    for (const other of this.#others(host)) this.drop(host, other);
+  }
+
+  /**
+   * Loses all packets in one direction. They go to a hardware address that nobody has, so the
+   * sender gets no error, as it would from a blackhole route.
+   */
+  drop(from: number, to: number): void {
+    ip('-n', this.#name(from), 'neighbour', 'replace', this.address(to),
+      'lladdr', '02:00:00:00:00:01', 'dev', 'eth0', 'nud', 'permanent');
   }
 
   /** Limits the cable of a host to one megabit per second, with a queue of 200 ms. */
@@ -71,7 +78,7 @@ export class Hosts {
     for (const host of this.#all()) {
       this.#onSwitch('ip', 'link', 'set', port(host), 'up');
       this.#onSwitch('bridge', 'link', 'set', 'dev', port(host), 'isolated', 'off');
-      ip('-n', this.#name(host), 'route', 'flush', 'type', 'blackhole');
+      ip('-n', this.#name(host), 'neighbour', 'flush', 'dev', 'eth0', 'nud', 'all');
       const queue = execFileSync('ip', [
         'netns', 'exec', this.#switch, 'tc', 'qdisc', 'show', 'dev', port(host),
       ]).toString();
