@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, beforeEach, it } from 'vitest';
 import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
-import type { ClusterStatus } from '../../packages/server/src/admin/cluster-status.js';
+import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
 import type { MovesStatus } from '../../packages/server/src/cluster/placement/moves.js';
 import { bundledApp } from './bundled-app.js';
 import type { Fault } from './faults.js';

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
-import type { ClusterStatus } from '../../packages/server/src/admin/cluster-status.js';
+import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
 import { createServer, silentLogger, type OxbowServer, type ServerOptions } from '../../packages/server/src/index.js';
 import { freePorts } from '../bench/free-ports.js';
 import { app } from './app.js';

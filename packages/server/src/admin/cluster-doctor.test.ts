@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { statusText } from '../cli/cluster.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { diagnose, type Checkup } from './cluster-doctor.js';
-import type { ClusterStatus, NodeStatus } from './cluster-status.js';
+import type { ClusterStatus, NodeStatus } from '../cluster/status/cluster-status.js';
 
 const SPREAD = { count: 1, p50: 1, p99: 2, max: 2 };
 const DISK = { syncs: { p50: 0.5, p99: 2 }, setAside: [] };

@@ -7,12 +7,12 @@ import { ENDING_MS } from '../drivers/node-links/tls.js';
 import { diskText, type DiskLevel } from '../drivers/process/disk-room.js';
 import type { DiskUse } from '../drivers/process/disk-use.js';
 import { FILLING } from '../group/space-directory.js';
-import { groupsText, type PartitionsStatus } from './partitions-status.js';
+import { groupsText, type PartitionsStatus } from '../cluster/status/partitions-status.js';
 import { paxosLimits } from '../paxos/data/limits.js';
 import { clusterDateWrong, loneDateWrong } from '../engine/embedded/wrong-date.js';
 import {
   furthestMember, isLevel, votersThere, type ClusterStatus, type NodeStatus,
-} from './cluster-status.js';
+} from '../cluster/status/cluster-status.js';
 import { clockUnbound } from '../engine/embedded/cluster-time.js';
 
 export interface Finding {

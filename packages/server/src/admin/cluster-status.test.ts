@@ -3,7 +3,7 @@ import { statusText } from '../cli/cluster.js';
 import { paxosLimits } from '../paxos/data/limits.js';
 import { CHOSEN, seen } from '../host/testing/seen-status.js';
 import { diagnose } from './cluster-doctor.js';
-import { furthestMember, type ClusterStatus } from './cluster-status.js';
+import { furthestMember, type ClusterStatus } from '../cluster/status/cluster-status.js';
 
 const DISK = { syncs: { p50: 0.5, p99: 2 }, setAside: [] };
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { statusText } from '../cli/cluster.js';
 import { diagnose } from './cluster-doctor.js';
-import type { ClusterStatus } from './cluster-status.js';
+import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { CHOSEN, seen } from '../host/testing/seen-status.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { MovesStatus } from '../cluster/placement/moves.js';
-import { partitionsStatus, togetherIgnored, type GroupView } from './partitions-status.js';
+import { partitionsStatus, togetherIgnored, type GroupView } from '../cluster/status/partitions-status.js';
 
 // reason: any text can be an id in a test.
 const idOf = (name: string): MemberId => `${name}.12345678` as MemberId;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { seen } from '../host/testing/seen-status.js';
 import { backupSource, type BackupNode } from './backup-source.js';
-import type { ClusterStatus } from '../admin/cluster-status.js';
+import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 
 /**
  * Returns a server that reports these statuses one after the other, and then repeats the last one.

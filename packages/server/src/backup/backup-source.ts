@@ -10,7 +10,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Advice } from '../cluster/outputs.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
-import { furthestMember, type ClusterStatus } from '../admin/cluster-status.js';
+import { furthestMember, type ClusterStatus } from '../cluster/status/cluster-status.js';
 
 export interface BackupPicture {
   readonly picture: StateExport;

@@ -13,7 +13,7 @@ import { fetchWhenLed, writeFirstRow } from '../drivers/testing/any-leader.js';
 import { freeAddress } from '../drivers/testing/free-address.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';
-import type { ClusterStatus } from '../admin/cluster-status.js';
+import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { createServer, type OxbowServer } from '../host/create-server.js';
 
 const SECRET = 'a secret that the four nodes of this test share';

@@ -3,7 +3,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { picturePartitions, type PicturedNode } from './partitions-backup.js';
-import type { GroupView } from '../admin/partitions-status.js';
+import type { GroupView } from '../cluster/status/partitions-status.js';
 
 // reason: any text can be an id in a test.
 const self = 'a.12345678' as MemberId;

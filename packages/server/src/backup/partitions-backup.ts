@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Advice } from '../cluster/outputs.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
-import type { GroupView } from '../admin/partitions-status.js';
+import type { GroupView } from '../cluster/status/partitions-status.js';
 import type { WantedState } from './remote-reads.js';
 
 export interface PicturedNode {

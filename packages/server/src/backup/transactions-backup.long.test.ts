@@ -17,7 +17,7 @@ import { openLmdbStore } from '../store/lmdb/lmdb-store.js';
 import { fetchWhenLed } from '../drivers/testing/any-leader.js';
 import { freeAddress } from '../drivers/testing/free-address.js';
 import { app, FIRST_MONEY } from '../drivers/testing/test-app.js';
-import type { ClusterStatus } from '../admin/cluster-status.js';
+import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { createServer, type OxbowServer } from '../host/create-server.js';
 import { close, load, space, unsettled } from '../space/testing/store-calls.js';
 

@@ -7,9 +7,9 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Finding } from '../admin/cluster-doctor.js';
 import {
   votersThere, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
-} from '../admin/cluster-status.js';
+} from '../cluster/status/cluster-status.js';
 import { spanText } from '../engine/embedded/wrong-date.js';
-import { groupsText, type PartitionsStatus } from '../admin/partitions-status.js';
+import { groupsText, type PartitionsStatus } from '../cluster/status/partitions-status.js';
 import type { MovesStatus } from '../cluster/placement/moves.js';
 import { adminToken } from './admin-token.js';
 import type { Answer } from './answer.js';

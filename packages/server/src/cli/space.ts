@@ -15,7 +15,7 @@ import {
   detailsOf, listSpaces, readSpace, rowLines, spaceUnknown, type SpaceDetails, type SpaceFigures,
 } from '../backup/space-figures.js';
 import { printable } from '../drivers/process/printable.js';
-import type { ClusterStatus } from '../admin/cluster-status.js';
+import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { setAsideIn } from '../engine/embedded/open.js';
 import { eraseOffline } from '../host/lone-node.js';
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './ask-node.js';

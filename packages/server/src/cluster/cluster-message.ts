@@ -99,6 +99,16 @@ export interface Position {
   readonly stuck?: readonly StuckSpaceOfGroup[] | undefined;
 }
 
+/** The last report of another server about how far it has come. */
+export interface HeardPosition extends Position {
+  readonly heardAtMs: number;
+  /**
+   * How far the other server's clock is ahead of this one's. It is accurate to half the time that a
+   * message takes there and back.
+   */
+  readonly clockOffsetMs: number;
+}
+
 export interface StuckSpaceOfGroup extends StuckSpace {
   /** The group of `home`. */
   readonly group: number;

@@ -15,7 +15,7 @@ import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';
 import { TestAuthority } from '../drivers/testing/test-certificates.js';
 import type { Finding } from '../admin/cluster-doctor.js';
-import type { ClusterStatus } from '../admin/cluster-status.js';
+import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { createServer, type OxbowServer, type ServerOptions } from './create-server.js';
 
 const SECRET = 'a secret that the three nodes of this test share';

@@ -46,7 +46,7 @@ import type { ClusterNode, Refill } from '../engine/embedded/system-group.js';
 import {
   resolveAdminToken, resolveCluster, type ClusterOptions, type ResolvedCluster,
 } from '../engine/embedded/cluster-options.js';
-import type { ClusterStatus } from '../admin/cluster-status.js';
+import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import {
   compose, setAside, setAsideIn, type Composition, type CompositionParts,
 } from '../engine/embedded/open.js';

@@ -2,15 +2,9 @@
  * Keeps the newest samples of a measurement. Operators want to know the present values, not an
  * average since the start.
  */
+import type { Spread } from '../../cluster/status/cluster-status.js';
 
 const KEPT = 512;
-
-export interface Spread {
-  readonly count: number;
-  readonly p50: number;
-  readonly p99: number;
-  readonly max: number;
-}
 
 export class RecentSamples {
   readonly #values: number[] = [];

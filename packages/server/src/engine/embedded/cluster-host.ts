@@ -7,7 +7,8 @@
  */
 import { invariant, OxbowError } from '@oxbow/sdk/protocol';
 import {
-  controlFrame, decodeClusterMessage, encodeClusterMessage, type ClusterMessage, type Position,
+  controlFrame, decodeClusterMessage, encodeClusterMessage, type ClusterMessage,
+  type HeardPosition, type Position,
 } from '../../cluster/cluster-message.js';
 import { ClusterMachine } from '../../cluster/machine.js';
 import type { NodeChannel, NodeLinks } from '../../cluster/node-links.js';
@@ -79,16 +80,6 @@ export interface GovernedLog {
 export interface BulkEvents {
   linked(member: MemberId, isUp: boolean): void;
   frame(from: MemberId, bytes: Uint8Array): void;
-}
-
-/** The last report of another server about how far it has come. */
-export interface HeardPosition extends Position {
-  readonly heardAtMs: number;
-  /**
-   * How far the other server's clock is ahead of this one's. It is accurate to half the time that a
-   * message takes there and back.
-   */
-  readonly clockOffsetMs: number;
 }
 
 /**

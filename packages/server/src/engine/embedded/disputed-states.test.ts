@@ -15,7 +15,7 @@ import { freeAddress } from '../../drivers/testing/free-address.js';
 import { RawClient } from '../../drivers/testing/raw-client.js';
 import { app } from '../../drivers/testing/test-app.js';
 import { createServer, type OxbowServer } from '../../host/create-server.js';
-import type { ClusterStatus, NodeStatus } from '../../admin/cluster-status.js';
+import type { ClusterStatus, NodeStatus } from '../../cluster/status/cluster-status.js';
 
 // Compare the data soon after the start. By default, this happens after a minute.
 vi.mock('../../snapshots/limits.js', async (original) => ({

@@ -38,7 +38,7 @@ import { GroupPorts } from './group-ports.js';
 import { groupOfBulk } from '../../cluster/group-frame.js';
 import { LocalGroup, type GroupSurroundings } from './replicated-group.js';
 import { nextMembers } from './next-members.js';
-import type { GroupView } from '../../admin/partitions-status.js';
+import type { GroupView } from '../../cluster/status/partitions-status.js';
 import { PassedLinks } from '../../host/partitions/passed-links.js';
 import { QuietTimes } from '../../backup/quiet-times.js';
 import { READS, RemoteReads, type ReadQuestion, type ReadSource } from '../../backup/remote-reads.js';

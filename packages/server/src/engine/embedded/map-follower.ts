@@ -37,7 +37,7 @@ import { ClusterData } from '../../backup/cluster-data.js';
 import { Division, type MovingSpaces } from '../../resharding/division.js';
 import { EarlyLinks } from '../../host/partitions/early-links.js';
 import { PartitionedNode, type PartitionedNodeParts } from './groups.js';
-import { partitionsStatus, togetherIgnored, type PartitionsStatus } from '../../admin/partitions-status.js';
+import { partitionsStatus, togetherIgnored, type PartitionsStatus } from '../../cluster/status/partitions-status.js';
 import { Placing, type PlacingView } from './placing.js';
 import type { GroupLinks } from './share-links.js';
 

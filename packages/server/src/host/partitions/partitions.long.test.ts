@@ -11,7 +11,7 @@ import { fetchWhenLed, openedIn, writeFirstRow } from '../../drivers/testing/any
 import { RawClient } from '../../drivers/testing/raw-client.js';
 import { app } from '../../drivers/testing/test-app.js';
 import type { ClusterOptions } from '../../engine/embedded/cluster-options.js';
-import type { ClusterStatus } from '../../admin/cluster-status.js';
+import type { ClusterStatus } from '../../cluster/status/cluster-status.js';
 import { createServer, type OxbowServer } from '../create-server.js';
 
 const SECRET = 'a secret that the three nodes of this test share';

@@ -1,11 +1,10 @@
 /**
  * Makes a cluster status for tests: what server 'a', one of three voters, knows about its cluster.
  */
-import type { Announcement } from '../../cluster/cluster-message.js';
+import type { Announcement, HeardPosition } from '../../cluster/cluster-message.js';
 import type { MemberId } from '../../paxos/data/ballot.js';
 import type { Member } from '../../paxos/data/configuration.js';
-import type { HeardPosition } from '../../engine/embedded/cluster-host.js';
-import { clusterStatus, type ClusterStatus } from '../../admin/cluster-status.js';
+import { clusterStatus, type ClusterStatus } from '../../cluster/status/cluster-status.js';
 
 const SPREAD = { count: 0, p50: 0, p99: 0, max: 0 };
 export const CHOSEN = 1_000_000;

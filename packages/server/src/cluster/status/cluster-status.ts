@@ -2,19 +2,25 @@
  * The state of the whole cluster as one server sees it, for operators. The status page shows it,
  * `oxbow cluster status` prints it, and `oxbow cluster doctor` looks for problems in it.
  */
-import type { Announcement, StuckSpaceOfGroup } from '../cluster/cluster-message.js';
-import type { ClusterMachine } from '../cluster/machine.js';
-import type { NodeLinkState } from '../cluster/node-links.js';
-import type { NodeList } from '../cluster/node-list.js';
-import { nameOfMember } from '../cluster/node-name.js';
-import type { Advice } from '../cluster/outputs.js';
-import type { Spread } from '../drivers/process/recent-samples.js';
+import type { Announcement, HeardPosition, StuckSpaceOfGroup } from '../cluster-message.js';
+import type { ClusterMachine } from '../machine.js';
+import type { NodeLinkState } from '../node-links.js';
+import type { NodeList } from '../node-list.js';
+import { nameOfMember } from '../node-name.js';
+import type { Advice } from '../outputs.js';
 import type { PartitionsStatus } from './partitions-status.js';
-import type { MemberId } from '../paxos/data/ballot.js';
-import { quorumSize, type Configuration, type Member } from '../paxos/data/configuration.js';
-import { paxosLimits } from '../paxos/data/limits.js';
-import type { HeardPosition } from '../engine/embedded/cluster-host.js';
-import type { CivilFigures, TimeFigures } from '../engine/embedded/cluster-time.js';
+import type { MemberId } from '../../paxos/data/ballot.js';
+import { quorumSize, type Configuration, type Member } from '../../paxos/data/configuration.js';
+import { paxosLimits } from '../../paxos/data/limits.js';
+import type { CivilFigures, TimeFigures } from '../../time/figures.js';
+
+/** The percentiles of recent samples. */
+export interface Spread {
+  readonly count: number;
+  readonly p50: number;
+  readonly p99: number;
+  readonly max: number;
+}
 
 export type NodeRole =
   | 'leader'

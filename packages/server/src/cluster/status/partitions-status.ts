@@ -3,9 +3,9 @@
  * nodes with copies of its data, and a node belongs to hundreds of groups. So the status has
  * counts, and details only of the group with the worst problem.
  */
-import type { MemberId } from '../paxos/data/ballot.js';
-import { quorumSize, type Configuration } from '../paxos/data/configuration.js';
-import type { MovesStatus } from '../cluster/placement/moves.js';
+import type { MemberId } from '../../paxos/data/ballot.js';
+import { quorumSize, type Configuration } from '../../paxos/data/configuration.js';
+import type { MovesStatus } from '../placement/moves.js';
 
 export interface PartitionsStatus {
   /** The partitions of the cluster. 0: they are not made yet. */
