@@ -30,7 +30,7 @@ export function pageOf(run: ClientRun): string {
     row(['---', ...peers.map(() => '---:')]),
     ...metrics.map((metric) => row([metricFacts[metric].title, ...cellsOf(run, metric)])),
   ].join('\n');
-  return `# Benchmarks in the browser
+  return `# Benchmarks
 
 \`npm run bench -- client --write-docs\` writes this page up to [Servers](#servers); do not edit that part.
 ${howOften(run)}
@@ -61,7 +61,7 @@ ${missing(run)}
   clock of 5 µs) and a server on the same machine.
 ${wrapped(`- ${versionsOf(peers)}.`, '  ')}
 - Each figure has a browser profile of its own. "Cold" means that the browser was restarted. The libraries take
-  turns within a round. Other programs used ${foreign(run)} meanwhile.
+  turns within a round.
 
 ## How to read the figures
 
@@ -91,7 +91,7 @@ const NOTES = `- **Durable** means what each library does by default: its Indexe
   conflicts between revisions, and Yjs merges a CRDT. These cannot reject an edit.
 - **Weight** includes sync for RxDB, Oxbow and Replicache.
 - **Memory.** Libraries that read from disk keep nothing in memory. Those that answer at once keep the rows.
-- **Differences below 30 %** mean nothing with three runs.`;
+- **Noise.** Three runs resolve differences of about 30 % and more.`;
 
 function cellsOf(run: ClientRun, metric: MetricName): string[] {
   const best = bestOf(run, metric);
@@ -148,11 +148,6 @@ function missing(run: ClientRun): string {
 function versionsOf(peers: readonly PeerName[]): string {
   const packages = peers.flatMap((peer) => peerFacts[peer].packages);
   return packages.map((name) => `${name} ${versionOf(name)}`).join(', ');
-}
-
-function foreign({ foreignCores }: ClientRun): string {
-  if (foreignCores.length === 0) return 'an unknown part of the machine';
-  return `${median(foreignCores).toFixed(2)} cores (at most ${Math.max(...foreignCores).toFixed(2)})`;
 }
 
 const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;

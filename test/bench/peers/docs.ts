@@ -3,7 +3,7 @@ export const PEERS = `## Connections between browsers
 
 \`npm run bench -- peers\` compares [peers](peers.md) with y-webrtc 10.3.0. Two browsers on one machine connect
 directly. Then the server that has introduced them ends. Both libraries store their data in IndexedDB, Yjs with
-y-indexeddb. They took turns on two cores, so compare only within a row. Each figure is the median of five runs.
+y-indexeddb. They take turns on two cores. Each figure is the median of five runs.
 
 |  | Oxbow | y-webrtc |
 | --- | ---: | ---: |
@@ -16,12 +16,11 @@ y-indexeddb. They took turns on two cores, so compare only within a row. Each fi
 
 - **Signatures** limit the speed. The author signs each update, and each receiver checks it, which is half of its work.
   y-webrtc accepts what anybody sends.
-- **Time and processor time.** Updates are signed, saved, sent and checked one group after the other. On busy cores,
-  each of these steps has to wait, and the lead over y-webrtc shrinks.
+- **Time and processor time.** Updates are signed, saved, sent and checked one batch after the other, so
+  the lead over y-webrtc needs a free core.
 - **Storage** takes about half of the time of y-webrtc.
 - **One update** is on disk before it leaves, and then its signature, too.
 - **First connection.** Oxbow first tries whether the browser offers an address at all.
 - **Weight.** Both sync the tabs of one browser, too. 25 KiB are \`peers()\`, which only pages load that use it.
-  No part stands out: the largest file has a sixth of that. A page without \`peers()\` has 0.3 KiB of code for it.
 - **20 members.** y-webrtc connects each member with all others. Oxbow connects each with about five.
 `;
