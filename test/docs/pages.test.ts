@@ -7,7 +7,7 @@ import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { errors, outcomes, rejections } from './error-codes.js';
-import { errorsPage } from './errors-page.js';
+import { generatedPages } from './generated-pages.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { cwd: root })
@@ -90,9 +90,9 @@ test('every npm command of the docs exists', () => {
   expect(unknown).toEqual([]);
 });
 
-test('docs/errors.md is what `npm run docs` would write', () => {
-  expect(read('docs/errors.md')).toBe(errorsPage());
-});
+test.each(generatedPages)('%s is what `npm run docs` would write', (page, text) => {
+  expect(read(page)).toBe(text());
+}, 60_000);
 
 test('every documented error code is used in the source', () => {
   const code = sources.map(read).join('\n');

@@ -1,5 +1,5 @@
 /** `npm run docs` writes the pages of the docs that are generated from the source. */
 import { writeFileSync } from 'node:fs';
-import { errorsPage } from './errors-page.js';
+import { generatedPages } from './generated-pages.js';
 
-writeFileSync(new URL('../../docs/errors.md', import.meta.url), errorsPage());
+for (const [page, text] of generatedPages) writeFileSync(new URL(`../../${page}`, import.meta.url), text());

@@ -13,16 +13,17 @@ import { spaceCommand } from './space.js';
 import { complain, say } from './terminal.js';
 import { mintToken, type TokenFlags } from './token.js';
 
+export const oxbowCommand = (): Command => new Command('oxbow')
+  .description('The server that Oxbow replicas sync to.')
+  .version(SERVER_VERSION)
+  .addCommand(serveCommand()).addCommand(tokenCommand())
+  .addCommand(backupCommand()).addCommand(restoreCommand())
+  .addCommand(clusterCommand()).addCommand(spaceCommand())
+  .addCommand(peersKeyCommand());
+
 export async function main(argv: readonly string[]): Promise<void> {
-  const program = new Command('oxbow')
-    .description('The server that Oxbow replicas sync to.')
-    .version(SERVER_VERSION);
-  program.addCommand(serveCommand()).addCommand(tokenCommand());
-  program.addCommand(backupCommand()).addCommand(restoreCommand());
-  program.addCommand(clusterCommand()).addCommand(spaceCommand());
-  program.addCommand(peersKeyCommand());
   try {
-    await spoken(program).parseAsync(argv);
+    await spoken(oxbowCommand()).parseAsync(argv);
   } catch (error) {
     if (error instanceof CommanderError && isAnswered(error)) process.exitCode = error.exitCode;
     else {

@@ -1,0 +1,55 @@
+/** Returns the text of docs/flags.md. It is made from the definitions that `--help` prints. */
+import type { Command, Option } from 'commander';
+import { oxbowCommand } from '../../packages/server/src/cli/main.js';
+import { tableOf } from './table.js';
+import { wrapped } from './wrapped.js';
+
+export const flagsPage = (): string => `# Commands and flags
+
+\`npx oxbow COMMAND --help\` prints the same. [Running a server](server.md) and
+[A cluster](cluster.md) explain how the flags work together.
+
+${oxbowCommand().commands.flatMap(sectionsOf).join('\n\n')}
+
+<!-- Written by \`npm run docs\` from packages/server/src/cli. Change it there. -->
+`;
+
+function sectionsOf(command: Command): string[] {
+  const headings = new Set(command.options.map((option) => option.helpGroupHeading));
+  const tables = [...headings].flatMap((heading) => [
+    ...(heading === undefined ? [] : [heading]),
+    tableOf(['flag', 'meaning'], command.options.filter((option) => option.helpGroupHeading === heading).map(rowOf)),
+  ]);
+  return [`## ${usageOf(command)}`, wrapped(command.description()), ...tables, ...subcommandsOf(command)];
+}
+
+/** Subcommands share most of their flags, so each flag is listed once, with those that take it. */
+function subcommandsOf({ commands }: Command): string[] {
+  if (commands.length === 0) return [];
+  const flags = new Map<string, { readonly row: string[]; readonly takers: string[] }>();
+  for (const command of commands) {
+    for (const row of command.options.map(rowOf)) {
+      const { takers = [] } = flags.get(row.join()) ?? {};
+      flags.set(row.join(), { row, takers: [...takers, command.name()] });
+    }
+  }
+  const rows = [...flags.values()].map(({ row, takers }) =>
+    [...row, takers.length === commands.length ? 'all' : takers.join(', ')]);
+  return [
+    tableOf(['command', 'meaning'], commands.map((command) => [usageOf(command), command.description()])),
+    ...(rows.length === 0 ? [] : [tableOf(['flag', 'meaning', 'for'], rows)]),
+  ];
+}
+
+function usageOf(command: Command): string {
+  const names = command.registeredArguments.map((argument) => `<${argument.name()}>`);
+  return `\`${[command.parent?.name(), command.name(), ...names].join(' ')}\``;
+}
+
+function rowOf({ flags, description, mandatory, defaultValue, argChoices }: Option): string[] {
+  const notes = [
+    ...(argChoices === undefined ? [] : [argChoices.join(', ')]),
+    ...(defaultValue === undefined ? (mandatory ? ['required'] : []) : [`default: ${String(defaultValue)}`]),
+  ];
+  return [`\`${flags}\``, notes.length === 0 ? description : `${description} (${notes.join('; ')})`];
+}

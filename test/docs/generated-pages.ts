@@ -1,0 +1,7 @@
+/** The pages of the docs that are made from the source, each with the function that makes it. */
+import { errorsPage } from './errors-page.js';
+import { flagsPage } from './flags-page.js';
+
+export const generatedPages: readonly (readonly [page: string, text: () => string])[] = [
+  ['docs/errors.md', errorsPage], ['docs/flags.md', flagsPage],
+];
