@@ -185,8 +185,8 @@ const bugs: readonly ListedBug[] = [
     name: 'lost-leader-of-another-group',
     what: 'a front forgets all leaders of a client when one group loses its leader',
     file: `${server}/clients/router/front-link.ts`,
-    find: '    this.#forget(passage);\n    passage.retryMs = now + retryMs;',
-    put: '    for (const other of this.#passages.values()) this.#forget(other);\n    passage.retryMs = now + retryMs;',
+    find: '    this.#forget(route);\n    route.retryMs =',
+    put: '    for (const other of this.#routes.values()) this.#forget(other);\n    route.retryMs =',
   },
   {
     name: 'serves-a-sealed-partition',
@@ -260,14 +260,9 @@ const bugs: readonly ListedBug[] = [
     name: 'passed-link-outlives-its-token',
     what: 'a front passes frames on after the token of the client has expired',
     faults: SHORT_TOKENS,
-    file: `${server}/clients/router/front-link.ts`,
-    find: "if (this.#phase.kind === 'live' && isExpired(this.#phase.claims, now)) this.refuse(EXPIRED);",
-    put: '',
-    without: {
-      file: `${server}/clients/rights.ts`,
-      find: 'expiresAtMs !== undefined && expiresAtMs <= now;',
-      put: 'false;',
-    },
+    file: `${server}/clients/rights.ts`,
+    find: 'expiresAtMs !== undefined && expiresAtMs <= now;',
+    put: 'false;',
   },
   {
     name: 'deleted-data-in-the-log',

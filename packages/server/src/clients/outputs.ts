@@ -61,7 +61,7 @@ export type Histogram =
   /** The number of commits in one log entry. */
   | 'slot_entries';
 
-export interface NodeOutputs {
+export interface ConnectionOutputs {
   /** Sends a message to a client. Messages to the same client leave in the order of these calls. */
   send(link: LinkId, frame: string): void;
   /**
@@ -71,6 +71,10 @@ export interface NodeOutputs {
   closeLink(link: LinkId, code: string): void;
   /** Checks a client's token. The host then calls `verified`. */
   verify(link: LinkId, token: string | undefined, replica: ReplicaId): void;
+  log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
+}
+
+export interface NodeOutputs extends ConnectionOutputs {
   /**
    * Reads a space from the database, after everything that was passed to `apply` before. The answer
    * is `spaceLoaded`, `spaceTooLarge` if the rows take more memory than `bytesMax`, or
@@ -133,7 +137,6 @@ export interface NodeOutputs {
    * server may stop.
    */
   drained(): void;
-  log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
   count(counter: Counter, by: number): void;
   observe(histogram: Histogram, value: number): void;
 }

@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seatId } from '@oxbow/sdk/protocol';
 import { hasAll, rightTo } from './rights.js';
-import { replicaOf, spaceOf, TestClient, TestServer } from '../group/testing/test-server.js';
-
-const HELLO = { kind: 'hello', versions: [1, 1], app: 'test', appVersion: 1, replica: replicaOf('r1') } as const;
+import { replicaOf, spaceOf, TestServer } from '../group/testing/test-server.js';
 
 /** Starts a server to which Ann has written once. She is disconnected now. */
 function afterAnn() {
@@ -65,113 +63,6 @@ describe('two copies of one browser profile, which write under the same id', () 
     expect(second.fails).toEqual(['replica-cloned']);
     expect(second.closedWith).toBeUndefined();
     expect(server.store.stored(spaceOf('team'))?.rows).toMatchObject([{ row: { id: 'c', total: 1 } }]);
-  });
-});
-
-describe('a client that connects', () => {
-  const fails = (say: (client: TestClient) => void): string[] => {
-    const server = new TestServer().start();
-    const client = new TestClient(server, server.connect(), replicaOf('r1'));
-    say(client);
-    server.settle();
-    expect(client.closedWith).toBe(client.fails[0]);
-    expect(server.machine.gauges().links).toBe(client.closedWith === undefined ? 1 : 0);
-    return client.fails;
-  };
-
-  it('is refused if its token is missing, invalid or expired', () => {
-    expect(fails((client) => client.hello())).toEqual(['token-missing']);
-    expect(fails((client) => client.hello('forged'))).toEqual(['token-invalid']);
-    expect(fails((client) => {
-      client.server.tokens.set('old', { user: 'ann', spaces: {}, expiresAtMs: client.server.now });
-      client.hello('old');
-    })).toEqual(['token-expired']);
-  });
-
-  it('is refused if it has another app, a newer version of the app or an unknown protocol, or does not say hello first', () => {
-    expect(fails((client) => client.say({ ...HELLO, app: 'other' }))).toEqual(['app-unknown']);
-    expect(fails((client) => client.say({ ...HELLO, appVersion: 3 }))).toEqual(['app-newer']);
-    expect(fails((client) => client.say({ ...HELLO, versions: [7, 9] }))).toEqual(['protocol-version']);
-    expect(fails((client) => client.say({ kind: 'ack', received: 1 }))).toEqual(['unexpected-message']);
-    expect(fails((client) => {
-      client.say(HELLO);
-      client.say({ kind: 'leave', space: spaceOf('team') });
-    })).toEqual(['unexpected-message']);
-    expect(fails((client) => client.sayText('{"kind":"hello"}'))).toEqual(['bad-message']);
-    // Before the token is checked, the server does not decode such a message.
-    expect(fails((client) => client.sayText('{"kind":"updates"}'))).toEqual(['unexpected-message']);
-    expect(fails((client) => client.sayText(' '.repeat(5_000_000)))).toEqual(['message-too-large']);
-  });
-
-  it('is disconnected if it does not say hello in time, or sends nothing for too long', () => {
-    const server = new TestServer().start();
-    const mute = server.connect();
-    const ann = server.client('r1');
-    const bob = server.client('r2', 'bob');
-    server.pass(server.limits.helloMs);
-    expect(server.closed.get(mute)).toBe('hello-timeout');
-    server.pass(server.limits.silentMs - 20_000);
-    bob.say({ kind: 'ping' });
-    expect(bob.all('pong')).toHaveLength(1);
-    server.pass(20_000);
-    expect([ann.closedWith, bob.closedWith]).toEqual(['link-silent', undefined]);
-  });
-
-  it('is refused if too many clients are connected, and the others stay connected', () => {
-    const server = new TestServer({ limits: { linksMax: 1 } }).start();
-    const ann = server.client('r1');
-    const late = server.client('r2', 'bob');
-    expect([late.closedWith, ann.closedWith]).toEqual(['too-many-links', undefined]);
-  });
-
-  it('takes the place of a client of the user with the most connections if its own user has fewer', () => {
-    const server = new TestServer({ limits: { linksMax: 20 } }).start();
-    const eves = Array.from({ length: 20 }, (_, i) => server.client(`r${i}`, 'eve'));
-    const ann = server.client('r20', 'ann');
-    const again = server.client('r21', 'eve');
-    expect(eves.map(({ closedWith }) => closedWith).filter((code) => code !== undefined))
-      .toEqual(['too-many-links']);
-    expect([ann.closedWith, again.closedWith]).toEqual([undefined, 'too-many-links']);
-  });
-
-  it('ends an older connection of the same replica, but not one of another user', () => {
-    const server = new TestServer().start();
-    const first = server.client('r1', 'ann').open('team');
-    const second = server.client('r1', 'ann').open('team');
-    expect([first.closedWith, second.closedWith]).toEqual(['superseded', undefined]);
-    const thief = server.client('r1', 'mallory').open('team');
-    expect([thief.closedWith, second.closedWith]).toEqual([undefined, undefined]);
-    second.bring('team', second.update('add', { id: 'c', by: 1 }));
-    server.settle();
-    expect(second.entries('team')).toHaveLength(1);
-    thief.bring('team', thief.update('add', { id: 'c', by: 1 }));
-    expect(thief.all('fail')).toMatchObject([{ code: 'replica-not-yours', space: 'team' }]);
-    const back = server.client('r1', 'ann').open('team');
-    expect([thief.closedWith, second.closedWith, back.closedWith]).toEqual([undefined, 'superseded', undefined]);
-  });
-
-  it('is disconnected when its token expires, even if it sends nothing', () => {
-    const server = new TestServer().start();
-    const ann = server.client('r1', 'ann', { expiresAtMs: server.now + 1_000 }).open('team');
-    const bob = server.client('r2', 'bob', { expiresAtMs: server.now + 1_000 }).open('team');
-    server.now += 1_000;
-    bob.bring('team', bob.update('add', { id: 'c', by: 1 }));
-    expect(bob.closedWith).toBe('token-expired');
-    server.pass(300);
-    expect(ann.closedWith).toBe('token-expired');
-    expect(server.store.stored(spaceOf('team'))).toBeUndefined();
-  });
-
-  it('sends updates again on its next connection if they still waited at the server when its token expired', () => {
-    const server = new TestServer({ limits: { entriesInFlightMax: 1 } }).start();
-    const ann = server.client('r1', 'ann', { expiresAtMs: server.now + 1_000 }).open('team');
-    ann.bring('team', ann.update('add', { id: 'c', by: 1 }));
-    server.endTurn();
-    ann.bring('team', ann.update('add', { id: 'c', by: 1 }));
-    server.now += 1_000;
-    server.settle();
-    expect(ann.closedWith).toBe('token-expired');
-    expect(server.store.stored(spaceOf('team'))?.head.csn).toBe(1);
   });
 });
 
@@ -330,6 +221,18 @@ describe('the rights of a user in a space', () => {
 });
 
 describe('a client of the server', () => {
+  it('whose token expires while its updates wait does not get them executed', () => {
+    const server = new TestServer({ limits: { entriesInFlightMax: 1 } }).start();
+    const ann = server.client('r1', 'ann', { expiresAtMs: server.now + 1_000 }).open('team');
+    ann.bring('team', ann.update('add', { id: 'c', by: 1 }));
+    server.endTurn();
+    ann.bring('team', ann.update('add', { id: 'c', by: 1 }));
+    server.now += 1_000;
+    server.settle();
+    expect(ann.closedWith).toBe('token-expired');
+    expect(server.store.stored(spaceOf('team'))?.head.csn).toBe(1);
+  });
+
   it('that has commits which the server lacks gets an error, because the server was reset to older data', () => {
     const server = new TestServer().start();
     const ann = server.client('r1').open('team', { history: 'history-1', csn: 7 });

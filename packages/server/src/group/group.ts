@@ -5,8 +5,8 @@
  *
  * An update of a client takes these steps:
  *
- * 1. **Receive.** `Link` decodes the message and checks the client's rights. `SpaceFeed` passes
- *    each update to `execute`.
+ * 1. **Receive.** `ServedClient` decodes the message and checks the client's rights. `SpaceFeed`
+ *    passes each update to `execute`.
  * 2. **Execute.** The space runs the mutation at once, and gives the commit its number. Its tables
  *    in memory are then ahead of the log.
  * 3. **Log.** At the end of the turn, `propose` puts all new commits into one slot. `chosen` is
@@ -20,7 +20,7 @@
  * (transactions/transactions.ts). Until then it waits at its connection. So does an update that
  * must follow one of another group (predecessors.ts).
  *
- * Connections, tokens, rights and quotas are handled in `machine.ts`.
+ * Connections, tokens, rights and quotas are handled in `clients/`.
  */
 import { Guard } from '@oxbow/sdk/guard';
 import { isLinkUrl } from '@oxbow/sdk/protocol';
@@ -28,6 +28,7 @@ import type { OxbowError, ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol
 import { ROWS_CHANGED, TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { LogLeadership } from '../log/commit-log.js';
 import { PARTS_FORMAT } from '../log/log-format.js';
+import { STOPPING, type Refused } from '../clients/refused.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { Author, Executed, Intake, SpaceActor } from '../space/actor.js';
 import { SPACE_DELETED, type Erased, type Erasure } from '../space/erasure.js';
@@ -44,18 +45,6 @@ import { Pipeline } from './pipeline.js';
 import { Predecessors } from './predecessors.js';
 import { Reservations } from './reservations.js';
 import { SpaceDirectory } from './space-directory.js';
-
-/** Why a client is disconnected. */
-export interface Refused {
-  readonly code: string;
-  readonly message: string;
-  /** True if the client should try again. */
-  readonly isPassing?: boolean;
-  /** How long the client should wait before it tries again. Undefined means the usual time. */
-  readonly retryMs?: number;
-  /** The URL of the server that can serve the client. */
-  readonly redirect?: string;
-}
 
 type Phase =
   /** The server is reading its log. */
@@ -93,9 +82,6 @@ const ASK_TIME_MS = 10;
 
 const STARTING: Refused = {
   code: 'server-starting', message: 'The server is reading its log. Try again.', isPassing: true,
-};
-export const STOPPING: Refused = {
-  code: 'server-stopping', message: 'The server stops. Try again.', isPassing: true,
 };
 
 /**

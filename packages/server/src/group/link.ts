@@ -1,84 +1,59 @@
 /**
- * The connection of one client (a link). It handles the client's first message with the token, its
- * rights, the spaces that it has opened, and updates that must wait because the log is full. No
- * message can do more than its sender has the right to. An invalid message closes this connection
- * with an error code, and disturbs no other client.
+ * What a group does for one client after its welcome: the spaces that it has opened, its reads, and
+ * updates that must wait because the log is full. No message can do more than its sender has the
+ * right to.
  */
 import {
-  BARRIERS_SINCE, LinkExchanges, OxbowError, decodeMessage, decodePeerMessage, encodeMessage,
-  encodePastPage, encodePeerMessage, invariant, isPeerFrame, limits as protocolLimits,
-  negotiateVersion, readPastQuestion, unreachable,
+  BARRIERS_SINCE, LinkExchanges, decodePeerMessage, encodeMessage, encodePastPage,
+  encodePeerMessage, isPeerFrame, limits as protocolLimits, readPastQuestion,
 } from '@oxbow/sdk/protocol';
 import type {
-  Barrier, Fail, Hello, Message, ReplicaId, SignedUpdates, SpaceId, SpaceMessage, Unsigned, Update,
-  Updates,
+  Barrier, Message, ReplicaId, SignedUpdates, SpaceId, SpaceMessage, Unsigned, Update, Updates,
 } from '@oxbow/sdk/protocol';
+import type { Client, ClientConnection, ClientHandler } from '../clients/connection.js';
+import type { Claims } from '../clients/outputs.js';
+import { hasAll, includesRead, isExpired, isMap, rightTo, type Right } from '../clients/rights.js';
 import type { Author, SpaceActor } from '../space/actor.js';
 import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
 import { CertifiedClient } from './certified-client.js';
 import type { NodeParts } from './config.js';
-import { refusalOf } from '../clients/greeting.js';
-import type { Group, Refused } from './group.js';
-import { isTooDeep } from '../clients/nesting.js';
-import type { Claims, LinkId, Refusal } from '../clients/outputs.js';
+import type { Group } from './group.js';
 import type { PastReader } from './past-reads.js';
-import { hasAll, includesRead, isExpired, isMap, rightTo } from '../clients/rights.js';
-import type { Right } from '../clients/rights.js';
 import { SpaceFeed } from './space-feed.js';
 import { WaitingUpdates } from './waiting-updates.js';
 import type { WaitingMessage } from './waiting-updates.js';
 
-/** What a connection reports to the server. */
-export interface LinkOwner {
-  /** The connection has something to send. Call `pump` at the end of the turn. */
-  pumpSoon(link: Link): void;
+/** What a client needs of the group's machine. */
+export interface ClientOwner {
+  readonly node: NodeParts;
+  readonly group: Group;
+  /** There is something to send. Call `pump` at the end of the turn. */
+  pumpSoon(client: ServedClient): void;
   /**
-   * The link calls this when more or fewer updates wait in it: `byChars` is the difference in
-   * characters. The machine calls the link's `drainWaiting` later, when it has time for them.
-   * Returns false if too many updates wait in all links together.
+   * More or fewer updates of the client wait: `byChars` is the difference. Call `drainWaiting` when
+   * there is time for them. Returns false if too many updates of all clients together wait.
    */
-  waitingChanged(link: Link, byChars: number): boolean;
-  ended(link: Link, code: string): void;
+  waitingChanged(client: ServedClient, byChars: number): boolean;
+  ended(client: ServedClient): void;
 }
 
-type Phase =
-  | { readonly kind: 'greeting' }
-  | { readonly kind: 'verifying'; readonly hello: Hello; readonly version: number }
-  | {
-      readonly kind: 'live';
-      readonly hello: Hello;
-      readonly version: number;
-      readonly claims: Claims;
-    }
-  | { readonly kind: 'ended' };
-
-/** The messages that a client may send before its token is checked. Others are not even decoded. */
-const EARLY: ReadonlySet<Message['kind']> = new Set(['hello', 'ping', 'pong', 'fail']);
-
-export class Link implements PastReader {
-  readonly id: LinkId;
+export class ServedClient implements ClientHandler, PastReader {
+  readonly user: string | null;
+  readonly #replica: ReplicaId;
+  readonly #version: number;
+  readonly #claims: Claims;
+  readonly #connection: ClientConnection;
   readonly #node: NodeParts;
   readonly #group: Group;
-  readonly #owner: LinkOwner;
+  readonly #owner: ClientOwner;
   readonly #exchanges: LinkExchanges;
   /** Undefined: the server does not certify replicas. */
-  #certified: CertifiedClient | undefined;
-  readonly #openedMs: number;
-  #phase: Phase = { kind: 'greeting' };
-  #isPassed = false;
-  /**
-   * The client. It is known when its token was accepted, and is remembered after the connection has
-   * ended.
-   */
-  #client: { readonly replica: ReplicaId; readonly user: string | null } | undefined;
-  /** The user named by a token that was refused. It is only written to the log. */
-  #refusedUser: string | undefined;
+  readonly #certified: CertifiedClient | undefined;
   /** The spaces that the client has opened, or has asked to open. */
   readonly #spaces = new Set<SpaceId>();
   /** For each open space, the object that exchanges its commits and updates with the client. */
   readonly #feeds = new Map<SpaceId, SpaceFeed>();
-  #heardMs: number;
   #beatMs: number;
   readonly #waiting = new WaitingUpdates();
   readonly #awaited: AwaitedSpaces;
@@ -90,18 +65,29 @@ export class Link implements PastReader {
    */
   readonly #noted = new Map<string, number>();
 
-  constructor(id: LinkId, node: NodeParts, group: Group, owner: LinkOwner) {
-    this.id = id;
+  constructor(
+    connection: ClientConnection, { hello: { replica }, version, claims }: Client,
+    owner: ClientOwner,
+  ) {
+    const { node, group } = owner;
+    this.user = claims.user;
+    this.#replica = replica;
+    this.#version = version;
+    this.#claims = claims;
+    this.#connection = connection;
     this.#node = node;
     this.#group = group;
     this.#owner = owner;
     this.#awaited = new AwaitedSpaces(
       group.spaces, () => this.user, node.config.limits.retryMs);
-    this.#openedMs = node.turn.elapsedMs;
-    this.#heardMs = this.#openedMs;
-    this.#beatMs = this.#openedMs;
+    this.#beatMs = connection.openedMs;
+    const { certifier } = node.config;
+    this.#certified = certifier && new CertifiedClient(node, certifier, {
+      replica, claims, send: (frame) => connection.send(frame),
+      hasWritten: (space, id, whom) => this.#feeds.get(space)?.hasWritten(id, whom) === true,
+    });
     this.#exchanges = new LinkExchanges({
-      send: (frame) => this.#send(frame),
+      send: (frame) => connection.send(frame),
       encode: (message) => this.#certified?.encode(message) ?? encodeMessage(message),
       wanted: (space) => this.#onWanted(space),
       failed: ({ code, space }) => this.#onFailed(space, code),
@@ -109,22 +95,6 @@ export class Link implements PastReader {
       left: (space) => this.#leave(space),
       pumpSoon: () => owner.pumpSoon(this),
     });
-  }
-
-  get replica(): ReplicaId | undefined {
-    return this.#client?.replica;
-  }
-
-  get user(): string | null | undefined {
-    return this.#client?.user;
-  }
-
-  /**
-   * The client, for the log. If the client was refused, only the user is known that its token
-   * names.
-   */
-  get who(): { readonly user: string | null | undefined; readonly replica: ReplicaId | undefined } {
-    return { user: this.#client?.user ?? this.#refusedUser, replica: this.#client?.replica };
   }
 
   get waitingChars(): number {
@@ -141,35 +111,15 @@ export class Link implements PastReader {
 
   // Take in a frame.
 
-  /** Handles a message of the client. Never throws. */
   onFrame(frame: string): void {
-    this.#guarded(() => {
-      if (this.#phase.kind === 'ended') return;
-      this.#heardMs = this.#node.turn.elapsedMs;
-      if (this.#certified !== undefined && isPeerFrame(frame)) {
-        return this.#onPeerFrame(frame, this.#certified);
-      }
-      const message = this.#decoded(frame);
-      if (message !== undefined) this.#onMessage(message, frame.length);
-    });
-  }
-
-  #decoded(frame: string): Message | undefined {
-    if (isTooDeep(frame)) {
-      this.refuse(TOO_DEEP);
-      return undefined;
+    if (this.#certified !== undefined && isPeerFrame(frame)) {
+      return this.#onPeerFrame(frame, this.#certified);
     }
-    try {
-      return decodeMessage(frame, this.#phase.kind === 'live' ? undefined : EARLY);
-    } catch (error) {
-      if (!(error instanceof OxbowError)) throw error;
-      this.refuse(error);
-      return undefined;
-    }
+    const message = this.#connection.decode(frame);
+    if (message !== undefined) this.#onMessage(message, frame.length);
   }
 
   #onPeerFrame(frame: string, client: CertifiedClient): void {
-    if (isTooDeep(frame)) return this.refuse(TOO_DEEP);
     try {
       const message = decodePeerMessage(frame);
       switch (message.kind) {
@@ -201,11 +151,10 @@ export class Link implements PastReader {
         case 'rival':
         case 'hand-over':
         case 'taken':
-          return this.#unexpected(message.kind);
+          return this.#connection.unexpected(message.kind);
       }
     } catch (error) {
-      if (!(error instanceof OxbowError)) throw error;
-      this.refuse(error);
+      this.#connection.blame(error);
     }
   }
 
@@ -220,7 +169,7 @@ export class Link implements PastReader {
 
   #giveBack(space: SpaceId, signatures: readonly string[]): void {
     this.#note('carried-refused', { space, updates: signatures.length });
-    this.#send(encodePeerMessage({ kind: 'refused', space, signatures }));
+    this.#connection.send(encodePeerMessage({ kind: 'refused', space, signatures }));
     // The client would wait for the outcomes of these updates before it sends many more.
     this.#exchanges.restart(space);
   }
@@ -230,7 +179,7 @@ export class Link implements PastReader {
     const feed = client.isCertified ? this.#feeds.get(space) : undefined;
     const kept = feed?.entriesAfter(csn, SIGNED_AT_ONCE);
     const entries = kept === undefined || kept === 'trimmed' ? [] : kept;
-    this.#send(encodePeerMessage(client.signaturesOf(space, entries)));
+    this.#connection.send(encodePeerMessage(client.signaturesOf(space, entries)));
   }
 
   #sendCertificate(space: SpaceId): void {
@@ -238,29 +187,25 @@ export class Link implements PastReader {
     if (this.#feeds.get(space)?.isAnothers() === true) return;
     const certificate = this.#certified?.certificateFor(space);
     if (certificate === undefined) return;
-    this.#send(encodePeerMessage(certificate));
+    this.#connection.send(encodePeerMessage(certificate));
     this.#certified?.sendAddresses(space);
   }
 
   #onMessage(message: Message, chars: number): void {
     switch (message.kind) {
       case 'hello':
-        return this.#onHello(message);
       case 'ping':
-        return this.#send(PONG);
       case 'pong':
-        return;
       case 'welcome':
       case 'barrier-at':
       case 'barrier-failed':
-        return this.#unexpected(message.kind);
+        return this.#connection.onMessage(message);
       case 'barrier':
         return this.#onBarrier(message);
       case 'ack':
         return this.#exchanges.onMessage(message, chars, this.#node.turn.elapsedMs);
       case 'fail':
-        // If the message names no space, the client wants to end the whole connection.
-        if (message.space === undefined) return this.end('client-refused');
+        if (message.space === undefined) return this.#connection.onMessage(message);
         return this.#onSpaceMessage({ ...message, space: message.space }, chars);
       case 'updates':
         return this.#onSpaceMessage(this.#certified?.withoutFalseIds(message) ?? message, chars);
@@ -270,9 +215,6 @@ export class Link implements PastReader {
   }
 
   #onSpaceMessage(message: SpaceMessage, chars: number): void {
-    const self = this.#phase;
-    if (self.kind !== 'live') return this.#unexpected(message.kind);
-    if (this.#isExpired(self.claims)) return;
     if (message.kind === 'updates') return this.#onUpdates(message, chars);
     if (message.kind === 'leave' && !this.#exchanges.has(message.space)) {
       this.#leave(message.space);
@@ -304,7 +246,7 @@ export class Link implements PastReader {
   #refuseIfAhead(space: SpaceId): void {
     if (this.#feeds.get(space)?.isClientAhead !== true) return;
     this.#leave(space);
-    this.#node.outputs.log('error', 'history-ahead', { link: this.id, ...this.who, space });
+    this.#node.outputs.log('error', 'history-ahead', { ...this.#connection.who, space });
     this.#exchanges.refuse(space, 'history-ahead', AHEAD);
   }
 
@@ -322,21 +264,21 @@ export class Link implements PastReader {
     this.#waiting.push(waiting);
     const isRoom = this.#owner.waitingChanged(this, waiting.chars);
     if (this.#waiting.chars > this.#node.config.limits.waitingCharsPerLinkMax) {
-      return this.refuse({
+      return this.#connection.refuse({
         code: 'window-exceeded', message: 'More was sent than flow control allows.',
       });
     }
-    if (!isRoom) this.refuse({ code: 'server-busy', isPassing: true, message: 'Too much waits.' });
+    if (!isRoom) this.#connection.refuse({ code: 'server-busy', isPassing: true, message: 'Too much waits.' });
   }
 
   /** Executes the updates that wait, as long as the server has time for them. */
   drainWaiting(): void {
-    this.#guarded(() => {
+    this.#connection.guarded(() => {
       // The token has expired since these updates arrived. They are not rejected: the client sends
       // them again when it has connected with a new token.
-      if (this.#phase.kind === 'live' && this.#isExpired(this.#phase.claims)) return;
+      if (!this.#connection.checkToken()) return;
       const takenChars = this.#waiting.drain(
-        () => this.#phase.kind !== 'ended' && !this.#isFull,
+        () => !this.#connection.isEnded && !this.#isFull,
         (waiting) => this.#take(waiting),
       );
       if (this.#waiting.isEmpty) this.#awaited.letGo();
@@ -347,7 +289,7 @@ export class Link implements PastReader {
   // Tell the client.
 
   spaceChanged(space: SpaceId): void {
-    this.#guarded(() => this.#exchanges.changed(space));
+    this.#connection.guarded(() => this.#exchanges.changed(space));
   }
 
   /**
@@ -355,103 +297,15 @@ export class Link implements PastReader {
    * acknowledgement. Returns the length of what was sent.
    */
   pump(): number {
-    if (this.#phase.kind !== 'live') return 0;
-    return this.#guarded(() => this.#exchanges.pump(this.#node.turn.elapsedMs)) ?? 0;
-  }
-
-  #send(frame: string): void {
-    this.#node.tally.add('frames_sent');
-    this.#node.outputs.send(this.id, frame);
-  }
-
-  // Greeting.
-
-  /**
-   * Handles the client's first message. Networks may repeat messages, so a repeated one is ignored.
-   */
-  #onHello(hello: Hello): void {
-    const self = this.#phase;
-    switch (self.kind) {
-      case 'greeting':
-        if (this.#greet(hello)) this.#node.outputs.verify(this.id, hello.token, hello.replica);
-        return;
-      case 'verifying':
-      case 'live':
-        return self.hello.replica === hello.replica ? undefined : this.#unexpected('second hello');
-      case 'ended':
-        return;
-      default:
-        return unreachable(self);
-    }
-  }
-
-  /** The hello of a client whose token was already verified. Call `onVerified` next. */
-  onPassed(hello: Hello): void {
-    this.#isPassed = true;
-    this.#greet(hello);
-  }
-
-  /** True: the link comes from the front of a node, which logs the client's coming and going. */
-  get isPassed(): boolean {
-    return this.#isPassed;
-  }
-
-  /** Returns false if the client is refused. */
-  #greet(hello: Hello): boolean {
-    const refused = this.#group.closedFor ?? refusalOf(hello, this.#node.config.app);
-    if (refused === undefined) {
-      this.#phase = { kind: 'verifying', hello, version: negotiateVersion(hello.versions) };
-    } else this.refuse(refused);
-    return refused === undefined;
-  }
-
-  /**
-   * Called when the token was checked. If the client may stay, returns what the token says, and the
-   * caller must call `welcome`. Returns undefined if the client was refused.
-   */
-  onVerified(result: Claims | Refusal): Claims | undefined {
-    return this.#guarded(() => {
-      const self = this.#phase;
-      if (self.kind !== 'verifying') return undefined;
-      if ('code' in result) {
-        this.#refusedUser = result.user;
-        this.refuse(result);
-        return undefined;
-      }
-      if (Object.keys(result.spaces).length > this.#node.config.limits.claimPatternsMax) {
-        this.refuse({ code: 'token-invalid', message: 'The token names too many spaces. Use patterns.' });
-        return undefined;
-      }
-      if (this.#isExpired(result)) return undefined;
-      const { hello, version } = self;
-      this.#phase = { kind: 'live', hello, version, claims: result };
-      this.#client = { replica: hello.replica, user: result.user };
-      return result;
-    });
-  }
-
-  welcome(): void {
-    const self = this.#phase;
-    invariant(self.kind === 'live', 'only a verified client is welcome');
-    const { hello: { replica }, version, claims } = self;
-    const { user } = claims;
-    const { app: { version: appVersion }, certifier } = this.#node.config;
-    this.#certified = certifier && new CertifiedClient(this.#node, certifier, {
-      replica, claims, send: (frame) => this.#send(frame),
-      hasWritten: (space, id, whom) => this.#feeds.get(space)?.hasWritten(id, whom) === true,
-    });
-    this.#send(encodeMessage({
-      kind: 'welcome', version, replica, user, appVersion,
-      ...(certifier && { keys: certifier.publicKeys }),
-    }));
+    if (this.#connection.isEnded) return 0;
+    return this.#connection.guarded(() => this.#exchanges.pump(this.#node.turn.elapsedMs)) ?? 0;
   }
 
   // Spaces.
 
   #onWanted(space: SpaceId): void {
-    const self = this.#phase;
-    if (self.kind !== 'live') return;
-    if (!includesRead(this.#rightTo(space, self.claims))) {
+    if (this.#connection.isEnded) return;
+    if (!includesRead(this.#rightTo(space))) {
       this.#note('space-forbidden', { space });
       return this.#exchanges.refuse(space, 'forbidden', `You have no right to '${space}'.`);
     }
@@ -460,8 +314,7 @@ export class Link implements PastReader {
   }
 
   spaceReady(actor: SpaceActor): void {
-    const self = this.#phase;
-    if (self.kind !== 'live') return;
+    if (this.#connection.isEnded) return;
     const { space } = actor;
     const holder = new SpaceFeed(actor, this.#group, this.#node, {
       author: () => this.#author(space), awaited: this.#awaited,
@@ -471,9 +324,9 @@ export class Link implements PastReader {
       giveBack: (signature) => this.#giveBack(space, [signature]),
     });
     this.#feeds.set(space, holder);
-    this.#guarded(() => {
+    this.#connection.guarded(() => {
       this.#sendCertificate(space);
-      this.#exchanges.open(space, { holder, wants: 'updates', peer: self.hello.replica });
+      this.#exchanges.open(space, { holder, wants: 'updates', peer: this.#replica });
       this.#refuseIfAhead(space);
     });
   }
@@ -493,26 +346,24 @@ export class Link implements PastReader {
     this.#group.spaces.leave(space, this);
   }
 
-  #rightTo(space: SpaceId, claims: Claims): Right {
-    return isMap(space, this.#node.config) ? 'none' : rightTo(space, claims);
+  #rightTo(space: SpaceId): Right {
+    return isMap(space, this.#node.config) ? 'none' : rightTo(space, this.#claims);
   }
 
   /** Returns the client as the author of updates in this space, with its present rights. */
   #author(space: SpaceId): Author {
-    const self = this.#phase;
-    invariant(self.kind === 'live', 'only a live link has an author');
     const { turn, budgets: { quotas } } = this.#node;
-    const { hello: { replica }, claims } = self;
+    const claims = this.#claims;
     // An update over several groups runs again later. By then the token may have expired, but the
     // server took the update while it was valid.
     const hasExpired = isExpired(claims, turn.now);
     const mayWrite = rightTo(space, claims) === 'rw' && !hasExpired;
     const hasUsedQuota = (): boolean => quotas.isUsedUp(claims.user, turn.now);
     return {
-      replica, user: claims.user, mayWrite, hasUsedQuota,
-      rightTo: (other) => (hasExpired ? 'none' : this.#rightTo(other, claims)),
+      replica: this.#replica, user: claims.user, mayWrite, hasUsedQuota,
+      rightTo: (other) => (hasExpired ? 'none' : this.#rightTo(other)),
       hasAll: (other) => !hasExpired &&
-        this.#rightTo(other, claims) !== 'none' && hasAll(other, claims),
+        this.#rightTo(other) !== 'none' && hasAll(other, claims),
     };
   }
 
@@ -525,7 +376,7 @@ export class Link implements PastReader {
 
   #onRefused(space: SpaceId, code: string): void {
     this.#node.tally.add('updates_refused');
-    this.#note('update-refused', { replica: this.replica, space, code });
+    this.#note('update-refused', { replica: this.#replica, space, code });
   }
 
   // Barriers.
@@ -535,27 +386,23 @@ export class Link implements PastReader {
    * checked when it opened the space.
    */
   #onBarrier({ space, id, past, reserves }: Barrier): void {
-    const self = this.#phase;
-    const isKnown = self.kind === 'live' && self.version >= BARRIERS_SINCE;
-    if (!isKnown) return this.#unexpected('barrier');
-    if (this.#isExpired(self.claims)) return;
+    if (this.#version < BARRIERS_SINCE) return this.#connection.unexpected('barrier');
     this.#barriersWaiting += 1;
     if (!this.#exchanges.has(space)) return this.barrierFailed(space, id, 'space-not-open');
     if (this.#barriersWaiting > protocolLimits.barriersPerLinkMax) {
       return this.barrierFailed(space, id, 'too-many-barriers');
     }
     if (past !== undefined) return this.#onPast(space, id, past);
-    if (reserves !== undefined && hasAll(space, self.claims)) {
-      this.#group.reservations[reserves ? 'reserve' : 'release'](space, self.hello.replica);
+    if (reserves !== undefined && hasAll(space, this.#claims)) {
+      this.#group.reservations[reserves ? 'reserve' : 'release'](space, this.#replica);
     }
     this.#group.barriers.ask({ guest: this, space, id });
   }
 
   barrierReached(space: SpaceId, id: number, csn: number): void {
     this.#barriersWaiting -= 1;
-    if (this.#phase.kind === 'ended') return;
     const isUnbound = this.#isUnbound(space, csn) ? true : undefined;
-    this.#send(encodeMessage({ kind: 'barrier-at', space, id, csn, isUnbound }));
+    this.#connection.send(encodeMessage({ kind: 'barrier-at', space, id, csn, isUnbound }));
   }
 
   /** See `BarrierAt.isUnbound`. Within one group, timestamps are always in order. */
@@ -569,8 +416,7 @@ export class Link implements PastReader {
 
   barrierFailed(space: SpaceId, id: number, code: string, past?: number): void {
     this.#barriersWaiting -= 1;
-    if (this.#phase.kind === 'ended') return;
-    this.#send(encodeMessage({ kind: 'barrier-failed', space, id, code, past }));
+    this.#connection.send(encodeMessage({ kind: 'barrier-failed', space, id, code, past }));
   }
 
   // The past.
@@ -579,7 +425,7 @@ export class Link implements PastReader {
   #onPast(space: SpaceId, id: number, past: unknown): void {
     const question = readPastQuestion(past);
     if (question === undefined) {
-      return this.refuse({ code: 'bad-message', message: 'Cannot read the question about the past.' });
+      return this.#connection.refuse({ code: 'bad-message', message: 'Cannot read the question about the past.' });
     }
     this.#pastsWaiting += 1;
     if (this.#pastsWaiting > protocolLimits.pastsPerLinkMax) {
@@ -597,9 +443,9 @@ export class Link implements PastReader {
     }
     this.#pastsWaiting -= 1;
     this.#barriersWaiting -= 1;
-    if (this.#phase.kind === 'ended') return;
     const form = this.#feeds.get(space)?.formRow;
-    this.#send(encodePastPage({ kind: 'barrier-at', space, id, csn: 0 }, { ...found, form }));
+    const head = { kind: 'barrier-at', space, id, csn: 0 } as const;
+    this.#connection.send(encodePastPage(head, { ...found, form }));
   }
 
   pastFailed(space: SpaceId, id: number, code: string, since?: number): void {
@@ -610,68 +456,29 @@ export class Link implements PastReader {
   // Time.
 
   tick(): void {
-    this.#guarded(() => {
-      const self = this.#phase;
-      if (self.kind === 'ended') return;
-      const { turn: { elapsedMs }, config: { limits: { helloMs, silentMs } } } = this.#node;
-      if (self.kind !== 'live') {
-        if (elapsedMs - this.#openedMs < helloMs) return;
-        return this.refuse({ code: 'hello-timeout', message: 'No hello in time, or no verdict on its token.' });
-      }
-      if (elapsedMs - this.#heardMs >= silentMs) {
-        return this.refuse({ code: 'link-silent', message: 'Nothing was heard for too long: ping more often.' });
-      }
-      if (this.#isExpired(self.claims)) return;
-      if (this.#exchanges.tick(elapsedMs) === 'stalled') {
-        return this.refuse({ code: 'link-stalled', message: 'What was sent is not acknowledged.' });
-      }
-      if (this.#certified?.takeRenewal() === true) {
-        for (const space of this.#feeds.keys()) this.#sendCertificate(space);
-      }
-      if (elapsedMs - this.#beatMs < protocolLimits.pingIntervalMs) return;
-      this.#beatMs = elapsedMs;
-      this.#exchanges.beat(elapsedMs);
-    });
-  }
-
-  #isExpired(claims: Claims): boolean {
-    if (!isExpired(claims, this.#node.turn.now)) return false;
-    this.refuse({ code: 'token-expired', message: 'The token has expired. Come back with a new one.' });
-    return true;
+    const { elapsedMs } = this.#node.turn;
+    if (this.#exchanges.tick(elapsedMs) === 'stalled') {
+      return this.#connection.refuse({ code: 'link-stalled', message: 'What was sent is not acknowledged.' });
+    }
+    if (this.#certified?.takeRenewal() === true) {
+      for (const space of this.#feeds.keys()) this.#sendCertificate(space);
+    }
+    if (elapsedMs - this.#beatMs < protocolLimits.pingIntervalMs) return;
+    this.#beatMs = elapsedMs;
+    this.#exchanges.beat(elapsedMs);
   }
 
   // The end.
 
-  #unexpected(what: string): void {
-    this.refuse({ code: 'unexpected-message', message: `'${what}' is not expected here.` });
-  }
-
-  /** Sends the reason to the client, and closes the connection. */
-  refuse(why: Refused): void {
-    if (this.#phase.kind === 'ended') return;
-    const { code, message, isPassing, redirect } = why;
-    const { retryMs = this.#node.config.limits.retryMs } = why;
-    const fail: Fail = {
-      kind: 'fail', code, message: message.slice(0, protocolLimits.textCharsMax),
-      ...(isPassing === true ? { retryMs } : {}),
-      ...(redirect === undefined ? {} : { redirect }),
-    };
-    this.#send(encodeMessage(fail));
-    this.end(code);
-  }
-
-  /** Closes the connection without sending a reason. */
-  end(code: string): void {
-    if (this.#phase.kind === 'ended') return;
-    this.#phase = { kind: 'ended' };
+  end(): void {
     this.#owner.waitingChanged(this, -this.#waiting.clear());
     this.#awaited.letGo();
     this.#certified?.end();
     for (const space of this.#spaces) this.#group.spaces.leave(space, this);
     for (const [event, count] of this.#noted) {
-      if (count > 1) this.#node.outputs.log('info', event, { link: this.id, user: this.user, count });
+      if (count > 1) this.#log(event, { count });
     }
-    this.#owner.ended(this, code);
+    this.#owner.ended(this);
   }
 
   /**
@@ -681,32 +488,16 @@ export class Link implements PastReader {
   #note(event: string, fields: Readonly<Record<string, unknown>>): void {
     const count = (this.#noted.get(event) ?? 0) + 1;
     this.#noted.set(event, count);
-    if (count > 1) return;
-    this.#node.outputs.log('info', event, { link: this.id, user: this.user, ...fields });
+    if (count === 1) this.#log(event, fields);
   }
 
-  /**
-   * Runs `task`, and closes this connection if it throws. So a bug that one client triggers does
-   * not affect the others.
-   */
-  #guarded<T>(task: () => T): T | undefined {
-    try {
-      return task();
-    } catch (error) {
-      const { message, stack } = error instanceof Error ? error : new Error(String(error));
-      this.#node.outputs.log('error', 'internal-error', { link: this.id, reason: message, stack });
-      this.refuse({ code: 'internal-error', message: 'The server failed on this link. Its log says why.', isPassing: true });
-      return undefined;
-    }
+  #log(event: string, fields: Readonly<Record<string, unknown>>): void {
+    this.#node.outputs.log('info', event, { link: this.#connection.id, user: this.user, ...fields });
   }
 }
 
 const AHEAD =
   'You hold commits of this history that the server does not: it was set back to an older state. Its operator must give the state a new history.';
-const TOO_DEEP: Refused = {
-  code: 'bad-message', message: 'Cannot read the frame: it is nested too deeply.',
-};
 const NONE: readonly Update[] = [];
 /** Signing so many commits takes about as long as executing a few updates. */
 const SIGNED_AT_ONCE = 64;
-const PONG = encodeMessage({ kind: 'pong' });

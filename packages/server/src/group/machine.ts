@@ -1,13 +1,11 @@
 /**
- * The whole server as one state machine, without network, disk or clock. Each method is an input,
- * and all results go to `NodeOutputs`. A turn is one round of work. The host passes in everything
- * that has arrived together, and then calls `endTurn`. This writes what was executed to the
- * replicated log, and sends clients the commits that are on disk.
+ * One member of a group as a state machine, without network, disk or clock. Each method is an
+ * input, and all results go to `NodeOutputs`. The host passes in everything that has arrived
+ * together, and then calls `endTurn`. This writes what was executed to the replicated log, and
+ * sends clients the commits that are on disk.
  *
- * This file handles the connections of clients, and how the users share the server. `group.ts`
- * handles their updates.
+ * This file shares each turn among the clients. `group.ts` handles their updates.
  */
-import { invariant } from '@oxbow/sdk/protocol';
 import type { Hello, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { LogLeadership } from '../log/commit-log.js';
 import type { Erased } from '../space/erasure.js';
@@ -17,15 +15,14 @@ import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { NodeBudgets } from './budgets.js';
 import type { NodeConfig, NodeParts } from './config.js';
-import { emptied, Group, STOPPING, type Refused } from './group.js';
+import { emptied, Group } from './group.js';
 import { Introductions } from './introductions.js';
-import { Link } from './link.js';
-import type { LinkOwner } from './link.js';
+import { ServedClient, type ClientOwner } from './link.js';
 import type { MapChange } from './map-writer.js';
+import { ConnectionTable } from '../clients/connection-table.js';
+import { STOPPING, type Refused } from '../clients/refused.js';
 import type { Claims, LinkId, NodeOutputs, Refusal } from '../clients/outputs.js';
 import { RevocationList } from '../clients/revocation-list.js';
-import { loggedRights, RightsMemory } from '../clients/rights-memory.js';
-import { Shares } from '../clients/shares.js';
 import { Tally } from '../clients/tally.js';
 import { TurnBudget } from '../clients/turn-budget.js';
 import { Turn } from '../clients/turn.js';
@@ -48,9 +45,6 @@ export interface NodeGauges {
   readonly linksWaiting: number;
 }
 
-const TOO_MANY: Refused = {
-  code: 'too-many-links', message: 'The server has as many links as it can. Try again.', isPassing: true,
-};
 const ASTRAY: Refused = {
   code: 'not-leader', message: 'This server could not complete what it had begun. Try again.', isPassing: true, retryMs: 0,
 };
@@ -58,13 +52,7 @@ const ASTRAY: Refused = {
 export class GroupMachine {
   readonly #node: NodeParts;
   readonly #group: Group;
-  readonly #owner: LinkOwner;
-  readonly #links = new Map<LinkId, Link>();
-  /** The connections with a valid token, by replica and user. */
-  readonly #linksByClient = new Map<string, Link>();
-  /** The connections with a valid token, by user. */
-  readonly #shares = new Shares<Link>();
-  readonly #rights: RightsMemory;
+  readonly #connections: ConnectionTable<ServedClient>;
   #isTicking = false;
   /** The next tick, in the time of `Turn.elapsedMs`. */
   #tickAt = 0;
@@ -72,69 +60,59 @@ export class GroupMachine {
   #wakeAtMs = Infinity;
   #isTurnAsked = false;
   /** The connections that have something to send at the end of the turn. */
-  #toPump = new Set<Link>();
+  #toPump = new Set<ServedClient>();
   /** The connections with waiting updates. The one that has waited longest comes first. */
-  readonly #waitingLinks = new Set<Link>();
+  readonly #waitingClients = new Set<ServedClient>();
 
   constructor(config: NodeConfig, outputs: NodeOutputs) {
-    const { limits } = config;
+    const { app, limits, certifier } = config;
+    const [tally, turn] = [new Tally(), new Turn(limits)];
     this.#node = {
-      config, outputs, tally: new Tally(), turn: new Turn(limits),
+      config, outputs, tally, turn,
       budgets: config.budgets ?? new NodeBudgets(limits), introductions: new Introductions(),
       revocations: new RevocationList(),
     };
     this.#group = new Group(this.#node);
-    this.#rights = new RightsMemory(limits.rememberedRightsMax);
-    this.#owner = {
-      pumpSoon: (link) => this.#toPump.add(link),
-      waitingChanged: (link, byChars) => this.#waitingChanged(link, byChars),
-      ended: (link, code) => this.#ended(link, code),
+    const owner: ClientOwner = {
+      node: this.#node, group: this.#group,
+      pumpSoon: (client) => this.#toPump.add(client),
+      waitingChanged: (client, byChars) => this.#waitingChanged(client, byChars),
+      ended: (client) => this.#toPump.delete(client),
     };
+    this.#connections = new ConnectionTable({
+      app, limits, certifier, turn, outputs,
+      count: (counter) => tally.add(counter),
+      closedFor: () => this.#group.closedFor,
+    }, (connection, client) => new ServedClient(connection, client, owner));
   }
 
-  // Inputs from clients.
+  // Inputs from clients. See `ConnectionTable`.
 
-  /** Called when a client has connected. It has not sent its token yet. */
   linkOpened(id: LinkId, now: number): void {
     this.#begin(now);
-    invariant(!this.#links.has(id), 'link numbers are never used twice');
-    this.#links.set(id, new Link(id, this.#node, this.#group, this.#owner));
-    this.#node.tally.add('links_opened');
+    this.#connections.opened(id);
     if (!this.#isTicking) this.#wake();
   }
 
-  /**
-   * The front of a node (clients/router/front.ts) has greeted a client and verified its token, and
-   * now passes its frames on. The client is welcome at once, or refused.
-   */
-  linkPassed(id: LinkId, hello: Hello, claims: Claims, now: number): void {
-    this.linkOpened(id, now);
-    this.#links.get(id)?.onPassed(hello);
-    this.verified(id, claims, now);
+  linkForwarded(id: LinkId, hello: Hello, claims: Claims, now: number): void {
+    this.#begin(now);
+    this.#connections.forwarded(id, hello, claims);
+    if (!this.#isTicking) this.#wake();
   }
 
-  /** Called with the result of `NodeOutputs.verify`, which checks a client's token. */
   verified(id: LinkId, result: Claims | Refusal, now: number): void {
     this.#begin(now);
-    const link = this.#links.get(id);
-    const claims = link?.onVerified(result);
-    if (link === undefined || claims === undefined) return;
-    const refused = this.#letIn(link);
-    if (refused !== undefined) return link.refuse(refused);
-    this.#logConnected(link, claims);
-    link.welcome();
+    this.#connections.verified(id, result);
   }
 
-  /** Handles a message of a client. Never throws, whatever the text is. */
   frame(id: LinkId, text: string, now: number): void {
     this.#begin(now);
-    this.#node.tally.add('frames_received');
-    this.#links.get(id)?.onFrame(text);
+    this.#connections.frame(id, text);
   }
 
   linkClosed(id: LinkId, now: number): void {
     this.#begin(now);
-    this.#links.get(id)?.end('link-closed');
+    this.#connections.closed(id);
   }
 
   // Inputs from the commit log.
@@ -256,7 +234,7 @@ export class GroupMachine {
     // The group may have asked for a turn between two ticks. Timers may be a little early.
     if (turn.elapsedMs >= this.#tickAt - 1) {
       this.#tickAt = turn.elapsedMs + tickMs;
-      for (const link of this.#links.values()) link.tick();
+      this.#connections.tick();
       this.#group.spaces.tick();
     }
     this.#wake();
@@ -317,7 +295,7 @@ export class GroupMachine {
       case 'leading':
         return this.#group.drain();
       case 'starting':
-        this.#refuseAll(STOPPING);
+        this.#connections.refuseAll(STOPPING);
         return this.#group.drain();
       case 'following':
         // A server that is not the leader has accepted no updates. It can get the commits of the
@@ -338,13 +316,13 @@ export class GroupMachine {
     const { spaces, gauges } = this.#group;
     return {
       ...gauges,
-      links: this.#links.size,
+      links: this.#connections.size,
       spaces: spaces.size,
       spacesBytes: spaces.bytes,
       spacesBytesMax: config.limits.spacesBytesMax,
       spaceFullest: spaces.fullest,
       userQuotaUsed: budgets.quotas.mostUsed(turn.now),
-      linksWaiting: this.#waitingLinks.size,
+      linksWaiting: this.#waitingClients.size,
     };
   }
 
@@ -360,7 +338,7 @@ export class GroupMachine {
   #wake(): void {
     const { outputs, turn, config: { limits: { tickMs } } } = this.#node;
     if (!this.#isTicking) this.#tickAt = turn.elapsedMs + tickMs;
-    this.#isTicking = this.#links.size > 0 || this.#group.spaces.size > 0;
+    this.#isTicking = this.#connections.size > 0 || this.#group.spaces.size > 0;
     const leftMs = Math.max(1, Math.round(this.#tickAt - turn.elapsedMs));
     const atMs = this.#isTicking ? turn.now + leftMs : Infinity;
     this.#wakeAtMs = Math.min(atMs, this.#group.dueMs);
@@ -372,19 +350,19 @@ export class GroupMachine {
    * queue.
    */
   #takeWaiting(): void {
-    if (this.#waitingLinks.size === 0) return;
-    for (const link of [...this.#waitingLinks]) {
+    if (this.#waitingClients.size === 0) return;
+    for (const client of [...this.#waitingClients]) {
       if (this.#group.isFull) return;
-      if (link.awaitsSpaces || this.#node.turn.isSpent(link.user)) continue;
-      this.#waitingLinks.delete(link);
-      link.drainWaiting();
-      if (link.waitingChars > 0) this.#waitingLinks.add(link);
+      if (client.awaitsSpaces || this.#node.turn.isSpent(client.user)) continue;
+      this.#waitingClients.delete(client);
+      client.drainWaiting();
+      if (client.waitingChars > 0) this.#waitingClients.add(client);
     }
   }
 
   /** Returns false if all updates that wait need spaces that are still being read from disk. */
   get #canAnyGoOn(): boolean {
-    for (const link of this.#waitingLinks) if (!link.awaitsSpaces) return true;
+    for (const client of this.#waitingClients) if (!client.awaitsSpaces) return true;
     return false;
   }
 
@@ -395,79 +373,20 @@ export class GroupMachine {
     const round = this.#toPump;
     this.#toPump = emptied(round);
     const budget = new TurnBudget(this.#node.config.limits.toldCharsPerTurnMax);
-    const late: Link[] = [];
-    for (const link of round) {
-      if (budget.isSpent(link.user)) late.push(link);
-      else budget.spend(link.user, link.pump());
+    const late: ServedClient[] = [];
+    for (const client of round) {
+      if (budget.isSpent(client.user)) late.push(client);
+      else budget.spend(client.user, client.pump());
     }
     if (late.length > 0) this.#toPump = new Set([...late, ...this.#toPump]);
   }
 
-  #waitingChanged(link: Link, byChars: number): boolean {
+  #waitingChanged(client: ServedClient, byChars: number): boolean {
     const { budgets, config } = this.#node;
     budgets.waitingChars += byChars;
-    if (link.waitingChars > 0) this.#waitingLinks.add(link);
-    else this.#waitingLinks.delete(link);
+    if (client.waitingChars > 0) this.#waitingClients.add(client);
+    else this.#waitingClients.delete(client);
     return budgets.waitingChars <= config.limits.waitingCharsMax;
-  }
-
-  // Links.
-
-  /**
-   * Accepts a client with a valid token, or returns why not. Each replica has only one connection:
-   * if its client connects again, it has lost the former one, even if the server has not noticed
-   * that. The user is a part of the key. Otherwise somebody could end the connection of another
-   * user by using that user's replica id.
-   */
-  #letIn(link: Link): Refused | undefined {
-    const { closedFor } = this.#group;
-    if (closedFor !== undefined) return closedFor;
-    const client = clientOf(link);
-    this.#linksByClient.get(client)
-      ?.refuse({ code: 'superseded', message: 'The replica has a newer link.', isPassing: true });
-    const isRoom = this.#linksByClient.size < this.#node.config.limits.linksMax;
-    if (!isRoom && !this.#takeFromLargestUser(link)) return TOO_MANY;
-    this.#linksByClient.set(client, link);
-    this.#shares.add(link.user, link);
-    return undefined;
-  }
-
-  /**
-   * Closes a connection of the user who has the most, for a user who has fewer. Returns false if
-   * nobody has more.
-   */
-  #takeFromLargestUser({ user }: Link): boolean {
-    const [oldest] = this.#shares.ofMost;
-    if (oldest === undefined || !this.#shares.canSpare(oldest.user, user)) return false;
-    oldest.refuse(TOO_MANY);
-    return true;
-  }
-
-  #logConnected(link: Link, { user, spaces }: Claims): void {
-    const { outputs } = this.#node;
-    if (link.isPassed) return;
-    outputs.log('info', 'client-connected', { link: link.id, ...link.who });
-    const change = user === null ? undefined : this.#rights.connected(user, spaces);
-    if (change === undefined) return;
-    outputs.log('info', 'rights-changed', { link: link.id, user, ...loggedRights(change) });
-  }
-
-  #ended(link: Link, code: string): void {
-    const { tally, outputs } = this.#node;
-    this.#links.delete(link.id);
-    this.#toPump.delete(link);
-    const client = clientOf(link);
-    if (link.replica === undefined) tally.add('links_refused');
-    else if (this.#linksByClient.get(client) === link) {
-      this.#linksByClient.delete(client);
-      this.#shares.delete(link.user, link);
-    }
-    outputs.log(link.isPassed ? 'debug' : 'info', 'link-ended', { link: link.id, ...link.who, code });
-    if (code !== 'link-closed') outputs.closeLink(link.id, code);
-  }
-
-  #refuseAll(why: Refused): void {
-    for (const link of [...this.#links.values()]) link.refuse(why);
   }
 
   /**
@@ -475,16 +394,14 @@ export class GroupMachine {
    * the log. The clients connect again and send their updates again.
    */
   #startAnew(refused: Refused): void {
-    this.#refuseAll(refused);
+    this.#connections.refuseAll(refused);
     this.#group.forget();
   }
 
   #finishDrain(): void {
     this.#group.drained();
-    this.#refuseAll(STOPPING);
+    this.#connections.refuseAll(STOPPING);
     this.#group.spaces.close();
     this.#node.outputs.drained();
   }
 }
-
-const clientOf = ({ replica, user }: Link): string => JSON.stringify([replica, user]);

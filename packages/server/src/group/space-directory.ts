@@ -15,6 +15,7 @@ import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { SpaceActor } from '../space/actor.js';
 import type { ActorConfig } from '../space/actor.js';
 import type { StoredSpace } from '../space/state-store.js';
+import { SPACE_MOVED } from '../clients/refused.js';
 import type { NodeParts } from './config.js';
 import { Shares } from '../clients/shares.js';
 import type { Sharer } from '../clients/shares.js';
@@ -65,11 +66,6 @@ interface OpenSpace {
   countsFor: Guest | undefined;
 }
 
-/**
- * The code with which a group refuses a space that another group has. Clients never get it: the
- * front of their node finds the other group.
- */
-export const SPACE_MOVED = 'space-moved';
 const MOVED = 'Another group has this space.';
 const NOBODY: ReadonlySet<Guest> = new Set();
 const FULL = 'The server holds as many spaces as it can. Try again later.';

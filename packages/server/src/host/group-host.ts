@@ -167,7 +167,7 @@ export class GroupHost {
     this.#links.set(id, link);
     this.#input((machine, now) => {
       if (passed === undefined) machine.linkOpened(id, now);
-      else machine.linkPassed(id, passed.hello, passed.claims, now);
+      else machine.linkForwarded(id, passed.hello, passed.claims, now);
     });
     return {
       received: (frame) => {

@@ -1,63 +1,43 @@
 /**
- * The link of one client to the front of a node (front.ts). The front greets the client and checks
- * its token. After that, it passes the client's frames on without reading their content. Each space
- * belongs to a group of nodes. For each group, the front opens a *passed link* to the group's
- * leader. To the leader, this looks as if the client had connected directly.
+ * What the router (front.ts) does for one client after its welcome: it forwards the client's frames
+ * without reading their content. For each group in which the client has spaces, it opens a
+ * forwarded connection to the leader. To the leader, this looks like a direct connection.
  *
- * If a group loses its leader, the client's link stays. The front waits for the next leader. Then
- * it refuses the group's spaces with `retryMs: 0`, so that the client opens them again at once.
- * Frames that were on their way are lost. The client sends its updates again, and the group ignores
- * those that it has.
+ * If a group loses its leader, the client's connection stays. The router waits for the next leader.
+ * Then it refuses the group's spaces with `retryMs: 0`, so that the client opens them again at
+ * once. Frames that were on their way are lost. The client sends its updates again, and the group
+ * ignores those that it has.
  */
-import type { AppDefinition } from '@oxbow/sdk/model';
 import {
-  decodeMessage, encodeMessage, isCounted, limits as protocolLimits, negotiateVersion, OxbowError,
+  decodeMessage, encodeMessage, isCounted, limits as protocolLimits, OxbowError,
 } from '@oxbow/sdk/protocol';
-import type { Fail, Hello, Message, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
-import type { Certifier } from '../certifier.js';
-import { refusalOf } from '../greeting.js';
-import type { Refused } from '../../group/group.js';
+import type { Fail, Message, SpaceId } from '@oxbow/sdk/protocol';
+import type { Client, ClientConnection, ClientHandler } from '../connection.js';
 import type { NodeLimits } from '../limits.js';
-import { isTooDeep } from '../nesting.js';
-import type { Claims, LinkId, Refusal } from '../outputs.js';
-import { isExpired } from '../rights.js';
-import { SPACE_MOVED } from '../../group/space-directory.js';
+import { SPACE_MOVED } from '../refused.js';
 import type { Turn } from '../turn.js';
 import { headOf, peerHeadOf, type FrameHead } from './frame-head.js';
 import type { FrontOutputs, PassedId } from './outputs.js';
 import { PassedFlow, type PassedTotals } from './passed-flow.js';
 
-export interface FrontConfig {
-  readonly app: AppDefinition;
+/** What a client needs of the router. */
+export interface RouterParts {
   readonly limits: NodeLimits;
-  /** The number of the group that has the space. */
-  readonly groupOf: (space: SpaceId) => number;
-  /** See `NodeConfig.certifier`. The leaders of the groups certify. */
-  readonly certifier?: Pick<Certifier, 'publicKeys'> | undefined;
-}
-
-/** What a link needs of the front. */
-export interface FrontParts extends FrontConfig {
   readonly outputs: FrontOutputs;
-  /** Has the time of day. The `now` that a link is given is its `elapsedMs`. */
   readonly turn: Turn;
-  /** Returns the number of a new passed link. The front gives its frames to `link`. */
-  readonly newPassed: (link: FrontLink, group: number) => PassedId;
-  readonly forgetPassed: (id: PassedId) => void;
-  readonly ended: (link: FrontLink, code: string) => void;
+  /** True if clients are told that they can ask for certificates. */
+  readonly isCertifying: boolean;
+  readonly groupOf: (space: SpaceId) => number;
+  /** Returns the number of a new forwarded connection. The router gives its frames to `client`. */
+  readonly newForwarded: (client: RoutedClient, group: number) => PassedId;
+  readonly forgetForwarded: (id: PassedId) => void;
 }
-
-type Phase =
-  | { readonly kind: 'greeting' }
-  | { readonly kind: 'verifying'; readonly hello: Hello }
-  | { readonly kind: 'live'; readonly hello: Hello; readonly claims: Claims }
-  | { readonly kind: 'ended' };
 
 /** A group in which the client has spaces. */
-interface Passage {
+interface Route {
   readonly group: number;
   /** Undefined: the group has no leader that this node can reach. */
-  passed: PassedTotals | undefined;
+  forwarded: PassedTotals | undefined;
   /** This leader has said that it certifies replicas, so it understands the messages for that. */
   isCertifying: boolean;
   /** Spaces that the client has opened at this leader. */
@@ -85,60 +65,39 @@ const LEADER_AWAITED_MS = 2_000;
  * may lead it already.
  */
 const NOT_LEADING = new Set(['not-leader', 'server-starting', 'server-stopping']);
-/** A key and a signature take a fifth of this. The front keeps these frames in memory. */
+/** A key and a signature take a fifth of this. The router keeps these frames in memory. */
 const PROOF_CHARS_MAX = 1_024;
-const PONG = encodeMessage({ kind: 'pong' });
 
-export class FrontLink {
-  readonly id: LinkId;
-  readonly #parts: FrontParts;
-  readonly #openedMs: number;
-  readonly #passages = new Map<number, Passage>();
+export class RoutedClient implements ClientHandler {
+  readonly connection: ClientConnection;
+  readonly #client: Client;
+  readonly #parts: RouterParts;
+  readonly #routes = new Map<number, Route>();
   readonly #flow = new PassedFlow();
   #toldTaken = 0;
-  #phase: Phase = { kind: 'greeting' };
-  #heardMs: number;
   /** The client's proofs that it holds its keys (`certify`). Each leader needs them. */
   readonly #proofs: string[] = [];
 
-  constructor(id: LinkId, parts: FrontParts, now: number) {
-    this.id = id;
+  constructor(connection: ClientConnection, client: Client, parts: RouterParts) {
+    this.connection = connection;
+    this.#client = client;
     this.#parts = parts;
-    this.#openedMs = now;
-    this.#heardMs = now;
-  }
-
-  /** Undefined before the welcome. */
-  get client(): { readonly replica: ReplicaId; readonly user: string | null } | undefined {
-    if (this.#phase.kind !== 'live') return undefined;
-    return { replica: this.#phase.hello.replica, user: this.#phase.claims.user };
-  }
-
-  /** Undefined before the welcome. */
-  get claims(): Claims | undefined {
-    return this.#phase.kind === 'live' ? this.#phase.claims : undefined;
   }
 
   // Frames of the client.
 
-  /** Never throws, whatever the text is. */
-  onFrame(frame: string, now: number): void {
-    if (this.#phase.kind === 'ended') return;
-    this.#heardMs = now;
+  onFrame(frame: string): void {
     try {
-      if (isTooDeep(frame)) throw new OxbowError('bad-message', 'Cannot read the frame: it is nested too deeply.');
-      const ofPeers = this.#isCertifiable ? peerHeadOf(frame) : undefined;
-      if (ofPeers === undefined) this.#onFrame(headOf(frame), frame, now);
-      else this.#onPeerFrame(ofPeers, frame);
+      const ofPeers = this.#parts.isCertifying ? peerHeadOf(frame) : undefined;
+      if (ofPeers !== undefined) return this.#onPeerFrame(ofPeers, frame);
+      const { kind, space } = headOf(frame);
+      if (space !== undefined) return this.#toGroup(kind, space, frame);
+      const message = decodeMessage(frame);
+      if (message.kind === 'ack') this.#onAck(message.received);
+      else this.connection.onMessage(message);
     } catch (error) {
-      if (!(error instanceof OxbowError)) throw error;
-      this.refuse(error);
+      this.connection.blame(error);
     }
-  }
-
-  /** The client was told that it can ask for certificates. */
-  get #isCertifiable(): boolean {
-    return this.#parts.certifier !== undefined && this.#phase.kind === 'live';
   }
 
   /** Passes the frame on if it is for a leader that certifies replicas. */
@@ -146,180 +105,127 @@ export class FrontLink {
     if (kind === 'certify') {
       if (frame.length > PROOF_CHARS_MAX) throw new OxbowError('bad-message', 'The proof of a key is too long.');
       if (this.#proofs.length <= protocolLimits.provedIdsMax) this.#proofs.push(frame);
-      for (const passage of this.#passages.values()) this.#askToCertify(passage, [frame]);
+      for (const route of this.#routes.values()) this.#askToCertify(route, [frame]);
       return;
     }
-    if (space === undefined) throw new OxbowError('unexpected-message', `'${kind}' is not expected here.`);
-    const passage = this.#passages.get(this.#parts.groupOf(space));
-    this.#passOn(kind, frame, passage?.isCertifying === true ? passage.passed : undefined);
+    if (space === undefined) return this.connection.unexpected(kind);
+    const route = this.#routes.get(this.#parts.groupOf(space));
+    this.#forward(kind, frame, route?.isCertifying === true ? route.forwarded : undefined);
   }
 
-  #askToCertify({ passed, isCertifying }: Passage, proofs: readonly string[]): void {
-    if (passed === undefined || !isCertifying) return;
-    for (const proof of proofs) this.#parts.outputs.sendPassed(passed.id, proof);
+  #askToCertify({ forwarded, isCertifying }: Route, proofs: readonly string[]): void {
+    if (forwarded === undefined || !isCertifying) return;
+    for (const proof of proofs) this.#parts.outputs.sendPassed(forwarded.id, proof);
   }
 
-  #onFrame({ kind, space }: FrameHead, frame: string, now: number): void {
-    switch (kind) {
-      case 'ping':
-        return this.#tell(PONG);
-      case 'pong':
-        return;
-      case 'hello':
-        return this.#onHello(frame);
-      case 'ack':
-        return this.#onAck(frame);
-      case 'fail':
-        if (space === undefined) return this.end('client-refused');
-    }
-    if (this.#phase.kind !== 'live' || space === undefined) {
-      throw new OxbowError('unexpected-message', `'${kind}' is not expected here.`);
-    }
-    this.#toGroup(kind, space, frame, now);
-  }
-
-  /** Networks may repeat frames, so a repeated hello is ignored. */
-  #onHello(frame: string): void {
-    const hello = decodeMessage(frame);
-    if (hello.kind !== 'hello') return;
-    if (this.#phase.kind === 'greeting') {
-      const refused = refusalOf(hello, this.#parts.app);
-      if (refused !== undefined) return this.refuse(refused);
-      this.#phase = { kind: 'verifying', hello };
-      return this.#parts.outputs.verify(this.id, hello.token, hello.replica);
-    }
-    if (this.#phase.kind !== 'ended' && this.#phase.hello.replica === hello.replica) return;
-    throw new OxbowError('unexpected-message', 'A second hello is not expected here.');
-  }
-
-  /** Returns true if the client may stay. Then call `welcome`, or `refuse`. */
-  onVerified(result: Claims | Refusal): boolean {
-    if (this.#phase.kind !== 'verifying') return false;
-    if ('code' in result) this.refuse(result);
-    else {
-      this.#phase = { kind: 'live', hello: this.#phase.hello, claims: result };
-      this.#checkToken();
-    }
-    return this.client !== undefined;
-  }
-
-  welcome(): void {
-    if (this.#phase.kind !== 'live') return;
-    const { hello: { replica, versions }, claims: { user } } = this.#phase;
-    const { app: { version: appVersion }, certifier } = this.#parts;
-    this.#send({
-      kind: 'welcome', version: negotiateVersion(versions), replica, user, appVersion,
-      ...(certifier && { keys: certifier.publicKeys }),
-    });
-  }
-
-  #onAck(frame: string): void {
-    const ack = decodeMessage(frame);
-    if (ack.kind !== 'ack') return;
-    for (const { id, acked } of this.#flow.acked(ack.received)) {
+  #onAck(received: number): void {
+    for (const { id, acked } of this.#flow.acked(received)) {
       this.#parts.outputs.sendPassed(id, encodeMessage({ kind: 'ack', received: acked }));
     }
   }
 
-  #toGroup(kind: string, space: SpaceId, frame: string, now: number): void {
-    const passage = this.#passageOf(this.#parts.groupOf(space));
+  #toGroup(kind: string, space: SpaceId, frame: string): void {
+    const route = this.#routeOf(this.#parts.groupOf(space));
     if (kind === 'open') {
-      if (!this.#mayOpen(passage, space)) return this.#refuseSpace(space, TOO_MANY_SPACES);
-      if (passage.passed === undefined && now >= passage.retryMs) this.#connect(passage);
+      if (!this.#mayOpen(route, space)) return this.#refuseSpace(space, TOO_MANY_SPACES);
+      const isDue = this.#parts.turn.elapsedMs >= route.retryMs;
+      if (route.forwarded === undefined && isDue) this.#connect(route);
     }
-    const { passed } = passage;
+    const { forwarded } = route;
     if (kind === 'open') {
-      if (passed === undefined) this.#lose(passage, [space], now);
+      if (forwarded === undefined) this.#lose(route, [space]);
       else {
-        passage.spaces.add(space);
-        passage.lost.delete(space);
+        route.spaces.add(space);
+        route.lost.delete(space);
       }
     }
-    if (kind === 'barrier') this.#onBarrier(passage, frame);
-    this.#passOn(kind, frame, passed);
-    if (kind === 'leave') this.#left(passage, space);
+    if (kind === 'barrier') this.#onBarrier(route, frame);
+    this.#forward(kind, frame, forwarded);
+    if (kind === 'leave') this.#left(route, space);
   }
 
-  /** `passed`: undefined if no leader can take the frame. The frame is lost then. */
-  #passOn(kind: string, frame: string, passed: PassedTotals | undefined): void {
-    if (passed === undefined) {
+  /** `forwarded`: undefined if no leader can take the frame. The frame is lost then. */
+  #forward(kind: string, frame: string, forwarded: PassedTotals | undefined): void {
+    if (forwarded === undefined) {
       if (isCountedKind(kind)) this.#flow.dropped(frame.length);
       this.#tellTaken();
     } else {
-      if (isCountedKind(kind)) passed.given += frame.length;
-      this.#parts.outputs.sendPassed(passed.id, frame);
+      if (isCountedKind(kind)) forwarded.given += frame.length;
+      this.#parts.outputs.sendPassed(forwarded.id, frame);
     }
   }
 
   /**
-   * A client waits for the answer as long as its link lives. So if the leader is lost, the front
+   * A client waits for the answer as long as its link lives. So if the leader is lost, the router
    * answers that the barrier has failed.
    */
-  #onBarrier({ passed, barriers }: Passage, frame: string): void {
+  #onBarrier({ forwarded, barriers }: Route, frame: string): void {
     const barrier = decodeMessage(frame);
     if (barrier.kind !== 'barrier') return;
     const { space, id } = barrier;
-    if (passed === undefined) this.#send({ kind: 'barrier-failed', space, id, code: 'not-leader' });
+    if (forwarded === undefined) this.#send({ kind: 'barrier-failed', space, id, code: 'not-leader' });
     else if (barriers.size < protocolLimits.barriersPerLinkMax) barriers.set(id, space);
   }
 
-  #mayOpen({ spaces, lost }: Passage, space: SpaceId): boolean {
+  #mayOpen({ spaces, lost }: Route, space: SpaceId): boolean {
     if (spaces.has(space) || lost.has(space)) return true;
     let count = 0;
-    for (const passage of this.#passages.values()) count += passage.spaces.size + passage.lost.size;
+    for (const route of this.#routes.values()) count += route.spaces.size + route.lost.size;
     return count < protocolLimits.spacesPerLinkMax;
   }
 
-  /** The client has left a space. If that was its last one in the group, the passed link ends. */
-  #left(passage: Passage, space: SpaceId): void {
-    passage.spaces.delete(space);
-    passage.lost.delete(space);
-    if (passage.spaces.size + passage.lost.size > 0) return;
-    this.#passages.delete(passage.group);
-    if (passage.passed === undefined) return;
-    this.#parts.outputs.endPassed(passage.passed.id);
-    this.#forget(passage);
+  /**
+   * The client has left a space. If that was its last one in the group, the forwarded connection
+   * ends.
+   */
+  #left(route: Route, space: SpaceId): void {
+    route.spaces.delete(space);
+    route.lost.delete(space);
+    if (route.spaces.size + route.lost.size > 0) return;
+    this.#routes.delete(route.group);
+    if (route.forwarded === undefined) return;
+    this.#parts.outputs.endPassed(route.forwarded.id);
+    this.#forget(route);
     this.#tellTaken();
   }
 
   // Groups.
 
-  #passageOf(group: number): Passage {
-    const known = this.#passages.get(group);
+  #routeOf(group: number): Route {
+    const known = this.#routes.get(group);
     if (known !== undefined) return known;
-    const passage: Passage = {
-      group, passed: undefined, isCertifying: false, spaces: new Set(), lost: new Set(),
+    const route: Route = {
+      group, forwarded: undefined, isCertifying: false, spaces: new Set(), lost: new Set(),
       barriers: new Map(), lostMs: 0, retryMs: 0,
     };
-    this.#passages.set(group, passage);
-    return passage;
+    this.#routes.set(group, route);
+    return route;
   }
 
-  #connect(passage: Passage): void {
-    if (this.#phase.kind !== 'live') return;
-    const { hello, claims } = this.#phase;
-    const id = this.#parts.newPassed(this, passage.group);
-    passage.passed = { id, given: 0, taken: 0, acked: 0 };
-    passage.isCertifying = false;
+  #connect(route: Route): void {
+    const { hello, claims } = this.#client;
+    const id = this.#parts.newForwarded(this, route.group);
+    route.forwarded = { id, given: 0, taken: 0, acked: 0 };
+    route.isCertifying = false;
     // The token stays here, because this node has checked it.
     const { kind, versions, app, appVersion, replica } = hello;
     const bare = { kind, versions, app, appVersion, replica };
-    this.#parts.outputs.pass(id, passage.group, bare, claims);
+    this.#parts.outputs.pass(id, route.group, bare, claims);
   }
 
   /** A frame of the group's leader. */
-  onPassedFrame(group: number, frame: string, now: number): void {
-    const passage = this.#passages.get(group);
-    if (passage?.passed === undefined) return;
+  onLeaderFrame(group: number, frame: string): void {
+    const route = this.#routes.get(group);
+    if (route?.forwarded === undefined) return;
     const { kind } = peerHeadOf(frame) ?? headOf(frame);
     switch (kind) {
       case 'welcome':
-        passage.isCertifying = isCertifying(frame);
-        this.#askToCertify(passage, this.#proofs);
-        return this.#onLeader(passage);
+        route.isCertifying = isCertifying(frame);
+        this.#askToCertify(route, this.#proofs);
+        return this.#onLeader(route);
       case 'ack': {
         const ack = decodeMessage(frame);
-        if (ack.kind === 'ack') this.#flow.tookUpTo(passage.passed, ack.received);
+        if (ack.kind === 'ack') this.#flow.tookUpTo(route.forwarded, ack.received);
         return this.#tellTaken();
       }
       case 'ping':
@@ -328,94 +234,94 @@ export class FrontLink {
       case 'barrier-at':
       case 'barrier-failed': {
         const answer = decodeMessage(frame);
-        if ('id' in answer) passage.barriers.delete(answer.id);
+        if ('id' in answer) route.barriers.delete(answer.id);
         break;
       }
       case 'fail': {
         const fail = decodeMessage(frame);
         if (fail.kind !== 'fail') break;
-        if (fail.space === undefined) return this.#onRefused(passage, fail, now);
+        if (fail.space === undefined) return this.#onRefused(route, fail);
         // The space has moved to another group, and this node's map will soon say to which one.
         // Then `onSpacesMoved` makes the client open the space again.
         if (fail.code === SPACE_MOVED) {
-          if (passage.spaces.delete(fail.space)) this.#lose(passage, [fail.space], now);
+          if (route.spaces.delete(fail.space)) this.#lose(route, [fail.space]);
           return;
         }
       }
     }
-    if (isCountedKind(kind)) this.#flow.told(passage.passed, frame.length);
-    this.#tell(frame);
+    if (isCountedKind(kind)) this.#flow.told(route.forwarded, frame.length);
+    this.connection.send(frame);
   }
 
   /** The leader lets the client in, so the client can open its spaces again. */
-  #onLeader(passage: Passage): void {
-    const lost = [...passage.lost];
-    passage.lost.clear();
+  #onLeader(route: Route): void {
+    const lost = [...route.lost];
+    route.lost.clear();
     for (const space of lost) this.#refuseSpace(space, { ...NO_LEADER, retryMs: 0 });
   }
 
-  /** The leader refuses the client, and the passed link ends. */
-  #onRefused(passage: Passage, fail: Fail, now: number): void {
+  /** The leader refuses the client, and the forwarded connection ends. */
+  #onRefused(route: Route, fail: Fail): void {
     const { code, message, retryMs } = fail;
-    // The client has made a mistake, or has a newer link. So its link to the front ends, too.
+    // The client has made a mistake, or has a newer link. So its link to the router ends, too.
     if (retryMs === undefined || code === 'superseded') {
       const again = retryMs === undefined ? {} : { isPassing: true, retryMs };
-      return this.refuse({ code, message, ...again });
+      return this.connection.refuse({ code, message, ...again });
     }
-    this.onPassedEnded(passage.group, now, retryMs);
+    this.onForwardingEnded(route.group, retryMs);
     if (NOT_LEADING.has(code)) return;
-    for (const space of passage.lost) this.#refuseSpace(space, { code, message, retryMs });
-    passage.lost.clear();
+    for (const space of route.lost) this.#refuseSpace(space, { code, message, retryMs });
+    route.lost.clear();
   }
 
   /** The group has no leader, or the connection to the leader is cut. */
-  onPassedEnded(group: number, now: number, retryMs = this.#parts.limits.noLeaderRetryMs): void {
-    const passage = this.#passages.get(group);
-    if (passage?.passed === undefined) return;
-    this.#forget(passage);
-    passage.retryMs = now + retryMs;
-    this.#lose(passage, passage.spaces, now);
-    passage.spaces.clear();
+  onForwardingEnded(group: number, retryMs = this.#parts.limits.noLeaderRetryMs): void {
+    const route = this.#routes.get(group);
+    if (route?.forwarded === undefined) return;
+    this.#forget(route);
+    route.retryMs = this.#parts.turn.elapsedMs + retryMs;
+    this.#lose(route, route.spaces);
+    route.spaces.clear();
     this.#tellTaken();
   }
 
-  #forget(passage: Passage): void {
-    if (passage.passed === undefined) return;
-    this.#flow.ended(passage.passed);
-    this.#parts.forgetPassed(passage.passed.id);
-    passage.passed = undefined;
-    for (const [id, space] of passage.barriers) {
+  #forget(route: Route): void {
+    if (route.forwarded === undefined) return;
+    this.#flow.ended(route.forwarded);
+    this.#parts.forgetForwarded(route.forwarded.id);
+    route.forwarded = undefined;
+    for (const [id, space] of route.barriers) {
       this.#send({ kind: 'barrier-failed', space, id, code: 'not-leader' });
     }
-    passage.barriers.clear();
+    route.barriers.clear();
   }
 
-  #lose(passage: Passage, spaces: Iterable<SpaceId>, now: number): void {
-    if (passage.lost.size === 0) passage.lostMs = now;
-    for (const space of spaces) passage.lost.add(space);
+  #lose(route: Route, spaces: Iterable<SpaceId>): void {
+    if (route.lost.size === 0) route.lostMs = this.#parts.turn.elapsedMs;
+    for (const space of spaces) route.lost.add(space);
   }
 
   /** The group has a new leader. */
   onLeaderChosen(group: number): void {
-    const passage = this.#passages.get(group);
-    if (passage === undefined || passage.passed !== undefined || passage.lost.size === 0) return;
-    this.#connect(passage);
+    const route = this.#routes.get(group);
+    if (route === undefined || route.forwarded !== undefined || route.lost.size === 0) return;
+    this.#connect(route);
   }
 
   /** Some spaces have moved to other groups. The client must open them again there. */
-  onSpacesMoved(now: number): void {
-    for (const passage of [...this.#passages.values()]) {
-      for (const space of [...passage.spaces, ...passage.lost]) {
+  onSpacesMoved(): void {
+    for (const route of [...this.#routes.values()]) {
+      for (const space of [...route.spaces, ...route.lost]) {
         const group = this.#parts.groupOf(space);
-        if (group === passage.group) continue;
-        if (passage.passed !== undefined) {
-          this.#parts.outputs.sendPassed(passage.passed.id, encodeMessage({ kind: 'leave', space }));
+        if (group === route.group) continue;
+        if (route.forwarded !== undefined) {
+          this.#parts.outputs.sendPassed(route.forwarded.id, encodeMessage({ kind: 'leave', space }));
         }
-        this.#left(passage, space);
-        const next = this.#passageOf(group);
-        this.#lose(next, [space], now);
+        this.#left(route, space);
+        const next = this.#routeOf(group);
+        this.#lose(next, [space]);
         // The leader's welcome makes the client open the space again.
-        if (next.passed === undefined) this.#connect(next);
+        if (next.forwarded === undefined) this.#connect(next);
         else this.#onLeader(next);
       }
     }
@@ -423,54 +329,25 @@ export class FrontLink {
 
   // Time.
 
-  tick(now: number): void {
-    if (this.#phase.kind === 'ended') return;
-    const { helloMs, silentMs, noLeaderRetryMs } = this.#parts.limits;
-    if (this.#phase.kind !== 'live') {
-      if (now - this.#openedMs >= helloMs) this.refuse(LATE);
-      return;
-    }
-    if (now - this.#heardMs >= silentMs) return this.refuse(SILENT);
-    if (!this.#checkToken()) return;
-    for (const passage of this.#passages.values()) {
-      if (passage.lost.size === 0) continue;
-      if (passage.passed === undefined && now >= passage.retryMs) this.#connect(passage);
-      if (now - passage.lostMs < LEADER_AWAITED_MS) continue;
+  tick(): void {
+    const { turn: { elapsedMs }, limits: { noLeaderRetryMs } } = this.#parts;
+    for (const route of this.#routes.values()) {
+      if (route.lost.size === 0) continue;
+      if (route.forwarded === undefined && elapsedMs >= route.retryMs) this.#connect(route);
+      if (elapsedMs - route.lostMs < LEADER_AWAITED_MS) continue;
       const refusal = { ...NO_LEADER, retryMs: noLeaderRetryMs };
-      for (const space of passage.lost) this.#refuseSpace(space, refusal);
-      passage.lost.clear();
+      for (const space of route.lost) this.#refuseSpace(space, refusal);
+      route.lost.clear();
     }
   }
 
-  #checkToken(): boolean {
-    const { now } = this.#parts.turn;
-    if (this.#phase.kind === 'live' && isExpired(this.#phase.claims, now)) this.refuse(EXPIRED);
-    return this.#phase.kind === 'live';
-  }
-
-  // The end.
-
-  /** Tells the client why, and ends the link. */
-  refuse(why: Refused): void {
-    if (this.#phase.kind === 'ended') return;
-    const { code, message, isPassing, retryMs = this.#parts.limits.retryMs } = why;
-    const text = message.slice(0, protocolLimits.textCharsMax);
-    this.#send({ kind: 'fail', code, message: text, ...(isPassing === true ? { retryMs } : {}) });
-    this.end(code);
-  }
-
-  /** Ends the link without telling the client why. */
-  end(code: string): void {
-    if (this.#phase.kind === 'ended') return;
-    // The front reads `client`, which is undefined after the change of phase.
-    this.#parts.ended(this, code);
-    this.#phase = { kind: 'ended' };
-    for (const { passed } of this.#passages.values()) {
-      if (passed === undefined) continue;
-      this.#parts.outputs.endPassed(passed.id);
-      this.#parts.forgetPassed(passed.id);
+  end(): void {
+    for (const { forwarded } of this.#routes.values()) {
+      if (forwarded === undefined) continue;
+      this.#parts.outputs.endPassed(forwarded.id);
+      this.#parts.forgetForwarded(forwarded.id);
     }
-    this.#passages.clear();
+    this.#routes.clear();
   }
 
   #refuseSpace(space: SpaceId, why: Pick<Fail, 'code' | 'message' | 'retryMs'>): void {
@@ -484,13 +361,7 @@ export class FrontLink {
   }
 
   #send(message: Message): void {
-    this.#tell(encodeMessage(message));
-  }
-
-  #tell(frame: string): void {
-    const { outputs } = this.#parts;
-    outputs.count('frames_sent', 1);
-    outputs.send(this.id, frame);
+    this.connection.send(encodeMessage(message));
   }
 }
 
@@ -509,6 +380,3 @@ const TOO_MANY_SPACES = {
   code: 'too-many-spaces',
   message: `Cannot open the space: this link has ${protocolLimits.spacesPerLinkMax} spaces. Leave one.`,
 };
-const LATE: Refused = { code: 'hello-timeout', message: 'No hello in time, or no verdict on its token.' };
-const SILENT: Refused = { code: 'link-silent', message: 'Nothing was heard for too long: ping more often.' };
-const EXPIRED: Refused = { code: 'token-expired', message: 'The token has expired. Come back with a new one.' };

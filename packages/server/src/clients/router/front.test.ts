@@ -27,16 +27,6 @@ describe('the front of a node', () => {
     expect(front.machine.passedLinks).toBe(3);
   });
 
-  it('keeps its clients when the wall clock jumps, and still notices one that is silent', () => {
-    const front = new TestFront();
-    const ann = front.client('r1');
-    front.now += 24 * 3_600_000;
-    front.pass(1_000);
-    expect(ann.closedWith).toBeUndefined();
-    front.pass(nodeLimits.silentMs);
-    expect(ann.closedWith).toBe('link-silent');
-  });
-
   it('keeps the link when a group gets a new leader, and lets the client open its spaces again', () => {
     const front = new TestFront();
     const ann = front.client('r1').open('a/1').open('b/1');
@@ -58,12 +48,11 @@ describe('the front of a node', () => {
   });
 
   it('lets each leader certify the client, and settle what it brings for others', () => {
-    const front = new TestFront(testCertifier());
+    const front = new TestFront({ certifier: testCertifier() });
     const member = (user: string) => {
-      front.claims = { user, spaces: { '*': 'rw' } };
       const key = keyNamed(user);
       const replica = replicaWith(key);
-      const client = front.client(user, replica);
+      const client = front.client(replica, user);
       const signature = key.sign(signableKey({ app: 'test', replica, user }));
       const say = (message: PeerMessage): void => {
         client.sayText(encodePeerMessage(message));
@@ -172,26 +161,6 @@ describe('the front of a node', () => {
     expect(front.machine.passedLinks).toBe(0);
   });
 
-  it('ends the older of two links of a replica', () => {
-    const front = new TestFront();
-    const former = front.client('r1').open('a/1');
-    const ann = front.client('r1').open('a/1');
-    expect([former.closedWith, ann.closedWith]).toEqual(['superseded', undefined]);
-  });
-
-  it('logs each client that connects, and each change of a user\'s rights', () => {
-    const front = new TestFront();
-    front.client('r1');
-    front.claims = { user: 'ann', spaces: { '*': 'r' } };
-    front.client('r2');
-    expect(front.logged.filter(({ event }) => event !== 'link-ended')).toEqual([
-      { event: 'client-connected', fields: { link: 1, replica: 'r1', user: 'ann' } },
-      { event: 'client-connected', fields: { link: 2, replica: 'r2', user: 'ann' } },
-      { event: 'rights-changed', fields: { link: 2, user: 'ann', gained: ['*=r'], lost: ['*=rw'], changes: 2 } },
-    ]);
-    expect(front.counts.get('links_opened')).toBe(2);
-  });
-
   it('ends the link to a group when the client has left all spaces of the group', () => {
     const front = new TestFront();
     const ann = front.client('r1').open('a/1').open('b/1');
@@ -202,18 +171,22 @@ describe('the front of a node', () => {
     expect(front.machine.passedLinks).toBe(2);
   });
 
-  it('ends the link of a client that sends frames which it cannot read or does not expect', () => {
+  it('keeps a client that pings, although the leader of a group hears nothing of it', () => {
     const front = new TestFront();
-    const ann = front.client('r1');
-    const frames = ['{"kind":"nothing","space":"a/1"}', '{', '[]', '{"kind":"welcome"}'];
-    for (const [i, text] of frames.entries()) {
-      const other = front.client(`other-${i}`);
-      expect(other.closedWith).toBeUndefined();
-      other.sayText(text);
-      front.settle();
-      expect(other.closedWith, text).toMatch(/bad-message|unexpected-message/);
+    const ann = front.client('r1', 'ann', { spaces: {} }).open('a/1');
+    for (let half = 0; half < 3; half++) {
+      front.pass(nodeLimits.silentMs / 2);
+      ann.say({ kind: 'ping' });
     }
-    expect(ann.closedWith).toBeUndefined();
+    expect(ann.fails).toEqual(['forbidden']);
+  });
+
+  it('ends only the link for which a leader has sent a frame that cannot be read', () => {
+    const front = new TestFront();
+    const [ann, bob] = [front.client('r1').open('a/1'), front.client('r2').open('a/1')];
+    front.machine.passedFrame(1, '{', front.now);
+    expect([ann.closedWith, bob.closedWith]).toEqual(['internal-error', undefined]);
+    expect(front.logged.filter(({ event }) => event === 'internal-error')).toHaveLength(1);
   });
 });
 

@@ -1,6 +1,6 @@
 /** What the front of a node asks its host to do. */
-import type { Hello, ReplicaId } from '@oxbow/sdk/protocol';
-import type { Claims, Counter, LinkId, LogLevel } from '../outputs.js';
+import type { Hello } from '@oxbow/sdk/protocol';
+import type { Claims, ConnectionOutputs, Counter } from '../outputs.js';
 
 /**
  * The number of a passed link, which carries the frames of one client between the front and the
@@ -8,13 +8,9 @@ import type { Claims, Counter, LinkId, LogLevel } from '../outputs.js';
  */
 export type PassedId = number;
 
-export interface FrontOutputs {
-  send(link: LinkId, frame: string): void;
-  closeLink(link: LinkId, code: string): void;
-  /** Check the token, then call `verified`. */
-  verify(link: LinkId, token: string | undefined, replica: ReplicaId): void;
+export interface FrontOutputs extends ConnectionOutputs {
   /**
-   * Open a passed link to the leader of the group. There, call `GroupMachine.linkPassed`. Give
+   * Open a passed link to the leader of the group. There, call `GroupHost.accept`. Give
    * everything that the leader sends to `Front.passedFrame`. If there is no leader, or the
    * connection to it is cut, call `Front.passedEnded`. Do all of this in later inputs, not during
    * this call.
@@ -26,6 +22,5 @@ export interface FrontOutputs {
   endPassed(id: PassedId): void;
   /** Call `tick` at this time. Undefined: it is not needed. */
   wakeAt(atMs: number | undefined): void;
-  log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
   count(counter: Counter, by: number): void;
 }

@@ -31,6 +31,13 @@ export const replicaOf = (name: string): ReplicaId => name as ReplicaId;
 // reason: any text can be an id in a test.
 export const spaceOf = (name: string): SpaceId => name as SpaceId;
 
+export function verdictOn(
+  token: string | undefined, tokens: ReadonlyMap<string, Claims | Refusal>,
+): Claims | Refusal {
+  if (token === undefined) return { code: 'token-missing', message: 'no token' };
+  return tokens.get(token) ?? { code: 'token-invalid', message: 'bad' };
+}
+
 export class TestServer {
   readonly disk: MemorySegments;
   readonly store: TestStore;
@@ -239,11 +246,8 @@ export class TestServer {
         else this.heard.get(link)?.push(decodeMessage(frame));
       },
       closeLink: (link, code) => this.closed.set(link, code),
-      verify: (link, token) => this.#verifying.push(() => {
-        const missing: Refusal = { code: 'token-missing', message: 'no token' };
-        const result = token === undefined ? missing : this.tokens.get(token);
-        this.machine.verified(link, result ?? { code: 'token-invalid', message: 'bad' }, this.now);
-      }),
+      verify: (link, token) => this.#verifying.push(() =>
+        this.machine.verified(link, verdictOn(token, this.tokens), this.now)),
       loadSpace: (space, bytesMax) => {
         this.loads.push(space);
         this.log.flushed(() => this.store.load(space, (stored) => {

@@ -5,10 +5,10 @@
 import { decodeMessage, decodePeerMessage, isPeerFrame } from '@oxbow/sdk/protocol';
 import type { Message, PeerMessage } from '@oxbow/sdk/protocol';
 import type { Certifier } from '../../certifier.js';
-import { nodeLimits } from '../../limits.js';
-import type { Claims, LinkId } from '../../outputs.js';
+import { nodeLimits, type NodeLimits } from '../../limits.js';
+import type { Claims, LinkId, Refusal } from '../../outputs.js';
 import { testApp } from '../../../group/testing/test-app.js';
-import { replicaOf, TestClient, TestServer } from '../../../group/testing/test-server.js';
+import { replicaOf, TestClient, TestServer, verdictOn } from '../../../group/testing/test-server.js';
 import type { ClientSide } from '../../../group/testing/test-server.js';
 import { Front } from '../front.js';
 import type { PassedId } from '../outputs.js';
@@ -35,7 +35,9 @@ export class TestFront implements ClientSide {
   readonly logged: { event: string; fields: Readonly<Record<string, unknown>> }[] = [];
   /** Spaces that have moved to other groups. */
   readonly moved = new Map<string, number>();
-  claims: Claims = { user: 'ann', spaces: { '*': 'rw' } };
+  /** For each token, the result of checking it. */
+  readonly tokens = new Map<string, Claims | Refusal>();
+  readonly limits: NodeLimits;
   now = 1_000_000;
   #links = 0;
   #wakeAtMs: number | undefined;
@@ -43,17 +45,19 @@ export class TestFront implements ClientSide {
   #inputs: (() => void)[] = [];
   #nextLink = 1_000;
 
-  constructor(certifier?: Certifier) {
+  constructor({ certifier, limits }: { certifier?: Certifier; limits?: Partial<NodeLimits> } = {}) {
+    this.limits = { ...nodeLimits, ...limits };
     this.servers = new Map([1, 2].map((group) => [group, new TestServer({ certifier }).start()]));
     const groupOf = (space: string): number =>
       this.moved.get(space) ?? (space.startsWith('a') ? 1 : 2);
-    this.machine = new Front({ app: testApp, limits: nodeLimits, certifier, groupOf }, {
+    this.machine = new Front({ app: testApp, limits: this.limits, certifier, groupOf }, {
       send: (link, frame) => {
         if (isPeerFrame(frame)) this.certified.get(link)?.push(decodePeerMessage(frame));
         else this.heard.get(link)?.push(decodeMessage(frame));
       },
       closeLink: (link, code) => this.closed.set(link, code),
-      verify: (link) => this.#inputs.push(() => this.machine.verified(link, this.claims, this.now)),
+      verify: (link, token) =>
+        this.#inputs.push(() => this.machine.verified(link, verdictOn(token, this.tokens), this.now)),
       pass: (id, group, hello, claims) => this.#inputs.push(() => {
         const server = this.servers.get(group);
         if (server === undefined) return this.machine.passedEnded(id, this.now);
@@ -61,7 +65,7 @@ export class TestFront implements ClientSide {
         server.heard.set(link, []);
         server.frames.set(link, []);
         this.#passed.push({ id, group, server, link, seen: 0 });
-        server.machine.linkPassed(link, hello, claims, this.now);
+        server.machine.linkForwarded(link, hello, claims, this.now);
       }),
       sendPassed: (id, frame) => this.#inputs.push(() => {
         const passed = this.#passed.find((one) => one.id === id);
@@ -78,14 +82,21 @@ export class TestFront implements ClientSide {
     });
   }
 
-  /** `id`: the replica id. Default: one that is made from the name. */
-  client(replica: string, id = replicaOf(replica)): TestClient<TestFront> {
+  /** Connects a client that has not sent its token yet. */
+  connect(): LinkId {
     const link = ++this.#links;
     this.heard.set(link, []);
     this.certified.set(link, []);
     this.machine.linkOpened(link, this.now);
-    const client = new TestClient(this, link, id);
-    client.hello('token');
+    return link;
+  }
+
+  /** Connects a client whose token was accepted. */
+  client(replica: string, user = 'ann', claims: Partial<Claims> = {}): TestClient<TestFront> {
+    const token = `token-${this.tokens.size}`;
+    this.tokens.set(token, { user, spaces: { '*': 'rw' }, ...claims });
+    const client = new TestClient(this, this.connect(), replicaOf(replica));
+    client.hello(token);
     this.settle();
     return client;
   }

@@ -1,0 +1,298 @@
+/**
+ * The connection of one client: hello, token, welcome, expiry, silence and the end. After the
+ * welcome, a `ClientHandler` gets the client's frames: either a group on this node, or the router.
+ *
+ *   greeting ──hello──> verifying ──valid token, and room for the client──> live ──> ended
+ *
+ * An invalid frame, or a bug that it triggers, closes this connection with an error code and
+ * disturbs no other client.
+ */
+import type { AppDefinition } from '@oxbow/sdk/model';
+import {
+  OxbowError, decodeMessage, encodeMessage, limits as protocolLimits, negotiateVersion,
+} from '@oxbow/sdk/protocol';
+import type { Hello, Message, ReplicaId } from '@oxbow/sdk/protocol';
+import type { Certifier } from './certifier.js';
+import type { NodeLimits } from './limits.js';
+import { isTooDeep } from './nesting.js';
+import type { Claims, ConnectionOutputs, Counter, LinkId, Refusal } from './outputs.js';
+import {
+  EXPIRED, FAILED, LATE, SILENT, TOO_DEEP, TOO_MANY_PATTERNS, type Refused,
+} from './refused.js';
+import { isExpired } from './rights.js';
+import type { Turn } from './turn.js';
+
+/** A client whose token is valid. */
+export interface Client {
+  readonly hello: Hello;
+  /** The version of the protocol that both sides speak. */
+  readonly version: number;
+  readonly claims: Claims;
+}
+
+/** Serves a client after its welcome. If a method throws, only this connection is closed. */
+export interface ClientHandler {
+  /** Passes messages that are about the connection itself to `ClientConnection.onMessage`. */
+  onFrame(frame: string): void;
+  tick(): void;
+  /** The connection has ended, and sends nothing more. */
+  end(): void;
+}
+
+export interface ConnectionParts {
+  readonly app: AppDefinition;
+  readonly limits: NodeLimits;
+  readonly certifier?: Pick<Certifier, 'publicKeys'> | undefined;
+  readonly turn: Turn;
+  readonly outputs: ConnectionOutputs;
+  readonly count: (counter: Counter) => void;
+  /** Why no client is served now. Undefined: clients are served. */
+  readonly closedFor: () => Refused | undefined;
+}
+
+type Phase<Handler> =
+  | { readonly kind: 'greeting' }
+  | { readonly kind: 'verifying'; readonly hello: Hello; readonly version: number }
+  | { readonly kind: 'live'; readonly client: Client; readonly handler: Handler }
+  | { readonly kind: 'ended' };
+
+/** The messages that a client may send before its token is checked. Others are not even decoded. */
+const EARLY: ReadonlySet<Message['kind']> = new Set(['hello', 'ping', 'pong', 'fail']);
+const PONG = encodeMessage({ kind: 'pong' });
+
+export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
+  readonly id: LinkId;
+  /** True: a router has verified the token. It also logs the client, and notices its silence. */
+  readonly isForwarded: boolean;
+  /** In the time of `Turn.elapsedMs`. */
+  readonly openedMs: number;
+  readonly #parts: ConnectionParts;
+  readonly #ended: (code: string) => void;
+  #phase: Phase<Handler> = { kind: 'greeting' };
+  #heardMs: number;
+  #user: string | null | undefined;
+  #replica: ReplicaId | undefined;
+
+  constructor(
+    id: LinkId, isForwarded: boolean, parts: ConnectionParts, ended: (code: string) => void,
+  ) {
+    this.id = id;
+    this.isForwarded = isForwarded;
+    this.#parts = parts;
+    this.#ended = ended;
+    this.openedMs = parts.turn.elapsedMs;
+    this.#heardMs = this.openedMs;
+  }
+
+  /** The user whom a correctly signed token names, even if the token was refused. */
+  get user(): string | null | undefined {
+    return this.#user;
+  }
+
+  /** Undefined until the token is accepted. */
+  get replica(): ReplicaId | undefined {
+    return this.#replica;
+  }
+
+  /** The fields that name this client in the log. */
+  get who(): Readonly<Record<string, unknown>> {
+    return { link: this.id, user: this.#user, replica: this.#replica };
+  }
+
+  /** Undefined before the welcome, and after the end. */
+  get handler(): Handler | undefined {
+    return this.#phase.kind === 'live' ? this.#phase.handler : undefined;
+  }
+
+  get isEnded(): boolean {
+    return this.#phase.kind === 'ended';
+  }
+
+  // Frames.
+
+  /** Never throws, whatever the text is. */
+  onFrame(frame: string): void {
+    const phase = this.#phase;
+    if (phase.kind === 'ended') return;
+    this.#heardMs = this.#parts.turn.elapsedMs;
+    try {
+      if (isTooDeep(frame)) return this.refuse(TOO_DEEP);
+      if (phase.kind !== 'live') {
+        const message = this.decode(frame, EARLY);
+        if (message !== undefined) this.onMessage(message);
+      } else if (this.checkToken()) phase.handler.onFrame(frame);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** Undefined: the frame is invalid, and the client was refused. */
+  decode(frame: string, kinds?: typeof EARLY): Message | undefined {
+    try {
+      return decodeMessage(frame, kinds);
+    } catch (error) {
+      this.blame(error);
+      return undefined;
+    }
+  }
+
+  /** Handles a message that is not about a space. */
+  onMessage(message: Message): void {
+    switch (message.kind) {
+      case 'hello':
+        return this.#onHello(message);
+      case 'ping':
+        return this.send(PONG);
+      case 'pong':
+        return;
+      case 'fail':
+        return message.space === undefined ? this.end('client-refused') : this.unexpected('fail');
+      default:
+        return this.unexpected(message.kind);
+    }
+  }
+
+  send(frame: string): void {
+    if (this.#phase.kind === 'ended') return;
+    this.#parts.count('frames_sent');
+    this.#parts.outputs.send(this.id, frame);
+  }
+
+  // The greeting.
+
+  /** Networks may repeat messages, so a repeated hello is ignored. */
+  #onHello(hello: Hello): void {
+    const phase = this.#phase;
+    if (phase.kind === 'greeting') {
+      if (this.greet(hello)) this.#parts.outputs.verify(this.id, hello.token, hello.replica);
+    } else if (phase.kind !== 'ended') {
+      const first = phase.kind === 'live' ? phase.client.hello : phase.hello;
+      if (first.replica !== hello.replica) this.unexpected('second hello');
+    }
+  }
+
+  /** Returns true if `onVerified` is next, and false if the client was refused. */
+  greet(hello: Hello): boolean {
+    const refused = this.#parts.closedFor() ?? refusalOfApp(hello, this.#parts.app);
+    try {
+      if (refused !== undefined) this.refuse(refused);
+      else this.#phase = { kind: 'verifying', hello, version: negotiateVersion(hello.versions) };
+    } catch (error) {
+      this.blame(error);
+    }
+    return !this.isEnded;
+  }
+
+  /** If this returns a client, the caller must call `welcome` or `refuse`. */
+  onVerified(result: Claims | Refusal): Client | undefined {
+    const phase = this.#phase;
+    if (phase.kind !== 'verifying') return undefined;
+    const { limits, turn, closedFor } = this.#parts;
+    this.#user = result.user;
+    if ('code' in result) this.refuse(result);
+    else if (Object.keys(result.spaces).length > limits.claimPatternsMax) {
+      this.refuse(TOO_MANY_PATTERNS);
+    } else if (isExpired(result, turn.now)) this.refuse(EXPIRED);
+    else {
+      const { hello, version } = phase;
+      this.#replica = hello.replica;
+      // The server may have lost its leadership, or begun to stop, while the token was checked.
+      const closed = closedFor();
+      if (closed === undefined) return { hello, version, claims: result };
+      this.refuse(closed);
+    }
+    return undefined;
+  }
+
+  welcome(client: Client, handler: Handler): void {
+    this.#phase = { kind: 'live', client, handler };
+    const { hello: { replica }, version, claims: { user } } = client;
+    const { app: { version: appVersion }, certifier } = this.#parts;
+    this.send(encodeMessage({
+      kind: 'welcome', version, replica, user, appVersion,
+      ...(certifier && { keys: certifier.publicKeys }),
+    }));
+  }
+
+  // Time.
+
+  tick(): void {
+    const phase = this.#phase;
+    const { turn: { elapsedMs }, limits: { helloMs, silentMs } } = this.#parts;
+    if (phase.kind !== 'live') {
+      if (elapsedMs - this.openedMs >= helloMs) this.refuse(LATE);
+      return;
+    }
+    // A router answers pings itself, so a group may hear nothing of a client that is alive.
+    if (!this.isForwarded && elapsedMs - this.#heardMs >= silentMs) return this.refuse(SILENT);
+    if (this.checkToken()) this.guarded(() => phase.handler.tick());
+  }
+
+  /** Refuses the client if its token has expired. Returns true if the client is still served. */
+  checkToken(): boolean {
+    const phase = this.#phase;
+    if (phase.kind !== 'live') return false;
+    if (!isExpired(phase.client.claims, this.#parts.turn.now)) return true;
+    this.refuse(EXPIRED);
+    return false;
+  }
+
+  // The end.
+
+  unexpected(what: string): void {
+    this.refuse({ code: 'unexpected-message', message: `'${what}' is not expected here.` });
+  }
+
+  /** Refuses the client with the error that reading its frame has thrown. Throws bugs again. */
+  blame(error: unknown): void {
+    if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
+    this.refuse(error);
+  }
+
+  /** Runs `task`, and closes this connection if it throws. */
+  guarded<T>(task: () => T): T | undefined {
+    try {
+      return task();
+    } catch (error) {
+      this.#fail(error);
+      return undefined;
+    }
+  }
+
+  #fail(error: unknown): void {
+    const { message, stack } = error instanceof Error ? error : new Error(String(error));
+    this.#parts.outputs.log('error', 'internal-error', { link: this.id, reason: message, stack });
+    this.refuse(FAILED);
+  }
+
+  /** Sends the reason to the client, and closes the connection. */
+  refuse(why: Refused): void {
+    const { code, message, isPassing, redirect, retryMs = this.#parts.limits.retryMs } = why;
+    this.send(encodeMessage({
+      kind: 'fail', code, message: message.slice(0, protocolLimits.textCharsMax),
+      ...(isPassing === true ? { retryMs } : {}),
+      ...(redirect === undefined ? {} : { redirect }),
+    }));
+    this.end(code);
+  }
+
+  /** Closes the connection without sending a reason. */
+  end(code: string): void {
+    if (this.isEnded) return;
+    const { handler } = this;
+    this.#phase = { kind: 'ended' };
+    handler?.end();
+    this.#ended(code);
+  }
+}
+
+function refusalOfApp(hello: Hello, app: AppDefinition): Refused | undefined {
+  if (hello.app !== app.name) {
+    return { code: 'app-unknown', message: `This server serves the app '${app.name}', not '${hello.app}'.` };
+  }
+  if (hello.appVersion <= app.version) return undefined;
+  return {
+    code: 'app-newer', isPassing: true,
+    message: `This server runs version ${app.version} of the app, you run ${hello.appVersion}: it must be updated first.`,
+  };
+}

@@ -1,0 +1,31 @@
+/** Why a client is disconnected. */
+export interface Refused {
+  readonly code: string;
+  readonly message: string;
+  /** True if the client should try again. */
+  readonly isPassing?: boolean;
+  /** How long the client should wait before it tries again. Default: `NodeLimits.retryMs`. */
+  readonly retryMs?: number;
+  /** The URL of the server that can serve the client. */
+  readonly redirect?: string;
+}
+
+/**
+ * The code with which a group refuses a space that another group has. Clients never get it: the
+ * router of their node finds the other group.
+ */
+export const SPACE_MOVED = 'space-moved';
+
+export const TOO_DEEP: Refused = { code: 'bad-message', message: 'Cannot read the frame: it is nested too deeply.' };
+export const TOO_MANY_PATTERNS: Refused = { code: 'token-invalid', message: 'The token names too many spaces. Use patterns.' };
+export const EXPIRED: Refused = { code: 'token-expired', message: 'The token has expired. Come back with a new one.' };
+export const LATE: Refused = { code: 'hello-timeout', message: 'No hello in time, or no verdict on its token.' };
+export const SILENT: Refused = { code: 'link-silent', message: 'Nothing was heard for too long: ping more often.' };
+export const SUPERSEDED: Refused = { code: 'superseded', message: 'The replica has a newer link.', isPassing: true };
+export const STOPPING: Refused = { code: 'server-stopping', message: 'The server stops. Try again.', isPassing: true };
+export const TOO_MANY_LINKS: Refused = {
+  code: 'too-many-links', message: 'The server has as many links as it can. Try again.', isPassing: true,
+};
+export const FAILED: Refused = {
+  code: 'internal-error', message: 'The server failed on this link. Its log says why.', isPassing: true,
+};
