@@ -184,7 +184,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'lost-leader-of-another-group',
     what: 'a front forgets all leaders of a client when one group loses its leader',
-    file: `${server}/clients/router/front-link.ts`,
+    file: `${server}/clients/router/routed-client.ts`,
     find: '    this.#forget(route);\n    route.retryMs =',
     put: '    for (const other of this.#routes.values()) this.#forget(other);\n    route.retryMs =',
   },

@@ -17,7 +17,7 @@ import { NodeBudgets } from './budgets.js';
 import type { NodeConfig, NodeParts } from './config.js';
 import { emptied, Group } from './group.js';
 import { Introductions } from './introductions.js';
-import { ServedClient, type ClientOwner } from './link.js';
+import { ServedClient, type ClientOwner } from './served-client.js';
 import type { MapChange } from './map-writer.js';
 import { ConnectionTable } from '../clients/connection-table.js';
 import { STOPPING, type Refused } from '../clients/refused.js';

@@ -14,7 +14,7 @@ import type { ConnectionParts } from '../connection.js';
 import type { Claims, LinkId, Refusal } from '../outputs.js';
 import { STOPPING, type Refused } from '../refused.js';
 import { Turn } from '../turn.js';
-import { RoutedClient, type RouterParts } from './front-link.js';
+import { RoutedClient, type RouterParts } from './routed-client.js';
 import type { FrontOutputs, PassedId } from './outputs.js';
 
 export interface FrontConfig extends Pick<ConnectionParts, 'app' | 'limits' | 'certifier'> {
