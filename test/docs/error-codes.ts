@@ -962,6 +962,10 @@ export const errors: readonly CodeGroup[] = [
         "The node's certificate ends within a month, or has ended. Then no node can connect to it.",
         'Replace the file. The node reads it by itself.',
       ],
+      'link-broken': [
+        'Two nodes cannot reach each other, so a third one relays their messages. The cluster works, but depends on that node.',
+        'Check firewalls and routes between the two nodes, in both directions.',
+      ],
       'node-outside': [
         'A connected node is not a member of the cluster.',
         'Add it, or stop it.',

@@ -64,6 +64,7 @@ export function diagnose(status: ClusterStatus, checkup: Checkup): readonly Find
     ...partitionsOf(status),
     ...stuckOf(status),
     ...status.nodes.flatMap((node) => linkOf(node, status)),
+    ...brokenLinksOf(status),
     ...status.nodes.flatMap(clockOf),
     ...timeOf(status),
     ...status.nodes.flatMap(loopOf),
@@ -261,6 +262,17 @@ function linkOf(
   const isNoMember = configuration !== undefined;
   const choice = ` It is not a member of the group: add it, or take it off this node's list.`;
   return [{ level: 'warning', code, message: isNoMember ? message + choice : message }];
+}
+
+function brokenLinksOf({ brokenLinks = [], nodes }: ClusterStatus): Finding[] {
+  const addressOf = (name: string): string =>
+    nodes.find((node) => node.name === name)?.peerAddress ?? name;
+  return brokenLinks.map(({ between: [one, other], via }) => {
+    const message = `The link between '${one}' and '${other}' is broken. '${via}' relays their messages, so keep it running. ` +
+      `Check firewalls and routes between ${addressOf(one)} and ${addressOf(other)}, in both directions. ` +
+      'The logs of the two nodes say why they cannot connect (`peer-cut`, `peer-dial-failed`).';
+    return { level: 'warning', code: 'link-broken', message };
+  });
 }
 
 function clockOf({ name, clockOffsetMs = 0 }: NodeStatus): Finding[] {

@@ -63,6 +63,8 @@ export interface Announcement {
   readonly labels?: NodeLabels | undefined;
   /** True if the node understands questions about its clock. Undefined: it does not. */
   readonly tellsTime?: true | undefined;
+  /** True if the node understands relay frames (relayed-links.ts). Undefined: it does not. */
+  readonly relays?: true | undefined;
 }
 
 export const memberOf = ({ id, peerAddress, clientUrl }: Announcement): Member =>
@@ -97,6 +99,13 @@ export interface Position {
   readonly isPurging?: true | undefined;
   /** Spaces that the node leads and that wait for another group. Undefined: none. */
   readonly stuck?: readonly StuckSpaceOfGroup[] | undefined;
+  /** The links of the node that pass through a third one. Undefined: none. */
+  readonly detours?: readonly Detour[] | undefined;
+}
+
+export interface Detour {
+  readonly to: string;
+  readonly via: string;
 }
 
 /** The last report of another server about how far it has come. */
@@ -196,6 +205,7 @@ function announcementOf(fields: Fields): Announcement | undefined {
     kind: 'announce', id, peerAddress, clientUrl, standing, cluster, list, version, members,
     wasGivenState, logFormat, labels: labelsIn(fields['labels']),
     tellsTime: fields['tellsTime'] === true || undefined,
+    relays: fields['relays'] === true || undefined,
   };
 }
 
@@ -215,7 +225,7 @@ function positionOf(fields: Fields): ClusterMessage | undefined {
   const isPurging = fields['isPurging'] === true || undefined;
   return {
     kind: 'position', chosenSlot, appliedSlot, leader, fsyncMs, loopLagMs, wallMs, isDisputed, lacksState,
-    isPurging, stuck: stuckIn(fields['stuck']),
+    isPurging, stuck: stuckIn(fields['stuck']), detours: detoursIn(fields['detours']),
   };
 }
 
@@ -226,6 +236,14 @@ function stuckIn(value: unknown): Position['stuck'] {
     return isSpaceId(space) && isSpaceId(home) && isCount(group) ? [{ space, home, group }] : [];
   });
   return stuck.length > 0 ? stuck : undefined;
+}
+
+function detoursIn(value: unknown): Position['detours'] {
+  if (!Array.isArray(value)) return undefined;
+  return value.flatMap((given) => {
+    const { to, via } = fieldsOf(given);
+    return isNodeName(to) && isNodeName(via) ? [{ to, via }] : [];
+  });
 }
 
 function barrierOf({ kind, tag, slot }: Fields): ClusterMessage | undefined {

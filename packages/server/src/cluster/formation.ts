@@ -328,7 +328,7 @@ export class Formation {
       list: [...list.keys()],
       members: this.#standing === 'member' ? this.#members : undefined,
       wasGivenState: this.#wasGivenState || undefined,
-      logFormat: LOG_FORMAT, labels, tellsTime: tellsTime === true || undefined,
+      logFormat: LOG_FORMAT, labels, tellsTime: tellsTime === true || undefined, relays: true,
     };
   }
 

@@ -7,6 +7,7 @@
  * behind a large copy. Other systems have lost their leaders that way. The rules for every
  * implementation are in `testing/node-links-laws.ts`.
  */
+import type { Detour } from './cluster-message.js';
 
 export type NodeChannel = 'control' | 'bulk' | 'passed';
 
@@ -31,6 +32,8 @@ export interface NodeLinkState {
   readonly name: string;
   readonly channel: NodeChannel;
   readonly isUp: boolean;
+  /** The node that relays this link (relayed-links.ts). Undefined: the link is direct, or down. */
+  readonly via?: string | undefined;
   /** True if `want` asked for this link. False: the other node opened it. */
   readonly isWanted: boolean;
   /** The address to which this node connects. Undefined: the other node opened the link. */
@@ -62,4 +65,10 @@ export interface NodeLinks {
   states(): readonly NodeLinkState[];
   /** Cuts all links. No event follows, not even `cut`. */
   stop(done: () => void): void;
+}
+
+/** One detour for each node to which the link of some channel is relayed. */
+export function detoursOf(states: readonly NodeLinkState[]): readonly Detour[] {
+  const vias = new Map(states.flatMap(({ name, via }) => (via === undefined ? [] : [[name, via]])));
+  return [...vias].map(([to, via]) => ({ to, via }));
 }

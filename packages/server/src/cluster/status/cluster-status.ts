@@ -4,7 +4,7 @@
  */
 import type { Announcement, HeardPosition, StuckSpaceOfGroup } from '../cluster-message.js';
 import type { ClusterMachine } from '../machine.js';
-import type { NodeLinkState } from '../node-links.js';
+import { detoursOf, type NodeLinkState } from '../node-links.js';
 import type { NodeList } from '../node-list.js';
 import { nameOfMember } from '../node-name.js';
 import type { Advice } from '../outputs.js';
@@ -103,6 +103,8 @@ export interface ClusterStatus {
    * its first space must decide, and does not answer. Undefined: the node is too old to say it.
    */
   readonly stuck?: readonly StuckSpaceOfGroup[];
+  /** Undefined: the node is too old to say it. */
+  readonly brokenLinks?: readonly BrokenLink[];
   /** Undefined: the cluster has no partitions. Then everything above is about all spaces. */
   readonly partitions?: PartitionsStatus | undefined;
   /** How long writes to the log and commits have recently taken on this server, in milliseconds. */
@@ -117,6 +119,13 @@ export interface ClusterStatus {
   readonly time?: ClusterTimeStatus | undefined;
   /** How far the time of a server that runs alone is ahead of its clock. Undefined: they agree. */
   readonly loneAheadMs?: number | undefined;
+}
+
+/** Two nodes that run, and reach each other only through a third one. */
+export interface BrokenLink {
+  /** Sorted. */
+  readonly between: readonly [string, string];
+  readonly via: string;
 }
 
 export interface ClusterTimeStatus extends Omit<TimeFigures, 'clocksOff' | 'civil'> {
@@ -199,7 +208,20 @@ export function clusterStatus(view: StatusView): ClusterStatus {
     loneAheadMs: view.loneAheadMs,
     time: view.time && timeStatus(view.time),
     stuck: [view.own, ...view.positions.values()].flatMap(({ stuck = [] }) => stuck),
+    brokenLinks: brokenLinksOf(view),
   };
+}
+
+function brokenLinksOf({ node, links, positions }: StatusView): readonly BrokenLink[] {
+  const broken = new Map<string, BrokenLink>();
+  const own = [node, { detours: detoursOf(links) }] as const;
+  for (const [from, { detours = [] }] of [...positions, own]) {
+    for (const { to, via } of detours) {
+      const between = from < to ? [from, to] as const : [to, from] as const;
+      broken.set(between.join(), { between, via });
+    }
+  }
+  return [...broken.values()];
 }
 
 export function votersThere({ voters, votersUp, votersLevel }: ClusterStatus): string {

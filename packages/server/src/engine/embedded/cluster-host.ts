@@ -11,7 +11,7 @@ import {
   type HeardPosition, type Position,
 } from '../../cluster/cluster-message.js';
 import { ClusterMachine } from '../../cluster/machine.js';
-import type { NodeChannel, NodeLinks } from '../../cluster/node-links.js';
+import { detoursOf, type NodeChannel, type NodeLinks } from '../../cluster/node-links.js';
 import type { NodeLabels } from '../../cluster/node-labels.js';
 import type { NodeList } from '../../cluster/node-list.js';
 import { makeMemberId } from '../../cluster/node-name.js';
@@ -514,8 +514,10 @@ export class ClusterHost {
   }
 
   #tellPosition(wallMs: number): void {
+    const detours = detoursOf(this.#parts.links?.states() ?? []);
     const message: Position = {
       ...this.#parts.position(), kind: 'position', loopLagMs: this.loopLagMs, wallMs,
+      detours: detours.length > 0 ? detours : undefined,
     };
     for (const name of this.#machine?.heard.keys() ?? []) this.#tell(name, message);
   }
