@@ -14,6 +14,7 @@
  * --sharing 1: users work across spaces that are not all open. With it, --rights 1: some have only
  * the right `w`. --rights 2: also, rights end. --erasure 1: spaces are deleted. --files 1: people
  * carry files of unsynced updates. --closing 1: clients close spaces and open them again.
+ * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
  * three servers), --world partitions (the same, with four partitions), --world clocks (the same,
@@ -24,12 +25,13 @@
 import { parseArgs } from 'node:util';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
 import { endHunts, hunt, SEEDS_TO_CATCH } from './bugs/planted.js';
+import { OUTAGES } from './outage.js';
 import { runSeed, type RunResult } from './run.js';
 import type { Scene } from './swarm.js';
 
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs | --bug NAME ' +
   '[--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
-  '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--world NAME] [--trace]';
+  '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['servers', 1, 5], ['partitions', 0, 8], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
@@ -72,6 +74,7 @@ function parsed() {
         erasure: { type: 'string' },
         files: { type: 'string' },
         closing: { type: 'string' },
+        outage: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
         bugs: { type: 'boolean', default: false },
@@ -95,7 +98,9 @@ const counts: Scene = Object.fromEntries(COUNTS.flatMap(([name, least, most]) =>
   }
   return [[name, count]];
 }));
-const scene: Scene = { ...world, ...counts };
+const outage = [...OUTAGES, 'none' as const].find((name) => name === values.outage);
+if (outage !== values.outage) misused(`There is no outage ${values.outage}: ${OUTAGES.join(', ')}, none.`);
+const scene: Scene = { ...world, ...counts, ...(outage && { outage }) };
 if (scene.programs === 0 && scene.browsers === 0) misused('Somebody has to write: give --programs or --browsers.');
 
 function replay(seed: number): RunResult {

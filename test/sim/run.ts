@@ -6,7 +6,8 @@
  * 2. Clients write and read while the faults happen. Each step is checked.
  * 3. The faults end. Within a limit of virtual time, every update must get its final outcome, if
  *    its author has the right to its space. Then all rights return, and the rest must settle.
- * 4. All replicas must be equal, and the whole order of commits is checked.
+ * 4. A cluster may now suffer one lasting fault, and must go on serving (checks/service.ts).
+ * 5. All replicas must be equal, and the whole order of commits is checked.
  *
  * All random numbers come from the seed, and the only clock is the virtual one. So a seed always
  * gives the same run. To add a kind of client, write a `Part` (setting.ts) and list it here. To add
@@ -20,6 +21,7 @@ import {
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { Parts } from './checks/parts.js';
+import { ServiceCheck } from './checks/service.js';
 import { TimestampChecks } from './checks/timestamps.js';
 import { EventCounter } from '../checkers/history.js';
 import { Browsers } from './clients/browsers.js';
@@ -136,6 +138,7 @@ class Run {
     for (const part of this.#parts) part.lastActs();
     rights.returnAll();
     this.#settle();
+    this.#sufferOutage();
     if (swarm.money.gifts > 0) this.#setting.authors.check(this.#setting);
     for (const space of swarm.spaces) this.#checkOrder(space);
     if (swarm.money.gifts > 0) {
@@ -151,14 +154,29 @@ class Run {
     for (const part of this.#parts) part.check();
   }
 
+  #sufferOutage(): void {
+    const { outage } = this.#setting.swarm;
+    const service = outage && this.#servers.outage();
+    if (outage === undefined || service === undefined) return;
+    new ServiceCheck({
+      setting: this.#setting, service, state: () => this.#state,
+      customers: [...this.#browsers.customers, ...this.#programs.customers],
+      pair: this.#programs.linkPair(),
+    }).play(outage);
+    this.#settle();
+  }
+
+  get #state(): string {
+    return [this.#setting.parts, ...this.#parts].map(({ state }) => state).filter((state) => state !== '').join('; ');
+  }
+
   #settle(): void {
     const { world } = this.#setting;
     const deadline = world.now + SETTLE_MS;
     const { parts } = this.#setting;
     while (!parts.isSettled || !this.#parts.every(({ isSettled }) => isSettled)) {
       if (world.now >= deadline) {
-        const states = [parts, ...this.#parts].map(({ state }) => state).filter((state) => state !== '');
-        throw new Violation('everything settles once the faults are over', states.join('; '));
+        throw new Violation('everything settles once the faults are over', this.#state);
       }
       for (const part of this.#parts) part.tryAgain();
       world.run(world.now + LOOK_EVERY_MS);

@@ -12,6 +12,7 @@ import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/d
 import { foundPartitions, PartitionMap } from '../../packages/server/src/cluster/placement/partition-map.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMesh, type Mesh } from './mesh.js';
+import { drawOutage, type Outage } from './outage.js';
 import { drawSharing, SHARED_MONEY, type Sharing, type SharingScene } from './sharing.js';
 import type { DiskFaults } from './world/disk.js';
 import type { NetworkFaults } from './world/network.js';
@@ -41,12 +42,14 @@ export interface Scene extends SharingScene {
   readonly peers?: number;
   /** 1: users work across spaces that are not all open or allowed (sharing.ts). */
   readonly sharing?: number;
+  /** The lasting fault at the end of a run with several servers (outage.ts). */
+  readonly outage?: Outage | 'none';
   /** These faults replace those that the seed draws. */
   readonly faults?: SceneFaults;
 }
 
 type SceneFaults =
-  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing'>> & {
+  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'outage'>> & {
     /** Fields that are missing here get the values for an app that does not change. */
     readonly app?: Partial<AppChanges>;
     readonly servers?: Partial<Omit<ServerSwarm, 'paxos'>> & { readonly paxos?: Partial<PaxosLimits> };
@@ -89,6 +92,7 @@ export interface Swarm {
   readonly mesh: Mesh | undefined;
   /** Undefined: everybody has all rights, and programs always open the same spaces. */
   readonly sharing: Sharing | undefined;
+  readonly outage: Outage | undefined;
 }
 
 /**
@@ -396,11 +400,14 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const mayGather = app.upgradeAtMs === Infinity && money.gifts === 0 && programs.files.everyMs === 0;
   const mesh = counts.peers > 0 ? drawMesh(random.fork('mesh'), { programs: counts.programs, turmoilMs, mayGather }) : undefined;
   const network = drawNetwork(random.fork('network'), titleChars);
+  const isStrict = counts.clocks === 2 && random.fork('strict time').chance(0.5);
+  const outage = scene.outage ?? drawOutage(random.fork('outage'), mesh !== undefined);
   return {
     mesh, sharing,
+    // With `--strict-time`, a majority is not enough: it may have to wait for a third clock.
+    outage: isGroup && !isStrict && outage !== 'none' ? outage : undefined,
     servers: {
-      ...servers, partitions, hasClocks, historyMs,
-      isStrict: counts.clocks === 2 && random.fork('strict time').chance(0.5),
+      ...servers, partitions, hasClocks, historyMs, isStrict,
       doesChronyLie: counts.clocks === 2,
     },
     programs, money,
@@ -423,11 +430,12 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | keyof SharingScene>>;
 
-function drawCounts(random: Random, { faults: _, ...scene }: Scene): Counts {
+function drawCounts(random: Random, { faults: _, outage = 'none', ...scene }: Scene): Counts {
   const clients = random.fork('clients').pick(['programs', 'programs', 'browsers', 'browsers', 'both'] as const);
-  const servers = scene.servers ?? random.fork('servers').pick([1, 1, 1, 2, 3, 3, 3, 4, 5]);
+  const servers = scene.servers ??
+    random.fork('servers').pick(outage === 'none' ? [1, 1, 1, 2, 3, 3, 3, 4, 5] : [2, 3, 3, 3, 4, 5]);
   const isFree = Object.keys(scene).length === 0;
   const peers = scene.peers ?? Number(isFree && clients !== 'browsers' && random.fork('peers').chance(0.25));
   const programs = peers > 0

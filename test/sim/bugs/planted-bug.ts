@@ -42,8 +42,8 @@ export type ListedBug = Omit<PlantedBug, 'home'> & {
 
 /**
  * Adds the scene to each bug of a list. No money moves between spaces, and the servers have no
- * partitions, unless the scene or the bug says so.
+ * partitions and no outage, unless the scene or the bug says so.
  */
 export const inScene = (scene: Scene, bugs: readonly ListedBug[]): readonly PlantedBug[] =>
   bugs.map(({ faults, ...bug }) =>
-    ({ ...bug, home: { partitions: 0, ...scene, faults: { money: NO_MONEY, ...scene.faults, ...faults } } }));
+    ({ ...bug, home: { partitions: 0, outage: 'none', ...scene, faults: { money: NO_MONEY, ...scene.faults, ...faults } } }));

@@ -6,6 +6,7 @@
 import { updateKey } from '@oxbow/sdk/protocol';
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { checkRolledBack, rowsAfter, Violation, type Truth } from '../checks/checkers.js';
+import type { Customer } from '../checks/service.js';
 import type { Part, Setting } from '../setting.js';
 import type { BrowserSwarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
@@ -56,6 +57,10 @@ export class Browsers implements Part {
 
   get names(): readonly string[] {
     return this.#tabs.map(({ name }) => name);
+  }
+
+  get customers(): readonly Customer[] {
+    return this.#tabs.filter(({ canWrite }) => canWrite);
   }
 
   get mutations(): number {

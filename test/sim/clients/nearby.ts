@@ -18,6 +18,7 @@ import type { SigningKey } from '../../../packages/server/src/drivers/peers/ed25
 import { keyNamed, replicaWith } from '../../../packages/server/src/group/testing/test-certifier.js';
 import type { Truth } from '../checks/checkers.js';
 import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks } from '../checks/mesh.js';
+import type { Pair } from '../checks/service.js';
 import { isSignedOnce, type Mesh } from '../mesh.js';
 import type { Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
@@ -259,6 +260,20 @@ export class Nearby {
       checkSameRows(ring.flatMap(({ name, replicas }) => [...replicas].flatMap(([id, replica]) =>
         (id === space ? { name, replica } : []))));
     };
+  }
+
+  /** Connects two programs that can exchange updates without a server, if there are such. */
+  linkPair(programs: readonly SimProgram[]): Pair | undefined {
+    // Certificates may have ended for a program whose clock is wrong by weeks.
+    if (this.#mesh.skewMs > 0) return undefined;
+    const spacesOf = (program: SimProgram): readonly string[] =>
+      program.openSpaces.filter((space) => this.#isAble(program, spaceId(space)));
+    const [one, ...others] = programs.filter((program) => spacesOf(program).length > 0);
+    const other = others.find(({ version }) => version === one?.version);
+    const [a, b] = [one, other].map((program) => program && this.#neighbours.get(program.name));
+    if (one === undefined || other === undefined || a === undefined || b === undefined) return undefined;
+    this.#connect(a, b);
+    return { peers: [one, other], spaces: spacesOf(one).filter((space) => spacesOf(other).includes(space)) };
   }
 
   #isAble({ name, process, replicas }: SimProgram, space: SpaceId): boolean {

@@ -14,6 +14,7 @@ import {
 } from '../checks/checkers.js';
 import { checkDropped } from '../checks/dropped.js';
 import { committedRows, tentativeRows } from '../checks/oracle.js';
+import type { Customer } from '../checks/service.js';
 import { checkTogether } from '../checks/together.js';
 import { truthOf, type Setting } from '../setting.js';
 import { forgetsNothing, learnsOutcomes, programsKeepAll, showsGone } from '../swarm.js';
@@ -25,7 +26,7 @@ import { Cashier } from './cashier.js';
 import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
 import { ProgramDisk } from './program-disk.js';
-import { CANNOT_UNDO, drawMutation } from './workload.js';
+import { CANNOT_UNDO, drawMutation, drawPlain } from './workload.js';
 
 /**
  * By how much the clock of a copied program differs from that of the original. Both may write
@@ -55,7 +56,7 @@ interface ProgramSpace {
   readonly stop: () => void;
 }
 
-export class SimProgram implements Viewer {
+export class SimProgram implements Viewer, Customer {
   readonly name: string;
   readonly process: Process;
   /**
@@ -108,6 +109,14 @@ export class SimProgram implements Viewer {
       ? new ProgramDisk(world, this.process, disk)
       : copyOf.#disk.copyFor(this.process, disk.random);
     this.#cashier = new Cashier({ setting: parts.setting, process: this.process, random: random.fork('cashier') });
+  }
+
+  get host(): ReplicaHost<typeof app> | undefined {
+    return this.#host;
+  }
+
+  get openSpaces(): readonly string[] {
+    return [...this.#spaces.keys()];
   }
 
   get user(): string {
@@ -288,13 +297,20 @@ export class SimProgram implements Viewer {
     const space = random.pick([...this.#spaces.values()]);
     // An app offers no way to write in a space that its user cannot see.
     if (this.#rightTo(space.open.name) === 'w') return;
-    for (let i = random.int(1, swarm.burst + 1); i > 0; i--) {
-      const { name, args } = drawMutation(random, space.open.replica, swarm);
-      this.mutations++;
-      this.#wrote(space.open, space.open.replica.mutate(name, args, this.process.clock.now()));
-    }
+    for (let i = random.int(1, swarm.burst + 1); i > 0; i--) this.writeIn(space.open.name, false);
     if (swarm.app.pins > 0) this.#lookBack(space);
     this.look();
+  }
+
+  writeIn(space: string, isPlain: boolean): Receipt {
+    const { random, setting: { swarm } } = this.#parts;
+    const open = this.#spaces.get(space)?.open;
+    if (open === undefined) throw new Error(`${this.name} has not opened ${space}`);
+    const { name, args } = isPlain ? drawPlain(random, open.replica) : drawMutation(random, open.replica, swarm);
+    this.mutations++;
+    const receipt = open.replica.mutate(name, args, this.process.clock.now());
+    this.#wrote(open, receipt);
+    return receipt;
   }
 
   #wrote({ name, session, replica }: OpenSpace, receipt: Receipt): void {

@@ -2,6 +2,7 @@
  * All simulated clients that run in Node. This class plans their faults, and what their users do.
  */
 import { rowsAfter } from '../checks/checkers.js';
+import type { Customer, Pair } from '../checks/service.js';
 import type { Part, Setting } from '../setting.js';
 import type { ProgramSwarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
@@ -50,6 +51,15 @@ export class Programs implements Part {
 
   get names(): readonly string[] {
     return this.#programs.map(({ name }) => name);
+  }
+
+  get customers(): readonly Customer[] {
+    return this.#programs;
+  }
+
+  /** Links two programs. Undefined: there are no two that can sync without a server. */
+  linkPair(): Pair | undefined {
+    return this.nearby?.linkPair(this.#programs);
   }
 
   get mutations(): number {

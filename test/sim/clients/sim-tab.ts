@@ -14,6 +14,7 @@ import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { checkEqualRows, checkReceipt, Violation, type RowsByTable, type Truth } from '../checks/checkers.js';
 import { committedRows, tentativeRows } from '../checks/oracle.js';
+import type { Customer } from '../checks/service.js';
 import { checkTogether } from '../checks/together.js';
 import { truthOf, type Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
@@ -23,7 +24,7 @@ import type { Losses } from './losses.js';
 import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
 import type { ProfileDisk } from './profile-disk.js';
-import { CANNOT_UNDO, drawMutation } from './workload.js';
+import { CANNOT_UNDO, drawMutation, drawPlain } from './workload.js';
 
 /** What the tabs of a browser profile share. */
 export interface Profile {
@@ -82,7 +83,7 @@ interface TabSpace {
   readonly stop: () => void;
 }
 
-export class SimTab implements Viewer {
+export class SimTab implements Viewer, Customer {
   readonly name: string;
   readonly process: Process;
   /** The version of the app with which the page was loaded. */
@@ -154,6 +155,14 @@ export class SimTab implements Viewer {
       if (!started.ok) throw started.error;
       for (const space of this.#wanted) this.#open(space);
     }));
+  }
+
+  get host(): ReplicaHost<typeof app> {
+    return this.#host;
+  }
+
+  get openSpaces(): readonly string[] {
+    return [...this.#spaces.keys()];
   }
 
   get user(): string {
@@ -273,11 +282,18 @@ export class SimTab implements Viewer {
     const { open } = random.pick([...this.#spaces.values()]);
     // An app offers no way to write in a space that its user cannot see.
     if (rights.of(this.user, open.name) === 'w') return;
-    for (let i = random.int(1, swarm.burst + 1); i > 0; i--) {
-      const { name, args } = drawMutation(random, open.replica, swarm);
-      this.#wrote(open, open.replica.mutate(name, args, this.process.clock.now()));
-    }
+    for (let i = random.int(1, swarm.burst + 1); i > 0; i--) this.writeIn(open.name, false);
     this.look();
+  }
+
+  writeIn(space: string, isPlain: boolean): Receipt {
+    const { random, setting: { swarm } } = this.#parts;
+    const open = this.#spaces.get(space)?.open;
+    if (open === undefined) throw new Error(`${this.name} has not opened ${space}`);
+    const { name, args } = isPlain ? drawPlain(random, open.replica) : drawMutation(random, open.replica, swarm);
+    const receipt = open.replica.mutate(name, args, this.process.clock.now());
+    this.#wrote(open, receipt);
+    return receipt;
   }
 
   #wrote({ name, session }: OpenSpace, receipt: Receipt): void {

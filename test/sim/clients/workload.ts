@@ -40,6 +40,10 @@ export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, 
   return { name, args: { ...inForm(replica, args), wish: random.uint32() } };
 }
 
+/** Draws a call that uses one space, and depends on no other update. */
+export const drawPlain = (random: Random, replica: SpaceReplica<typeof app>): Drawn =>
+  ({ name: 'add', args: { ...inForm(replica, { id: 'x', by: 1 }), wish: random.uint32() } });
+
 /** Draws a post to other spaces, or an answer. Most answers are to a post that still waits. */
 function drawPost(random: Random, space: SpaceReplica<typeof app>, { spaces }: Swarm): Drawn {
   const own = { id: `p${random.uint32().toString(36)}`, wish: random.uint32() };

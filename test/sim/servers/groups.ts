@@ -98,6 +98,14 @@ export class Groups {
     }
   }
 
+  /** The newest list of members of each group. */
+  get configurations(): ReadonlyMap<number, Configuration> {
+    return new Map(this.#numbers.flatMap((group) => {
+      const newest = this.#newest(group);
+      return newest === undefined ? [] : [[group, newest]];
+    }));
+  }
+
   /** What each server does in each group, in words. */
   get states(): readonly string[] {
     return this.#numbers.map((group) => `group ${group}: ${this.#nodes.map(({ name, members, groupStores, loggedGroups }) => {

@@ -17,6 +17,7 @@ import { NodeNetwork, QUIET_NODE_NETWORK } from '../world/node-network.js';
 import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import { Groups } from './groups.js';
+import { ClusterOutage } from './outages.js';
 import { planRestore } from './restoring.js';
 import { SimNode } from './sim-node.js';
 
@@ -231,6 +232,16 @@ export class Servers implements Part {
    */
   lastActs(): void {
     this.#areAllOpen = true;
+  }
+
+  /** Call this when the servers have settled. Undefined: an operator has left only one node. */
+  outage(): ClusterOutage | undefined {
+    const [nodes, zero] = [this.#members(), this.#newestConfiguration()];
+    if (zero === undefined || nodes.length < 2) return undefined;
+    return new ClusterOutage({
+      setting: this.#setting, links: this.#links, nodes, clients: this.#clients(),
+      configurations: new Map([[0, zero], ...this.#groups.configurations]),
+    });
   }
 
   check(): void {

@@ -109,6 +109,10 @@ export class Network {
     }
   }
 
+  isParted(client: string, server: string): boolean {
+    return this.#parted.has(`${client} ${server}`);
+  }
+
   rejoin(): void {
     this.#parted.clear();
   }
@@ -165,7 +169,7 @@ export class Network {
   }
 
   #isApart({ name }: Process, server: Process): boolean {
-    return this.#partitioned.has(name) || this.#parted.has(`${name} ${server.name}`);
+    return this.#partitioned.has(name) || this.isParted(name, server.name);
   }
 
   delayMs(): number {
