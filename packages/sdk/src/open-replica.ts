@@ -14,7 +14,7 @@ import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
 import { Closing, type Waiting } from './host/closing.js';
 import { loadGuard, loadJointSpaces, prefetchRescue, reportStalls } from './host/on-demand.js';
-import { PageHost } from './host/page-host.js';
+import { PageHost } from './features/page-cache/page-host.js';
 import { mustBeList, mustBeOptions } from './api/arguments.js';
 import { Replica } from './api/replica.js';
 import type { HostConfig } from './host/host-config.js';

@@ -246,7 +246,7 @@ const bugs: readonly ListedBug[] = [
     name: 'rolled-back-uncounted',
     what: 'a replica reports only those forgotten updates whose commits it still has',
     faults: { ...RESTORED, keptEntries: 4 },
-    file: `${sdk}/replica/space/rolled-back.ts`,
+    file: `${sdk}/replica/identity/rolled-back.ts`,
     find: 'if (isOwn(replica)) forgotten += Math.max(0, seq - after.seqOf(replica));',
     put: 'void [replica, seq];',
   },

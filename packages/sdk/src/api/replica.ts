@@ -15,7 +15,7 @@ import { ReplicaHealth, SpaceHealth, type HealthSource } from './health.js';
 import { INSPECTION, type Inspection } from './inspection.js';
 import { loadAcrossSpaces, loadRescue } from '../host/on-demand.js';
 import { promised } from '../host/promised.js';
-import type { PageHost } from '../host/page-host.js';
+import type { PageHost } from '../features/page-cache/page-host.js';
 import type { ReplicaInsides } from '../features/multi-space/across-spaces.js';
 import { refusalWatch } from './refusal-watch.js';
 import type { Imported, ImportOptions } from '../features/export/rescue.js';

@@ -27,7 +27,7 @@ import { isSameWish, LogEntry } from '../log/log.js';
 import { begin, replayAll } from '../log/rebase.js';
 import type { Batch, ChangeLog, Rebased } from '../log/ground.js';
 import { takenOver } from './reception.js';
-import { forgottenError, rolledBack, type RolledBack } from './rolled-back.js';
+import { forgottenError, rolledBack, type RolledBack } from '../identity/rolled-back.js';
 import type { FinalOutcome, UpdateReceipt } from '../log/receipt.js';
 import { appliedAfter, SettledByBase } from './settled-by-base.js';
 import type { SpaceState } from './state.js';

@@ -31,7 +31,7 @@ import type { Receipt } from '../log/receipt.js';
 import { isOwn, OK, showsClone, takeCommits, takeUpdates } from './reception.js';
 import { restoreLog } from './restore.js';
 import { Settler } from './settlement.js';
-import { spaceDeletedError } from './rolled-back.js';
+import { spaceDeletedError } from '../identity/rolled-back.js';
 import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
 import { takeBack } from './taking-back.js';

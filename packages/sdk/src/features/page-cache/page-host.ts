@@ -3,14 +3,14 @@
  * the page returns from the back/forward cache, it gets a new host (rescue/page-return.ts). The
  * app's objects always use the present one.
  */
-import { onPageCache } from '../features/page-cache/page-cache.js';
-import type { Done } from '../drivers/storage/storage.js';
-import type { AppDefinition } from '../model/index.js';
-import type { OxbowError, SpaceId } from '../protocol/index.js';
-import { newListeners } from '../replica/primitives/listeners.js';
-import { loadRescue } from './on-demand.js';
-import type { HostConfig } from './host-config.js';
-import type { ReplicaHost, Use } from './replica-host.js';
+import { onPageCache } from './page-cache.js';
+import type { Done } from '../../drivers/storage/storage.js';
+import type { AppDefinition } from '../../model/index.js';
+import type { OxbowError, SpaceId } from '../../protocol/index.js';
+import { newListeners } from '../../replica/primitives/listeners.js';
+import { loadRescue } from '../../host/on-demand.js';
+import type { HostConfig } from '../../host/host-config.js';
+import type { ReplicaHost, Use } from '../../host/replica-host.js';
 
 export class PageHost<A extends AppDefinition> {
   readonly #config: HostConfig<A>;
