@@ -143,8 +143,8 @@ const isTabs = (way: Way): way is Tabs => 'kind' in way && way.kind === 'tabs';
 const isPeers = (way: Way): way is Peers => 'kind' in way && way.kind === 'peers';
 
 /**
- * Loads the guard, which reports mistakes in mutations during development (model/run/guard.ts). If it
- * cannot be loaded, the app still works, so the failure is only reported.
+ * Loads the guard, which reports mistakes in mutations during development (model/run/guard.ts). If
+ * it cannot be loaded, the app still works, so the failure is only reported.
  */
 async function guardOr(
   app: AppDefinition, report: (error: OxbowError) => void,

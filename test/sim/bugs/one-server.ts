@@ -300,7 +300,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'issued-anew-in-the-present-version',
     what: 'an update of an older version gets a new id and the present version, but keeps its old arguments',
-    file: `${sdk}/replica/space/settlement.ts`,
+    file: `${sdk}/replica/identity/reissue.ts`,
     find: 'const { name, version, args, at, needs, app, order } = old.update;',
     put: `const { name, args, at, needs, app, order } = old.update;
     const version = state.runner.app.definitions.get(name)?.version ?? 1;`,

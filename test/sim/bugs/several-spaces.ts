@@ -95,7 +95,7 @@ const bugs: readonly ListedBug[] = [
     name: 'issued-anew-below-a-part',
     what: 'an update that gets a new id is ordered before an update of another space that it should follow',
     faults: RESTORED,
-    file: `${sdk}/replica/space/settlement.ts`,
+    file: `${sdk}/replica/identity/reissue.ts`,
     find: 'const top = ground.log.all.findLast(',
     put: 'const top = ground.log.entries.findLast(',
   },

@@ -40,7 +40,7 @@ const bugs: readonly ListedBug[] = [
     name: 'tabs-unsaved-forgotten',
     what: 'a tab that was frozen forgets the updates that it had not saved when another tab took the store over',
     file: `${sdk}/features/tabs/machine/tab-side.ts`,
-    find: "own && stage === 'local' && id.replica !== state.replica));",
+    find: "own && stage === 'local' && id.replica !== state.ids.replica));",
     put: "own && stage === 'local'));",
   },
   {
@@ -107,15 +107,15 @@ const bugs: readonly ListedBug[] = [
     name: 'tabs-receipt-left-behind',
     what: 'a receipt waits for ever when another tab has given its update a new id and seen it settled',
     file: `${sdk}/features/tabs/machine/tab-side.ts`,
-    find: 'for (const { update } of gone) settler.settleParted(update',
-    put: 'for (const { update } of gone.slice(0, 0)) settler.settleParted(update',
+    find: 'for (const { update } of gone) settler.parted.settle(update',
+    put: 'for (const { update } of gone.slice(0, 0)) settler.parted.settle(update',
   },
   {
     name: 'tabs-rename-not-followed',
     what: 'a tab goes on writing under the former id of its profile',
     file: `${sdk}/features/tabs/machine/tab-machine.ts`,
     find: '        return rename(open.replica, profile);',
-    put: '        return open.replica.insides.state.seat === undefined ? rename(open.replica, profile) : undefined;',
+    put: '        return open.replica.insides.state.ids.seat === undefined ? rename(open.replica, profile) : undefined;',
   },
   {
     name: 'page-returns-as-it-left',
@@ -133,8 +133,8 @@ const bugs: readonly ListedBug[] = [
     name: 'page-returns-without-its-unsaved',
     what: 'a page that the user comes back to forgets the updates that it had not saved',
     file: `${sdk}/features/page-cache/page-return.ts`,
-    find: '  settler.bring(unknown);',
-    put: '  settler.bring(unknown.slice(0, 0));',
+    find: '  bring(now.insides, unknown);',
+    put: '  bring(now.insides, unknown.slice(0, 0));',
   },
   {
     name: 'page-returns-and-repeats',
@@ -153,7 +153,7 @@ const bugs: readonly ListedBug[] = [
     put: 'lamport: record.lamport',
     without: {
       file: `${sdk}/replica/space/state.ts`,
-      find: 'Math.max(this.lamport, this.settledMark(this.replica)?.lamport ?? 0) + 1',
+      find: 'Math.max(this.lamport, this.settledMark(this.ids.replica)?.lamport ?? 0) + 1',
       put: 'this.lamport + 1',
     },
   },

@@ -190,7 +190,7 @@ export class Drawer {
    * cannot tell which of the two the file has (docs/guarantees.md).
    */
   #isMistakable({ id }: Update, { insides }: SpaceReplica<typeof app>): boolean {
-    return this.#givenTwice.has(updateKey(id)) && id.seq <= (insides.state.anew[id.replica] ?? 0);
+    return this.#givenTwice.has(updateKey(id)) && id.seq <= (insides.state.ids.anew[id.replica] ?? 0);
   }
 
   #bundle(program: SimProgram): void {

@@ -9,7 +9,7 @@ import {
 } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import type { SpaceReplica } from '../replica/space/space.js';
-import { issuedAnew } from '../features/tabs/machine/tab-side.js';
+import { reissuedUpTo } from '../replica/identity/reissue.js';
 import type { Waiting } from '../host/closing.js';
 import { withSpace, type LendingParts } from './lending.js';
 
@@ -121,7 +121,7 @@ function covers(replica: Holding, wanted: Summary): boolean {
 
 function coversVector(replica: Holding, wanted: VersionVector): boolean {
   const held: Readonly<Record<string, number>> = replica.summary().vector;
-  const anew: Readonly<Record<string, number>> = issuedAnew(replica).saved;
+  const anew: Readonly<Record<string, number>> = reissuedUpTo(replica.insides.state);
   return Object.entries(wanted).every(([author, seq]) =>
     Math.max(held[author] ?? 0, anew[author] ?? 0, replica.settledSeq(author)) >= seq);
 }

@@ -31,8 +31,8 @@ export function fromBytes(bytes: Uint8Array): string {
 }
 
 /**
- * Computes two checksums, in the same way as `checksum` (protocol/wire/page.ts), but from 32-bit words
- * instead of chars.
+ * Computes two checksums, in the same way as `checksum` (protocol/wire/page.ts), but from 32-bit
+ * words instead of chars.
  */
 function sumsOf(words: Int32Array): readonly number[] {
   let a = words[0] ?? 0;

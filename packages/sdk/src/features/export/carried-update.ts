@@ -137,8 +137,8 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
     if (entry !== undefined) return entry.outcome;
     if (bearers.length > 0) return undefined;
     // Our own updates up to this sequence number were given new ids when we got another replica id.
-    if (id.seq <= (state.anew[id.replica] ?? 0)) return UNKNOWN;
-    const { replica, seq } = state.reissued.get(updateKey(formerly)) ?? this.#heldAs;
+    if (id.seq <= (state.ids.anew[id.replica] ?? 0)) return UNKNOWN;
+    const { replica, seq } = state.ids.reissued.get(updateKey(formerly)) ?? this.#heldAs;
     if (replica !== id.replica && seq <= state.settledSeq(replica)) return UNKNOWN;
     if (id.seq > state.settledSeq(id.replica) || isForgotten(this.#update, state)) return undefined;
     return UNKNOWN;

@@ -4,7 +4,8 @@
  * ids, and the server accepts a user's updates from any replica of that user. So each update
  * happens once, whether it arrives from the file, from its former replica or from both.
  *
- * With `peers()`, the file also has signed updates of all authors (features/peers/machine/signed-file.ts).
+ * With `peers()`, the file also has signed updates of all authors
+ * (features/peers/machine/signed-file.ts).
  */
 import type { AppDefinition } from '../../model/index.js';
 import type { SignedPart } from '../peers/machine/signed-file.js';

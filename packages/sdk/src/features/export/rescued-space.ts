@@ -9,6 +9,7 @@ import {
   decodeUpdate, OxbowError, profileOf, type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import { isSameWish } from '../../replica/log/log.js';
+import { adopt } from '../../replica/identity/reissue.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { bringShown, holderOf, unsettledUpdates } from '../../replica/space/unsynced.js';
 import { mustHaveRoom } from '../../replica/space/writing.js';
@@ -87,9 +88,8 @@ function adoptUnknown<A extends AppDefinition>(
 ): void {
   const unknown = updates.filter((update) => !new CarriedUpdate(update, replica).isKnown);
   if (unknown.length === 0) return;
-  const { state, settler } = replica.insides;
-  mustHaveRoom(state, unknown.length);
-  settler.adopt(unknown);
+  mustHaveRoom(replica.insides.state, unknown.length);
+  adopt(replica.insides, unknown);
   toKeeper(replica);
 }
 
@@ -101,7 +101,7 @@ export function toKeeper<A extends AppDefinition>(
   { insides: { state, changed }, stages }: SpaceReplica<A>,
 ): void {
   changed();
-  if (state.isKeeper || state.lost !== undefined) return;
+  if (state.isKeeper || state.ids.lost !== undefined) return;
   for (const entry of state.ground.log.unreleasedOwn()) stages.releaseToKeeper(entry);
 }
 
@@ -121,7 +121,7 @@ function dropReplaced<A extends AppDefinition>(
   const replaced = new Set<ReplicaId>();
   for (const update of updates) {
     const { id } = update;
-    if (state.wasOurs(id.replica)) continue;
+    if (state.ids.wasOurs(id.replica)) continue;
     const profile = profileOf(id.replica);
     const held = state.held(id)?.update;
     // An update from a peer may have got a higher counter here (features/peers/machine/intake.ts).

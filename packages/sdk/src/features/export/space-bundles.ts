@@ -1,6 +1,6 @@
 /**
- * Exports a space to a file and imports it (protocol/exchange/bundle.ts). Few pages need this, so it is
- * loaded on demand.
+ * Exports a space to a file and imports it (protocol/exchange/bundle.ts). Few pages need this, so
+ * it is loaded on demand.
  */
 import type { Clock } from '../../drivers/clock.js';
 import type { AppDefinition } from '../../model/index.js';

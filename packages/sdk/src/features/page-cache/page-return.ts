@@ -14,7 +14,8 @@ import {
 import { returnRetriesMax, returnRetryMs } from '../../protocol/data/limits.js';
 import { catchUp } from '../tabs/machine/bring-together.js';
 import type { LogEntry } from '../../replica/log/log.js';
-import { settledEntry } from '../../replica/space/settlement.js';
+import { settledEntry } from '../../replica/identity/parted-receipts.js';
+import { bring } from '../../replica/identity/reissue.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { CarriedUpdate } from '../export/carried-update.js';
 import type { HostConfig } from '../../host/host-config.js';
@@ -160,7 +161,7 @@ function bringUnsaved<A extends AppDefinition>(
       !isOurs(update.id);
     if (isKnown && !isAnothers) {
       const settled = { ...update, id, formerly: entry.firstId };
-      if (receipt !== undefined) settler.follow(receipt, held ??
+      if (receipt !== undefined) settler.parted.follow(receipt, held ??
         settledEntry(settled, state.conflicts.get(id)?.outcome ?? outcome));
     } else if (stage === 'local' && update.id.replica !== former.replica) {
       // Another tab had sent this update here, and it did not reach the disk. That tab sends it
@@ -168,8 +169,8 @@ function bringUnsaved<A extends AppDefinition>(
       others.push(entry);
     } else unknown.push(entry);
   }
-  settler.bring(unknown);
+  bring(now.insides, unknown);
   former.insides.settler.forget(others);
-  settler.takePartedOf(former.insides.settler);
+  settler.parted.takeOver(former.insides.settler.parted);
   toKeeper(now);
 }

@@ -1,6 +1,6 @@
 /**
- * Connects the machine of the peers (features/peers/machine/peer-machine.ts) with the world: keys, signatures, and
- * connections between devices.
+ * Connects the machine of the peers (features/peers/machine/peer-machine.ts) with the world: keys,
+ * signatures, and connections between devices.
  */
 import { callProof } from './drivers/call-proof.js';
 import { areSigned, type ReplicaKeys } from './drivers/replica-keys.js';

@@ -65,7 +65,10 @@ export interface ConnectedPeers {
   vouch(replica: string, user: string): Promise<void>;
 }
 
-/** What peers add to a file of unsynced updates (features/peers/machine/signed-file.ts). The spaces must be open. */
+/**
+ * What peers add to a file of unsynced updates (features/peers/machine/signed-file.ts). The spaces
+ * must be open.
+ */
 export interface SignedFiles {
   /** True: the server's keys are known, so signatures can be checked. */
   readonly isCertified: boolean;

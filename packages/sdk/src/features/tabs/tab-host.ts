@@ -2,8 +2,9 @@
  * Runs the replica of one tab. One tab of a browser profile, the keeper, has the disk and the
  * network, and the others reach both through it. While the app runs, another tab can become the
  * keeper. The replica's state machine, its spaces and everything that the app uses stay the same.
- * Two more state machines decide (features/tabs/machine/election.ts, features/tabs/machine/tab-machine.ts). This file
- * connects them with the locks, the channel and the store.
+ * Two more state machines decide (features/tabs/machine/election.ts,
+ * features/tabs/machine/tab-machine.ts). This file connects them with the locks, the channel and
+ * the store.
  *
  * A page starts like this:
  *

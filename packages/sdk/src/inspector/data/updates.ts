@@ -97,7 +97,7 @@ function settledView(
   const { csn, at: committedAt, id, lamport, user, outcome, effects, body } = entry;
   return {
     id, lamport, csn, committedAt, user, outcome, effects,
-    own: state.isOurs(id.replica), stage: 'committed',
+    own: state.ids.isOurs(id.replica), stage: 'committed',
     context: body?.context, name: body?.name, version: body?.version, args: body?.args,
     at: body?.at ?? entry.madeAt, formerly: body?.formerly,
     opaque: false, reads: undefined,

@@ -11,7 +11,8 @@ export type Value = unknown;
 export type Row = Readonly<Record<string, Value>>;
 
 /**
- * A key as text. JavaScript's `<` sorts these texts in the documented order of keys (model/values/key.ts).
+ * A key as text. JavaScript's `<` sorts these texts in the documented order of keys
+ * (model/values/key.ts).
  */
 export type KeyText = string;
 

@@ -28,7 +28,9 @@ export interface PastPage {
   readonly rows: readonly Effect[];
   /** Undefined: these were the last rows. */
   readonly next?: string | undefined;
-  /** The row that records the present form of the space, if it has one (model/define/steps-run.ts). */
+  /**
+   * The row that records the present form of the space, if it has one (model/define/steps-run.ts).
+   */
   readonly form?: Row | undefined;
 }
 

@@ -1,8 +1,9 @@
 /**
  * Migrates rows for display. The stored rows may be of an older version of the app than the one
  * that runs, because the app was updated first, perhaps offline. Then the app sees each row
- * migrated ("lifted", model/define/form.ts), but the replica stores and sends the original. So no disk is
- * rewritten, no row is migrated twice, and an older version of the app finds everything as it was.
+ * migrated ("lifted", model/define/form.ts), but the replica stores and sends the original. So no
+ * disk is rewritten, no row is migrated twice, and an older version of the app finds everything as
+ * it was.
  */
 import {
   FIRST_FORM, formAt, formIn, formOf, hasSteps, liftRow,

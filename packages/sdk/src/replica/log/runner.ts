@@ -103,7 +103,8 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     const was = isRunning;
     isRunning = true;
     try {
-      // reason: the app's transactions have a getter for each table that A names (model/rows/tx.ts).
+      // reason: the app's transactions have a getter for each table that A names
+      // (model/rows/tx.ts).
       return observe(this.app, reader, fn as unknown as (tx: TxCore) => R, this.dev);
     } finally {
       isRunning = was;

@@ -101,16 +101,3 @@ export function needsOf(
   for (const of of Object.values(seqs)) of.sort((a, b) => a - b);
   return undoes === undefined ? { policy, seqs } : { policy, seqs, undoes: undoes.id };
 }
-
-/** The same dependencies, after some of the updates got new ids. */
-export function needsAnew(
-  needs: Needs, anew: (id: UpdateId) => UpdateId,
-): Needs {
-  const seqs: Record<ReplicaId, number[]> = {};
-  for (const needed of neededBy(needs)) {
-    const { replica, seq } = anew(needed);
-    (seqs[replica] ??= []).push(seq);
-  }
-  const { policy, undoes } = needs;
-  return undoes === undefined ? { policy, seqs } : { policy, seqs, undoes: anew(undoes) };
-}

@@ -12,7 +12,7 @@ import * as limits from '../../protocol/data/limits.js';
 import type {
   CommitEntry, Mark, Reception, ReplicaId, Told, Update, UpdateId,
 } from '../../protocol/index.js';
-import type { IdentityLoss } from '../disk/changes.js';
+import type { OwnIds } from '../identity/own-ids.js';
 import { isEntryOf } from '../log/kept-log.js';
 import type { LogEntry } from '../log/log.js';
 
@@ -22,8 +22,7 @@ const refused = (code: string, message: string): Reception => ({ kind: 'refused'
 
 /** The facts about a space that these decisions need. */
 export interface Holding {
-  /** The replica id that this program writes under. */
-  readonly replica: ReplicaId;
+  readonly ids: OwnIds;
   readonly history: string;
   readonly csn: number;
   readonly lamport: number;
@@ -37,8 +36,6 @@ export interface Holding {
   held(id: UpdateId): LogEntry | undefined;
   /** For each tab of this browser, the first of its updates that is not committed yet. */
   firstOwns(): readonly LogEntry[];
-  /** True if the id belongs to this browser: to this tab or to another one. */
-  isOurs(replica: ReplicaId): boolean;
   /**
    * True if this browser has used the id before. Always false in a tab that leaves the disk to
    * another tab.
@@ -50,8 +47,6 @@ export interface Holding {
   readonly user: string | null;
   /** The user who made that update; null if only its commit can tell. */
   authorOf(held: LogEntry): string | null;
-  /** Set while the updates that were made here are held back, and says why. */
-  readonly lost: IdentityLoss | undefined;
   /** The highest number of an update of that replica that is committed or waits here. */
   knownSeq(replica: ReplicaId): number;
 }
@@ -76,7 +71,7 @@ export function takeUpdates(holding: Holding, updates: readonly Update[]): Taken
   const end = (reception: Reception): Taken<Update> => ({ taken, reception, isCloned });
   for (const update of updates) {
     const { id } = update;
-    if (id.replica === holding.replica) {
+    if (id.replica === holding.ids.replica) {
       if (!isOwn(holding, update)) isCloned = true;
       continue;
     }
@@ -124,14 +119,14 @@ export function showsClone(
  * updates get new ids in order.
  */
 export function takenOver(holding: Holding, { id, user, body }: CommitEntry): LogEntry | undefined {
-  if (body?.formerly === undefined || id.replica === holding.replica) return undefined;
+  if (body?.formerly === undefined || id.replica === holding.ids.replica) return undefined;
   const { formerly } = body;
   const key = updateKey(formerly);
   const first = holding.firstOwns().find((entry) => updateKey(entry.firstId) === key);
   if (first === undefined || updateKey(first.update.id) === updateKey(id)) return undefined;
   // If our update already has a second id, the server will commit it under that one, unless our
   // updates are held back at present.
-  const isOpen = holding.lost !== undefined || first.update.formerly === undefined;
+  const isOpen = holding.ids.lost !== undefined || first.update.formerly === undefined;
   const { name, at, args } = first.update;
   const isSame = user === holding.user && name === body.name && at === body.at;
   // The commit of an update over several spaces has no arguments.

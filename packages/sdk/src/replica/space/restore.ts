@@ -25,14 +25,14 @@ export function restoreLog<A extends AppDefinition>(
   const last = new Map<ReplicaId, number>();
   for (const { update } of stored.toSorted(bySeq)) {
     const { replica, seq } = update.id;
-    const own = state.isOurs(replica);
+    const own = state.ids.isOurs(replica);
     // The store can have the same update in two records (disk/update-packs.ts).
     if (seq === last.get(replica)) continue;
     const next = (last.get(replica) ?? state.ledger.seqOf(replica)) + 1;
     if (seq !== next) {
       // One of the updates that were made here is missing. The later ones cannot be sent under
       // their ids any more, but they are kept.
-      if (own) state.lost ??= 'damaged';
+      if (own) state.ids.lost ??= 'damaged';
       else {
         useless.push(update.id);
         continue;
@@ -47,10 +47,10 @@ export function restoreLog<A extends AppDefinition>(
   log.insert(entries);
   for (const entry of log.entries) {
     log.release(entry);
-    state.noteReissued(entry);
+    state.ids.noteReissued(entry);
   }
   replayAll(state.ground);
-  state.nextSeq = Math.max(state.nextSeq, state.knownSeq(state.replica) + 1);
+  state.nextSeq = Math.max(state.nextSeq, state.knownSeq(state.ids.replica) + 1);
   return useless;
 }
 

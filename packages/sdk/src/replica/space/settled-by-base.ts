@@ -12,6 +12,7 @@ import type { SettledOutcome, Tables } from '../../model/index.js';
 import { isRival } from '../../protocol/index.js';
 import type { LedgerLine, ReplicaId, UpdateId, VersionVector } from '../../protocol/index.js';
 import type { Conflicts } from '../outcomes/conflict.js';
+import type { OwnIds } from '../identity/own-ids.js';
 import type { KeptLog } from '../log/kept-log.js';
 import type { Ledger } from '../log/ledger.js';
 import type { TentativeLog } from '../log/log.js';
@@ -111,7 +112,7 @@ interface SettledHere {
   readonly byBase: BaseSummary;
   readonly conflicts: Pick<Conflicts, 'get'>;
   readonly kept: Pick<KeptLog, 'entries'>;
-  isOurs(replica: ReplicaId): boolean;
+  readonly ids: OwnIds;
   settledSeq(replica: ReplicaId): number;
 }
 
@@ -128,7 +129,7 @@ export function appliedAfter(state: SettledHere, asking?: ReplicaId): VersionVec
   }
   for (const { id, outcome } of state.kept.entries()) {
     const { replica, seq } = id;
-    if (!state.isOurs(replica)) continue;
+    if (!state.ids.isOurs(replica)) continue;
     if (outcome.kind === 'applied' || isListed(id)) after[replica] ??= seq - 1;
     else after[replica] = seq;
   }

@@ -1,15 +1,12 @@
 /**
- * Changes the data of a space when something arrives from others: commits, updates without a
- * commit, or all committed rows at once. Also gives new ids to own updates. Each step decides
- * first, then changes memory, then reports what to save.
- *
- * An *update* is one call of a mutation. It waits in a *log* until the server has committed it.
- * *Own* updates were made in this browser or program. `csn` is the number of a commit.
+ * Changes the data of a space when something arrives from others: commits, tentative updates, or
+ * all committed rows at once. Each step decides first, then changes memory, then reports what to
+ * save.
  */
 import type { AppDefinition } from '../../model/index.js';
 import { inverseOf, NO_READS, TRANSACT } from '../../model/index.js';
 import {
-  byReplica, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, updateKey,
+  byReplica, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type {
@@ -18,7 +15,8 @@ import type {
 } from '../../protocol/index.js';
 import { snapshotOf, tablesOf } from './base-picture.js';
 import type { ReplicaChanges } from '../disk/changes.js';
-import { needsAnew } from './built-on.js';
+import { PartedReceipts } from '../identity/parted-receipts.js';
+import { reissued, voidWithout } from '../identity/reissue.js';
 import { conflictRecord, noteRefused, obstaclesTo } from '../outcomes/conflict.js';
 import type { ConflictRecord, Settlement } from '../outcomes/conflict.js';
 import { isEntryOf, type KeptEntry } from '../log/kept-log.js';
@@ -28,7 +26,7 @@ import { begin, replayAll } from '../log/rebase.js';
 import type { Batch, ChangeLog, Rebased } from '../log/ground.js';
 import { takenOver } from './reception.js';
 import { forgottenError, rolledBack, type RolledBack } from '../identity/rolled-back.js';
-import type { FinalOutcome, UpdateReceipt } from '../log/receipt.js';
+import type { FinalOutcome } from '../log/receipt.js';
 import { appliedAfter, SettledByBase } from './settled-by-base.js';
 import type { SpaceState } from './state.js';
 import type { UndoRecord } from '../outcomes/undo.js';
@@ -51,17 +49,14 @@ export interface SettlerOwner {
 export class Settler<A extends AppDefinition> {
   readonly #state: SpaceState<A>;
   readonly #owner: SettlerOwner;
-  /**
-   * Receipts that the app still has although their updates were removed from the log without an
-   * outcome. Such an update arrives again later, or we hear that it is committed.
-   */
-  readonly #parted = new Map<string, UpdateReceipt>();
+  readonly parted: PartedReceipts;
   /** For each replica, the highest sequence number among the updates that `drop` has removed. */
   readonly #dropped = new Map<ReplicaId, number>();
 
   constructor(state: SpaceState<A>, owner: SettlerOwner) {
     this.#state = state;
     this.#owner = owner;
+    this.parted = new PartedReceipts(state, (entry) => owner.changed(entry));
   }
 
   /**
@@ -77,7 +72,7 @@ export class Settler<A extends AppDefinition> {
     const batch = begin(state.ground);
     let isTakenOver = false;
     changes.entriesCommitted(entries.map((entry) => {
-      isTakenOver ||= takenOver(state, entry) !== undefined && !state.isOurs(entry.id.replica);
+      isTakenOver ||= takenOver(state, entry) !== undefined && !state.ids.isOurs(entry.id.replica);
       return this.#commit(batch, entry);
     }));
     const trimmed = state.kept.trim();
@@ -125,28 +120,12 @@ export class Settler<A extends AppDefinition> {
    * lost them, so this replica must send them under new ids.
    */
   drop({ replica, seq }: UpdateId): readonly Update[] {
-    const gone = this.#voidWithout(new Map([[replica, seq]]));
+    const gone = voidWithout(this.#state.ground.log, new Map([[replica, seq]]));
     this.forget(gone);
     for (const { update: { id } } of gone) {
       this.#dropped.set(id.replica, Math.max(id.seq, this.#dropped.get(id.replica) ?? 0));
     }
     return gone.map(({ update }) => update).filter(({ rescued }) => rescued);
-  }
-
-  /**
-   * The updates that can never be committed if some replicas have lost theirs: these, and those of
-   * others that were built on them. `firstGone`: for each such replica, the number of the first
-   * lost update. More replicas are added.
-   */
-  #voidWithout(firstGone: Map<ReplicaId, number>): readonly LogEntry[] {
-    const isVoid = ([of, reached]: readonly [ReplicaId, number]): boolean =>
-      reached >= (firstGone.get(of) ?? Infinity);
-    return this.#state.ground.log.entries.filter(({ own, update: { id, context } }) => {
-      if (isVoid([id.replica, id.seq])) return true;
-      if (own || !byReplica(context.vector).some(isVoid)) return false;
-      firstGone.set(id.replica, id.seq);
-      return true;
-    });
   }
 
   /**
@@ -159,7 +138,7 @@ export class Settler<A extends AppDefinition> {
     // Begin with the last update of each replica, so that none is ever missing in the middle.
     for (const entry of entries.toReversed()) {
       batch.remove(entry);
-      if (entry.receipt !== undefined) this.#parted.set(updateKey(entry.firstId), entry.receipt);
+      this.parted.keep(entry);
       this.#owner.changes.updateRemoved(entry.update.id);
     }
     this.#finish(batch);
@@ -188,7 +167,8 @@ export class Settler<A extends AppDefinition> {
     state.lamport = Math.max(state.lamport, base.lamport);
     // The server lists only replicas that wrote lately. So keep what we know about our former
     // replica ids.
-    const ours = before.lines().filter(({ replica }) => !isNewHistory && state.wasOurs(replica));
+    const ours = before.lines()
+      .filter(({ replica }) => !isNewHistory && state.ids.wasOurs(replica));
     state.ledger = new Ledger([...ours, ...ledger]);
     const gone = isNewHistory ? rolledBackIn(state, before) : undefined;
     state.refusals = state.refusalsSince(told.unknown, () => []);
@@ -202,12 +182,12 @@ export class Settler<A extends AppDefinition> {
     this.#owner.changes.headChanged(state.head);
     if (gone !== undefined) this.#rollBack(gone);
     // If updates that were read from a file have ids that belong to other updates now, they get new
-    // ids here (see `adopt`).
+    // ids here (identity/reissue.ts).
     const forked = new Set<ReplicaId>();
     const orphans = ground.log.entries
       .filter((entry) => this.#outlive(entry, { isNewHistory, forked, told }));
-    ground.log.insert(this.#issuedAnew(orphans));
-    this.#endParted();
+    ground.log.insert(reissued({ state, owner: this.#owner }, orphans));
+    this.parted.endCommitted();
     const rerunOthers = ground.neighbours?.replaced(base.csn, isNewHistory);
     ground.log.compact();
     for (const entry of replayAll(ground)) this.#owner.changed(entry);
@@ -215,78 +195,9 @@ export class Settler<A extends AppDefinition> {
     rerunOthers?.(this.change);
     // The server may have commits under sequence numbers that we would use next: a peer brought it
     // updates that our store has lost.
-    if (state.isKeeper && state.nextSeq <= state.ledger.seqOf(state.replica)) return true;
+    if (state.isKeeper && state.nextSeq <= state.ledger.seqOf(state.ids.replica)) return true;
     return state.firstOwns().some(({ update: { id } }) =>
       state.isOnlyOurs(id.replica) && id.seq <= state.ledger.seqOf(id.replica));
-  }
-
-  /**
-   * Gives new ids and Lamport counters to own updates that are not committed. They keep their
-   * order, and come after all other updates in the log.
-   */
-  reissue(replica: ReplicaId): void {
-    const state = this.#state;
-    const { ground } = state;
-    const { changes } = this.#owner;
-    // Leave out updates that another tab has given new ids already. They are in the log under those
-    // ids.
-    const old = ground.log.entries.filter(({ own, update: { id } }) =>
-      own && !isSeatOf(replica, id.replica));
-    // Others may have built on the old ids, and the server would wait for these. Only those authors
-    // can still bring both. So forget what they have built, or our own updates would wait, too.
-    const gone = new Map<ReplicaId, number>();
-    for (const { update: { id } } of old.toReversed()) gone.set(id.replica, id.seq);
-    this.forget(this.#voidWithout(gone).filter(({ isAwaited }) => !isAwaited));
-    const batch = begin(ground);
-    for (const entry of old) {
-      batch.remove(entry);
-      changes.updateRemoved(entry.update.id);
-    }
-    // Count on from the updates that stay. If the server was restored, the old counters may be too
-    // high for it.
-    const top = ground.log.all.findLast(({ removed }) => !removed);
-    state.lamport = Math.max(state.committedLamport, top?.update.lamport ?? 0);
-    state.noteFormer([state.profile]);
-    state.profile = replica;
-    state.nextProfile = undefined;
-    // Updates that a restored server has lost are in the list of conflicts. Other tabs must not
-    // send them again, even after the user has dismissed the conflict.
-    const lost = state.conflicts.list.filter(({ outcome }) => outcome.kind === 'rolled-back')
-      .flatMap(({ id, firstId = id }) => [id, firstId]);
-    const names = [...old.flatMap(({ update: { id }, firstId }) => [id, firstId]), ...lost];
-    state.noteAnew(names.map((id) => [id.replica, id.seq]));
-    state.lost = undefined;
-    state.nextSeq = state.knownSeq(state.replica) + 1;
-    // Report the main record first. It has the new replica id, which shows that the next updates
-    // are our own.
-    changes.headChanged(state.head);
-    batch.insert(this.#issuedAnew(old));
-    this.#finish(batch);
-  }
-
-  /**
-   * Takes over updates that were read from a file, because their author has lost them and cannot
-   * send them under new ids. They name the updates that they depend on by their first ids. Some of
-   * those may have been taken over earlier, and have new ids now.
-   */
-  adopt(updates: readonly Update[]): void {
-    const { ground, user } = this.#state;
-    const batch = begin(ground);
-    const earlier = ground.log.entries.filter(({ own, update }) => own && update.formerly);
-    const ids = new Map(earlier.map(({ firstId, update }) => [updateKey(firstId), update.id]));
-    const entries = updates.map((update) => new LogEntry(update, true, user));
-    batch.insert(this.#issuedAnew(entries, ids));
-    this.#finish(batch);
-  }
-
-  /**
-   * Takes over own updates, with their receipts, from the object that the page has used for this
-   * space until now.
-   */
-  bring(entries: readonly LogEntry[]): void {
-    const batch = begin(this.#state.ground);
-    batch.insert(this.#issuedAnew(entries, new Map(), ({ arrival }) => arrival === 0));
-    this.#finish(batch);
   }
 
   snapshot(): BaseSnapshot {
@@ -318,12 +229,12 @@ export class Settler<A extends AppDefinition> {
    */
   #arrived(batch: Batch, update: Update): LogEntry {
     const state = this.#state;
-    const own = state.isOurs(update.id.replica);
+    const own = state.ids.isOurs(update.id.replica);
     const entry = new LogEntry(update, own, state.userOf(update.id.replica));
     if (!own) return entry;
     const { replica, seq } = update.id;
     if (!state.isKeeper && seq <= (state.savedByKeeper[replica] ?? 0)) entry.stage = 'saved';
-    this.rejoin(entry);
+    this.parted.rejoin(entry);
     const former = update.formerly ? state.ownBy(update.formerly) : state.reissueOf(update.id);
     // If a tab has lost its unsaved updates, another tab may have used their numbers again. Then
     // `former` is a different update, and stays.
@@ -331,7 +242,8 @@ export class Settler<A extends AppDefinition> {
     // Two tabs have each given the update a new id, and both ids are valid now. Keep it under both.
     // Otherwise a number would be missing before the later updates of one tab. The server applies
     // only the first.
-    if (isSeatOf(state.nextProfile ?? state.profile, former.update.id.replica)) return entry;
+    const { nextProfile, profile } = state.ids;
+    if (isSeatOf(nextProfile ?? profile, former.update.id.replica)) return entry;
     batch.remove(former);
     this.#owner.changes.updateRemoved(former.update.id);
     entry.receipt = former.receipt;
@@ -348,55 +260,6 @@ export class Settler<A extends AppDefinition> {
     if (undone === undefined || kind === 'rejected') return;
     this.#state.undos.remove(undone);
     this.#owner.changes.undoRemoved(undone);
-  }
-
-  /**
-   * The update may have been removed from the log earlier. If the app still has the receipt from
-   * then, the receipt shows this entry from now on.
-   */
-  rejoin(entry: LogEntry): void {
-    const key = updateKey(entry.firstId);
-    const receipt = this.#parted.get(key);
-    if (receipt === undefined) return;
-    this.#parted.delete(key);
-    this.follow(receipt, entry);
-  }
-
-  /** From now on the app's receipt shows that entry. */
-  follow(receipt: UpdateReceipt, entry: LogEntry): void {
-    entry.receipt = receipt;
-    receipt.follow(entry);
-    this.#owner.changed(entry);
-  }
-
-  /**
-   * An update that was removed from the log is committed. If the app still has its receipt, the
-   * receipt shows the outcome.
-   */
-  settleParted(update: Update, outcome: FinalOutcome, timestampUs?: number): void {
-    this.rejoin(Object.assign(settledEntry(update, outcome), { timestampUs }));
-  }
-
-  /**
-   * Takes over the receipts of removed updates from the object that the page has used for this
-   * space until now.
-   */
-  takePartedOf(former: Settler<A>): void {
-    for (const [key, receipt] of former.#parted) this.#parted.set(key, receipt);
-    this.#endParted();
-  }
-
-  /**
-   * Some updates were removed from the log, and are committed by now. Their receipts get the
-   * outcome `unknown`.
-   */
-  #endParted(): void {
-    const { context, ledger } = this.#state;
-    for (const { id, name, args, at } of [...this.#parted.values()]) {
-      if (id.seq > ledger.seqOf(id.replica)) continue;
-      const update = { id, lamport: 0, context, name, version: 1, args, at };
-      this.settleParted(update, { kind: 'unknown' });
-    }
   }
 
   /**
@@ -453,11 +316,11 @@ export class Settler<A extends AppDefinition> {
     if (held !== undefined && (isHeld || !held.own)) this.#settleBy(batch, held, done);
     if (former !== undefined) this.#settleBy(batch, former, done);
     const { id, lamport, outcome } = full;
-    if (this.#parted.size > 0 && full.body !== undefined) {
-      this.settleParted({ ...full.body, id, lamport }, outcome, full.timestampUs);
+    if (this.parted.size > 0 && full.body !== undefined) {
+      this.parted.settle({ ...full.body, id, lamport }, outcome, full.timestampUs);
     }
     state.refusals.note(full);
-    if (body !== undefined && state.wasOurs(id.replica)) this.#noteTakenBack(body, outcome);
+    if (body !== undefined && state.ids.wasOurs(id.replica)) this.#noteTakenBack(body, outcome);
     const own = former ?? (isHeld && held.own ? held : undefined);
     if (own !== undefined) this.#keepInverse(own, { entry: done, before });
     state.csn = entry.csn;
@@ -630,7 +493,7 @@ export class Settler<A extends AppDefinition> {
     const { ledger } = this.#state;
     const before = ledger.userOf(line.replica);
     ledger.settle(line);
-    const isOthers = !this.#state.isOurs(line.replica);
+    const isOthers = !this.#state.ids.isOurs(line.replica);
     if (isOthers && line.user !== before) this.#authored(line.replica, line.user);
   }
 
@@ -680,53 +543,6 @@ export class Settler<A extends AppDefinition> {
     }
     return isVoid && isKeeper && rescued;
   }
-
-  /**
-   * Gives new ids to these updates, and corrects the ids by which they refer to each other.
-   *
-   * - `ids` maps old ids to new ones that were given before.
-   * - `isUnheard` returns true if an update was never sent under its old id. Then nobody has to
-   *   recognise it by that id, which may belong to another update now.
-   */
-  #issuedAnew(
-    old: readonly LogEntry[], ids = new Map<string, UpdateId>(),
-    isUnheard: (entry: LogEntry) => boolean = () => false,
-  ): LogEntry[] {
-    return old.map((entry) => {
-      const formerly = isUnheard(entry) ? entry.update.formerly : entry.firstId;
-      const issued = this.#anew(entry, formerly, (id) => ids.get(updateKey(id)) ?? id);
-      ids.set(updateKey(entry.update.id), issued.update.id);
-      return issued;
-    });
-  }
-
-  #anew(
-    old: LogEntry, formerly: UpdateId | undefined, anew: (id: UpdateId) => UpdateId,
-  ): LogEntry {
-    const state = this.#state;
-    const { name, version, args, at, needs, app, order } = old.update;
-    const update: Update = {
-      id: { replica: state.replica, seq: state.nextSeq }, lamport: state.nextLamport,
-      context: state.context, name, version, args, at, app, ...(formerly && { formerly }),
-      ...(needs && { needs: needsAnew(needs, anew) }), ...(order && { order }),
-    };
-    state.lamport = update.lamport;
-    state.nextSeq += 1;
-    const entry = new LogEntry(update, true, state.user);
-    entry.receipt = old.receipt;
-    entry.receipt?.follow(entry);
-    state.noteReissued(entry);
-    this.#owner.changes.updateAdded({ update });
-    return entry;
-  }
-}
-
-/** Creates an entry for an own update that is committed and no longer in the log. */
-export function settledEntry(update: Update, outcome: FinalOutcome): LogEntry {
-  const entry = new LogEntry(update, true, null);
-  entry.stage = 'committed';
-  entry.final = outcome;
-  return entry;
 }
 
 const unknownThere = ({ name }: Update): OxbowError => new OxbowError(
@@ -735,7 +551,7 @@ const unknownThere = ({ name }: Update): OxbowError => new OxbowError(
 );
 
 function rolledBackIn<A extends AppDefinition>(state: SpaceState<A>, before: Ledger): RolledBack {
-  const isOwn = (replica: ReplicaId): boolean => state.wasOurs(replica);
+  const isOwn = (replica: ReplicaId): boolean => state.ids.wasOurs(replica);
   return rolledBack({ kept: state.kept.entries(), before, after: state.ledger, isOwn });
 }
 

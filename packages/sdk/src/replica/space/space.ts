@@ -1,13 +1,10 @@
 /**
- * One open space (a part of the data that is synchronised as a whole): what the app reads and
- * writes, and what is exchanged with servers and other tabs (protocol/wire/holder.ts). The object does
- * no I/O.
+ * One open space: what the app reads and writes, and what is exchanged with servers and other tabs
+ * (`Holder`). The object does no I/O.
  *
- * An *update* is one call of a mutation. It runs here at once, after all updates that are known. It
- * is *tentative* until the server has committed it. The app can always read both: only the
- * committed rows, or also what tentative updates have written. *Own* updates were made in this
- * browser or program. Commits and updates of others are put before or between them (settlement.ts,
- * rebase.ts). Changes that must be on disk are reported to the owner (changes.ts).
+ * An own update runs at once, after all updates that are known. Commits and updates of others are
+ * put before or between the tentative ones (settlement.ts, log/rebase.ts). Changes that must be on
+ * disk are reported to the owner (disk/changes.ts).
  */
 import { freezeValue } from '../../model/index.js';
 import type { AppDefinition, Observed, ReadTx, Tables } from '../../model/index.js';
@@ -31,6 +28,7 @@ import type { Receipt } from '../log/receipt.js';
 import { isOwn, OK, showsClone, takeCommits, takeUpdates } from './reception.js';
 import { restoreLog } from './restore.js';
 import { Settler } from './settlement.js';
+import { adopt, reissue } from '../identity/reissue.js';
 import { spaceDeletedError } from '../identity/rolled-back.js';
 import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
@@ -121,7 +119,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const useless = restoreLog(this.#state, stored?.updates ?? []);
     for (const id of useless) owner.changes.updateRemoved(id);
     if (stored === undefined) owner.changes.headChanged(this.head);
-    if (config.replica !== this.#state.profile) this.reissue(config.replica);
+    if (config.replica !== this.#state.ids.profile) this.reissue(config.replica);
   }
 
   // ---- called for the app
@@ -148,7 +146,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // writes to the disk, the update goes to that tab at once.
     this.#owner.changes.updateAdded({ update: entry.update });
     if (undoes !== undefined) this.#acceptUndosOf(undoes.id);
-    if (!state.isKeeper && state.lost === undefined) this.stages.releaseToKeeper(entry);
+    if (!state.isKeeper && state.ids.lost === undefined) this.stages.releaseToKeeper(entry);
 
     // Listeners are called at the end of the turn, too, but React needs some results at once.
     this.#somethingChanged(this.#listeners.count === 0 && !this.#lives.hasMarked);
@@ -308,7 +306,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
 
   /** The replica id under which this tab makes new updates. */
   get replica(): ReplicaId {
-    return this.#state.replica;
+    return this.#state.ids.replica;
   }
 
   /**
@@ -322,12 +320,12 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * The replica id of this browser, which all its tabs share. A tab's own id is derived from it.
    */
   get profile(): ReplicaId {
-    return this.#state.profile;
+    return this.#state.ids.profile;
   }
 
   /** True if updates of that replica are own ones, under the present id or a former one. */
   wasOurs(replica: ReplicaId): boolean {
-    return this.#state.wasOurs(replica);
+    return this.#state.ids.wasOurs(replica);
   }
 
   /**
@@ -336,7 +334,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * reported to the owner.
    */
   get lost(): IdentityLoss | undefined {
-    return this.#state.lost;
+    return this.#state.ids.lost;
   }
 
   /** The updates that are not committed yet, own and others', in the order in which they run. */
@@ -427,8 +425,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    */
   resume(): boolean {
     const state = this.#state;
-    if (state.lost !== 'base-lost' || !state.isSequenceWhole) return false;
-    state.lost = undefined;
+    if (state.ids.lost !== 'base-lost' || !state.isSequenceWhole) return false;
+    state.ids.lost = undefined;
     // The updates were skipped while they were held back. Offer them to everybody again.
     state.ground.log.rearrive();
     this.#owner.changes.headChanged(state.head);
@@ -441,7 +439,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * holds show the new ids.
    */
   reissue(replica: ReplicaId): void {
-    this.#settler.reissue(replica);
+    reissue(this.insides, replica);
     this.#somethingChanged();
   }
 
@@ -468,7 +466,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
 
   tentativeAfter(cursor: number, updatesMax: number): TentativeRun {
     const run = this.#state.ground.log.after(cursor, updatesMax);
-    const isWithheld = this.#state.lost !== undefined;
+    const isWithheld = this.#state.ids.lost !== undefined;
     const updates = run.filter(({ own }) => !(own && isWithheld)).map(({ update }) => update);
     return { updates, cursor: run.at(-1)?.arrival ?? cursor };
   }
@@ -478,7 +476,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * them, because the server could not tell who wrote them.
    */
   isToBring({ id, rescued }: Update): boolean {
-    return rescued === true || this.#state.isOurs(id.replica);
+    return rescued === true || this.#state.ids.isOurs(id.replica);
   }
 
   delays(link: Sending): Delays | undefined {
@@ -508,10 +506,10 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // Put the accepted commits below the tentative updates. Updates that have read a changed row
     // run again.
     const isTakenOver = taken.length > 0 && this.#settler.commit(history, taken);
-    const isDropped = voided !== undefined && !this.#state.isOurs(voided.replica);
+    const isDropped = voided !== undefined && !this.#state.ids.isOurs(voided.replica);
     if (isDropped) {
       const orphans = this.#settler.drop(voided);
-      if (this.isKeeper) this.#settler.adopt(orphans);
+      if (this.isKeeper) adopt(this.insides, orphans);
     }
     // Listeners are called at the end of the turn.
     this.#received(isDropped || taken.length > 0, isCloned || isTakenOver ? 'cloned' : undefined);
@@ -559,7 +557,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
 
   learned(told: Told): void {
     const { summary, settledSeq } = told;
-    const { profile, replica, history, lost, isKeeper, seat } = this.#state;
+    const { ids: { profile, replica, lost, seat }, history, isKeeper } = this.#state;
     if (isForeign(history, summary.history) || lost !== undefined || seat === undefined) return;
     // The tab that writes to the disk talks to servers under the replica id of this browser. Each
     // other tab talks to that tab under an id of its own.
@@ -628,13 +626,13 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
 
   /** The update's present id. It differs from `id` if the update has got a new one. */
   #present(id: UpdateId): UpdateId {
-    return this.#state.reissued.get(updateKey(id)) ?? id;
+    return this.#state.ids.reissued.get(updateKey(id)) ?? id;
   }
 
   #received(isNew: boolean, loss: IdentityLoss | undefined): void {
     if (isNew) this.#somethingChanged();
-    if (loss === undefined || this.#state.lost !== undefined) return;
-    this.#state.lost = loss;
+    if (loss === undefined || this.#state.ids.lost !== undefined) return;
+    this.#state.ids.lost = loss;
     this.#owner.changes.headChanged(this.#state.head);
     this.#owner.identityLost(loss);
   }

@@ -49,7 +49,7 @@ export class OwnStages<A extends AppDefinition> {
    */
   saved(newest: readonly UpdateId[]): void {
     const { log } = this.#state.ground;
-    const ours = newest.filter(({ replica }) => this.#state.isOurs(replica));
+    const ours = newest.filter(({ replica }) => this.#state.ids.isOurs(replica));
     if (this.#hasLeftUnsaved) for (const id of ours) this.#savedLate(id);
     const entries = ours.flatMap(({ replica, seq }) => log.unreleased(replica, seq));
     if (entries.length === 0) return;
@@ -87,7 +87,7 @@ export class OwnStages<A extends AppDefinition> {
   raise(stage: 'saved' | 'shared', vector: VersionVector): void {
     const { ground: { log } } = this.#state;
     for (const [replica, seq] of byReplica(vector)) {
-      if (!this.#state.isOurs(replica)) continue;
+      if (!this.#state.ids.isOurs(replica)) continue;
       for (const entry of log.of(replica)) {
         if (entry.update.id.seq > seq) break;
         if (!this.#isNext(entry, stage)) continue;

@@ -1,24 +1,20 @@
 /**
- * The data of one open space in memory: the committed rows, the log of updates that are not
- * committed yet, the rows that these have written, and how far the space has come. Listeners and
- * live queries are not part of it.
- *
- * An *update* is one call of a mutation. *Own* updates were made in this browser or program, the
- * *profile*. Only one tab of a browser writes to the disk. Each tab has a number, its *seat*, and
- * makes updates under a replica id of its own. `csn` is the number of a commit.
+ * The data of one open space in memory: the committed rows, the log of tentative updates, the rows
+ * that these have written, and how far the space has come. Listeners and live queries are not part
+ * of it.
  */
 import { FORM_TABLE, freezeValue, Refusals, Tables } from '../../model/index.js';
-import { byReplica, highest, isSeatOf, seatId, updateKey } from '../../protocol/index.js';
+import { updateKey } from '../../protocol/index.js';
 import type { AppDefinition, Guard, Standing } from '../../model/index.js';
 import type {
   CommitEntry, Context, LedgerLine, Mark, OxbowError, ReplicaId, Row, SpaceId, Summary, UpdateId,
   VersionVector,
 } from '../../protocol/index.js';
-import { formerIdsMax } from '../../protocol/data/limits.js';
 import type {
   IdentityLoss, SpaceHead, StoredReplicaSpace, StoredTable,
 } from '../disk/changes.js';
 import type { PageEnd } from '../disk/page-ends.js';
+import { OwnIds } from '../identity/own-ids.js';
 import { Conflicts } from '../outcomes/conflict.js';
 import { KeptLog } from '../log/kept-log.js';
 import { Ledger } from '../log/ledger.js';
@@ -60,9 +56,6 @@ export interface StateConfig<A extends AppDefinition> {
   readonly stored?: StoredReplicaSpace | undefined;
 }
 
-// reason: no replica has an empty id.
-const NOBODY = '' as ReplicaId;
-
 /** The number of the last update that the tab with this seat has made, according to the disk. */
 function issuedAt(seat: number | undefined, stored: StoredReplicaSpace | undefined): number {
   if (stored === undefined || seat === undefined) return 0;
@@ -78,24 +71,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   readonly conflicts: Conflicts;
   readonly undos: Undos;
   readonly dev: boolean;
-  /** The replica id of the profile. */
-  profile: ReplicaId;
-  /**
-   * Replica ids that the profile had before, the newest last. Updates that were committed under
-   * them are own updates, too.
-   */
-  former: readonly ReplicaId[];
-  /**
-   * For each former id: its updates up to this number were given new ids. Other tabs may not know
-   * that yet.
-   */
-  anew: VersionVector;
-  /**
-   * The tab that writes to the disk has given the profile this new id. Own updates get it when
-   * everything that was made under the old id is known here.
-   */
-  nextProfile: ReplicaId | undefined;
-  seat: number | undefined;
+  readonly ids: OwnIds;
   isKeeper: boolean;
   /** If another tab writes to the disk: which of the profile's updates are on disk. */
   savedByKeeper: VersionVector = {};
@@ -145,12 +121,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   nextSeq = 1;
   /** The last update of each earlier web page (disk/page-ends.ts). */
   pageEnds: readonly PageEnd[];
-  /** For own updates that got new ids: the present id, by the first id. */
-  readonly reissued = new Map<string, UpdateId>();
   /** The users of peers, as their certificates name them. */
   readonly signers = new Map<ReplicaId, string>();
-  /** Set while own updates must not be sent, and says why. */
-  lost: IdentityLoss | undefined;
   /**
    * The last result of `context`, and the values that it depends on. If they are unchanged, it is
    * returned again.
@@ -177,18 +149,14 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     this.lifting = new Lifting(app, report);
     this.runner = new Runner({ app, dev, guard, lifting: this.lifting });
     const head = stored?.head;
-    this.profile = head?.replica ?? replica;
-    this.former = head?.former ?? [];
-    this.anew = head?.anew ?? {};
-    this.seat = 'seat' in config ? config.seat : 0;
+    this.ids = new OwnIds(head ?? { replica }, 'seat' in config ? config.seat : 0);
     this.isKeeper = config.isKeeper ?? true;
     this.history = head?.history ?? '';
     this.csn = head?.csn ?? 0;
     this.at = head?.at ?? 0;
     this.committedLamport = head?.lamport ?? 0;
     this.lamport = this.committedLamport;
-    this.lost = head?.lost;
-    this.nextSeq = issuedAt(this.seat, stored) + 1;
+    this.nextSeq = issuedAt(this.ids.seat, stored) + 1;
     this.pageEnds = stored?.pageEnds ?? [];
     this.ledger = new Ledger(stored?.ledger ?? []);
     this.conflicts = new Conflicts(stored?.conflicts ?? []);
@@ -219,8 +187,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   }
 
   get head(): SpaceHead {
-    const { history, csn, at, committedLamport: lamport, profile: replica, lost } = this;
-    const { former, anew } = this;
+    const { history, csn, at, committedLamport: lamport } = this;
+    const { profile: replica, lost, former, anew } = this.ids;
     return {
       history, csn, at, lamport, replica,
       ...(lost !== undefined && { lost }), ...(former.length > 0 && { former, anew }),
@@ -232,7 +200,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
    * while nothing changed.
    */
   get context(): Context {
-    const { csn, replica, ground: { log } } = this;
+    const { csn, ids: { replica }, ground: { log } } = this;
     const { revision, saves } = log;
     const last = this.#context;
     const isSame = last?.of.csn === csn && last.replica === replica
@@ -248,21 +216,21 @@ export class SpaceState<A extends AppDefinition> implements Holding {
    * The same object while nothing changed.
    */
   get summary(): Summary {
-    const { history, csn, lost, profile, nextProfile, ground: { log } } = this;
+    const { history, csn, ids: { lost, profile, nextProfile }, ground: { log } } = this;
     const { revision } = log;
     const last = this.#summary;
     const isSame = last?.of.history === history && last.of.csn === csn
       && last.revision === revision && last.lost === lost
       && last.profile === profile && last.nextProfile === nextProfile;
     if (isSame) return last.of;
-    const isLeftOut = (id: ReplicaId): boolean => lost !== undefined && this.isOurs(id);
+    const isLeftOut = (id: ReplicaId): boolean => lost !== undefined && this.ids.isOurs(id);
     const of = { history, csn, vector: log.vector(isLeftOut) };
     this.#summary = { of, revision, lost, profile, nextProfile };
     return of;
   }
 
   userOf(replica: ReplicaId): string | null {
-    if (this.isOurs(replica)) return this.user;
+    if (this.ids.isOurs(replica)) return this.user;
     return this.ledger.userOf(replica) ?? this.signers.get(replica) ?? null;
   }
 
@@ -285,7 +253,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
    * send rows with a counter that is too low.
    */
   get nextLamport(): number {
-    return Math.max(this.lamport, this.settledMark(this.replica)?.lamport ?? 0) + 1;
+    return Math.max(this.lamport, this.settledMark(this.ids.replica)?.lamport ?? 0) + 1;
   }
 
   settledMark(replica: ReplicaId): Mark | undefined {
@@ -312,59 +280,24 @@ export class SpaceState<A extends AppDefinition> implements Holding {
       if (id.seq !== last + 1) return false;
       lastByReplica.set(id.replica, id.seq);
     }
-    const last = lastByReplica.get(this.replica) ?? this.settledSeq(this.replica);
+    const last = lastByReplica.get(this.ids.replica) ?? this.settledSeq(this.ids.replica);
     return last + 1 === this.nextSeq;
   }
 
-  /**
-   * The replica id under which this tab makes updates. While the tab has no number, this is an id
-   * that nobody uses.
-   */
-  get replica(): ReplicaId {
-    return this.seat === undefined ? NOBODY : seatId(this.profile, this.seat);
-  }
-
-  /** True if the id belongs to the profile: to this program or to another tab. */
-  isOurs(replica: ReplicaId): boolean {
-    if (isSeatOf(this.profile, replica)) return true;
-    return this.nextProfile !== undefined && isSeatOf(this.nextProfile, replica);
-  }
-
-  /** Like `isOurs`, and also true for ids that the profile had before. */
-  wasOurs(replica: ReplicaId): boolean {
-    return this.isOurs(replica) || this.former.some((profile) => isSeatOf(profile, replica));
-  }
-
   isFormer(replica: ReplicaId): boolean {
-    return this.isKeeper && !this.isOurs(replica) && this.wasOurs(replica);
-  }
-
-  noteFormer(profiles: readonly ReplicaId[]): void {
-    const others = this.former.filter((profile) => !profiles.includes(profile));
-    this.former = [...others, ...profiles].slice(-formerIdsMax);
-  }
-
-  /** Remembers for former ids up to which sequence number their updates were given new ids. */
-  noteAnew(reached: Iterable<readonly [ReplicaId, number]>): void {
-    const all = [...byReplica(this.anew), ...reached];
-    this.anew = highest(all.filter(([replica]) => !this.isOurs(replica) && this.wasOurs(replica)));
+    return this.isKeeper && !this.ids.isOurs(replica) && this.ids.wasOurs(replica);
   }
 
   /**
    * True if we know every update that was made under that id, unless a copy of this replica exists.
    */
   isOnlyOurs(replica: ReplicaId): boolean {
-    return this.isKeeper ? this.isOurs(replica) : replica === this.replica;
-  }
-
-  /** Remembers the new id of an own update, so that the update is still found by its first id. */
-  noteReissued({ own, firstId, update: { id } }: LogEntry): void {
-    if (own && !this.isOurs(firstId.replica)) this.reissued.set(updateKey(firstId), id);
+    return this.isKeeper ? this.ids.isOurs(replica) : replica === this.ids.replica;
   }
 
   /** Finds an update in the log that has got a new id here. `firstId`: the id that it had first. */
   reissueOf(firstId: UpdateId): LogEntry | undefined {
-    const id = this.reissued.get(updateKey(firstId));
+    const id = this.ids.reissued.get(updateKey(firstId));
     const entry = id && this.ground.log.get(id);
     return entry?.removed === false ? entry : undefined;
   }

@@ -38,7 +38,7 @@ export function checkedEntry<A extends AppDefinition>(
   const parsed = mustParse(runner, { name, version, args: copy });
   mustHaveRoom(state, 1);
   let update: Update = {
-    id: { replica: state.replica, seq: state.nextSeq }, lamport: state.nextLamport,
+    id: { replica: state.ids.replica, seq: state.nextSeq }, lamport: state.nextLamport,
     context: state.context, name, version, args: copy, at: wholeMs(now),
   };
   if (formerly !== undefined) update = { ...update, formerly };
@@ -51,9 +51,9 @@ export function checkedEntry<A extends AppDefinition>(
 
 /** Errors: `too-many-pending`. */
 export function mustHaveRoom(
-  { ground: { log }, replica }: Pick<SpaceState<AppDefinition>, 'ground' | 'replica'>, count: number,
+  { ground: { log }, ids }: Pick<SpaceState<AppDefinition>, 'ground' | 'ids'>, count: number,
 ): void {
-  if (log.countOf(replica) + count <= limits.ownPendingMax) return;
+  if (log.countOf(ids.replica) + count <= limits.ownPendingMax) return;
   throw misuse('too-many-pending', `More than ${limits.ownPendingMax} updates wait. Sync first.`);
 }
 
@@ -85,9 +85,9 @@ function mustParse(runner: Runner, asked: Pick<Update, 'name' | 'version' | 'arg
 }
 
 /**
- * The size of arguments is counted in units (model/values/copy.ts). With at most this many, they are never
- * too long as text, whatever they contain. The factor is high because a long key is written again
- * for every date, bigint and similar value below it (rich-value.ts).
+ * The size of arguments is counted in units (model/values/copy.ts). With at most this many, they
+ * are never too long as text, whatever they contain. The factor is high because a long key is
+ * written again for every date, bigint and similar value below it (rich-value.ts).
  */
 const SURELY_FITS = limits.updateCharsMax / 1024;
 

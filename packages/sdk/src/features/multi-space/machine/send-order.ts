@@ -325,8 +325,8 @@ export class SendOrder {
     const state = this.#stateOf(one.space);
     if (state === undefined) return false;
     const { replica, seq } = one;
-    return seq <= Math.max(state.settledSeq(replica), state.anew[replica] ?? 0) ||
-      state.reissued.has(updateKey(one));
+    return seq <= Math.max(state.settledSeq(replica), state.ids.anew[replica] ?? 0) ||
+      state.ids.reissued.has(updateKey(one));
   }
 }
 

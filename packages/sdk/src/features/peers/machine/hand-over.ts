@@ -109,7 +109,7 @@ export class HandingOver {
       if (state === undefined) return true;
       const { log } = state.ground;
       const taken = this.#taken.get(space) ?? {};
-      return log.unshared.unsaved === 0 && byReplica(log.vector((id) => !state.isOurs(id)))
+      return log.unshared.unsaved === 0 && byReplica(log.vector((id) => !state.ids.isOurs(id)))
         .every(([replica, seq]) => (taken[replica] ?? 0) >= seq);
     };
     if (!vouched.every(isTaken)) return 'sending';

@@ -191,7 +191,7 @@ export class Intake {
       add(update.id.replica, 1, this.#signed.get(update)?.text.length ?? 0);
     }
     const isSending = own.count > 0;
-    for (const [replica] of byReplica(log.vector((id) => state.isOurs(id)))) {
+    for (const [replica] of byReplica(log.vector((id) => state.ids.isOurs(id)))) {
       add(replica, log.countOf(replica), space.updates.charsOf(replica));
     }
     const hasHalf = own.count + all.count > limits.foreignPendingMax

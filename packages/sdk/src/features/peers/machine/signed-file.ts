@@ -1,7 +1,7 @@
 /**
- * What a replica with peers adds to a file of unsynced updates (features/export/rescue.ts). The file is
- * like a peer that is met later: it contains the messages that a link would carry, and the reader
- * believes only what is signed.
+ * What a replica with peers adds to a file of unsynced updates (features/export/rescue.ts). The
+ * file is like a peer that is met later: it contains the messages that a link would carry, and the
+ * reader believes only what is signed.
  *
  * - The tentative updates of all authors. Any member can bring them to the server.
  * - Updates that only their authors can send again (space/left-updates.ts). The reader takes those
@@ -53,7 +53,7 @@ export function writeSigned(
   parts: FileParts, space: SignedSpace, done: (part: SignedPart | undefined) => void,
 ): void {
   const { app, user, out, certificates, signatures } = parts;
-  const { open, state: { history, profile, ground: { log } } } = space;
+  const { open, state: { history, ids: { profile }, ground: { log } } } = space;
   const entries = [...log.entries];
   const left = space.left.all;
   if (entries.length + left.length === 0) return done(undefined);
@@ -156,7 +156,7 @@ function take(parts: FileParts, space: SignedSpace, updates: readonly Update[]):
   const { state } = space;
   const isKnown = ({ id }: Update): boolean => id.seq <= state.knownSeq(id.replica);
   // An update may build on one without a signature, which the file lacks. The rest can still fit.
-  let rest = updates.filter((update) => !isKnown(update) && !state.wasOurs(update.id.replica));
+  let rest = updates.filter((update) => !isKnown(update) && !state.ids.wasOurs(update.id.replica));
   while (rest.length > 0) {
     const reception = parts.intake.take(space, rest, undefined);
     if (reception.kind === 'refused') throw new OxbowError(reception.code, reception.message);

@@ -89,7 +89,7 @@ function give<A extends AppDefinition>(
   // The exchange stops where an update is missing. Later updates that were made in this browser are
   // kept all the same, and get new ids.
   const left = lacking.filter(({ id: { replica, seq } }) =>
-    state.isOurs(replica) && replica !== state.replica && seq > state.knownSeq(replica));
+    state.ids.isOurs(replica) && replica !== state.ids.replica && seq > state.knownSeq(replica));
   if (left.length > 0) {
     to.insides.settler.insert(left);
     to.receiveUpdates(lacking);

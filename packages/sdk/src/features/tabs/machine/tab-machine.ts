@@ -113,7 +113,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
    * made under its own number.
    */
   isReady(space: SpaceId): boolean {
-    return this.#machine.spaces.get(space)?.replica.insides.state.seat !== undefined;
+    return this.#machine.spaces.get(space)?.replica.insides.state.ids.seat !== undefined;
   }
 
   get isOnline(): boolean {
@@ -332,7 +332,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     const open = this.#machine.spaces.get(space);
     const upstream = this.#upstream;
     if (open === undefined || upstream === undefined) return;
-    const { nextProfile } = open.replica.insides.state;
+    const { nextProfile } = open.replica.insides.state.ids;
     if (nextProfile === undefined) return this.#sayOnce(`${space} lost`, { kind: 'lost', space });
     if (open.takeLinkDoubt()) {
       upstream.peer.session.cut('the profile has another id', this.#machine.now);
@@ -465,7 +465,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     // Everything that was read from the disk is saved, whichever tab has made it.
     toldKept(memory, { saved: disk.insides.state.ground.log.seen(disk.replica), shared: {} });
     toldKept(memory, issuedAnew(disk));
-    if (state.nextProfile !== undefined) this.#followRename(open);
+    if (state.ids.nextProfile !== undefined) this.#followRename(open);
     const fresh = toDisk(memory, disk);
     for (const id of open.acknowledged.values()) disk.dismiss(id);
     open.acknowledged.clear();
@@ -473,13 +473,13 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     replaceConflicts(memory, disk.conflicts());
     takeUndos(memory, disk.insides.state.undos.list);
     state.pageEnds = disk.insides.state.pageEnds;
-    state.noteFormer([...disk.insides.state.former, ...state.former]);
-    state.noteAnew(byReplica(disk.insides.state.anew));
+    state.ids.noteFormer([...disk.insides.state.ids.former, ...state.ids.former]);
+    state.ids.noteAnew(byReplica(disk.insides.state.ids.anew));
     open.keepIn(reading.layout, fresh);
     becomeKeeper(memory);
     const { log } = state.ground;
     log.withdraw(fresh.flatMap(({ id }) => log.get(id) ?? []).filter(({ own }) => own));
-    if (state.seat === undefined) this.#seated(open);
+    if (state.ids.seat === undefined) this.#seated(open);
     const lost = disk.lost ?? memory.lost;
     if (lost !== undefined) open.withhold(lost);
   }
@@ -548,7 +548,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
    */
   #maybeSeat(open: OpenSpace<A>): void {
     const upstream = this.#upstream;
-    const { seat, toldOf } = open.replica.insides.state;
+    const { ids: { seat }, toldOf } = open.replica.insides.state;
     if (seat !== undefined || upstream === undefined) return;
     if (toldOf && this.#holdsAll(open, upstream.peer)) return this.#seated(open);
     const refusal = upstream.peer.refusalOf(open.space);

@@ -14,6 +14,7 @@ import {
   type ReplicaId, type Summary, type UpdateId, type VersionVector,
 } from '../../../protocol/index.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
+import { reissuedUpTo } from '../../../replica/identity/reissue.js';
 import { isSameWish, type LogEntry } from '../../../replica/log/log.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import type { UndoRecord } from '../../../replica/outcomes/undo.js';
@@ -40,7 +41,7 @@ export function holdsAll<A extends AppDefinition>(
 ): boolean {
   return state.history === history && state.csn >= csn
     && byReplica(vector).every(([id, seq]) => state.knownSeq(id) >= seq)
-    && (state.seat !== undefined || state.knownSeq(self) >= knownSeq);
+    && (state.ids.seat !== undefined || state.knownSeq(self) >= knownSeq);
 }
 
 /**
@@ -49,7 +50,7 @@ export function holdsAll<A extends AppDefinition>(
  * new id is in doubt, too, its updates are held back and missing in the summary.
  */
 export function holdsRenamed<A extends AppDefinition>({ insides: { state } }: Space<A>): boolean {
-  const { nextProfile, savedByKeeper } = state;
+  const { ids: { nextProfile }, savedByKeeper } = state;
   return byReplica(savedByKeeper).every(([id, seq]) =>
     nextProfile === undefined || !isSeatOf(nextProfile, id) || state.knownSeq(id) >= seq);
 }
@@ -60,8 +61,8 @@ export function holdsRenamed<A extends AppDefinition>({ insides: { state } }: Sp
  */
 export function takeSeat<A extends AppDefinition>({ insides }: Space<A>, seat: number): void {
   const { state } = insides;
-  state.seat = seat;
-  state.nextSeq = Math.max(state.nextSeq, state.knownSeq(state.replica) + 1);
+  state.ids.seat = seat;
+  state.nextSeq = Math.max(state.nextSeq, state.knownSeq(state.ids.replica) + 1);
 }
 
 /**
@@ -90,7 +91,7 @@ export function becomeFollower<A extends AppDefinition>(space: Space<A>): void {
 export function forgetUnkept<A extends AppDefinition>({ insides }: Space<A>): void {
   const { state, settler } = insides;
   settler.forget(state.ground.log.entries.filter(({ own, stage, update: { id } }) =>
-    own && stage === 'local' && id.replica !== state.replica));
+    own && stage === 'local' && id.replica !== state.ids.replica));
   insides.changed();
 }
 
@@ -99,7 +100,7 @@ export function forgetUnkept<A extends AppDefinition>({ insides }: Space<A>): vo
  * updates.
  */
 export function isSeatKept<A extends AppDefinition>({ insides: { state } }: Space<A>): boolean {
-  const { ground: { log }, replica } = state;
+  const { ground: { log }, ids: { replica } } = state;
   return log.get({ replica, seq: log.lastSeq(replica) ?? 0 })?.stage !== 'local';
 }
 
@@ -126,18 +127,9 @@ export function keptOf<A extends AppDefinition>({ insides: { state } }: Space<A>
   return { saved, shared };
 }
 
-/**
- * Tells for former replica ids up to which number their updates have new ids, so that no other tab
- * gives them new ids once more. Ids that this browser uses now are left out, because their numbers
- * may belong to other updates.
- */
+/** Reissued updates count as saved under their former ids. */
 export function issuedAnew<A extends AppDefinition>({ insides: { state } }: Space<A>): Kept {
-  const held = state.ground.log.entries.map(({ update }) => update.formerly);
-  const settled = state.kept.entries().map(({ body }) => body?.formerly);
-  const reached = [...held, ...settled].filter((id) => id !== undefined)
-    .map(({ replica, seq }) => [replica, seq] as const)
-    .filter(([replica]) => !state.isOurs(replica));
-  return { saved: highest([...byReplica(state.anew), ...reached]), shared: {} };
+  return { saved: reissuedUpTo(state), shared: {} };
 }
 
 /**
@@ -146,15 +138,15 @@ export function issuedAnew<A extends AppDefinition>({ insides: { state } }: Spac
  */
 export function rename<A extends AppDefinition>({ insides }: Space<A>, profile: ReplicaId): void {
   const { state } = insides;
-  if (profile === state.profile && state.nextProfile === undefined) return;
-  if (profile === state.nextProfile) return;
-  if (state.seat === undefined) {
-    state.profile = profile;
+  if (profile === state.ids.profile && state.ids.nextProfile === undefined) return;
+  if (profile === state.ids.nextProfile) return;
+  if (state.ids.seat === undefined) {
+    state.ids.profile = profile;
     return;
   }
-  state.nextProfile = profile;
-  if (state.lost === undefined) insides.withhold();
-  else insides.owner.identityLost(state.lost);
+  state.ids.nextProfile = profile;
+  if (state.ids.lost === undefined) insides.withhold();
+  else insides.owner.identityLost(state.ids.lost);
 }
 
 /**
@@ -196,20 +188,20 @@ export function followRename<A extends AppDefinition>(
   { insides, reissue }: Space<A> & { reissue(profile: ReplicaId): void },
 ): void {
   const { state, settler } = insides;
-  const { nextProfile, replica, ground: { log }, everSaved, conflicts } = state;
+  const { ids: { nextProfile, replica }, ground: { log }, everSaved, conflicts } = state;
   invariant(nextProfile, 'a profile is renamed before it is followed');
   const isKept = ({ update: { id, formerly = id } }: LogEntry): boolean =>
     // If the first id belongs to the present replica id of this browser, another tab may have used
     // it for another update by now. So do not look for it.
-    [id, state.isOurs(formerly.replica) ? id : formerly]
+    [id, state.ids.isOurs(formerly.replica) ? id : formerly]
       .some((of) => of.seq <= (everSaved[of.replica] ?? 0) || conflicts.get(of));
   const gone = log.entries.filter((entry) => {
     const { own, update: { id } } = entry;
     return own && (id.replica !== replica || isKept(entry)) && !isSeatOf(nextProfile, id.replica);
   });
   settler.forget(gone);
-  for (const entry of log.entries) settler.rejoin(entry);
-  for (const { update } of gone) settler.settleParted(update, { kind: 'unknown' });
+  for (const entry of log.entries) settler.parted.rejoin(entry);
+  for (const { update } of gone) settler.parted.settle(update, { kind: 'unknown' });
   reissue(nextProfile);
   for (const entry of log.unreleasedOwn()) log.release(entry);
 }

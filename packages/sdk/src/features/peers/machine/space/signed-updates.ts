@@ -115,7 +115,7 @@ export class SignedUpdates {
 
   /** Stores the signatures in one record. */
   #noteTogether(all: readonly SignedOne[]): void {
-    const isOurs = all.some(({ id }) => this.#state.isOurs(id.replica));
+    const isOurs = all.some(({ id }) => this.#state.ids.isOurs(id.replica));
     const key = signedKey(this.#open.space, this.#nextRecord++);
     const record = { key, isSaved: !isOurs, count: 0 };
     for (const one of all) this.#add(one, record);

@@ -1,0 +1,74 @@
+/**
+ * The replica ids under which a profile writes, and has written, in one space. All tabs share the
+ * profile's id, and each derives an id of its own from it (protocol/data/seats.ts).
+ */
+import { byReplica, highest, isSeatOf, seatId, updateKey } from '../../protocol/index.js';
+import type { ReplicaId, UpdateId, VersionVector } from '../../protocol/index.js';
+import { formerIdsMax } from '../../protocol/data/limits.js';
+import type { IdentityLoss, SpaceHead } from '../disk/changes.js';
+import type { LogEntry } from '../log/log.js';
+
+// reason: no replica has an empty id.
+const NOBODY = '' as ReplicaId;
+
+export class OwnIds {
+  profile: ReplicaId;
+  /** The profile's earlier ids, the newest last. Their committed updates are own updates, too. */
+  former: readonly ReplicaId[];
+  /**
+   * For each former id: its updates up to this number were reissued. Other tabs may not know that
+   * yet.
+   */
+  anew: VersionVector;
+  /**
+   * The leader tab has given the profile this new id. Own updates get it when everything that was
+   * made under the old id is known here.
+   */
+  nextProfile: ReplicaId | undefined;
+  /** The number of this tab. Undefined: it has none yet, and makes no updates. */
+  seat: number | undefined;
+  /** Set while own updates must not be sent, and says why. */
+  lost: IdentityLoss | undefined;
+  /** For own updates that were reissued: the present id, by the first id. */
+  readonly reissued = new Map<string, UpdateId>();
+
+  constructor(head: Pick<SpaceHead, 'replica' | 'former' | 'anew' | 'lost'>, seat?: number) {
+    this.profile = head.replica;
+    this.former = head.former ?? [];
+    this.anew = head.anew ?? {};
+    this.lost = head.lost;
+    this.seat = seat;
+  }
+
+  /** The id under which this tab makes updates. Without a number, an id that nobody uses. */
+  get replica(): ReplicaId {
+    return this.seat === undefined ? NOBODY : seatId(this.profile, this.seat);
+  }
+
+  /** True if the id belongs to the profile: to this program or to another tab. */
+  isOurs(replica: ReplicaId): boolean {
+    if (isSeatOf(this.profile, replica)) return true;
+    return this.nextProfile !== undefined && isSeatOf(this.nextProfile, replica);
+  }
+
+  /** Like `isOurs`, and also true for ids that the profile had before. */
+  wasOurs(replica: ReplicaId): boolean {
+    return this.isOurs(replica) || this.former.some((profile) => isSeatOf(profile, replica));
+  }
+
+  noteFormer(profiles: readonly ReplicaId[]): void {
+    const others = this.former.filter((profile) => !profiles.includes(profile));
+    this.former = [...others, ...profiles].slice(-formerIdsMax);
+  }
+
+  /** Remembers for former ids up to which sequence number their updates were given new ids. */
+  noteAnew(reached: Iterable<readonly [ReplicaId, number]>): void {
+    const all = [...byReplica(this.anew), ...reached];
+    this.anew = highest(all.filter(([replica]) => !this.isOurs(replica) && this.wasOurs(replica)));
+  }
+
+  /** Remembers the new id of an own update, so that the update is still found by its first id. */
+  noteReissued({ own, firstId, update: { id } }: LogEntry): void {
+    if (own && !this.isOurs(firstId.replica)) this.reissued.set(updateKey(firstId), id);
+  }
+}

@@ -1,0 +1,180 @@
+/**
+ * Reissues tentative updates: gives them new ids and Lamport timestamps, because their old ids may
+ * belong to other updates now (identity.ts says when). A reissued update names its first id in
+ * `formerly`. By that id the server recognises it, and does not apply it twice.
+ */
+import { neededBy } from '../../model/index.js';
+import { byReplica, highest, isSeatOf, updateKey } from '../../protocol/index.js';
+import type {
+  Context, Needs, ReplicaId, Update, UpdateId, VersionVector,
+} from '../../protocol/index.js';
+import type { ReplicaChanges, SpaceHead } from '../disk/changes.js';
+import type { ChangeLog, Ground } from '../log/ground.js';
+import type { KeptLog } from '../log/kept-log.js';
+import { LogEntry, type TentativeLog } from '../log/log.js';
+import type { Conflicts } from '../outcomes/conflict.js';
+import type { OwnIds } from './own-ids.js';
+
+/** The part of `SpaceState` from which an update gets its id. */
+interface Issuer {
+  readonly ids: OwnIds;
+  readonly ground: Ground;
+  readonly kept: KeptLog;
+  readonly conflicts: Conflicts;
+  readonly head: SpaceHead;
+  readonly user: string | null;
+  readonly context: Context;
+  readonly committedLamport: number;
+  readonly nextLamport: number;
+  lamport: number;
+  nextSeq: number;
+  knownSeq(replica: ReplicaId): number;
+}
+
+/** The part of `SpaceInsides` that this file changes. */
+interface Space {
+  readonly state: Issuer;
+  readonly owner: { readonly changes: ReplicaChanges };
+  readonly settler: { readonly change: ChangeLog; forget(entries: readonly LogEntry[]): void };
+}
+
+/**
+ * Moves the profile to a new replica id. Own tentative updates keep their order, and come after all
+ * other updates in the log.
+ */
+export function reissue(space: Space, replica: ReplicaId): void {
+  const { state, settler, owner: { changes } } = space;
+  const { ground, ids } = state;
+  // Leave out updates that another tab has reissued already. They are in the log under the new ids.
+  const old = ground.log.entries.filter(({ own, update: { id } }) =>
+    own && !isSeatOf(replica, id.replica));
+  // Others may have built on the old ids, and the server would wait for these. Only those authors
+  // can still bring both. So forget what they have built, or our own updates would wait, too.
+  const gone = new Map<ReplicaId, number>();
+  for (const { update: { id } } of old.toReversed()) gone.set(id.replica, id.seq);
+  settler.forget(voidWithout(ground.log, gone).filter(({ isAwaited }) => !isAwaited));
+  settler.change((batch) => {
+    for (const entry of old) {
+      batch.remove(entry);
+      changes.updateRemoved(entry.update.id);
+    }
+    // Count on from the updates that stay. If the server was restored, the old counters may be too
+    // high for it.
+    const top = ground.log.all.findLast(({ removed }) => !removed);
+    state.lamport = Math.max(state.committedLamport, top?.update.lamport ?? 0);
+    ids.noteFormer([ids.profile]);
+    ids.profile = replica;
+    ids.nextProfile = undefined;
+    // Updates that a restored server has lost are in the list of conflicts. Other tabs must not
+    // send them again, even after the user has dismissed the conflict.
+    const lost = state.conflicts.list.filter(({ outcome }) => outcome.kind === 'rolled-back')
+      .flatMap(({ id, firstId = id }) => [id, firstId]);
+    const names = [...old.flatMap(({ update: { id }, firstId }) => [id, firstId]), ...lost];
+    ids.noteAnew(names.map((id) => [id.replica, id.seq]));
+    ids.lost = undefined;
+    state.nextSeq = state.knownSeq(ids.replica) + 1;
+    // Report the main record first. It has the new replica id, which shows that the next updates
+    // are our own.
+    changes.headChanged(state.head);
+    batch.insert(reissued(space, old));
+  });
+}
+
+/**
+ * Takes over updates that were read from a file, because their author has lost them and cannot
+ * reissue them. They name the updates that they depend on by their first ids. Some of those may
+ * have been taken over earlier, and have new ids now.
+ */
+export function adopt(space: Space, updates: readonly Update[]): void {
+  const { ground, user } = space.state;
+  space.settler.change((batch) => {
+    const earlier = ground.log.entries.filter(({ own, update }) => own && update.formerly);
+    const newIds = new Map(earlier.map(({ firstId, update }) => [updateKey(firstId), update.id]));
+    const entries = updates.map((update) => new LogEntry(update, true, user));
+    batch.insert(reissued(space, entries, newIds));
+  });
+}
+
+/**
+ * Takes over own updates, with their receipts, from the object that the page has used for this
+ * space until now.
+ */
+export function bring(space: Space, entries: readonly LogEntry[]): void {
+  space.settler.change((batch) =>
+    batch.insert(reissued(space, entries, new Map(), ({ arrival }) => arrival === 0)));
+}
+
+/**
+ * Makes new entries for these updates, and corrects the ids by which they refer to each other.
+ *
+ * - `newIds` maps old ids to new ones that were given before.
+ * - `isUnheard` returns true if an update was never sent under its old id. Then nobody has to
+ *   recognise it by that id, which may belong to another update now.
+ */
+export function reissued(
+  { state, owner }: Omit<Space, 'settler'>, entries: readonly LogEntry[],
+  newIds = new Map<string, UpdateId>(), isUnheard: (entry: LogEntry) => boolean = () => false,
+): LogEntry[] {
+  return entries.map((old) => {
+    const formerly = isUnheard(old) ? old.update.formerly : old.firstId;
+    const { name, version, args, at, needs, app, order } = old.update;
+    const update: Update = {
+      id: { replica: state.ids.replica, seq: state.nextSeq }, lamport: state.nextLamport,
+      context: state.context, name, version, args, at, app, ...(formerly && { formerly }),
+      ...(needs && { needs: needsAfter(needs, newIds) }), ...(order && { order }),
+    };
+    state.lamport = update.lamport;
+    state.nextSeq += 1;
+    const entry = new LogEntry(update, true, state.user);
+    entry.receipt = old.receipt;
+    entry.receipt?.follow(entry);
+    state.ids.noteReissued(entry);
+    owner.changes.updateAdded({ update });
+    newIds.set(updateKey(old.update.id), update.id);
+    return entry;
+  });
+}
+
+/** The same dependencies, after some of the updates got new ids. */
+function needsAfter(needs: Needs, newIds: ReadonlyMap<string, UpdateId>): Needs {
+  const present = (id: UpdateId): UpdateId => newIds.get(updateKey(id)) ?? id;
+  const seqs: Record<ReplicaId, number[]> = {};
+  for (const needed of neededBy(needs)) {
+    const { replica, seq } = present(needed);
+    (seqs[replica] ??= []).push(seq);
+  }
+  const { policy, undoes } = needs;
+  return undoes === undefined ? { policy, seqs } : { policy, seqs, undoes: present(undoes) };
+}
+
+/**
+ * The updates that can never be committed if some replicas have lost theirs: these, and those of
+ * others that were built on them. `firstGone`: for each such replica, the number of the first lost
+ * update. More replicas are added.
+ */
+export function voidWithout(
+  log: TentativeLog, firstGone: Map<ReplicaId, number>,
+): readonly LogEntry[] {
+  const isVoid = ([of, reached]: readonly [ReplicaId, number]): boolean =>
+    reached >= (firstGone.get(of) ?? Infinity);
+  return log.entries.filter(({ own, update: { id, context } }) => {
+    if (isVoid([id.replica, id.seq])) return true;
+    if (own || !byReplica(context.vector).some(isVoid)) return false;
+    firstGone.set(id.replica, id.seq);
+    return true;
+  });
+}
+
+/**
+ * For each former replica id, the number up to which its updates were reissued. No other tab may
+ * reissue them again. The profile's present ids are left out, because their numbers may belong to
+ * other updates.
+ */
+export function reissuedUpTo({ ground, kept, ids }: Issuer): VersionVector {
+  const held = ground.log.entries.map(({ update }) => update.formerly);
+  const settled = kept.entries().map(({ body }) => body?.formerly);
+  const reached = [...held, ...settled].filter((id) => id !== undefined)
+    .map(({ replica, seq }) => [replica, seq] as const)
+    .filter(([replica]) => !ids.isOurs(replica));
+  return highest([...byReplica(ids.anew), ...reached]);
+}
