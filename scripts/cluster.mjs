@@ -85,15 +85,11 @@ async function tellWhere() {
   const { adminTokenOf } = await import('../packages/server/dist/admin/admin-http.js');
   const token = adminTokenOf(readFileSync(secretFile, 'utf8').trim());
   const page = `http://localhost:${flags['page-port']}/`;
-  // A browser connects to the first server in its list, and to the others if that one fails.
-  const pageAt = (name) =>
-    `${page}?server=${[...urls.slice(names.indexOf(name)), ...urls.slice(0, names.indexOf(name))].join(',')}`;
   const oxbow = 'node packages/server/bin/oxbow.js cluster';
   const admin = `--server http://localhost:${first} --cluster-secret-file ${secretFile}`;
   console.log(`
   The shared calendar:  ${page}
   Other calendars:      ${page}?space=harbour, or any other name
-  At the other nodes:   ${names.slice(1).map(pageAt).join('\n                        ')}
   The cluster, live:    ${names.map((name) => `http://localhost:${clientPort(name)}/cluster#token=${token}`).join('\n                        ')}
   Nodes (process ids):  ${names.map((name) => `${name} ${running.get(name)?.pid}`).join(', ')} (end one with kill -9, and it is started again)
   At the command line:  ${oxbow} status ${admin}

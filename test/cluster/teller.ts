@@ -98,7 +98,7 @@ export class Teller {
     name: string, urls: readonly string[], parts: { readonly books: Books; readonly random: Random },
   ): Promise<Teller> {
     const replica = await openReplica({
-      app, storage: memory(), sync: [server(urls, { token: `dev:${name}` })],
+      app, storage: memory(), sync: [server(urls, { token: `dev:${name}`, preferFirst: true })],
     });
     const accounts = await Promise.all([...parts.books.money.keys()].map((account) => replica.open(account)));
     return new Teller(name, parts, replica, accounts);

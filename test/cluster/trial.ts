@@ -57,7 +57,7 @@ export async function holdsThrough(trial: Trial): Promise<void> {
   for (const writer of writers) await writer.close();
 }
 
-/** A client begins with the first address, so each client gets the list in another order. */
+/** Each client begins at another node, so that every node has clients. */
 export const urlsFor = (client: number, urls: readonly string[]): readonly string[] =>
   [...urls.slice(client % urls.length), ...urls.slice(0, client % urls.length)];
 

@@ -37,7 +37,7 @@ export class Writer {
     name: string, urls: readonly string[], history: ListHistory, spaces: readonly string[] = ['faults'],
   ): Promise<Writer> {
     const replica = await openReplica({
-      app, storage: memory(), sync: [server(urls, { token: `dev:${name}` })],
+      app, storage: memory(), sync: [server(urls, { token: `dev:${name}`, preferFirst: true })],
     });
     return new Writer(name, history, replica, await Promise.all(spaces.map((space) => replica.open(space))));
   }

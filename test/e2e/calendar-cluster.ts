@@ -19,11 +19,8 @@ const DAY = '2031-05-14';
 
 export interface CalendarCluster {
   readonly nodes: ReadonlyMap<string, SyncServer>;
-  /**
-   * Opens a calendar in a browser profile of the person's own. `first` is the node that comes first
-   * in this person's list of servers.
-   */
-  arrive(name: string, first: string, space?: string): Promise<Person>;
+  /** Opens a calendar in a browser profile of the person's own. */
+  arrive(name: string, space?: string): Promise<Person>;
   /** Opens another calendar in a new tab of the same browser. */
   openToo(person: Person, space: string): Promise<Person>;
 }
@@ -67,10 +64,9 @@ export function calendarCluster(
     await rm(folder, { recursive: true, force: true });
   });
 
-  async function arrive(name: string, first: string, space = 'team-42'): Promise<Person> {
-    const order = [...nodes].sort(([a], [b]) => Number(b === first) - Number(a === first));
+  async function arrive(name: string, space = 'team-42'): Promise<Person> {
     const url = new URL(pages.url);
-    url.searchParams.set('server', order.map(([, node]) => node.url).join(','));
+    url.searchParams.set('server', [...nodes.values()].map((node) => node.url).join(','));
     url.searchParams.set('space', space);
     const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
     return Person.arrive(context, name, { url: url.href, day: DAY });

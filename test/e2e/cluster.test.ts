@@ -27,10 +27,10 @@ describe.runIf(chromium !== undefined)('the calendar on a cluster', () => {
   }
 
   it('users see no error when the leader is killed three times in a row', async () => {
-    const ann = await arrive('ann', 'a');
+    const ann = await arrive('ann');
     await ann.addStarterRooms();
     await ann.inSync();
-    const bob = await arrive('bob', 'b');
+    const bob = await arrive('bob');
     await bob.lookAtTheDay();
     await bob.inSync();
     for (let round = 0; round < KILLS; round++) {

@@ -20,8 +20,8 @@ describe.runIf(chromium !== undefined)('the calendar on a cluster with partition
   it('users see no error when each node is killed once, and every booking is there once', async () => {
     expect(plannedLeaders()).toEqual(CALENDARS);
     const [first, ...others] = Object.keys(CALENDARS);
-    const ann = await arrive('ann', 'a', first);
-    const ben = await arrive('ben', 'b', first);
+    const ann = await arrive('ann', first);
+    const ben = await arrive('ben', first);
     const everywhere = async (person: Person): Promise<readonly Person[]> =>
       [person, ...await Promise.all(others.map((space) => openToo(person, space)))];
     const [anns, bens] = [await everywhere(ann), await everywhere(ben)];
@@ -58,8 +58,8 @@ describe.runIf(chromium !== undefined)('the calendar on a cluster with partition
   });
 
   it('people can be invited while the nodes that lead their calendars are killed', async () => {
-    const ann = await arrive('ann', 'c', 'team-7');
-    const ben = await arrive('ben', 'b', 'team-7');
+    const ann = await arrive('ann', 'team-7');
+    const ben = await arrive('ben', 'team-7');
     await ann.addStarterRooms();
     await ann.knows('ben');
     const titles: string[] = [];

@@ -372,3 +372,70 @@ describe('replicas that keep connections ready', () => {
     expect([ann.linkCount, ann.peers.whyAlone]).toEqual([1, undefined]);
   });
 });
+
+describe('replicas whose server reaches no leader for one of their spaces', () => {
+  function linked() {
+    const world = new World();
+    const members = [world.member('ann'), world.member('bob')] as const;
+    for (const member of members) {
+      member.open('hall');
+      member.online();
+    }
+    world.pass(1);
+    world.connect(...members);
+    return { world, members };
+  }
+
+  it('exchange that space, and only that one, until it has a leader again', () => {
+    const { world, members: [ann, bob] } = linked();
+    ann.loseLeader('team', 5_000);
+    bob.loseLeader('team', 5_000);
+    ann.add(1);
+    ann.add(7, 'hall');
+    world.settle();
+    expect([bob.total(), bob.total('committed'), bob.total('committed', 'hall')]).toEqual([1, 0, 7]);
+    expect([ann.framesOf('open'), ann.framesOf('signed-updates')]).toEqual([1, 1]);
+    world.pass(6);
+    ann.add(10);
+    world.settle();
+    expect([bob.total('committed'), ann.framesOf('signed-updates')]).toEqual([11, 1]);
+    expect([...ann.reports, ...bob.reports, ...ann.cuts]).toEqual([]);
+  });
+
+  it('get its commits from a replica that is still served', () => {
+    const { world, members: [ann, bob] } = linked();
+    bob.loseLeader('team', 5_000);
+    world.settle();
+    ann.add(1);
+    world.settle();
+    expect([bob.total('committed'), ann.framesOf('signed-commits')]).toEqual([1, 1]);
+  });
+
+  it('exchange nothing if the space only has a new leader', () => {
+    const { world, members: [ann] } = linked();
+    ann.loseLeader('team', 0);
+    world.pass(3);
+    expect(ann.framesOf('open')).toBe(0);
+  });
+
+  it('exchange it with an older build, which does not read for which spaces they are alone', () => {
+    const { world, members: [ann, bob] } = linked();
+    for (const member of [ann, bob]) member.lie = (frame) => frame.replace(/,"alone":\[.*?\]/, '');
+    for (let round = 1; round <= 2; round++) {
+      ann.loseLeader('team', 40_000);
+      ann.add(1);
+      world.settle();
+      expect(bob.total()).toBe(round);
+      world.pass(45);
+      expect(bob.total('committed')).toBe(round);
+    }
+    // Bob has asked for 'hall', too, and got no answer.
+    expect(bob.framesOf('open')).toBeGreaterThan(ann.framesOf('open'));
+    ann.offline();
+    world.pass(3);
+    ann.add(7, 'hall');
+    world.settle();
+    expect(bob.total('tentative', 'hall')).toBe(7);
+    expect([...ann.reports, ...bob.reports, ...ann.cuts, ...bob.cuts]).toEqual([]);
+  });
+});

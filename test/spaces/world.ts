@@ -138,6 +138,13 @@ export class Device {
     this.machine.frame(this.#link.here, encodeMessage(message), this.#server.now);
   }
 
+  /** Ends the exchange of the space on both sides, as a router does that has lost its leader. */
+  loseLeader(name: string, retryMs: number): void {
+    const space = spaceOf(name);
+    this.#toServer.push(encodeMessage({ kind: 'leave', space }));
+    this.hear({ kind: 'fail', space, code: 'not-leader', message: 'No leader.', retryMs });
+  }
+
   #receive(now: number): boolean {
     if (this.#link === undefined) return false;
     const frame = this.#server.frames.get(this.#link.there)?.[this.#link.read];

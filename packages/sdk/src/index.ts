@@ -44,7 +44,7 @@ export type { ServerOptions } from './drivers/transport/transport-websocket.js';
 
 /**
  * Syncs with a server over WebSocket. `urls` is its URL, or the URLs of all nodes of a cluster,
- * some of which may be down.
+ * some of which may be down. They are tried in random order.
  *
  * A lost connection is replaced automatically, at the next node if necessary, and at once when the
  * browser reports that the network is back. A node may redirect the replica to a node that is not

@@ -107,16 +107,20 @@ export class ReplicaHealth {
   }
 
   /**
-   * True if the server answers, so that the shown data is up to date. False means that changes of
-   * others may be missing, even if no own update is waiting. With `tabs()` the value is the same in
-   * every tab. If a service has several addresses, one connection is enough.
+   * True if the server answers and can commit, so that the shown data is up to date. False means
+   * that changes of others may be missing, even if no own update is waiting. With `tabs()` the
+   * value is the same in every tab. If a service has several addresses, one connection is enough.
+   *
+   * With partitions, some spaces may be online while others are not. The replica is online only if
+   * all its open spaces are.
    *
    * A connection that was lost and is being replaced still counts for 2 s. A connection that died
    * silently is noticed after 30 s at most, and within 5 s after the browser has reported a change
    * of the network.
    */
   get online(): boolean {
-    return this.links.some(({ state }) => state === 'live' || state === 'resuming');
+    return this.links.some(({ state, leaderless }) =>
+      (state === 'live' || state === 'resuming') && !leaderless);
   }
 
   /** Calls `fn` when a value here may have changed. The returned function ends the subscription. */

@@ -25,7 +25,7 @@ function nodes(servers: Readonly<Record<string, TestServer>>): { transport: Tran
   const dialled: string[] = [];
   const addresses = Object.keys(servers);
   const transport: Transport = {
-    name: 'cluster', addresses,
+    name: 'cluster', addresses, preferFirst: true,
     connect: (events, address = '') => {
       dialled.push(address);
       const accept = servers[address]?.accept ?? (() => undefined);

@@ -529,8 +529,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
       onDropped: this.config.onDropped,
       seed: entropy.seed(),
       newId: () => entropy.id(),
-      transports: transports.map(({ name, token, addresses = [] }) =>
-        ({ name, addresses, hasToken: token !== undefined })),
+      transports: transports.map(({ name, token, addresses = [], preferFirst }) =>
+        ({ name, addresses, preferFirst, hasToken: token !== undefined })),
       companion: this.companion(),
     });
     this.config.extend?.({ machine: this.#machine, now: () => this.now });

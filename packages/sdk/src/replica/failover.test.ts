@@ -125,6 +125,23 @@ describe('a client of a service with several servers', () => {
     expect(bench.welcome().session.health).toEqual({ transport: 'wire', state: 'live', address: C });
   });
 
+  it('tells the other servers that it was redirected in vain, until a connection works', () => {
+    const bench = new Bench();
+    const complaint = (): unknown => {
+      bench.out.take();
+      bench.session.linkOpened(bench.now);
+      const { message } = bench.out.takeOne('send');
+      return message.kind === 'hello' ? message.unreachable : message;
+    };
+    expect(complaint()).toBeUndefined();
+    bench.refuse({ ...NOT_LEADER, redirect: B });
+    expect(complaint()).toBeUndefined();
+    bench.cut();
+    expect(complaint()).toBe(B);
+    bench.welcome().cut();
+    expect(complaint()).toBeUndefined();
+  });
+
   it('tries the next address at once when it loses its connection, and finds the leader without a pause', () => {
     const bench = settled();
     bench.cut();

@@ -292,7 +292,8 @@ implements SessionOwner, PeerOwner {
     // Without any transport nothing can arrive, so what is here is all there is.
     const isLoaded = replica.isLoaded || this.sessions.all.length === 0;
     const way = this.#wayId(open);
-    const links = this.#companion?.links ?? this.sessions.health(way);
+    const links = (this.#companion?.links ?? this.sessions.health(way)).map((link) =>
+      (link.leaderless?.includes(space) === false ? { ...link, leaderless: undefined } : link));
     const peers = this.#peersOf(way);
     const behind = mostOf(peers.map((peer) => peer.aheadBy(space)));
     const { isOnline, saveError: saveStall } = this;
@@ -629,6 +630,7 @@ implements SessionOwner, PeerOwner {
 
   #detach({ space }: OpenSpace<A>): void {
     for (const peer of this.peers.values()) peer.leave(space);
+    for (const { leaderless } of this.sessions.all) leaderless.delete(space);
     this.onHealth();
   }
 
@@ -671,7 +673,7 @@ implements SessionOwner, PeerOwner {
     for (const open of lost) {
       if (open.resume()) continue;
       const old = open.replica.profile;
-      for (const peer of this.#peersOf(old)) peer.leave(open.space);
+      this.#detach(open);
       open.reissue(this.identity.after(old));
       this.attach(open);
     }

@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Complaints } from './complaints.js';
+import { makeMemberId } from './node-name.js';
+
+const [B, C] = [makeMemberId('b', 'abcdefgh'), makeMemberId('c', 'abcdefgh')];
 
 interface Story {
   /** The seconds in which a client complains to the follower `b`. */
@@ -22,7 +25,7 @@ function handOvers({ complains, hears, canLead }: Story, seconds = 70): number[]
     if (complains(second)) follower.complained(there);
     if (hears?.(second) === true) leader.clientHeard(now);
     const ageMs = follower.ageMs(there);
-    if (ageMs !== undefined) leader.reported('b', ageMs, now);
+    if (ageMs !== undefined) leader.reported(B, ageMs, now);
     leader.tick(now, () => canLead?.(second) !== false && done.push(second) > 0);
   }
   return done;
@@ -67,18 +70,18 @@ describe('a leader about which clients complain', () => {
   it('hands over to the follower that has heard the latest complaint', () => {
     const leader = new Complaints();
     const chosen: string[] = [];
-    leader.reported('b', 9_000, 20_000);
-    leader.reported('c', 100, 20_000);
-    leader.reported('b', 9_400, 20_400);
+    leader.reported(B, 9_000, 20_000);
+    leader.reported(C, 100, 20_000);
+    leader.reported(B, 9_400, 20_400);
     leader.tick(20_400, (to) => chosen.push(to) > 0);
-    expect(chosen).toEqual(['c']);
+    expect(chosen).toEqual([C]);
   });
 
   it('is not blamed for complaints about its predecessor', () => {
     const node = new Complaints();
     node.complained(1_000);
-    node.reported('c', 0, 1_000);
-    node.reported('c', 0, 9_000);
+    node.reported(C, 0, 1_000);
+    node.reported(C, 0, 9_000);
     node.leaderChanged(9_000);
     expect(node.ageMs(9_000)).toBeUndefined();
     node.tick(30_000, () => expect.unreachable());

@@ -16,6 +16,7 @@ describe('the state of the connection in words', () => {
       ]),
     ).toBe('connecting');
     expect(linkOf([{ ...wire, state: 'resuming' }])).toBe('online');
+    expect(linkOf([{ ...wire, state: 'live', leaderless: ['team'] }])).toBe('offline');
     expect(
       linkOf([
         { ...wire, state: 'refused', code: 'x' },

@@ -8,7 +8,7 @@ import { plural } from '../time/clock.js';
 import type { SyncState } from '../view/SyncStatus.js';
 
 export function linkOf(links: readonly LinkHealth[]): SyncState['link'] {
-  const states = new Set(links.map(({ state }) => state));
+  const states = new Set(links.filter(({ leaderless }) => !leaderless).map(({ state }) => state));
   // `resuming` means that a link was lost a moment ago, and the SDK is replacing it. It will be
   // back before the user could read a message about it.
   if (states.has('live') || states.has('resuming')) return 'online';

@@ -46,6 +46,11 @@ export interface ServerOptions {
   readonly token?: string | (() => string | Promise<string>);
   /** Shown in `health.links`. Default: the first URL without its query. */
   readonly name?: string;
+  /**
+   * True: begin with the first URL, for example because that node is near. Default: begin with a
+   * random one, so that clients spread over the nodes.
+   */
+  readonly preferFirst?: boolean;
 }
 
 /** `urls`: one or more addresses of the same service. Errors: `bad-server-url`. */
@@ -58,7 +63,7 @@ export function socketTransport(
   const [first] = addresses;
   const transport: Transport = {
     name: options.name ?? withoutQuery(first),
-    addresses,
+    addresses, preferFirst: options.preferFirst,
     // reason: each kind of socket declares its handlers with its own event classes. The parts used
     // here agree.
     connect: (events, address = first) =>

@@ -492,6 +492,23 @@ describe('tabs of one profile', () => {
     expect(told.slice(told.indexOf(false))).not.toContain(true);
   });
 
+  test('all know which spaces have no leader', async () => {
+    const server = new TestServer(app);
+    const { start, settle, pass } = profile({ server });
+    const all = [await start(), await start()];
+    for (const tab of all) await tab.open();
+    await all[1]?.open('hall');
+    const seen = (): unknown[] => all.flatMap(({ host }) =>
+      [host.machine.links[0]?.leaderless, host.facts(ROOM)?.links[0]?.leaderless]);
+    server.loseLeader('hall');
+    await settle();
+    expect(seen()).toEqual([['hall'], undefined, ['hall'], undefined]);
+    server.leaderless.clear();
+    server.loseLeader('room');
+    await pass(1_000);
+    expect(seen()).toEqual([['room'], ['room'], ['room'], ['room']]);
+  });
+
   test('all say why a space has not loaded yet, and when it is empty', async () => {
     const server = new TestServer(app);
     const { start, settle, pass } = profile({ server });

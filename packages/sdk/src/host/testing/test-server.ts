@@ -118,6 +118,8 @@ export class TestServer {
   isSilentAboutReads = false;
   /** The refusal that is sent when a client opens a space. */
   refuseOpen: ((space: SpaceId) => { code: string; message: string } | undefined) | undefined;
+  /** See `loseLeader`. */
+  readonly leaderless = new Set<string>();
 
   constructor(app: AppDefinition) {
     this.#app = app;
@@ -158,6 +160,15 @@ export class TestServer {
   adopt(other: TestServer): void {
     this.history = other.history;
     for (const [id, space] of other.#spaces) this.#spaces.set(id, space);
+  }
+
+  /** Refuses the space as a node does that reaches no leader of its partition. */
+  loseLeader(name: string, retryMs = 500): void {
+    this.leaderless.add(name);
+    for (const { exchanges } of this.#clients) {
+      const space = [...exchanges.spaces].find((one) => one === name);
+      if (space !== undefined) exchanges.refuse(space, 'not-leader', 'No leader.', retryMs);
+    }
   }
 
   stop(): void {
@@ -222,6 +233,7 @@ export class TestServer {
     const exchanges: LinkExchanges = new LinkExchanges({
       send: (frame) => link.send(frame),
       wanted: (space) => {
+        if (this.leaderless.has(space)) return exchanges.refuse(space, 'not-leader', 'No leader.', 500);
         const refusal = this.refuseOpen?.(space);
         if (refusal !== undefined) exchanges.refuse(space, refusal.code, refusal.message);
         else exchanges.open(space, { holder: this.space(space), wants: 'updates', peer: peer() });

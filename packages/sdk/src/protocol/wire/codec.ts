@@ -187,6 +187,9 @@ function readHello(fields: Fields): Hello {
     app: name(fields.app, 'app', limits.nameCharsMax),
     appVersion: integer(fields.appVersion, 'appVersion'),
     replica: replicaId(fields.replica, 'replica'),
+    ...(fields.unreachable !== undefined && {
+      unreachable: linkUrl(fields.unreachable, 'unreachable'),
+    }),
   };
   if (fields.token === undefined) return hello;
   return { ...hello, token: text(fields.token, 'token', limits.tokenCharsMax) };

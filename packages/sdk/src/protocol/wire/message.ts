@@ -17,6 +17,11 @@ export interface Hello {
   readonly appVersion: number;
   readonly replica: ReplicaId;
   readonly token?: string;
+  /**
+   * The address of the leader, if the client was redirected there in vain. A leader that no client
+   * can reach hands over to another node.
+   */
+  readonly unreachable?: string;
 }
 /**
  * The answer to `hello`: the protocol version for this link, and the user whom the sender has

@@ -24,9 +24,9 @@
  * | `signal` | a replica, or the server | the server, or a peer |
  * | `address` | a replica, or the server | the server, or a replica |
  *
- * With `present` and `signal`, replicas find each other (features/peers/machine/meetings.ts). Whoever knows both of
- * them introduces them: the server, or a replica that is connected with both. With `address`, they
- * find a replica that needs no introduction.
+ * With `present` and `signal`, replicas find each other (features/peers/machine/meetings.ts).
+ * Whoever knows both of them introduces them: the server, or a replica that is connected with both.
+ * With `address`, they find a replica that needs no introduction.
  */
 import {
   BadField, fieldsOf, history, integer, list, replicaId, spaceId, text, vector,
@@ -137,10 +137,12 @@ export interface Members {
   readonly kind: 'members';
   readonly spaces: readonly string[];
   /**
-   * True if the sender has lost the server. If neither side has, they exchange nothing, because the
-   * server does it.
+   * True if the sender has lost the server, at least for some spaces. If neither side has, they
+   * exchange nothing, because the server does it.
    */
   readonly isAlone: boolean;
+  /** The tags of the spaces for which `isAlone` holds. Absent: it holds for all. */
+  readonly alone?: readonly string[] | undefined;
 }
 
 const WHY_WITHHELD =
@@ -171,11 +173,16 @@ export interface Digest {
   readonly to: number;
   /** A sum of their checksums. Older builds compare only this. */
   readonly sum: number;
-  /** A SHA-256 hash over their texts (features/peers/machine/space/signed-updates.ts). Older builds send none. */
+  /**
+   * A SHA-256 hash over their texts (features/peers/machine/space/signed-updates.ts). Older builds
+   * send none.
+   */
   readonly hash?: string | undefined;
 }
 
-/** "Do you have the same updates under these numbers?" See features/peers/machine/space/rivals.ts. */
+/**
+ * "Do you have the same updates under these numbers?" See features/peers/machine/space/rivals.ts.
+ */
 export interface Digests {
   readonly kind: 'digests';
   readonly space: SpaceId;
@@ -189,7 +196,10 @@ export interface Rival {
   readonly update: SignedUpdate;
 }
 
-/** "I have no certificate. Vouch for me, and take my updates." See features/peers/machine/hand-over.ts. */
+/**
+ * "I have no certificate. Vouch for me, and take my updates." See
+ * features/peers/machine/hand-over.ts.
+ */
 export interface HandOver {
   readonly kind: 'hand-over';
   readonly space: SpaceId;
@@ -281,6 +291,9 @@ export const isPeerFrame = (frame: string): boolean =>
 export const decodePeerMessage = (frame: string): PeerMessage =>
   parsed(frame, 'frame', limits.frameCharsMax, readPeerMessage);
 
+const readTags = (value: unknown, path: string): string[] =>
+  list(value, path, limits.spacesPerLinkMax, (tag) => text(tag, '', limits.hashCharsMax));
+
 function readPeerMessage(value: unknown): PeerMessage {
   const fields = fieldsOf(value, 'frame');
   // reason: the value may be anything; the default branch refuses unknown kinds.
@@ -328,10 +341,8 @@ function readPeerMessage(value: unknown): PeerMessage {
       };
     case 'members':
       return {
-        kind,
-        spaces: list(fields.spaces, 'spaces', limits.spacesPerLinkMax, (tag) =>
-          text(tag, '', limits.hashCharsMax)),
-        isAlone: fields.isAlone === true,
+        kind, spaces: readTags(fields.spaces, 'spaces'), isAlone: fields.isAlone === true,
+        ...(fields.alone !== undefined && { alone: readTags(fields.alone, 'alone') }),
       };
     case 'withheld':
       // A newer build may know more reasons.

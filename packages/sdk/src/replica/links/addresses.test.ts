@@ -13,19 +13,24 @@ const LOST = { isSilent: false, wasLive: true };
 const three = (): Addresses => new Addresses([A, B, C], () => 0);
 
 describe('a client with several addresses of one service', () => {
-  it('tries the first address first, and then the others in random order', () => {
-    const urls = Array.from({ length: 8 }, (_, i) => `ws://node${i}/`);
-    const orderOf = (seed: number): string[] => {
-      const addresses = new Addresses(urls, seededRandom(seed));
-      const order = [addresses.current ?? ''];
-      while (addresses.failed(0, REFUSED)) order.push(addresses.current ?? '');
-      return order;
-    };
-    const orders = [1, 2, 3, 4].map(orderOf);
-    for (const order of orders) {
-      expect(order[0]).toBe(urls[0]);
-      expect([...order].sort()).toEqual([...urls].sort());
-    }
+  const urls = Array.from({ length: 8 }, (_, i) => `ws://node${i}/`);
+  const orderOf = (seed: number, preferFirst?: boolean): string[] => {
+    const addresses = new Addresses(urls, seededRandom(seed), preferFirst);
+    const order = [addresses.current ?? ''];
+    while (addresses.failed(0, REFUSED)) order.push(addresses.current ?? '');
+    expect([...order].sort()).toEqual(urls);
+    return order;
+  };
+
+  it('tries them in a random order, so that clients spread evenly over the servers', () => {
+    const firsts = Array.from({ length: 800 }, (_, seed) => orderOf(seed)[0]);
+    for (const url of urls) expect(firsts.filter((first) => first === url).length).toBeGreaterThan(70);
+    expect(orderOf(5)).toEqual(orderOf(5));
+  });
+
+  it('begins with the first address if the app prefers it, and shuffles only the others', () => {
+    const orders = [1, 2, 3, 4].map((seed) => orderOf(seed, true));
+    for (const [first] of orders) expect(first).toBe(urls[0]);
     expect(new Set(orders.map(String)).size).toBe(4);
   });
 

@@ -7,15 +7,15 @@
  * So addresses are tried in *rounds*: each one once, without a pause between them. A pause follows
  * when all have failed. An address that a refusal names goes first, a limited number of times per
  * round. A silent address costs the most time, so it is skipped for a while.
+ *
+ * With partitions every server accepts clients. So each client has its own order of the addresses,
+ * and leaves a server that cannot reach the leader of one of its spaces.
  */
 import { isLinkUrl } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 
 export class Addresses {
-  /**
-   * The addresses from the app, in the order in which they are tried. After the last one, the first
-   * follows again.
-   */
+  /** The addresses from the app, shuffled. After the last one, the first follows again. */
   readonly #ring: readonly string[];
   #at = 0;
   /** The address to try now, if a server has named it and the app has not. */
@@ -27,11 +27,17 @@ export class Addresses {
   #rounds = 0;
   /** The addresses that gave no answer, and until when they are skipped. */
   readonly #silentUntilMs = new Map<string, number>();
+  /** The address that a server has named last, until a connection works. */
+  #named: string | undefined;
+  /** The present series of refusals for lack of a leader, and how many servers we have left. */
+  #outage = { firstMs: 0, lastMs: -Infinity, moves: 0 };
 
-  /** `urls`: in the app's order. Empty for a transport that has no addresses to choose from. */
-  constructor(urls: readonly string[], random: () => number) {
-    const [first, ...others] = new Set(urls);
-    this.#ring = first === undefined ? [] : [first, ...shuffled(others, random)];
+  /** `urls`: empty for a transport that has no addresses to choose from. */
+  constructor(urls: readonly string[], random: () => number, preferFirst = false) {
+    const left = [...new Set(urls)];
+    const ring = left.splice(0, preferFirst ? 1 : 0);
+    while (left.length > 1) ring.push(...left.splice(Math.floor(random() * left.length), 1));
+    this.#ring = [...ring, ...left];
   }
 
   get isSeveral(): boolean {
@@ -41,6 +47,11 @@ export class Addresses {
   /** The address to connect to now. Undefined if the transport has no addresses to choose from. */
   get current(): string | undefined {
     return this.#detour ?? this.#ring[this.#at];
+  }
+
+  /** See `Hello.unreachable`. */
+  get unreachable(): string | undefined {
+    return this.#named === this.current ? undefined : this.#named;
   }
 
   /**
@@ -57,6 +68,7 @@ export class Addresses {
   /** The connection to `current` works. The next round will begin there. */
   succeeded(): void {
     this.#rounds = 0;
+    this.#named = undefined;
     this.begin();
     if (this.current !== undefined) this.#silentUntilMs.delete(this.current);
   }
@@ -88,14 +100,33 @@ export class Addresses {
    */
   redirected(to: string, now: number): boolean {
     const { current } = this;
-    if (current === undefined || !isLinkUrl(to) || isLessSecret(to, current)) return false;
-    if (to === current || this.#tried.has(to) || this.#isSilent(to, now)) return false;
+    if (current === undefined || !isLinkUrl(to) || to === current) return false;
+    this.#named = to;
+    if (isLessSecret(to, current) || this.#tried.has(to) || this.#isSilent(to, now)) return false;
     if (this.#redirects >= limits.redirectsMax) return false;
     this.#redirects++;
     this.#tried.add(current);
     const known = this.#ring.indexOf(to);
     this.#detour = known < 0 ? to : undefined;
     if (known >= 0) this.#at = known;
+    return true;
+  }
+
+  /**
+   * The server at `current`, connected since `sinceMs`, has again no leader for a space. Returns
+   * true if we should try another server. A move interrupts the spaces that work, and perhaps no
+   * server has that leader. So while some spaces work, we move rarely once all servers were tried.
+   */
+  shouldMove(now: number, sinceMs: number, isAnyServed: boolean): boolean {
+    if (now - this.#outage.lastMs > limits.healthyMs) {
+      this.#outage = { firstMs: now, lastMs: now, moves: 0 };
+    }
+    const outage = this.#outage;
+    outage.lastMs = now;
+    const isSettled = isAnyServed && outage.moves >= this.#ring.length - 1;
+    const stayMs = isSettled ? limits.leaderlessStayMs : limits.resumeMs;
+    if (!this.isSeveral || now < Math.max(sinceMs, outage.firstMs) + stayMs) return false;
+    outage.moves++;
     return true;
   }
 
@@ -139,10 +170,3 @@ const isSecret = (url: string): boolean => !/^(?:ws|http):/i.test(url);
 
 /** A token for an encrypted link must never be sent over a plain one. */
 const isLessSecret = (to: string, from: string): boolean => isSecret(from) && !isSecret(to);
-
-function shuffled(urls: readonly string[], random: () => number): string[] {
-  const left = [...urls];
-  const drawn: string[] = [];
-  while (left.length > 0) drawn.push(...left.splice(Math.floor(random() * left.length), 1));
-  return drawn;
-}

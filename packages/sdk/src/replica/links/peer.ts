@@ -69,6 +69,9 @@ export interface PeerLink {
   rest(reason: string, now: number): void;
   /** Sends a new greeting, so that the server checks the user's rights again. */
   renew?(now: number): void;
+  /** See `Session`. */
+  readonly leaderless?: Map<SpaceId, Stall>;
+  maybeMove?(now: number, isAnyServed: boolean): void;
 }
 
 /** A message about a space that has arrived. */
@@ -206,8 +209,9 @@ export class Peer {
     if (this.#talks.has(space.space)) return;
     this.#nowMs = now;
     const forbidden = this.#role.isAuthority ? space.forbidden : undefined;
+    const refusal = forbidden ?? this.session.leaderless?.get(space.space);
     this.#talks.set(space.space, {
-      space, refusal: forbidden, isDeaf: false, isSilent: false, isRebased: false,
+      space, refusal, isDeaf: false, isSilent: false, isRebased: false,
       retryAtMs: undefined, theirs: undefined, history: undefined, knownSeq: 0, remindedMs: now,
     });
     this.#open(space);
@@ -340,6 +344,7 @@ export class Peer {
     const talk = this.#talks.get(space);
     if (talk === undefined) return;
     talk.theirs = summary;
+    this.session.leaderless?.delete(space);
     if (summary.history !== '') talk.history = summary.history;
     const ours = summary.vector[talk.space.self] ?? 0;
     talk.knownSeq = Math.max(settledSeq, ours, newest?.seq ?? 0);
@@ -359,8 +364,18 @@ export class Peer {
     talk.isRebased = false;
     this.#stop(talk, { code, message }, isToAsk ? 0 : retryMs, sendingOnly);
     if (!this.#role.isAuthority) return;
+    if (code !== 'not-leader') this.session.leaderless?.delete(space);
+    // Without a pause it means that there is a new leader. Otherwise the server has already waited
+    // for an election.
+    else if (retryMs !== 0) this.#onLeaderless(space, { code, message });
     if (code === 'forbidden') this.#renewSoon(talk);
     if (remedyFor(code) === 'new-replica') this.#owner.onSpaceReplicaRefused(space, code);
+  }
+
+  #onLeaderless(space: SpaceId, refusal: Stall): void {
+    this.session.leaderless?.set(space, refusal);
+    const isAnyServed = [...this.#talks.values()].some((talk) => !talk.refusal || talk.isDeaf);
+    this.session.maybeMove?.(this.#nowMs, isAnyServed);
   }
 
   /** Notes why the space is not exchanged, and asks the peer again after a while. */

@@ -9,12 +9,13 @@
  */
 import {
   encodeMessage, OxbowError, protocolVersions,
-  type Fail, type Message, type ReplicaId, type Welcome,
+  type Fail, type Message, type ReplicaId, type SpaceId, type Welcome,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { Addresses } from './addresses.js';
 import { Backoff } from '../primitives/backoff.js';
 import type { LinkId, ReplicaOutputs, Token } from '../primitives/outputs.js';
+import type { Stall } from '../primitives/stall.js';
 import { isOfOneNode, remedyFor } from './refusal.js';
 
 type State =
@@ -63,6 +64,11 @@ export interface LinkHealth {
   readonly code?: string;
   /** The version of the app that the server runs, while the link is live. */
   readonly appVersion?: number | undefined;
+  /**
+   * Set if the server answers, but cannot commit in these spaces: it reaches no leader of their
+   * partitions. The health of a space has this field only if that space is among them.
+   */
+  readonly leaderless?: readonly string[] | undefined;
 }
 
 /** The code that sends and receives data over the link: the state machine of the replica. */
@@ -98,6 +104,7 @@ export interface Way {
   readonly hasToken: boolean;
   /** The addresses of one service. Absent if the transport has none to choose from. */
   readonly addresses?: readonly string[];
+  readonly preferFirst?: boolean | undefined;
 }
 
 export interface SessionConfig {
@@ -116,6 +123,11 @@ export interface SessionConfig {
 }
 
 export class Session {
+  /**
+   * The refusals of spaces whose leader the server cannot reach. They outlast the link, because the
+   * next server needs a while to say the same.
+   */
+  readonly leaderless = new Map<SpaceId, Stall>();
   readonly #config: SessionConfig;
   readonly #backoff: Backoff;
   readonly #addresses: Addresses;
@@ -173,7 +185,8 @@ export class Session {
       growth: limits.reconnectGrowth,
     };
     this.#backoff = new Backoff(bounds, config.random);
-    this.#addresses = new Addresses(config.way.addresses ?? [], config.random);
+    const { addresses = [], preferFirst } = config.way;
+    this.#addresses = new Addresses(addresses, config.random, preferFirst);
   }
 
   get replica(): ReplicaId {
@@ -204,6 +217,11 @@ export class Session {
   }
 
   get health(): LinkHealth {
+    const leaderless = [...this.leaderless.keys()];
+    return leaderless.length > 0 ? { ...this.#health, leaderless } : this.#health;
+  }
+
+  get #health(): LinkHealth {
     const state = this.#state;
     const transport = this.#config.way.name;
     switch (state.kind) {
@@ -289,6 +307,13 @@ export class Session {
     if (this.link !== undefined) this.#lost(reason, now, how);
   }
 
+  /** The server has refused a space in `leaderless` once more. Another server may do better. */
+  maybeMove(now: number, isAnyServed: boolean): void {
+    const state = this.#state;
+    if (state.kind !== 'live' || !this.#addresses.shouldMove(now, state.sinceMs, isAnyServed)) return;
+    this.#lost('a space has no leader there', now);
+  }
+
   /** Ends the link for a reason on our side, and connects again after a pause. */
   rest(reason: string, now: number): void {
     if (this.link !== undefined) this.#pause(reason, now);
@@ -338,9 +363,10 @@ export class Session {
     const deadlineMs = now + Math.min(limits.helloTimeoutMs, this.#addresses.attemptMs);
     this.#become({ kind: 'greeting', link, deadlineMs });
     this.#askedMs = now;
+    const { unreachable } = this.#addresses;
     this.send({
       kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
-      ...(token === undefined ? {} : { token }),
+      ...(token === undefined ? {} : { token }), ...(unreachable && { unreachable }),
     });
   }
 

@@ -27,8 +27,6 @@ export class PeerEnd {
   readonly openedMs: number;
   /** When the last frame arrived. */
   heardMs: number;
-  /** The other side has lost the server. */
-  isAlone = false;
   /**
    * Newer links to the same replica. They are not needed if this one is still alive, so they end
    * when the next frame arrives here.
@@ -40,6 +38,8 @@ export class PeerEnd {
   #inboxChars = 0;
   /** The tags of the spaces of which the other side says that it is a member. */
   #tags: ReadonlySet<string> = new Set();
+  /** The tags of the spaces in which the other side has no server. True: it has none at all. */
+  #alone: ReadonlySet<string> | boolean = false;
   /** The certificates of the other side itself. */
   readonly #members = new Map<SpaceId, Certificate>();
   /** For each replica and right, the rank of the best certificate that the other side was sent. */
@@ -86,9 +86,14 @@ export class PeerEnd {
     this.#send(this.guest.link, encodePeerMessage(message));
   }
 
-  noteMembers({ spaces, isAlone }: Members): void {
+  noteMembers({ spaces, isAlone, alone }: Members): void {
     this.#tags = new Set(spaces);
-    this.isAlone = isAlone;
+    this.#alone = isAlone && (alone === undefined || new Set(alone));
+  }
+
+  isAloneIn(space: SpaceId): boolean {
+    const alone = this.#alone;
+    return typeof alone === 'boolean' ? alone : alone.has(spaceTag(space, this.binding));
   }
 
   /** The other side says that it is a member of the space. Its certificate may still be missing. */

@@ -99,8 +99,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   readonly #handOvers = new WeakMap<PeerEnd, HandingOver>();
   /** The app wants connections to be ready when the server is lost. */
   isReady = false;
-  /** The server is away, so data is exchanged with other replicas. */
-  #isAlone = false;
+  /** The spaces that no server serves now. They are exchanged with other replicas. */
+  readonly #alone = new Set<SpaceId>();
   /** Spaces of which own updates are being signed. */
   readonly #signingIn = new Set<SpaceId>();
   /** What our clock said last, and when: the machine itself has no clock. */
@@ -161,14 +161,13 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       isProved && ![...spares].some(({ guest }) => this.#ends.has(guest.link));
     return [...this.#ends.values()].filter(isListed).map((end) => {
       const members = [...this.#spaces.keys()].flatMap((space) => end.memberOf(space) ?? []);
-      const talks = this.#isNeeded(end) ? this.#memberTalks(end) : [];
       const { request: asks, stage: handOver } = this.#handOverOf(end);
       return {
         replica: end.guest.replica,
         user: this.#certificates.serverKeys.length > 0 ? members[0]?.user : undefined,
         spaces: members.map(({ space }) => space)
           .filter((space) => !this.#isForbidden(space) && end.claims(space)),
-        why: talks.flatMap(({ why }) => why ?? [])[0], asks, handOver,
+        why: this.#neededTalks(end).flatMap(({ why }) => why ?? [])[0], asks, handOver,
       };
     });
   }
@@ -189,7 +188,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   /** Undefined: other replicas are connected, or there is no need. */
   get whyAlone(): WhyAlone | undefined {
-    const isWanted = this.isReady && this.#isAlone && this.#machine.isOnline;
+    const isWanted = this.isReady && this.#alone.size > 0 && this.#machine.isOnline;
     if (!isWanted || [...this.#ends.values()].some(({ isMember }) => isMember)) return undefined;
     const own = [...this.#spaces.keys()].flatMap((space) => this.#ownCertificate(space) ?? []);
     if (own.some(({ certificate }) => this.#certificates.isRevoked(certificate))) return 'revoked';
@@ -407,6 +406,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   onClosed(space: SpaceId): void {
     this.#leave(space);
+    this.#alone.delete(space);
     this.#addresses.forget(space);
     // A peer shows each certificate only once on a link.
     const isShared = [...this.#ends.values()].some((end) => end.memberOf(space));
@@ -450,18 +450,17 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     }
     for (const space of news) for (const { peer } of this.#ends.values()) peer?.changed(space);
     if (this.#meetings.takeNews()) this.#introduce();
-    const isNeeded = [...this.#ends.values()].some((end) => this.#isNeeded(end));
-    for (const signed of this.#spaces.values()) {
-      if (isNeeded) this.#signOwn(signed);
+    const ends = [...this.#ends.values()];
+    for (const [space, signed] of this.#spaces) {
+      if (ends.some((end) => this.#isNeeded(end, space))) this.#signOwn(signed);
       // A peer sends refused updates again, so they can leave the log only after the exchange.
-      else if (!this.#isAlone) signed.dropRefused();
+      else if (!this.#alone.has(space)) signed.dropRefused();
       if (signed.hasNewNotes) this.#machine.onHealth();
       signed.hasNewNotes = false;
     }
     for (const end of this.#ends.values()) {
       end.peer?.pump(this.#machine.now);
-      if (!this.#isNeeded(end)) continue;
-      for (const talk of this.#memberTalks(end)) if (talk.tellMore()) this.#machine.onHealth();
+      for (const talk of this.#neededTalks(end)) if (talk.tellMore()) this.#machine.onHealth();
       // A hand-over is no longer done when the user writes more.
       if (news.length > 0 && this.#handOvers.get(end)?.stage) this.#machine.onHealth();
     }
@@ -648,8 +647,9 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     return end.memberOf(space) && this.#talk(end, space);
   }
 
-  #memberTalks(end: PeerEnd): readonly Talk[] {
-    return end.certificates.flatMap(({ space }) => this.#talk(end, space) ?? []);
+  #neededTalks(end: PeerEnd): readonly Talk[] {
+    return end.certificates.filter(({ space }) => this.#isNeeded(end, space))
+      .flatMap(({ space }) => this.#talk(end, space) ?? []);
   }
 
   #openTalk(end: PeerEnd, space: SpaceId): Talk {
@@ -667,14 +667,19 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   #sayMembers(end: PeerEnd): void {
     if (!end.isProved) return;
     const spaces = [...this.#spaces.keys()].filter((space) => this.#ownCertificate(space, end));
-    const tags = spaces.map((space) => spaceTag(space, end.binding));
-    end.say({ kind: 'members', spaces: tags, isAlone: this.#isAlone });
+    const tagOf = (space: SpaceId): string => spaceTag(space, end.binding);
+    const { areGone } = this.#servers;
+    const alone = spaces.filter((space) => this.#alone.has(space)).map(tagOf);
+    end.say({
+      kind: 'members', spaces: spaces.map(tagOf), isAlone: areGone || alone.length > 0,
+      alone: areGone ? undefined : alone,
+    });
     for (const space of spaces) this.#maybeJoin(end, space);
   }
 
-  /** Data is exchanged only while one side has no server. */
-  #isNeeded(end: PeerEnd): boolean {
-    return this.#isAlone || end.isAlone;
+  /** A space is exchanged only while one side has no server for it. */
+  #isNeeded(end: PeerEnd, space: SpaceId): boolean {
+    return this.#alone.has(space) || end.isAloneIn(space);
   }
 
   /**
@@ -686,7 +691,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const own = this.#ownCertificate(space, end);
     if (open === undefined || own === undefined || !end.isProved || !end.claims(space)) return;
     end.show(own);
-    if (!this.#isNeeded(end)) end.peer?.leave(space);
+    if (!this.#isNeeded(end, space)) end.peer?.leave(space);
     else if (end.memberOf(space) !== undefined) end.peer?.join(open, this.#machine.now);
   }
 
@@ -766,11 +771,16 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   // ---- introductions
 
-  /** Begins to exchange data with other replicas when the server is lost, and ends it again. */
+  /** Begins to exchange a space with other replicas when its server is lost, and ends it again. */
   #noteServers(): void {
-    if (this.#servers.areGone === this.#isAlone) return;
-    this.#isAlone = this.#servers.areGone;
-    if (this.#isAlone) for (const signed of this.#spaces.values()) signed.commits.save();
+    const changed = [...this.#spaces]
+      .filter(([space, { open }]) => this.#servers.cannotServe(open) !== this.#alone.has(space));
+    if (changed.length === 0) return;
+    for (const [space, signed] of changed) {
+      if (this.#alone.delete(space)) continue;
+      this.#alone.add(space);
+      signed.commits.save();
+    }
     for (const end of this.#ends.values()) this.#sayMembers(end);
     this.#introduce();
   }
@@ -780,7 +790,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const { isOnline, now } = this.#machine;
     this.#machine.onHealth();
     for (const space of this.#spaces.keys()) {
-      if (this.isReady && isOnline && this.isKeeper) this.#meetings.seek(space, this.#isAlone, now);
+      const isAlone = this.#alone.has(space);
+      if (this.isReady && isOnline && this.isKeeper) this.#meetings.seek(space, isAlone, now);
       const members = [...this.#ends.values()].filter((end) => this.#talk(end, space)?.mayRead);
       for (const end of members) {
         const others = members.filter((one) => one !== end);

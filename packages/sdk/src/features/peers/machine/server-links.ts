@@ -16,6 +16,7 @@ import type { PeerConfig } from '../../../replica/links/peer.js';
 import type { Session } from '../../../replica/links/session.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
+import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { Addresses } from './addresses.js';
 import type { Certificates } from './space/certificates.js';
 import type { Meetings } from './meetings.js';
@@ -73,6 +74,16 @@ export class ServerLinks<A extends AppDefinition> {
   /** True if no server has been there for a while. A short loss does not count. */
   get areGone(): boolean {
     return this.#servers.size === 0 && this.#config.machine.now >= this.#lostMs + limits.resumeMs;
+  }
+
+  /** True if the servers are gone, or if none of them reaches the leader of the space. */
+  cannotServe({ space, replica: { profile } }: OpenSpace): boolean {
+    let isRefused = false;
+    for (const { replica, leaderless, isLive } of this.#config.machine.sessions.all) {
+      if (leaderless.has(space)) isRefused = true;
+      else if (isLive && replica === profile) return this.areGone;
+    }
+    return isRefused || this.areGone;
   }
 
   get deadlineMs(): number {
