@@ -1,13 +1,13 @@
 /** Builds an app into one module that a node can load. */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { build } from 'esbuild';
 import type { Version } from '../e2e/upgrade-app.js';
 
 /** Builds an app of this folder into `folder`. Returns the path of the module. */
 export async function bundledApp(
-  folder: string, name: 'list-app' | 'account-app' | 'notes-app' = 'list-app',
+  folder: string, name: 'list-app' | 'account-app' | 'notes-app' | '../spaces/cards-app' = 'list-app',
 ): Promise<string> {
-  const outfile = join(folder, `${name}.mjs`);
+  const outfile = join(folder, `${basename(name)}.mjs`);
   await build({
     entryPoints: [join(import.meta.dirname, `${name}.ts`)], outfile,
     bundle: true, platform: 'node', format: 'esm', conditions: ['oxbow-source'],

@@ -20,6 +20,8 @@ export interface NodesOptions {
   /** The path of the program `oxbow` to run. Default: the one in the built package. */
   readonly command?: string;
   readonly count?: number;
+  /** Starts the only node without the flags of a cluster. */
+  readonly isAlone?: boolean;
   /** How many of the nodes begin the cluster. The others are started by the test. Default: all. */
   readonly founders?: number;
   /** Options of Node.js itself, such as `--max-semi-space-size=128`. */
@@ -27,6 +29,8 @@ export interface NodesOptions {
   readonly logLevel?: string;
   /** More options for `oxbow serve`. */
   readonly flags?: readonly string[];
+  /** The options for tokens. Default: `--dev-auth`. */
+  readonly auth?: readonly string[];
   readonly env?: NodeJS.ProcessEnv;
   /** Puts a `LinkProxy` between every two nodes, so that a test can break the connection. */
   readonly isProxied?: boolean;
@@ -64,7 +68,12 @@ export class Nodes {
     writeFileSync(nodes.#secretFile, randomBytes(32).toString('hex'), { mode: 0o600 });
     if (options.isProxied === true) await nodes.#startProxies();
     for (const node of nodes.#founders) nodes.spawn(node);
-    await nodes.ready();
+    try {
+      await nodes.ready();
+    } catch (error) {
+      await nodes.stop();
+      throw error;
+    }
     return nodes;
   }
 
@@ -99,6 +108,12 @@ export class Nodes {
 
   pid(node: number): number | undefined {
     return this.#processes.get(node)?.pid;
+  }
+
+  /** False if the node was not started, was killed, or has ended by itself. */
+  isRunning(node: number): boolean {
+    const child = this.#processes.get(node);
+    return child?.exitCode === null && child.signalCode === null;
   }
 
   /** The proxies of all connections between this node and the others. */
@@ -150,7 +165,7 @@ export class Nodes {
   /** Sends a signal. If the signal ends the process, waits for its end. */
   async signal(node: number, signal: NodeJS.Signals): Promise<void> {
     const child = this.#processes.get(node);
-    if (child === undefined) return;
+    if (child === undefined || !this.isRunning(node)) return;
     if (signal === 'SIGSTOP' || signal === 'SIGCONT') {
       child.kill(signal);
       return;
@@ -168,19 +183,19 @@ export class Nodes {
   spawn(node: number, program: Partial<Pick<NodesOptions, 'app' | 'command'>> = {}): void {
     const {
       app, command: oxbow = 'packages/server/bin/oxbow.js', execArgv = [], logLevel = 'warn', flags = [],
-      env, hosts,
+      auth = ['--dev-auth'], isAlone = false, env, hosts,
     } = { ...this.#options, ...program };
     // A node that joins later has itself on its list. The lists of the other nodes do not name it.
     const listed = [...new Set([...this.#founders, node])];
     const peers = listed.map((other) =>
       `${nameOf(other)}=${this.#address(other)}:${this.#wire(node, other)?.port ?? this.#peerPorts[other] ?? 0}`);
+    const cluster = isAlone
+      ? [] : ['--cluster', peers.join(','), '--node', nameOf(node), '--cluster-secret-file', this.#secretFile];
     const [command, ...args] = [
       ...(hosts?.prefix(node) ?? []), process.execPath,
       ...execArgv, oxbow, 'serve', ...flags, '--app', app,
       '--data', this.data(node), '--host', this.#address(node),
-      '--port', String(this.#clientPorts[node] ?? 0), '--dev-auth',
-      '--cluster', peers.join(','), '--node', nameOf(node),
-      '--cluster-secret-file', this.#secretFile, '--log-level', logLevel,
+      '--port', String(this.#clientPorts[node] ?? 0), ...auth, ...cluster, '--log-level', logLevel,
     ] as const;
     const child = spawn(command, args, {
       cwd: root, stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env },

@@ -1,5 +1,6 @@
 /** An app whose updates build on each other across spaces. */
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { app as accounts, eurosIn } from '../cluster/account-app.js';
 
 interface Card {
   readonly id: string;
@@ -9,7 +10,9 @@ interface Card {
 export const app = defineApp({
   name: 'cards',
   version: 1,
-  tables: { card: table<Card>()({ key: 'id' }), comment: table<Card>()({ key: 'id' }) },
+  tables: {
+    card: table<Card>()({ key: 'id' }), comment: table<Card>()({ key: 'id' }), purse: accounts.tables.purse,
+  },
   mutations: {
     put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
     remove: mutation({ args: unchecked<{ id: string }>(), apply: (tx, { id }) => void tx.card.delete(id) }),
@@ -36,6 +39,14 @@ export const app = defineApp({
       args: unchecked<{ id: string }>(),
       ifNeededIsRefused: 'reject',
       apply: (tx, { id }) => tx.comment.put({ id, title: tx.card.get(id)?.title ?? '' }),
+    }),
+    give: mutation({
+      args: unchecked<{ to: string; euros: number }>(),
+      spaces: ({ to }) => [to],
+      apply: (tx, { to, euros }) => {
+        tx.purse.put({ id: 'money', euros: eurosIn(tx) - euros });
+        tx.in(to).purse.put({ id: 'money', euros: eurosIn(tx.in(to)) + euros });
+      },
     }),
     /** Comments on a card of another space. */
     quote: mutation({
