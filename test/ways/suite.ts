@@ -1,0 +1,33 @@
+/**
+ * What users and operators may expect of every way to run a server. The tests of a way share one
+ * installation, because starting it takes longer than most of them. So each test has spaces and
+ * users of its own, and finds all nodes running, whatever the test before has done to them.
+ */
+import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
+import { Site } from './site.js';
+import { backups } from './topics/backups.js';
+import { damage } from './topics/damage.js';
+import { erasure } from './topics/erasure.js';
+import { metrics } from './topics/metrics.js';
+import { order } from './topics/order.js';
+import { past } from './topics/past.js';
+import { peers } from './topics/peers.js';
+import { quotas } from './topics/quotas.js';
+import { transactions } from './topics/transactions.js';
+import type { Way } from './ways.js';
+
+const topics = { metrics, order, transactions, quotas, past, peers, erasure, damage, backups };
+
+export function suite(way: Way): void {
+  describe(`on ${way.name}`, () => {
+    const site = new Site(way);
+    beforeAll(() => site.install());
+    beforeEach(async ({ onTestFailed }) => {
+      onTestFailed(() => void process.stderr.write(site.nodes.logs.join('\n')));
+      await site.beginTest();
+    });
+    afterEach(() => site.endTest());
+    afterAll(() => site.remove());
+    for (const [name, topic] of Object.entries(topics)) describe(name, () => topic(site));
+  });
+}

@@ -1,0 +1,50 @@
+/** `replica.read` with `at`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, it } from 'vitest';
+import { Bank } from '../bank.js';
+import { put, type Site } from '../site.js';
+
+/** The time of a cluster may differ a little from this machine's clock. */
+const APART_MS = 100;
+
+async function moment(): Promise<Date> {
+  await sleep(APART_MS);
+  const now = new Date();
+  await sleep(APART_MS);
+  return now;
+}
+
+export function past(site: Site): void {
+  it('shows each gift in both spaces, also after all nodes were killed', async () => {
+    const bank = new Bank(site);
+    const ann = await site.device('ann');
+    const [home = '', ...others] = bank.accounts;
+    const seen: { readonly at: Date; readonly money: readonly number[] }[] = [];
+    for (const to of others) {
+      await (await ann.open(home)).mutate.give({ to, euros: 1 }).until('committed');
+      seen.push({ money: await bank.read(ann), at: await moment() });
+    }
+    expect(new Set(seen.map(({ money }) => money.join())).size).toBe(others.length);
+    for (const { at, money } of seen) expect(await bank.read(ann, at)).toEqual(money);
+
+    await site.stop('SIGKILL');
+    await site.resume();
+    const bob = await site.device('bob');
+    for (const { at, money } of seen) expect(await bank.read(bob, at.getTime())).toEqual(money);
+  });
+
+  it('cannot be read further back than it is kept, or after an operator has deleted it', async () => {
+    const ann = await site.device('ann');
+    const space = site.own('diary');
+    const titleAt = (at: Date | number) => ann.read([space], (tx) => tx.in(space).card.get('day')?.title, { at });
+    await put(ann, space, 'day', 'rainy');
+    const then = await moment();
+    await put(ann, space, 'day', 'sunny');
+    expect(await titleAt(then)).toBe('rainy');
+    await expect(titleAt(Date.now() - 2 * 3_600_000)).rejects.toMatchObject({ code: 'history-missing' });
+
+    await site.must('space', 'forget-history', space, '--yes', ...site.door());
+    await expect(titleAt(then)).rejects.toMatchObject({ code: 'history-missing' });
+    expect(await titleAt(await moment())).toBe('sunny');
+  });
+}

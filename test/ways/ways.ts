@@ -1,0 +1,24 @@
+/**
+ * The ways to run a server. All of them must pass the same tests (suite.ts). A new way is one more
+ * line here.
+ */
+
+export interface Way {
+  readonly name: string;
+  /** How often the operator runs `oxbow serve`. More than one node form a cluster. */
+  readonly nodes: number;
+  readonly flags: readonly string[];
+  /** How many disks have each row. */
+  readonly copies: number;
+  /** Over how many processes the partitions are spread. Undefined: there are no partitions. */
+  readonly partitionedOver?: number;
+  /** True: it runs in `npm test`. The others are long tests. */
+  readonly isQuick?: boolean;
+}
+
+export const ways: readonly Way[] = [
+  { name: 'a single server', nodes: 1, flags: [], copies: 1, isQuick: true },
+  { name: 'several processes', nodes: 1, flags: ['--processes', '2'], copies: 1, partitionedOver: 2 },
+  { name: 'a cluster', nodes: 3, flags: [], copies: 3 },
+  { name: 'partitions', nodes: 3, flags: ['--partitions'], copies: 3, partitionedOver: 3 },
+];
