@@ -15,7 +15,9 @@ import { isNodeName } from '../cluster/node-name.js';
 import type { ErasedPlace, NodeErased } from '../cluster/order.js';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
 import { socketLimits } from '../clients/limits.js';
-import { spaceUnknown, type SpaceFigures, type SpacePart } from '../backup/space-figures.js';
+import {
+  spaceUnknown, type Lines, type SpaceFigures, type SpacePart,
+} from '../backup/space-figures.js';
 import { statusPage } from './status-page.js';
 
 export interface AdminOptions {
@@ -35,9 +37,6 @@ export interface AdminOptions {
   /** Says which nodes have removed the deleted data of a partition from their disks. */
   erasedBy(place: ErasedPlace): Promise<readonly NodeErased[]>;
 }
-
-/** Text that another node may still be sending. */
-export type Lines = Iterable<string> | AsyncIterable<Uint8Array>;
 
 export const ADMIN_PATH = '/cluster';
 const TOKEN_CHARS_MIN = 32;

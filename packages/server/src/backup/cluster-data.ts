@@ -8,23 +8,25 @@ import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { Advice } from '../cluster/outputs.js';
 import { readChunk } from './backup-file.js';
 import { mergeStates } from './merged-state.js';
-import type { Lines } from '../admin/admin-http.js';
 import {
-  listSpaces, readPart, type SpaceFigures, type SpacePart,
+  listSpaces, readPart, type Lines, type SpaceFigures, type SpacePart,
 } from './space-figures.js';
 import { MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { StateStore, StoredSpace } from '../space/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
-import type { PartitionedNode } from '../engine/embedded/groups.js';
-import { picturePartitions, type PicturedNode } from './partitions-backup.js';
+import { picturePartitions, type GroupCopy, type PicturedNode } from './partitions-backup.js';
 import {
   textSource, type ReadQuestion, type ReadSource, type RemoteReads, type WantedState,
 } from './remote-reads.js';
 
 /** What is needed of the node's groups. */
-export interface ReadNode extends
-  Pick<PartitionedNode, 'allGroups' | 'groups' | 'groupOf' | 'leaderOf' | 'barrier' | 'quiet'> {
+export interface ReadNode extends Pick<PicturedNode, 'leaderOf' | 'barrier' | 'quiet'> {
+  /** The groups of all partitions, on any node. */
+  readonly allGroups: readonly number[];
+  /** The groups of which this node is a member. */
+  readonly groups: readonly GroupCopy[];
+  groupOf(space: SpaceId): number;
   readonly reads: Pick<RemoteReads, 'open'>;
 }
 

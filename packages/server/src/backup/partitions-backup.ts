@@ -16,6 +16,9 @@ import type { StateExport } from '../snapshots/state-transfer.js';
 import type { GroupView } from '../cluster/status/partitions-status.js';
 import type { WantedState } from './remote-reads.js';
 
+/** How far this node's copy of a group has come. */
+export type GroupCopy = Pick<GroupView, 'group' | 'appliedSlot' | 'lacksState'>;
+
 export interface PicturedNode {
   readonly node: string;
   /**
@@ -25,12 +28,12 @@ export interface PicturedNode {
   readonly zero: () => Promise<{
     readonly picture: StateExport; readonly committedSlot: number | undefined;
   }>;
-  /** See `PartitionedNode.quiet`. */
+  /** Begins or ends a quiet time on all nodes. `done` gets false if that is not certain. */
   readonly quiet: (number: number, isBegin: boolean, done: (isSure: boolean) => void) => void;
   /** The groups of all partitions. */
   readonly wanted: () => readonly number[];
   /** The groups of this node. */
-  readonly groups: () => readonly GroupView[];
+  readonly groups: () => readonly GroupCopy[];
   /** The node that leads a group. Undefined: this node knows none. */
   readonly leaderOf: (group: number) => string | undefined;
   /** Asks for the slot that is committed. Undefined: the group has no leader that answers. */

@@ -97,6 +97,9 @@ export function readSpace(
 /** A part of a space: `SpaceDetails` as JSON, or each row as a line of JSON. */
 export type SpacePart = 'details' | 'rows';
 
+/** Text that another node may still be sending. */
+export type Lines = Iterable<string> | AsyncIterable<Uint8Array>;
+
 /** Errors: `store-damaged`. Undefined: as `readSpace`. */
 export async function readPart(
   store: Pick<StateStore, 'load'>, space: SpaceId, part: SpacePart,
