@@ -1,8 +1,7 @@
 /** What tests and `npm run fixtures` need for servers with accounts-app.ts. All keep the past. */
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { openLmdbStore } from '../../packages/server/src/store/lmdb/lmdb-store.js';
-import { GroupStates, partitionsIn } from '../../packages/server/src/store/lmdb/group-states.js';
+import { openLmdbStore, partitionsIn, StateFile } from '../../packages/server/src/store/lmdb/state-file.js';
 import type { ServerOptions } from '../../packages/server/src/index.js';
 import type { TransactionWord } from '../../packages/server/src/transactions/log-words.js';
 import { accounts } from './accounts-app.js';
@@ -34,7 +33,7 @@ export async function bundledAccounts(folder: string): Promise<string> {
 
 /** The spaces that wait for the decision of another group, in the state of a stopped node. */
 export async function heldSpaces(data: string): Promise<string[]> {
-  const partitions = new GroupStates({ path: partitionsIn(data) });
+  const partitions = new StateFile({ kind: 'partitions', path: partitionsIn(data) });
   const stores = [
     openLmdbStore({ path: join(data, 'state') }),
     ...(await partitions.stored()).map((group) => partitions.store(group)),

@@ -7,8 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type * as sdk from '@oxbow/sdk/node';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { GroupStates, partitionsIn } from '../../packages/server/src/store/lmdb/group-states.js';
-import { openLmdbStore } from '../../packages/server/src/store/lmdb/lmdb-store.js';
+import { openLmdbStore, partitionsIn, StateFile } from '../../packages/server/src/store/lmdb/state-file.js';
 import { MAP_SPACE } from '../../packages/server/src/cluster/placement/map-space.js';
 import type { StateStore } from '../../packages/server/src/space/state-store.js';
 import type { StateExport } from '../../packages/server/src/snapshots/state-transfer.js';
@@ -78,7 +77,7 @@ test.each(data)('$what of build $build is divided into partitions while a client
 /** The groups that have the spaces, and the digests of all states of a stopped node. */
 async function statesOf(node: string): Promise<{ readonly homes: number[]; readonly digests: string[] }> {
   const zero = openLmdbStore({ path: join(node, 'state') });
-  const partitions = new GroupStates({ path: partitionsIn(node) });
+  const partitions = new StateFile({ kind: 'partitions', path: partitionsIn(node) });
   const groups = await partitions.stored();
   const stores = [zero, ...groups.map((group) => partitions.store(group))];
   const digests: string[] = [];

@@ -30,7 +30,7 @@ export interface SimStateStoreOptions {
   readonly history?: string;
   /** See `ServerSwarm.lostWrites`. */
   readonly lostWrites?: number;
-  /** See `LmdbStoreOptions.historyMs`. */
+  /** See `StoreOptions.historyMs`. */
   readonly historyMs?: number;
   readonly isTimed?: boolean;
   /** A disk with data. Default: an empty one. */

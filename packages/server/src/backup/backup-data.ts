@@ -20,9 +20,8 @@ import { belongToNobody } from '../drivers/disk/app-note.js';
 import { lockData, type DataLock } from '../drivers/disk/data-lock.js';
 import { belongToNoCluster } from '../drivers/disk/member-note.js';
 import { dataOfProcess, otherProcesses } from '../drivers/disk/process-data.js';
-import { GroupStates, partitionsIn } from '../store/lmdb/group-states.js';
 import { endedCleanly, hasState } from '../store/lmdb/lmdb-environment.js';
-import { openLmdbStore } from '../store/lmdb/lmdb-store.js';
+import { openLmdbStore, partitionsIn, StateFile } from '../store/lmdb/state-file.js';
 import { salvageState } from '../store/lmdb/state-salvage.js';
 import {
   backupBytes, backupName, BackupReader, saveBackup, type BackupReport, type SavedBackup,
@@ -126,7 +125,7 @@ async function lockAll(data: string): Promise<DataLock> {
 
 /** A copy of a partition. */
 interface StoppedPartition {
-  readonly file: GroupStates;
+  readonly file: StateFile;
   readonly store: StateStore;
   readonly slot: number;
 }
@@ -134,7 +133,7 @@ interface StoppedPartition {
 /** The states of the partitions of a stopped server. There may be none. */
 class StoppedPartitions {
   /** One for each process. */
-  readonly #files: GroupStates[] = [];
+  readonly #files: StateFile[] = [];
   readonly #open: StateStore[] = [];
   /**
    * By the number of the group. If a partition was moving between two processes, both have a copy,
@@ -162,7 +161,7 @@ class StoppedPartitions {
   }
 
   async #add(path: string): Promise<void> {
-    const file = new GroupStates({ path });
+    const file = new StateFile({ kind: 'partitions', path });
     this.#files.push(file);
     const stores = new Map((await file.stored()).map((group) => [group, file.store(group)]));
     this.#open.push(...stores.values());

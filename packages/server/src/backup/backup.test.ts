@@ -10,8 +10,7 @@ import { apply, close, entry, mustLoad, opened, put, sorted, space } from '../sp
 import { mustBelongTo } from '../drivers/disk/app-note.js';
 import { lockData } from '../drivers/disk/data-lock.js';
 import { memberNotes } from '../drivers/disk/member-note.js';
-import { GroupStates, partitionsIn } from '../store/lmdb/group-states.js';
-import { openLmdbStore } from '../store/lmdb/lmdb-store.js';
+import { openLmdbStore, partitionsIn, StateFile } from '../store/lmdb/state-file.js';
 import { backupData, restoreData } from './backup-data.js';
 import { saveBackup, verifyBackup } from './backup-file.js';
 
@@ -183,7 +182,7 @@ test('a backup is refused if the data directory is in use or empty, and contains
 
 test('a backup of partitions after a crash warns that it may have incomplete updates', async () => {
   const { data } = await filled();
-  const states = new GroupStates({ path: partitionsIn(data), applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path: partitionsIn(data), applyDelayMs: 1 });
   const store = states.store(1);
   await opened(store);
   await apply(store, 1, [{ space: space('moved'), entries: [entry(1, { effects: [put('a', { n: 1 })] })] }]);

@@ -34,7 +34,7 @@ export interface ClusterDataParts {
   /** This node's name. */
   readonly name: string;
   readonly node: ReadNode;
-  /** See `GroupStates.exportAll`. */
+  /** See `StateFile.exportAll`. */
   readonly states: {
     exportAll(groups: readonly number[]): Promise<readonly StateExport[]>;
   };

@@ -9,8 +9,7 @@ import {
 } from '../space/testing/store-calls.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { listSpaces, readSpace } from './space-figures.js';
-import { GroupStates, partitionsIn } from '../store/lmdb/group-states.js';
-import { openLmdbStore } from '../store/lmdb/lmdb-store.js';
+import { openLmdbStore, partitionsIn, StateFile } from '../store/lmdb/state-file.js';
 import { backupData, restoreData, withStoppedStore } from './backup-data.js';
 import { backupBytes, saveBackup } from './backup-file.js';
 import { countSpaces, mergeStates } from './merged-state.js';
@@ -35,7 +34,7 @@ async function fill(store: StateStore, name: string, from: number, count: number
 
 test('a backup of several groups is restored as one state with all their spaces, except one that is left out', async () => {
   const zero = openLmdbStore({ path: join(folder, 'state'), applyDelayMs: 1 });
-  const states = new GroupStates({ path: join(folder, 'partitions'), applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path: join(folder, 'partitions'), applyDelayMs: 1 });
   const [one, two, idle] = [states.store(17), states.store(93), states.store(94)];
   await fill(zero, 'map', 0, 2);
   await fill(zero, 'zebra', 2, 3);
@@ -67,7 +66,7 @@ test('a backup of several groups is restored as one state with all their spaces,
 
 test('a backup that is taken while spaces move to other groups has each space once, with its newest commits', async () => {
   const zero = openLmdbStore({ path: join(folder, 'state'), applyDelayMs: 1 });
-  const states = new GroupStates({ path: join(folder, 'partitions'), applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path: join(folder, 'partitions'), applyDelayMs: 1 });
   const one = states.store(17);
   for (const [at, name] of ['stays', 'copied', 'gone'].entries()) await fill(zero, name, at * 2, 2);
   await apply(zero, 7, [{ space: space('gone'), entries: [], isMoved: true }]);
@@ -91,7 +90,7 @@ test('a backup that is taken while spaces move to other groups has each space on
 test('a backup of a stopped server has the spaces of all its partitions, and so has the list of spaces', async () => {
   const data = join(folder, 'data');
   const zero = openLmdbStore({ path: join(data, 'state'), applyDelayMs: 1 });
-  const states = new GroupStates({ path: partitionsIn(data), applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path: partitionsIn(data), applyDelayMs: 1 });
   const one = states.store(1);
   await fill(zero, 'zebra', 0, 3);
   await fill(one, 'home/a', 0, 2);
@@ -115,7 +114,7 @@ test('a backup of a stopped server has the spaces of all its partitions, and so 
 test('a backup of a stopped node says how many partitions are only on other nodes', async () => {
   const data = join(folder, 'data');
   const zero = openLmdbStore({ path: join(data, 'state'), applyDelayMs: 1 });
-  const states = new GroupStates({ path: partitionsIn(data), applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path: partitionsIn(data), applyDelayMs: 1 });
   // This node was stopped before it had received its copy of the second partition.
   const [one, empty] = [states.store(1), states.store(2)];
   const map = [
@@ -137,7 +136,7 @@ test('a backup of a stopped node says how many partitions are only on other node
 test('a damaged node with partitions cannot be backed up, and the error says what to do', async () => {
   const data = join(folder, 'data');
   const zero = openLmdbStore({ path: join(data, 'state'), applyDelayMs: 1 });
-  const states = new GroupStates({ path: partitionsIn(data), applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path: partitionsIn(data), applyDelayMs: 1 });
   const one = states.store(1);
   await fill(zero, 'zebra', 0, 30);
   await fill(one, 'home/a', 0, 2);
@@ -151,7 +150,7 @@ test('a damaged node with partitions cannot be backed up, and the error says wha
 
 test('a backup has an update over several groups in all its spaces or in none, and no space waits for one', async () => {
   const zero = openLmdbStore({ path: join(folder, 'state'), applyDelayMs: 1 });
-  const states = new GroupStates({ path: join(folder, 'partitions'), applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path: join(folder, 'partitions'), applyDelayMs: 1 });
   const [one, two] = [states.store(1), states.store(2)];
   const [home, other, old] = [space('home'), space('other'), space('old')];
   const [fresh, free] = [space('fresh'), space('free')];

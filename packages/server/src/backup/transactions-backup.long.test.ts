@@ -13,7 +13,7 @@ import { restoreData } from './backup-data.js';
 import { saveBackup } from './backup-file.js';
 import { adminTokenOf } from '../admin/admin-http.js';
 import { silentLogger } from '../drivers/process/log.js';
-import { openLmdbStore } from '../store/lmdb/lmdb-store.js';
+import { openLmdbStore } from '../store/lmdb/state-file.js';
 import { fetchWhenLed } from '../drivers/testing/any-leader.js';
 import { freeAddress } from '../drivers/testing/free-address.js';
 import { app, FIRST_MONEY } from '../drivers/testing/test-app.js';

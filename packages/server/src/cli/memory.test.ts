@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openLmdbStore } from '../store/lmdb/lmdb-store.js';
+import { openLmdbStore } from '../store/lmdb/state-file.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { apply, close, entry, opened, put, space } from '../space/testing/store-calls.js';
 import { startServer, type ServerProcess } from './testing/server-process.js';

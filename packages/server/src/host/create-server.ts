@@ -33,7 +33,7 @@ import { socketBounds, type SocketBounds } from '../drivers/process/open-files.j
 import { processBytes } from '../drivers/process/process-memory.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { certifierOf } from '../drivers/peers/peers-file.js';
-import { partitionsIn } from '../store/lmdb/group-states.js';
+import { partitionsIn } from '../store/lmdb/state-file.js';
 import { createVerifier, type AuthOptions, type Verifier } from '../drivers/tokens/auth.js';
 import { isLoss } from '../log/log-errors.js';
 import type { Certifier } from '../clients/certifier.js';

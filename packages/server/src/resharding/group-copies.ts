@@ -5,13 +5,13 @@
  * has changed since.
  *
  * A record names the state of each group. It is written last, with the end of the copy. So after a
- * crash, an incomplete copy does not count, and `GroupStates` deletes it at the next start.
+ * crash, an incomplete copy does not count, and `StateFile` deletes it at the next start.
  */
 import { COPY_SLOT, type PartitionRow } from '../cluster/placement/partition-map.js';
-import { GroupPart, groupRecord, groupsIn, type KeyedRecord } from '../store/lmdb/group-part.js';
-import type { GroupStates } from '../store/lmdb/group-states.js';
-import { metaRecords } from '../store/lmdb/lmdb-environment.js';
-import type { ReadableStore, Reading } from '../store/lmdb/lmdb-store.js';
+import { GroupPart, groupRecord, groupsIn } from '../store/lmdb/group-part.js';
+import type { StateFile } from '../store/lmdb/state-file.js';
+import { metaRecords, type KeyedRecord } from '../store/lmdb/lmdb-environment.js';
+import type { LmdbStore, Reading } from '../store/lmdb/lmdb-store.js';
 import {
   copySpaces, prepareSpaces, type MovedGroups, type PreparedCopy, type PutInGroup,
 } from './moving-spaces.js';
@@ -24,8 +24,8 @@ const BYTES_AT_ONCE = 4 * 1024 * 1024;
 const TIMESTAMP = metaKey('timestamp');
 
 export class GroupCopies {
-  readonly #zero: ReadableStore;
-  readonly #states: GroupStates;
+  readonly #zero: LmdbStore;
+  readonly #states: StateFile;
   /** Prepared copies, by the number of their partition. */
   readonly #prepared = new Map<number, GroupPart>();
   /** The end of the last task. Each task waits for the one before. */
@@ -34,7 +34,7 @@ export class GroupCopies {
   #copying = 0;
 
   /** `zero`: the state of group 0. */
-  constructor(zero: ReadableStore, states: GroupStates) {
+  constructor(zero: LmdbStore, states: StateFile) {
     this.#zero = zero;
     this.#states = states;
   }
@@ -81,7 +81,7 @@ export class GroupCopies {
     let hasDropped = false;
     const dropped = (): void => {
       hasDropped = true;
-      this.#states.noteAbandoned();
+      this.#states.options.abandoned?.();
     };
     const preparedFor = ({ number, group }: PartitionRow): PreparedCopy | undefined => {
       const store = this.#prepared.get(number)?.store;
@@ -98,7 +98,7 @@ export class GroupCopies {
       // The timestamps of the new groups continue from here. The past of their rows begins here.
       const timestamp = view.get(TIMESTAMP);
       for (const group of found.copied) {
-        for (const [key, value] of metaRecords(head)) put(group, key, Buffer.from(value));
+        for (const [key, value] of metaRecords(head)) put(group, key, value);
         if (timestamp !== undefined) put(group, TIMESTAMP, Buffer.from(timestamp));
       }
       return found;
@@ -107,7 +107,7 @@ export class GroupCopies {
       return part === undefined ? [] : [groupRecord(group, part.store)];
     }));
     // The file may have been written anew before the old copies were deleted.
-    if (hasDropped) this.#states.noteAbandoned();
+    if (hasDropped) this.#states.options.abandoned?.();
     for (const group of moved.gone) {
       const part = parts.get(group);
       if (part !== undefined) this.#states.abandon(part.store);

@@ -9,8 +9,8 @@ import type { SpaceEntries, StateStore } from '../space/state-store.js';
 import { apply, close, entry, gone, load, mustLoad, opened, put, readPast, space } from '../space/testing/store-calls.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { GroupCopies } from './group-copies.js';
-import { GroupStates } from '../store/lmdb/group-states.js';
-import { openLmdbStore, type ReadableStore } from '../store/lmdb/lmdb-store.js';
+import type { LmdbStore } from '../store/lmdb/lmdb-store.js';
+import { openLmdbStore, StateFile } from '../store/lmdb/state-file.js';
 import { findOldCopies, measureSpaces } from './moving-spaces.js';
 
 const SPACES = Array.from({ length: 20 }, (_, i) => space(`home/${i}`));
@@ -32,7 +32,7 @@ const mapWith = (groups: number, csn = 1): SpaceEntries => {
 };
 
 /** `keptEntriesMax`: nodes may keep different numbers of commits. */
-async function groupZero(name: string, keptEntriesMax = 3): Promise<ReadableStore> {
+async function groupZero(name: string, keptEntriesMax = 3): Promise<LmdbStore> {
   const store = openLmdbStore({ path: join(folder, name, 'state'), applyDelayMs: 1, keptEntriesMax });
   await apply(store, 1, [...SPACES, KEPT].map((one, i) => ({
     space: one, entries: [1, 2, 3, 4].map((n) => entry(n, { replica: `r${n % 2}`, effects: [put(`a${n}`, { n, i })] })),
@@ -52,7 +52,7 @@ test('a copied space is the same as before, on all nodes, and takes the next com
   const digests: (string | undefined)[][] = [];
   for (const [node, kept] of [['a', 3], ['b', 2]] as const) {
     const zero = await groupZero(node, kept);
-    const states = new GroupStates({ path: join(folder, node, 'partitions'), applyDelayMs: 1 });
+    const states = new StateFile({ kind: 'partitions', path: join(folder, node, 'partitions'), applyDelayMs: 1 });
     expect(await new GroupCopies(zero, states).copy(GROUPS), 'without a map').toEqual({ copied: new Set(), gone: new Set() });
     await apply(zero, 3, [mapWith(4)]);
     expect(await new GroupCopies(zero, states).copy(GROUPS)).toEqual({ copied: GROUPS, gone: new Set() });
@@ -88,8 +88,8 @@ test('spaces that change after they were prepared have the same copies as withou
     const path = join(folder, String(isPrepared));
     const zero = await groupZero(String(isPrepared));
     let abandoned = 0;
-    const states = new GroupStates({
-      path: join(path, 'partitions'), applyDelayMs: 1, abandoned: () => (abandoned += 1),
+    const states = new StateFile({
+      kind: 'partitions', path: join(path, 'partitions'), applyDelayMs: 1, abandoned: () => (abandoned += 1),
     });
     const copies = new GroupCopies(zero, states);
     await apply(zero, 3, [mapWith(0)]);
@@ -124,7 +124,7 @@ test('after a division, the past of a space begins with the last commit of group
   const [home = KEPT] = SPACES;
   const zero = await groupZero('a');
   await apply(zero, 3, [mapWith(4)], 50);
-  const states = new GroupStates({ path: join(folder, 'partitions'), applyDelayMs: 1, historyMs: 1_000 });
+  const states = new StateFile({ kind: 'partitions', path: join(folder, 'partitions'), applyDelayMs: 1, historyMs: 1_000 });
   await new GroupCopies(zero, states).copy(GROUPS);
   const stores = [...GROUPS].map((group) => states.store(group));
   const found = await Promise.all(stores.map((store) => readPast(store, home, 50)));
@@ -150,7 +150,7 @@ test('old copies of moved spaces are found until they are deleted, and cannot be
   await apply(zero, 4, old.spaces.map((one) => ({ space: one, entries: [], isMoved: true })));
   expect(await zero.read(findOldCopies)).toEqual({ spaces: [], isLast: true });
   expect(await zero.read(measureSpaces)).toEqual(sizes);
-  const states = new GroupStates({ path: join(folder, 'partitions'), applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path: join(folder, 'partitions'), applyDelayMs: 1 });
   expect(await new GroupCopies(zero, states).copy(GROUPS)).toEqual({ copied: new Set(), gone: new Set([1, 2]) });
   expect(await states.stored()).toEqual([]);
   await close(zero);

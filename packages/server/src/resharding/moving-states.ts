@@ -1,14 +1,14 @@
 /** Copies spaces from the LMDB state of group 0 into the states of partitions (division.ts). */
 import type { Logger } from '../drivers/process/log.js';
 import { GroupCopies } from './group-copies.js';
-import type { GroupStates } from '../store/lmdb/group-states.js';
-import type { ReadableStore } from '../store/lmdb/lmdb-store.js';
+import type { StateFile } from '../store/lmdb/state-file.js';
+import type { LmdbStore } from '../store/lmdb/lmdb-store.js';
 import { findOldCopies, hasSpaces, measureSpaces } from './moving-spaces.js';
 import { inSlices, Pace } from '../store/records/pace.js';
 import type { MovingSpaces } from './division.js';
 
 export function movingSpaces(
-  zero: ReadableStore, states: GroupStates, logger: Logger,
+  zero: LmdbStore, states: StateFile, logger: Logger,
 ): MovingSpaces {
   const copies = new GroupCopies(zero, states);
   /** An error is only logged here. If a state cannot be read, its own server reports that, too. */

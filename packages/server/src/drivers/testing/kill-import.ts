@@ -30,7 +30,7 @@ for (const name of changing) {
 }
 syncBuiltinESMExports();
 
-const { openLmdbStore } = await import('../../store/lmdb/lmdb-store.js');
+const { openLmdbStore } = await import('../../store/lmdb/state-file.js');
 const { close, opened } = await import('../../space/testing/store-calls.js');
 const { copy, exported, importing } = await import('../../space/testing/state-transfer-laws.js');
 

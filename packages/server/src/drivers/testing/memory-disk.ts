@@ -25,9 +25,9 @@ export interface MemoryDiskOptions {
   readonly history: string;
   readonly keptEntriesMax?: number;
   readonly keptCharsMax?: number;
-  /** See `LmdbStoreOptions.historyMs`. */
+  /** See `StoreOptions.historyMs`. */
   readonly historyMs?: number;
-  /** See `LmdbStoreOptions.isTimed`. */
+  /** See `StoreOptions.isTimed`. */
   readonly isTimed?: boolean;
   /** The wall clock. Default: that of the machine. */
   readonly now?: () => number;

@@ -4,11 +4,14 @@
  */
 import { writeSync } from 'node:fs';
 import { apply, close, entry, load, opened, put, space } from '../../space/testing/store-calls.js';
-import { openLmdbStore } from '../../store/lmdb/lmdb-store.js';
+import type { StateStore } from '../../space/state-store.js';
+import { openStore, type FileKind } from '../../store/lmdb/testing/file-kinds.js';
 
 /** Returns everything that a reader of the store sees, as JSON. */
-export async function describeStore(path: string, checkBytesMax: number): Promise<string> {
-  const store = openLmdbStore({ path, applyDelayMs: 1, checkBytesMax });
+export async function describeStore(
+  kind: FileKind, path: string, checkBytesMax: number,
+): Promise<string> {
+  const store = openStore(kind, { path, applyDelayMs: 1, checkBytesMax });
   try {
     const { appliedSlot } = await opened(store);
     const content = await contentOf(store);
@@ -31,7 +34,7 @@ export const SPACES = 40;
  */
 export const END = ' .';
 
-async function contentOf(store: ReturnType<typeof openLmdbStore>): Promise<string> {
+async function contentOf(store: StateStore): Promise<string> {
   const content: unknown[] = [];
   for (let index = 0; index < SPACES; index++) {
     const stored = await load(store, space(`space-${index}`));
@@ -47,7 +50,8 @@ function codeOf(error: unknown): string {
 }
 
 if (process.argv[2] === '--paths') {
-  for (const path of process.argv.slice(3)) {
-    writeSync(1, `${path}\t${await describeStore(path, 0)}${END}\n`);
+  const kind = process.argv[3] === 'state' ? 'state' : 'partitions';
+  for (const path of process.argv.slice(4)) {
+    writeSync(1, `${path}\t${await describeStore(kind, path, 0)}${END}\n`);
   }
 }

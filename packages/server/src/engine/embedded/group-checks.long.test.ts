@@ -9,7 +9,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { adminTokenOf } from '../../admin/admin-http.js';
 import { readSpace } from '../../backup/space-figures.js';
 import { GroupPart, groupsIn } from '../../store/lmdb/group-part.js';
-import { GroupStates, partitionsIn } from '../../store/lmdb/group-states.js';
+import { StateFile, partitionsIn } from '../../store/lmdb/state-file.js';
 import { openDatabase, writeRecords } from '../../store/lmdb/lmdb-environment.js';
 import { spanOf } from '../../store/records/store-keys.js';
 import { openRecord, sealBytes } from '../../store/records/store-records.js';
@@ -91,7 +91,7 @@ async function changeRows(data: string): Promise<number> {
 
 /** The text in the space `team`, as it is on the disk of a stopped node. */
 async function textIn(node: string): Promise<unknown> {
-  const states = new GroupStates({ path: partitionsIn(join(folder, node)) });
+  const states = new StateFile({ kind: 'partitions', path: partitionsIn(join(folder, node)) });
   const stores = (await states.stored()).map((group) => states.store(group));
   try {
     const found = await Promise.all(stores.map((store) => readSpace(store, spaceOf('team'))));

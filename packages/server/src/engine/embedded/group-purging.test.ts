@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { purgeNote } from '../../drivers/disk/purge-note.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import { silentLogger } from '../../drivers/process/log.js';
-import { GroupStates, partitionsIn } from '../../store/lmdb/group-states.js';
+import { StateFile, partitionsIn } from '../../store/lmdb/state-file.js';
 import { apply, close, entry, mustLoad, put, space } from '../../space/testing/store-calls.js';
 import { GroupPurging } from './group-purging.js';
 
@@ -41,7 +41,7 @@ class Timers {
 
 /** A node with two groups that leaves the first one. `pass` lets time pass for its timers. */
 async function leaving() {
-  const states = new GroupStates({ path: partitionsIn(folder), applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path: partitionsIn(folder), applyDelayMs: 1 });
   const [left, kept] = [states.store(1), states.store(2)];
   for (const [at, store] of [left, kept].entries()) {
     const rows = Array.from({ length: 100 }, (_, i) => put(`k${i}`, { text: `${textOf(at + 1)} `.repeat(20) }));

@@ -24,8 +24,7 @@ import type { Metrics } from '../../drivers/process/metrics.js';
 import type { RecentSamples } from '../../drivers/process/recent-samples.js';
 import { sharedSleepWatch, sleepMeter, sleepWatch } from '../../drivers/process/sleep-watch.js';
 import { TimeService } from '../../drivers/process/time-service.js';
-import { GroupStates, partitionsIn } from '../../store/lmdb/group-states.js';
-import { openLmdbStore } from '../../store/lmdb/lmdb-store.js';
+import { openLmdbStore, partitionsIn, StateFile } from '../../store/lmdb/state-file.js';
 import type { Verifier } from '../../drivers/tokens/auth.js';
 import { LogShare } from '../../log/log-share.js';
 import { SegmentLog } from '../../log/segment-log.js';
@@ -135,10 +134,19 @@ export async function compose(parts: CompositionParts): Promise<Composition> {
     hasFailed = true;
     parts.events.failed(error, isOfPartition);
   };
-  const states = share && links && new GroupStates({
-    path: partitionsIn(data),
+  const states = share && links && new StateFile({
+    kind: 'partitions', path: partitionsIn(data),
     keptEntriesMax: parts.limits.keptEntriesMax, keptCharsMax: parts.limits.keptCharsMax,
     historyMs: parts.limits.historyMs,
+    monotonicMs,
+    observeApply: (durationMs) => parts.metrics.storeApplied(durationMs),
+    onDamaged: (error) => {
+      logger.log('error', 'state-damaged', { code: error.code, error });
+      // If this node has the only copy of a partition, the file stays, and its other spaces go on.
+      partitions?.canBeReplaced(false, (canBeReplaced) => {
+        if (canBeReplaced) failed(error, true);
+      });
+    },
     abandoned: () => {
       try {
         purging?.abandoned();

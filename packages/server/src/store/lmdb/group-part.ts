@@ -1,18 +1,28 @@
 /**
- * All groups of a node store their states in one LMDB file. This file describes the part of one
- * group. All keys in it begin with the same number, the *store number*. After that, keys and values
- * are the same as in a state with a file of its own. So a state can be copied between the two kinds
- * of files, and its digest stays the same.
+ * The records of one group in an LMDB file. In the file `partitions`, all keys of a group begin
+ * with the same number, the *store number*. After that, keys and values are the same as in the file
+ * `state`, which has one group and no prefix. So a state can be copied between the two kinds of
+ * files, and its digest stays the same.
  *
  * When a group's state is replaced, the new state gets a new store number. One record says which
  * store number the group uses.
  */
-import type { Database, RecordCheck } from './lmdb-environment.js';
-import type { PageFile, PageRecord } from './lmdb-walk.js';
-import type { Pace } from '../records/pace.js';
+import { OxbowError } from '@oxbow/sdk/protocol';
+import type { StorePlace } from '../../space/state-store.js';
+import { Pace } from '../records/pace.js';
 import type { RecordSource } from '../records/state-chunks.js';
-import { SPACES, type KeySpan } from '../records/store-keys.js';
-import { damaged, isSound, openRecord, sealRecord, type RecordView } from '../records/store-records.js';
+import { spaceKey, spaceOf, SPACES, type KeySpan } from '../records/store-keys.js';
+import {
+  damaged, openRecord, readSpaceRecord, sealBytes, sealOfBytes, type RecordView,
+} from '../records/store-records.js';
+import type { Former } from '../records/store-writes.js';
+import {
+  mustBeSound, nameHash, placeIn, readMeta, type Database, type FileLayout, type KeyedRecord,
+} from './lmdb-environment.js';
+import type { PageFile } from './lmdb-walk.js';
+
+/** The store number of the only group in the file `state`. All others begin at 1. */
+export const NO_PREFIX = 0;
 
 /**
  * The first byte of a key. `file`: the record is about the whole file. `store`: it belongs to the
@@ -41,35 +51,32 @@ const prefixOf = (store: number): Buffer => {
   return prefix;
 };
 
-/** Checks records of the shared file. Errors: `store-damaged`. */
-export const mustBeSoundPart: RecordCheck = (records) => {
-  for (const { key, value } of records) {
-    const own = key[0] === KIND.store ? key.subarray(PREFIX_BYTES) : key;
-    if (!isSound(own, value)) throw damaged('a record does not match its checksum');
-  }
+export const PARTITIONS_LAYOUT: FileLayout = {
+  key: LAYOUT_KEY,
+  mustBeKnown: (value) => {
+    const layout = openRecord(LAYOUT_KEY, value);
+    if (layout === LAYOUT) return;
+    throw new OxbowError(
+      'store-newer',
+      `Cannot open the states of the partitions: they have layout ${layout}, which this program does not know. Start the newer program.`,
+    );
+  },
+  firstRecords: () => [[LAYOUT_KEY, sealBytes(LAYOUT_KEY, LAYOUT)]],
+  check: (records) => {
+    for (const { key, value } of records) {
+      mustBeSound(key[0] === KIND.store ? key.subarray(PREFIX_BYTES) : key, value);
+    }
+  },
 };
-
-export type KeyedRecord = readonly [key: Buffer, value: Buffer | null];
 
 /** The record that says which store number a group uses. */
 export function groupRecord(group: number, store: number): KeyedRecord {
   const key = groupKey(group);
-  return [key, Buffer.from(sealRecord(key, String(store)))];
+  return [key, sealBytes(key, String(store))];
 }
 
 /** Deletes this record. The group then has no state. */
 export const noGroupRecord = (group: number): KeyedRecord => [groupKey(group), null];
-
-export const layoutRecord = (): KeyedRecord =>
-  [LAYOUT_KEY, Buffer.from(sealRecord(LAYOUT_KEY, LAYOUT))];
-
-/** Undefined: the file is new. Errors: `store-damaged`. */
-export function layoutIn(database: Database): string | undefined {
-  const value = database.get(LAYOUT_KEY);
-  return value === undefined ? undefined : openRecord(LAYOUT_KEY, value);
-}
-
-export const isKnownLayout = (layout: string): boolean => layout === LAYOUT;
 
 /** The store number of each group. Errors: `store-damaged`. */
 export function groupsIn(database: Database): Map<number, number> {
@@ -92,19 +99,26 @@ export function storesIn(database: Database): number[] {
   }
 }
 
+type Transaction = ReturnType<Database['useReadTransaction']>;
+type TextRecords = Iterable<{ readonly key: Buffer; readonly value: string }>;
+
 export class GroupPart {
   readonly store: number;
   readonly #database: Database;
-  readonly #prefix: Buffer;
+  readonly #prefix: Buffer | undefined;
 
   constructor(database: Database, store: number) {
     this.#database = database;
     this.store = store;
-    this.#prefix = prefixOf(store);
+    this.#prefix = store === NO_PREFIX ? undefined : prefixOf(store);
   }
 
   key(key: Buffer): Buffer {
-    return Buffer.concat([this.#prefix, key]);
+    return this.#prefix === undefined ? key : Buffer.concat([this.#prefix, key]);
+  }
+
+  keyed(records: readonly KeyedRecord[]): KeyedRecord[] {
+    return records.map(([key, value]) => [this.key(key), value]);
   }
 
   get(key: Buffer): string | undefined {
@@ -115,11 +129,9 @@ export class GroupPart {
     return this.#database.getBinaryFast(this.key(key));
   }
 
-  *range({ start, end }: KeySpan): Iterable<{ readonly key: Buffer; readonly value: string }> {
-    const span = { start: this.key(start), end: this.key(end) };
-    for (const { key, value } of this.#database.getRange(span)) {
-      yield { key: key.subarray(PREFIX_BYTES), value };
-    }
+  range({ start, end }: KeySpan, options: { transaction?: Transaction } = {}): TextRecords {
+    const all = this.#database.getRange({ start: this.key(start), end: this.key(end), ...options });
+    return this.#prefix === undefined ? all : withoutPrefixes(all);
   }
 
   get spaceCount(): number {
@@ -127,36 +139,30 @@ export class GroupPart {
     return this.#database.getKeysCount(span);
   }
 
-  /** Up to `limit` keys of this part, together with their store number. */
+  /** Up to `limit` keys of this part, with their prefix. */
   keys(limit: number): Buffer[] {
-    const span = { start: this.#prefix, end: prefixOf(this.store + 1), limit };
+    const span = { start: prefixOf(this.store), end: prefixOf(this.store + 1), limit };
     return [...this.#database.getKeys(span)].map((key) => Buffer.from(key));
   }
 
   /** The records as the given read transaction sees them. Default: as they are now. */
-  viewOf(transaction?: ReturnType<Database['useReadTransaction']>): RecordView {
-    const database = this.#database;
-    const keyOf = (key: Buffer): Buffer => this.key(key);
+  viewOf(transaction?: Transaction): RecordView {
     const options = transaction === undefined ? {} : { transaction };
     return {
-      get: (key) => database.get(keyOf(key), options),
-      *range(start, end) {
-        const span = { start: keyOf(start), end: keyOf(end), ...options };
-        for (const { key, value } of database.getRange(span)) {
-          yield { key: key.subarray(PREFIX_BYTES), value };
-        }
-      },
+      get: (key) => this.#database.get(this.key(key), options),
+      range: (start, end) => this.range({ start, end }, options),
     };
   }
 
   /** The records in a snapshot of the file, read at the given pace. */
   recordsIn(file: PageFile, pace: () => Pace): RecordSource {
     const prefix = this.#prefix;
+    if (prefix === undefined) return (after) => file.records(pace(), after);
     return async function* (after) {
       const from = after === undefined ? prefix : Buffer.concat([prefix, after]);
       for await (const records of file.records(pace(), from)) {
         const own = records.filter(({ key }) => startsWith(key, prefix));
-        if (own.length > 0) yield own.map(withoutPrefix);
+        if (own.length > 0) yield [...withoutPrefixes(own)];
         if (own.length < records.length) return;
       }
     };
@@ -166,5 +172,56 @@ export class GroupPart {
 const startsWith = (key: Buffer, prefix: Buffer): boolean =>
   key.length > prefix.length && key.compare(prefix, 0, prefix.length, 0, prefix.length) === 0;
 
-const withoutPrefix = ({ key, value }: PageRecord): PageRecord =>
-  ({ key: key.subarray(PREFIX_BYTES), value });
+function* withoutPrefixes<T>(
+  records: Iterable<{ readonly key: Buffer; readonly value: T }>,
+): Generator<{ key: Buffer; value: T }> {
+  for (const { key, value } of records) yield { key: key.subarray(PREFIX_BYTES), value };
+}
+
+/** A part, and what it is known to contain. */
+export interface OpenPart {
+  readonly part: GroupPart;
+  readonly place: StorePlace;
+  /**
+   * Checksums of the names of all spaces. Damage can hide the record of a space. With this list,
+   * such a space is not taken for a new one.
+   */
+  readonly spaces: Set<number>;
+  readonly spaceCount: number;
+}
+
+/** Errors: `store-damaged`. */
+export async function openPart(part: GroupPart): Promise<OpenPart> {
+  const place = placeIn(part);
+  const spaces = new Set<number>();
+  const pace = Pace.brisk();
+  let spaceCount = 0;
+  for (const { key, value } of part.range(SPACES)) {
+    readSpaceRecord(key, value);
+    spaces.add(nameHash(spaceOf(key)));
+    spaceCount += 1;
+    await pace.maybeRest();
+  }
+  if (spaceCount !== Number(readMeta(part, 'spaces') ?? '0')) throw damaged('spaces are missing');
+  return { part, place, spaces, spaceCount };
+}
+
+export function formerIn({ part, spaces, spaceCount }: OpenPart): Former {
+  return {
+    range: (span) => part.range(span),
+    value: (key) => part.get(key),
+    seal: (key) => {
+      const value = part.getBinaryFast(key);
+      // NaN would silently spoil the sum, so a checksum that is not a number counts as 0.
+      return value === undefined ? undefined : sealOfBytes(value) || 0;
+    },
+    space: (space) => {
+      const key = spaceKey(space);
+      const value = part.get(key);
+      if (value !== undefined) return readSpaceRecord(key, value);
+      const isHidden = spaces.has(nameHash(space)) && part.spaceCount !== spaceCount;
+      if (isHidden) throw damaged('spaces are missing');
+      return undefined;
+    },
+  };
+}

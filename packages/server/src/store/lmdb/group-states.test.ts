@@ -4,27 +4,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { StateStore } from '../../space/state-store.js';
 import { apply, close, entry, load, mustLoad, opened, purge, put, space } from '../../space/testing/store-calls.js';
-import { stateStoreLaws, type LawOptions, type StoreUnderTest } from '../../space/testing/state-store-laws.js';
-import { stateTransferLaws } from '../../space/testing/state-transfer-laws.js';
 import type { StateImport } from '../../snapshots/state-transfer.js';
-import { GroupStates } from './group-states.js';
+import { StateFile } from './state-file.js';
 import { openDatabase } from './lmdb-environment.js';
-
-const inGroup = (options: LawOptions): StoreUnderTest => {
-  const path = mkdtempSync(join(tmpdir(), 'oxbow-groups-'));
-  return {
-    open: () => {
-      const states = new GroupStates({ path, applyDelayMs: 1, ...options });
-      const store = states.store(7);
-      const closeAll = store.close.bind(store);
-      return Object.assign(store, { close: (done: () => void) => closeAll(() => states.close(done)) });
-    },
-    destroy: () => rmSync(path, { recursive: true, force: true }),
-  };
-};
-
-stateStoreLaws('a group\'s part of a shared store', inGroup);
-stateTransferLaws('a group\'s part of a shared store', inGroup);
 
 let path = '';
 beforeEach(() => {
@@ -34,17 +16,17 @@ afterEach(() => rmSync(path, { recursive: true, force: true }));
 
 const SPACE = space('team');
 const row = (n: number, text = '') => [{ space: SPACE, entries: [entry(n, { effects: [put('a', { n, text })] })] }];
-const closeAll = async (states: GroupStates, ...stores: readonly StateStore[]): Promise<void> => {
+const closeAll = async (states: StateFile, ...stores: readonly StateStore[]): Promise<void> => {
   for (const store of stores) await close(store);
   await new Promise<void>((done) => states.close(done));
 };
 
 test('groups that share a file have separate slots, and separate spaces even if their names are equal', async () => {
-  const first = new GroupStates({ path, applyDelayMs: 1 });
+  const first = new StateFile({ kind: 'partitions', path, applyDelayMs: 1 });
   const [one, other] = [first.store(1), first.store(257)];
   await Promise.all([apply(one, 3, row(1)), apply(other, 8, row(1)), apply(other, 9, row(2))]);
   await closeAll(first, one, other);
-  const second = new GroupStates({ path, applyDelayMs: 1 });
+  const second = new StateFile({ kind: 'partitions', path, applyDelayMs: 1 });
   const [again, third] = [second.store(257), second.store(3)];
   expect([(await opened(again)).appliedSlot, (await opened(third)).appliedSlot]).toEqual([9, 0]);
   expect((await mustLoad(again, SPACE)).rows[0]?.row).toMatchObject({ n: 2 });
@@ -53,7 +35,7 @@ test('groups that share a file have separate slots, and separate spaces even if 
 });
 
 test('a purge removes all deleted data of a group from the file, and keeps the data of other groups', async () => {
-  const states = new GroupStates({ path, applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path, applyDelayMs: 1 });
   const [one, other] = [states.store(1), states.store(2)];
   await Promise.all([apply(one, 1, row(1, 'secret text')), apply(other, 1, row(1, 'plain text'))]);
   await apply(one, 2, [{ space: SPACE, entries: [], erasure: { space: SPACE, what: 'space', at: 5 } }]);
@@ -65,7 +47,7 @@ test('a purge removes all deleted data of a group from the file, and keeps the d
 });
 
 test('a purge that fails leaves no unfinished file, because the disk may be full', async () => {
-  const first = new GroupStates({ path, applyDelayMs: 1 });
+  const first = new StateFile({ kind: 'partitions', path, applyDelayMs: 1 });
   const one = first.store(1);
   await apply(one, 1, row(1, 'plain text'));
   await closeAll(first, one);
@@ -74,8 +56,9 @@ test('a purge that fails leaves no unfinished file, because the disk may be full
     if (value.includes('plain text')) await raw.put(key, value.replace('plain', 'false'));
   }
   await raw.close();
-  const states = new GroupStates({ path, applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path, applyDelayMs: 1, checkBytesMax: 0 });
   const again = states.store(1);
+  await opened(again);
   await expect(purge(again)).rejects.toMatchObject({ code: 'store-damaged' });
   expect(existsSync(join(path, 'incoming'))).toBe(false);
   await closeAll(states, again);
@@ -83,7 +66,7 @@ test('a purge that fails leaves no unfinished file, because the disk may be full
 
 test('a copy that is not finished is reported, because its data may still be in the file', async () => {
   let reports = 0;
-  const states = new GroupStates({ path, applyDelayMs: 1, abandoned: () => (reports += 1) });
+  const states = new StateFile({ kind: 'partitions', path, applyDelayMs: 1, abandoned: () => (reports += 1) });
   const one = states.store(1);
   const taking = await new Promise<StateImport>((resolve, reject) => {
     one.importState({ slot: 5, cluster: 'c', base: undefined }, (found, error) =>
@@ -96,7 +79,7 @@ test('a copy that is not finished is reported, because its data may still be in 
 });
 
 test('the state of a group that this node has left is deleted, and is empty if the node joins the group again', async () => {
-  const states = new GroupStates({ path, applyDelayMs: 1 });
+  const states = new StateFile({ kind: 'partitions', path, applyDelayMs: 1 });
   const [one, other] = [states.store(1), states.store(2)];
   await Promise.all([apply(one, 5, row(1)), apply(other, 6, row(1))]);
   await close(one);
@@ -109,4 +92,28 @@ test('the state of a group that this node has left is deleted, and is empty if t
   expect(await load(again, SPACE)).toBeUndefined();
   expect(await mustLoad(other, SPACE)).toMatchObject({ head: { csn: 1 } });
   await closeAll(states, again, other);
+});
+
+test('the commits of several groups share one transaction, whose duration is reported', async () => {
+  const durations: number[] = [];
+  let now = 0;
+  const states = new StateFile({
+    kind: 'partitions', path, applyDelayMs: 1,
+    monotonicMs: () => (now += 5), observeApply: (ms) => durations.push(ms),
+  });
+  const stores = [states.store(1), states.store(2)];
+  await Promise.all(stores.map(opened));
+  await Promise.all(stores.map((store) => apply(store, 1, row(1))));
+  expect(durations).toEqual([5]);
+  await closeAll(states, ...stores);
+});
+
+test('a closed file and a dropped group refuse calls, and leave nobody waiting', async () => {
+  const states = new StateFile({ kind: 'partitions', path, applyDelayMs: 1 });
+  const one = states.store(1);
+  await close(one);
+  await new Promise((done) => states.drop(1, done));
+  await expect(load(one, SPACE)).rejects.toMatchObject({ code: 'store-closed' });
+  await closeAll(states);
+  await expect(states.stored()).rejects.toMatchObject({ code: 'store-closed' });
 });

@@ -12,19 +12,36 @@ import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
-import { ensureSubfolder, fileModeIn, renameOver, syncFile, syncFolder, syncLargeFile } from '@oxbow/sdk/disk';
+import {
+  ensureSubfolder, fileModeIn, isDiskFull, renameOver, syncFile, syncFolder, syncLargeFile,
+} from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { StorePlace } from '../../space/state-store.js';
 import type { ImportHead } from '../../snapshots/state-transfer.js';
 import { dataError } from '../../drivers/disk/data-error.js';
 import { PageFile, type PageRecord } from './lmdb-walk.js';
 import { Pace } from '../records/pace.js';
-import { isMetaKey, metaKey, spaceOf, SPACES, type MetaName } from '../records/store-keys.js';
+import { isMetaKey, metaKey, type MetaName } from '../records/store-keys.js';
 import {
-  damaged, isSound, openRecord, readSpaceRecord, sealOf, sealRecord, type RecordView,
+  damaged, isSound, openRecord, sealBytes, sealOf, sealRecord,
 } from '../records/store-records.js';
 
 export type Database = RootDatabase<string, Buffer>;
+/** A record to write. Null deletes it. */
+export type KeyedRecord = readonly [key: Buffer, value: Buffer | null];
+/** Checks the records of one page or several. Errors: `store-damaged`. */
+export type RecordCheck = (records: readonly PageRecord[]) => void;
+
+/** How the two kinds of files differ on disk. */
+export interface FileLayout {
+  /** The key of the record with the version of the layout. */
+  readonly key: Buffer;
+  /** Checks the value of that record. Errors: `store-newer`, `store-older`, `store-damaged`. */
+  mustBeKnown(value: string): void;
+  /** The records of a new file. */
+  firstRecords(): readonly KeyedRecord[];
+  readonly check: RecordCheck;
+}
 
 /** Raise this number when the content changes in a way that older programs would misread. */
 const LAYOUT = 2;
@@ -45,75 +62,88 @@ const FIRST_BYTES = 64 * 1024;
  */
 export const READERS_MAX = 1024;
 
-export interface OpenState {
-  readonly database: Database;
-  readonly place: StorePlace;
-  /** A checksum of the name of each existing space. */
-  readonly spaces: Set<number>;
-  readonly spaceCount: number;
+/** The layout of a file with one group. */
+export const STATE_LAYOUT: FileLayout = {
+  key: metaKey('layout'),
+  mustBeKnown: mustBeLayout,
+  firstRecords: emptyStateRecords,
+  check: (records) => {
+    for (const { key, value } of records) mustBeSound(key, value);
+  },
+};
+
+interface StartCheck {
+  /** Larger files are checked only after a crash. */
+  readonly checkBytesMax: number;
+  /**
+   * Called before a large file of one group is checked, with its cluster and slot. So the node can
+   * already take part in votes.
+   */
+  readonly foreseen: (at: StorePlace) => void;
+  /** Stops the check. */
+  readonly signal: AbortSignal;
 }
 
 /**
- * Opens the state, or creates an empty one. This takes long if a state larger than `checkBytesMax`
- * must be checked first. Before that check, `foreseen` is called with the cluster and the log entry
- * to which the state belongs, so that the node can already take part in votes. `signal` stops the
- * check. Errors: `store-newer`, `store-older`, `store-damaged`, `data-unavailable`, the signal's
- * reason.
+ * Creates the folder, and checks the file before LMDB may use it. Errors: `store-newer`,
+ * `store-older`, `store-damaged`, `data-unavailable`, the signal's reason.
  */
-export async function openState(
-  path: string, checkBytesMax: number, foreseen: (at: StorePlace) => void, signal: AbortSignal,
-): Promise<OpenState> {
+export async function prepareFile(
+  path: string, layout: FileLayout, { checkBytesMax, foreseen, signal }: StartCheck,
+): Promise<void> {
   try {
     ensureSubfolder(path);
-    clearIncoming(path);
-    const isInDoubt = !endedCleanly(path);
-    if (isInDoubt) {
-      const place = await readPlace(path, checkBytesMax);
-      if (place !== undefined) foreseen(place);
+    fs.rmSync(join(path, INCOMING), { recursive: true, force: true });
+    const file = PageFile.open(path);
+    try {
+      const isLarge = file !== undefined && file.bytes > checkBytesMax;
+      if (file !== undefined && !(isLarge && endedCleanly(path))) {
+        if (isLarge && layout === STATE_LAYOUT) foreseen(await readPlace(file));
+        await checkFile(file, layout, signal);
+      }
+    } finally {
+      file?.close();
     }
-    await checkFile(path, isInDoubt ? Infinity : checkBytesMax, signal);
-    markOpen(path);
+    fs.closeSync(fs.openSync(join(path, RUNNING), 'w', fileModeIn(path)));
+    syncFolder(path);
   } catch (error) {
     throw openError(path, error);
   }
-  return attachState(path);
 }
-
-/** Deletes a new state file that was never finished. */
-export const clearIncoming = (path: string): void =>
-  fs.rmSync(join(path, INCOMING), { recursive: true, force: true });
 
 export const hasState = (path: string): boolean => fs.existsSync(join(path, STATE_FILE));
 /** True if the last process closed the store without a failure. */
 export const endedCleanly = (path: string): boolean => !fs.existsSync(join(path, RUNNING));
 
-/** Opens a file that needs no check. Errors: the same as of `openState`. */
-export async function attachState(path: string): Promise<OpenState> {
+/** Opens a file that needs no check, or creates it. Errors: the same as of `prepareFile`. */
+export async function attachFile(path: string, layout: FileLayout): Promise<Database> {
   let database: Database | undefined;
   try {
     const isEmpty = isEmptyFile(path);
     if (isEmpty) mustHaveRoom(path);
     database = openDatabase(path);
-    const place = mustBeOurs(database, isEmpty);
-    return { database, place, ...(await readDirectory(database)) };
+    const version = database.get(layout.key);
+    if (version !== undefined) layout.mustBeKnown(version);
+    else if (isEmpty) await writeRecords(database, layout.firstRecords());
+    else throw damaged('its head is missing');
+    return database;
   } catch (error) {
+    const reason = await reasonOf(error);
     await database?.close().catch(() => undefined);
-    throw openError(path, error);
+    throw openError(path, reason);
   }
 }
 
 /** From now on, only programs that know of shared logs open this state. */
 export async function markShared(database: Database): Promise<void> {
-  const key = metaKey('layout');
-  const value = sealRecord(key, String(SHARED_LAYOUT));
-  if (database.get(key) !== value) await writeRecords(database, [[key, Buffer.from(value)]]);
+  const [key, value] = metaRecord('layout', String(SHARED_LAYOUT));
+  if (database.get(key) !== value.toString()) await writeRecords(database, [[key, value]]);
 }
 
-/** Closes the state properly, so that the next start need not check the whole file. */
-export async function closeState(
-  path: string, { database }: Pick<OpenState, 'database'>,
-): Promise<void> {
+/** `isClean`: the next start need not check the whole file. */
+export async function closeFile(path: string, database: Database, isClean: boolean): Promise<void> {
   await database.close();
+  if (!isClean) return;
   fs.rmSync(join(path, RUNNING), { force: true });
   syncFolder(path);
 }
@@ -136,91 +166,70 @@ export function openDatabase(path: string, options: { readonly noSync?: boolean 
   return open<string, Buffer>(settings);
 }
 
-/**
- * Checks the file's structure and every record. Files above `checkBytesMax` are not checked.
- * Errors: `store-damaged`, `store-newer`, `store-older`, the signal's reason.
- */
-export async function checkFile(
-  path: string, checkBytesMax: number, signal: AbortSignal,
-): Promise<void> {
-  const file = PageFile.open(path);
-  if (file === undefined) return;
-  const layoutKey = metaKey('layout');
-  let layout: string | undefined;
-  let isRotten = false;
-  try {
-    if (file.bytes > checkBytesMax) return;
-    await file.check(Pace.brisk(), (records) => {
-      signal.throwIfAborted();
-      for (const { key, value } of records) {
-        if (key.equals(layoutKey)) layout = value.toString();
-        isRotten ||= !isSound(key, value);
-      }
-    });
-  } finally {
-    file.close();
-  }
-  // Check the layout first: records of another layout cannot be judged here.
-  if (layout !== undefined) mustBeLayout(layout);
-  if (isRotten) throw damaged('a record does not match its checksum');
-}
-
-/**
- * Reads without LMDB to which cluster and log entry a large state belongs, and checks the pages and
- * records on the way. Undefined: the file is not larger than `bytesMin`. Errors: the same as of
- * `checkFile`.
- */
-async function readPlace(path: string, bytesMin: number): Promise<StorePlace | undefined> {
-  const file = PageFile.open(path);
-  if (file === undefined) return undefined;
-  const values = new Map<string, string>();
-  try {
-    if (file.bytes <= bytesMin) return undefined;
-    // The records about the store itself come first in key order.
-    for await (const records of file.records(Pace.brisk())) {
-      for (const { key, value } of records) values.set(key.toString('latin1'), value.toString());
-      if (records.some(({ key }) => !isMetaKey(key))) break;
+/** Checks the file's structure and every record. */
+async function checkFile(file: PageFile, layout: FileLayout, signal: AbortSignal): Promise<void> {
+  let version: string | undefined;
+  let damage: OxbowError | undefined;
+  await file.check(Pace.brisk(), (records) => {
+    signal.throwIfAborted();
+    version ??= records.find(({ key }) => key.equals(layout.key))?.value.toString();
+    try {
+      if (damage === undefined) layout.check(records);
+    } catch (error) {
+      if (!(error instanceof OxbowError)) throw error;
+      damage = error;
     }
-  } finally {
-    file.close();
-  }
-  const layout = values.get(metaKey('layout').toString('latin1'));
-  if (layout === undefined) throw damaged('its head is missing');
-  mustBeLayout(layout);
-  return placeFrom((name) => {
-    const key = metaKey(name);
-    const value = values.get(key.toString('latin1'));
-    return value === undefined ? undefined : openRecord(key, value);
   });
+  // Check the layout first: records of another layout cannot be judged here.
+  if (version !== undefined) layout.mustBeKnown(version);
+  if (damage !== undefined) throw damage;
 }
 
-/** Checks the records of one page or several. Errors: `store-damaged`. */
-export type RecordCheck = (records: readonly PageRecord[]) => void;
-
-export function mustBeSound(records: readonly PageRecord[]): void {
-  for (const { key, value } of records) {
-    if (!isSound(key, value)) throw damaged('a record does not match its checksum');
+/** Reads the cluster and the slot of a state without LMDB, which damage could crash. */
+async function readPlace(file: PageFile): Promise<StorePlace> {
+  const values = new Map<string, string>();
+  // The records about the store itself come first in key order.
+  for await (const records of file.records(Pace.brisk())) {
+    for (const { key, value } of records) values.set(key.toString('latin1'), value.toString());
+    if (records.some(({ key }) => !isMetaKey(key))) break;
   }
+  const get = (key: Buffer): string | undefined => values.get(key.toString('latin1'));
+  const version = get(STATE_LAYOUT.key);
+  if (version === undefined) throw damaged('its head is missing');
+  mustBeLayout(version);
+  return placeIn({ get });
 }
 
-export function readMeta(database: Database, name: MetaName): string | undefined {
+export function mustBeSound(key: Buffer, value: Buffer): void {
+  if (!isSound(key, value)) throw damaged('a record does not match its checksum');
+}
+
+interface Records {
+  get(key: Buffer): string | undefined;
+}
+
+export function readMeta(records: Records, name: MetaName): string | undefined {
   const key = metaKey(name);
-  const value = database.get(key);
+  const value = records.get(key);
   return value === undefined ? undefined : openRecord(key, value);
 }
 
+export function metaRecord(name: MetaName, text: string): readonly [Buffer, Buffer] {
+  const key = metaKey(name);
+  return [key, sealBytes(key, text)];
+}
+
 /** Creates the records that describe the store itself, not the spaces. */
-export function metaRecords(head: ImportHead): [Buffer, string][] {
-  const { slot, cluster, base, isBound = true } = head;
-  const records: [MetaName, string][] = [
-    ['layout', String(LAYOUT)], ['history', cluster], ['bound', isBound ? '1' : '0'],
-    ['applied', String(slot)],
+export function metaRecords({ slot, cluster, base, isBound = true }: ImportHead): KeyedRecord[] {
+  return [
+    metaRecord('layout', String(LAYOUT)), metaRecord('history', cluster),
+    metaRecord('bound', isBound ? '1' : '0'), metaRecord('applied', String(slot)),
+    ...(base === undefined ? [] : [metaRecord('base', base)]),
   ];
-  if (base !== undefined) records.push(['base', base]);
-  return records.map(([name, text]) => {
-    const key = metaKey(name);
-    return [key, sealRecord(key, text)];
-  });
+}
+
+export function emptyStateRecords(): KeyedRecord[] {
+  return metaRecords({ slot: 0, cluster: randomUUID(), base: undefined, isBound: false });
 }
 
 /**
@@ -233,23 +242,9 @@ function isEmptyFile(path: string): boolean {
   return file === undefined || file.meta.main.entries === 0;
 }
 
-function mustBeOurs(database: Database, isEmpty: boolean): StorePlace {
-  // The layout is read without `openRecord`, because it decides how records are read.
-  const layout = database.get(metaKey('layout'));
-  if (layout === undefined) {
-    if (!isEmpty) throw damaged('its head is missing');
-    const history = randomUUID();
-    const head = { slot: 0, cluster: history, base: undefined, isBound: false };
-    database.transactionSync(() => {
-      for (const [key, value] of metaRecords(head)) database.putSync(key, value);
-    });
-    return { history, appliedSlot: 0, isBound: false, base: undefined };
-  }
-  mustBeLayout(layout);
-  return placeFrom((name) => readMeta(database, name));
-}
-
-function placeFrom(read: (name: MetaName) => string | undefined): StorePlace {
+/** Errors: `store-damaged`. */
+export function placeIn(records: Records): StorePlace {
+  const read = (name: MetaName): string | undefined => readMeta(records, name);
   const [applied, history] = [read('applied'), read('history')];
   if (applied === undefined || history === undefined) throw damaged('its head is missing');
   const [isBound, base] = [read('bound') === '1', read('base')];
@@ -275,36 +270,6 @@ function mustBeLayout(layout: string): void {
   );
 }
 
-/**
- * Lists all spaces. Damage can hide the record of a space. With this list, such a space is not
- * taken for a new one.
- */
-async function readDirectory(
-  database: Database,
-): Promise<{ spaces: Set<number>; spaceCount: number }> {
-  const spaces = new Set<number>();
-  const pace = Pace.brisk();
-  let found = 0;
-  for (const { key, value } of database.getRange(SPACES)) {
-    readSpaceRecord(key, value);
-    spaces.add(nameHash(spaceOf(key)));
-    found += 1;
-    await pace.maybeRest();
-  }
-  const spaceCount = Number(readMeta(database, 'spaces') ?? '0');
-  if (found !== spaceCount) throw damaged('spaces are missing');
-  return { spaces, spaceCount };
-}
-
-/**
- * Call this before a space is treated as new. Errors: `store-damaged` if an existing space is
- * missing.
- */
-export function mustBeNew(database: Database, spaceCount: number): void {
-  // lmdb-js changes the object that it gets here.
-  if (database.getKeysCount({ ...SPACES }) !== spaceCount) throw damaged('spaces are missing');
-}
-
 export function nameHash(space: string): number {
   // The checksum of a record covers its key and text. With an empty key it covers the name alone.
   return sealOf(sealRecord(EMPTY, space));
@@ -312,13 +277,8 @@ export function nameHash(space: string): number {
 
 const EMPTY = Buffer.alloc(0);
 
-/**
- * Writes all records in one transaction; null deletes a record. Values are given as bytes, although
- * readers get them as text.
- */
-export function writeRecords(
-  database: Database, records: Iterable<readonly [key: Buffer, value: Buffer | null]>,
-): Promise<unknown> {
+/** Writes all records in one transaction. Values are given as bytes, but readers get text. */
+export function writeRecords(database: Database, records: Iterable<KeyedRecord>): Promise<unknown> {
   // reason: lmdb writes given bytes unchanged, whatever encoding its readers use.
   const bytes = database as unknown as RootDatabase<Buffer, Buffer>;
   let last: Promise<boolean> | undefined;
@@ -331,19 +291,6 @@ export function writeRecords(
       last = done;
     }
   });
-}
-
-/**
- * Reads the records as they were when the given read transaction began. Default: as they are now.
- */
-export function viewOf(
-  database: Database, transaction?: ReturnType<Database['useReadTransaction']>,
-): RecordView {
-  const options = transaction === undefined ? {} : { transaction };
-  return {
-    get: (key) => database.get(key, options),
-    range: (start, end) => database.getRange({ start, end, ...options }),
-  };
 }
 
 /**
@@ -389,25 +336,30 @@ export function replaceFile(path: string): void {
   fs.rmSync(join(path, INCOMING), { recursive: true, force: true });
 }
 
-/**
- * Notes on disk that the state is open. Unless `closeState` is called, the next start sees that
- * this run has not ended cleanly.
- */
-export function markOpen(path: string): void {
-  fs.closeSync(fs.openSync(join(path, RUNNING), 'w', fileModeIn(path)));
-  syncFolder(path);
-}
-
-export function openError(path: string, cause: unknown): OxbowError {
+function openError(path: string, cause: unknown): OxbowError {
   if (cause instanceof OxbowError) return cause;
   if (isDamage(cause)) return damaged('LMDB refuses it', cause);
   return dataError(path, cause);
 }
 
+/** The error for whatever has gone wrong in an open file. */
+export async function storeError(path: string, error: unknown): Promise<OxbowError> {
+  const cause = await reasonOf(error);
+  const isExplained = cause instanceof OxbowError || isDamage(cause) || isDiskFull(cause);
+  if (isExplained) return openError(path, cause);
+  const why = cause instanceof Error ? cause.message : String(cause);
+  return new OxbowError(
+    'store-failed',
+    `Cannot write the state store '${path}': ${why}. Everything that was acknowledged is safe in the log: ` +
+      'repair the disk and start again.',
+    { cause },
+  );
+}
+
 const DAMAGE = /MDB_(CORRUPTED|PAGE_NOTFOUND|PANIC|INVALID|VERSION_MISMATCH|BAD_TXN|PROBLEM)/;
 
 /** True for LMDB's errors about a damaged file, such as MDB_CORRUPTED. */
-export function isDamage(cause: unknown): boolean {
+function isDamage(cause: unknown): boolean {
   return cause instanceof Error && DAMAGE.test(cause.message);
 }
 
@@ -415,7 +367,7 @@ export function isDamage(cause: unknown): boolean {
  * Returns why a commit failed. lmdb-js puts the reason into a promise on the error. If nobody
  * handled this promise, its rejection would end the process.
  */
-export async function reasonOf(cause: unknown): Promise<unknown> {
+async function reasonOf(cause: unknown): Promise<unknown> {
   try {
     if (cause instanceof Error && 'commitError' in cause) await cause.commitError;
   } catch (reason) {

@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { digestNow } from '../../space/testing/state-transfer-laws.js';
 import { apply, close, entry, opened, put, space } from '../../space/testing/store-calls.js';
-import { openLmdbStore } from './lmdb-store.js';
+import { openLmdbStore } from './state-file.js';
 
 const SCRIPT = fileURLToPath(new URL('../../../.tmp/kill-import/program.mjs', import.meta.url));
 const bundled = build({

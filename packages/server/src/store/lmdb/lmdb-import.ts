@@ -1,121 +1,127 @@
 /**
- * Receives a state from another node or from a backup, and writes it into a new file next to the
- * present one. It writes without syncs. At the end it reads the file back from disk and compares
- * its digest, and the store replaces its file.
+ * Receives a state from another node or from a backup, and writes it beside the present one: into a
+ * new file, or under a new prefix if other groups use the same file. At the end it reads the state
+ * back from disk and compares its digest. Only then does the new state replace the old one.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
 import type { ImportHead, StateImport } from '../../snapshots/state-transfer.js';
-import {
-  incomingFolder, metaRecords, openDatabase, reasonOf, syncIncoming, type Database,
-} from './lmdb-environment.js';
-import { PageFile } from './lmdb-walk.js';
 import { Pace } from '../records/pace.js';
 import { badSnapshot, decodeRecords, digestOf } from '../records/state-chunks.js';
+import { givenUp } from '../records/store-refusals.js';
+import { NO_PREFIX } from './group-part.js';
+import {
+  incomingFolder, metaRecords, openDatabase, storeError, syncIncoming, writeRecords,
+  type KeyedRecord,
+} from './lmdb-environment.js';
+import { PageFile } from './lmdb-walk.js';
 
-export interface ImportOwner {
-  readonly path: string;
-  /** Closes the present file, renames the new one over it, and opens that. */
-  replace(head: ImportHead): Promise<void>;
-  mapError(cause: unknown): Error;
+export interface ImportTarget {
+  /** The store number of the new state. */
+  readonly store: number;
+  put(records: readonly KeyedRecord[]): Promise<unknown>;
+  /** Ends the writing, and reads everything back from disk. */
+  digest(): Promise<string>;
+  discard(): unknown;
+}
+
+/** A new file in the folder `path`. It is written without syncs, and synced once at the end. */
+export function newFileIn(path: string): ImportTarget {
+  const folder = incomingFolder(path);
+  const database = openDatabase(folder, { noSync: true });
+  let closing: Promise<void> | undefined;
+  const close = (): Promise<void> => (closing ??= database.close());
+  return {
+    store: NO_PREFIX,
+    put: (records) => writeRecords(database, records),
+    digest: async () => {
+      await close();
+      await syncIncoming(path);
+      const file = PageFile.open(folder);
+      if (file === undefined) throw badSnapshot('nothing was written');
+      return digestOf((after) => file.records(Pace.brisk(), after)).finally(() => file.close());
+    },
+    discard: close,
+  };
 }
 
 export class LmdbImport implements StateImport {
+  readonly #path: string;
   readonly #head: ImportHead;
-  readonly #owner: ImportOwner;
-  readonly #folder: string;
-  readonly #database: Database;
+  readonly #target: ImportTarget;
+  readonly #replace: (store: number) => Promise<void>;
   #last: Buffer | undefined;
-  #isOver = false;
+  #isCancelled = false;
   #isEnding = false;
-  /**
-   * The last step. Each step begins when the one before has ended, and so does the end of a
-   * cancelled import.
-   */
-  #step: Promise<void> = Promise.resolve();
+  #hasReplaced = false;
+  /** The end of the last step. Each step waits for the one before, and so does discarding. */
+  #step: Promise<unknown> = Promise.resolve();
 
-  constructor(head: ImportHead, owner: ImportOwner) {
+  constructor(
+    path: string, head: ImportHead, target: ImportTarget, replace: (store: number) => Promise<void>,
+  ) {
+    this.#path = path;
     this.#head = head;
-    this.#owner = owner;
-    this.#folder = incomingFolder(owner.path);
-    this.#database = openDatabase(this.#folder, { noSync: true });
+    this.#target = target;
+    this.#replace = replace;
   }
 
-  /**
-   * True while the new file is checked, and then takes the place of the present one. Until then,
-   * nothing else may use the folder for new files.
-   */
+  /** True while the new state is checked, and then takes the place of the present one. */
   get isEnding(): boolean {
     return this.#isEnding;
   }
 
   write(bytes: Uint8Array, done: (error?: Error) => void): void {
-    this.#next(() => this.#write(bytes), done);
+    this.#next(async () => {
+      const records = decodeRecords(bytes, this.#last);
+      await this.#target.put(records.map(({ key, value }) => [key, value]));
+      this.#last = Buffer.from(records.at(-1)?.key ?? this.#last ?? []);
+    }, done);
   }
 
   finish(digest: string, done: (error?: Error) => void): void {
-    this.#next(() => this.#finish(digest), done);
+    this.#next(async () => {
+      try {
+        await this.#target.put(metaRecords(this.#head));
+        this.#mustGoOn();
+        this.#isEnding = true;
+        if (await this.#target.digest() !== digest) throw badSnapshot('its digest does not match');
+        this.#mustGoOn();
+        await this.#replace(this.#target.store);
+        this.#hasReplaced = true;
+      } finally {
+        this.#isEnding = false;
+        this.cancel();
+      }
+    }, done);
   }
 
   abort(done: () => void): void {
-    this.giveUp().then(done, done);
+    this.cancel();
+    void this.#step.then(() => done());
   }
 
+  /** Refuses further steps, and discards the new state unless it has replaced the old one. */
+  cancel(): void {
+    if (this.#isCancelled) return;
+    this.#isCancelled = true;
+    // If discarding fails, the next start deletes the state.
+    this.#step = this.#step
+      .then(() => (this.#hasReplaced ? undefined : this.#target.discard())).catch(() => undefined);
+  }
+
+  /** Cancels the import, and waits until it writes no more. */
   async giveUp(): Promise<void> {
-    // The store may be waiting for this call, and the import for the store.
-    if (this.#isEnding) return;
-    if (this.#isOver) return this.#step;
-    this.#isOver = true;
-    this.#step = this.#step.then(() => this.#database.close(), () => this.#database.close());
-    return this.#step;
+    this.cancel();
+    // An import that is ending may wait for the file, which waits for this call.
+    if (!this.#isEnding) await this.#step;
+  }
+
+  #mustGoOn(): void {
+    if (this.#isCancelled) throw givenUp();
   }
 
   #next(task: () => Promise<void>, done: (error?: Error) => void): void {
-    const step = this.#step.then(() => {
-      if (!this.#isOver) return task();
-      throw givenUp();
-    });
+    const step = this.#step.then(() => this.#mustGoOn()).then(task);
     this.#step = step.catch(() => undefined);
-    step.then(
-      () => done(), async (error: unknown) => done(this.#owner.mapError(await reasonOf(error))));
-  }
-
-  async #write(bytes: Uint8Array): Promise<void> {
-    const records = decodeRecords(bytes, this.#last);
-    await this.#put(records.map(({ key, value }) => [key, value.toString()]));
-    this.#last = Buffer.from(records.at(-1)?.key ?? this.#last ?? []);
-  }
-
-  async #finish(digest: string): Promise<void> {
-    await this.#put(metaRecords(this.#head));
-    if (this.#isOver) throw givenUp();
-    this.#isOver = true;
-    this.#isEnding = true;
-    await this.#takePlace(digest).finally(() => (this.#isEnding = false));
-  }
-
-  async #takePlace(digest: string): Promise<void> {
-    await this.#database.close();
-    await syncIncoming(this.#owner.path);
-    const file = PageFile.open(this.#folder);
-    if (file === undefined) throw badSnapshot('nothing was written');
-    try {
-      const found = await digestOf((after) => file.records(Pace.brisk(), after));
-      if (found !== digest) throw badSnapshot('its digest does not match');
-    } finally {
-      file.close();
-    }
-    await this.#owner.replace(this.#head);
-  }
-
-  async #put(records: Iterable<readonly [Buffer, string]>): Promise<void> {
-    await this.#database.batch(() => {
-      for (const [key, value] of records) {
-        // Ignore a failure here, because the batch's promise reports it, too.
-        this.#database.put(key, value).catch(() => undefined);
-      }
-    });
+    step.then(() => done(), async (error: unknown) => done(await storeError(this.#path, error)));
   }
 }
-
-const givenUp = (): OxbowError =>
-  new OxbowError('snapshot-given-up', 'This import was cancelled, because another one has begun.');

@@ -3,15 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { apply, close, entry, load, purge, put, space } from '../../space/testing/store-calls.js';
-import { openLmdbStore } from './lmdb-store.js';
+import { KINDS, openStore } from './testing/file-kinds.js';
 
 const HOME = space('home/ann');
 const SECRET = 'a-text-that-must-go';
 
-it('after `purge`, no byte of a deleted row is left in the file of the state', async () => {
+it.each(KINDS)('after `purge`, no byte of a deleted row is left in the file %j', async (kind) => {
   const path = mkdtempSync(join(tmpdir(), 'oxbow-rewrite-'));
   const times = (text: string): number => readFileSync(join(path, 'data.mdb'), 'latin1').split(text).length - 1;
-  const store = openLmdbStore({ path, applyDelayMs: 0 });
+  const store = openStore(kind, { path, applyDelayMs: 0 });
   try {
     let slot = 0;
     const write = (name: string, csn: number, text: string): Promise<void> =>

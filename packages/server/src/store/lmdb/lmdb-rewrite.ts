@@ -9,8 +9,7 @@
 import { rm } from 'node:fs/promises';
 import { invariant } from '@oxbow/sdk/protocol';
 import {
-  incomingFolder, mustBeSound, openDatabase, syncIncoming, writeRecords,
-  type Database, type RecordCheck,
+  incomingFolder, openDatabase, syncIncoming, writeRecords, type Database, type RecordCheck,
 } from './lmdb-environment.js';
 import { PageFile } from './lmdb-walk.js';
 import { Pace } from '../records/pace.js';
@@ -36,7 +35,7 @@ export class LmdbRewrite {
   #changed = new Map<string, Buffer>();
   #isOver = false;
 
-  constructor(path: string, from: Database, check = mustBeSound) {
+  constructor(path: string, from: Database, check: RecordCheck) {
     this.#check = check;
     this.#path = path;
     this.#from = from;

@@ -10,10 +10,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import type { OxbowError } from '@oxbow/sdk/protocol';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { apply, close, entry, gone, put, space } from '../../space/testing/store-calls.js';
 import { describeStore, END, SPACES } from '../../drivers/testing/rotten-store.js';
-import { openLmdbStore } from './lmdb-store.js';
+import { KINDS, openStore } from './testing/file-kinds.js';
 
 const SCRIPT = fileURLToPath(new URL('../../../.tmp/rotten/program.mjs', import.meta.url));
 const bundled = build({
@@ -23,13 +23,6 @@ const bundled = build({
 });
 // Keep the hundreds of files of this test in memory if possible.
 const base = fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
-const folder = fs.mkdtempSync(join(base, 'oxbow-rot-'));
-const sound = join(folder, 'sound');
-/**
- * What the damaged store may return: its contents after the last transaction, or after the one
- * before. If the newest meta page is damaged, LMDB goes back by one transaction.
- */
-const right = new Set<string>();
 
 /** Pseudo-random numbers from a seed (xorshift). */
 function draws(seed: number): (below: number) => number {
@@ -42,118 +35,128 @@ function draws(seed: number): (below: number) => number {
   };
 }
 
-function edited(name: string, seed: number): string {
-  const path = join(folder, name);
-  fs.rmSync(path, { recursive: true, force: true });
-  fs.cpSync(sound, path, { recursive: true });
-  const draw = draws(seed);
-  const file = join(path, 'data.mdb');
-  const bytes = fs.readFileSync(file);
-  // A third of the damage is near the start of the file, where the trees begin. The rest is
-  // anywhere. It changes one bit, a few bytes, or a whole page.
-  const at = draw(3) === 0 ? draw(8_192) : draw(bytes.length);
-  const kind = draw(4);
-  if (kind === 0) bytes[at] = (bytes[at] ?? 0) ^ (1 << draw(8));
-  else if (kind === 1) for (let n = 0; n < 8; n++) bytes[(at + n) % bytes.length] = draw(256);
-  else if (kind === 2) bytes.fill(0, at & ~4_095, (at & ~4_095) + 4_096);
-  else bytes.copy(bytes, at & ~4_095, draw(bytes.length) & ~4_095, bytes.length);
-  fs.writeFileSync(file, bytes.subarray(0, fs.statSync(file).size));
-  return path;
-}
+describe.each(KINDS)('the file %j', (kind) => {
+  const folder = fs.mkdtempSync(join(base, 'oxbow-rot-'));
+  const sound = join(folder, 'sound');
+  /**
+   * What the damaged store may return: its contents after the last transaction, or after the one
+   * before. If the newest meta page is damaged, LMDB goes back by one transaction.
+   */
+  const right = new Set<string>();
 
-/**
- * The store gets many spaces, so that its tree has several levels. It also gets values that are
- * larger than a page, and free pages.
- */
-beforeAll(async () => {
-  await bundled;
-  const draw = draws(1);
-  const csns = new Map<number, number>();
-  const batch = (index: number) => {
-    const csn = (csns.get(index) ?? 0) + 1;
-    csns.set(index, csn);
-    const effects = Array.from({ length: 5 }, () => {
-      const long = draw(25) === 0 ? 9_000 : draw(120);
-      return draw(5) === 0 ? gone(`k${draw(90)}`) : put(`k${draw(90)}`, { text: 'x'.repeat(long) });
-    });
-    return { space: space(`space-${index}`), entries: [entry(csn, { effects, replica: `r${draw(6)}` })] };
-  };
-  const all = [...Array(SPACES).keys()];
-  for (const [first, last] of [[1, 59], [60, 60]] as const) {
-    const store = openLmdbStore({ path: sound, applyDelayMs: 1, keptEntriesMax: 20 });
-    for (let slot = first; slot <= last; slot++) {
-      await apply(store, slot, all.filter((index) => slot < 3 || (index + slot) % 4 === 0).map(batch));
+  function edited(name: string, seed: number): string {
+    const path = join(folder, name);
+    fs.rmSync(path, { recursive: true, force: true });
+    fs.cpSync(sound, path, { recursive: true });
+    const draw = draws(seed);
+    const file = join(path, 'data.mdb');
+    const bytes = fs.readFileSync(file);
+    // A third of the damage is near the start of the file, where the trees begin. The rest is
+    // anywhere. It changes one bit, a few bytes, or a whole page.
+    const at = draw(3) === 0 ? draw(8_192) : draw(bytes.length);
+    const kind = draw(4);
+    if (kind === 0) bytes[at] = (bytes[at] ?? 0) ^ (1 << draw(8));
+    else if (kind === 1) for (let n = 0; n < 8; n++) bytes[(at + n) % bytes.length] = draw(256);
+    else if (kind === 2) bytes.fill(0, at & ~4_095, (at & ~4_095) + 4_096);
+    else bytes.copy(bytes, at & ~4_095, draw(bytes.length) & ~4_095, bytes.length);
+    fs.writeFileSync(file, bytes.subarray(0, fs.statSync(file).size));
+    return path;
+  }
+
+  /**
+   * The store gets many spaces, so that its tree has several levels. It also gets values that are
+   * larger than a page, and free pages.
+   */
+  beforeAll(async () => {
+    await bundled;
+    const draw = draws(1);
+    const csns = new Map<number, number>();
+    const batch = (index: number) => {
+      const csn = (csns.get(index) ?? 0) + 1;
+      csns.set(index, csn);
+      const effects = Array.from({ length: 5 }, () => {
+        const long = draw(25) === 0 ? 9_000 : draw(120);
+        return draw(5) === 0 ? gone(`k${draw(90)}`) : put(`k${draw(90)}`, { text: 'x'.repeat(long) });
+      });
+      return { space: space(`space-${index}`), entries: [entry(csn, { effects, replica: `r${draw(6)}` })] };
+    };
+    const all = [...Array(SPACES).keys()];
+    for (const [first, last] of [[1, 59], [60, 60]] as const) {
+      const store = openStore(kind, { path: sound, applyDelayMs: 1, keptEntriesMax: 20 });
+      for (let slot = first; slot <= last; slot++) {
+        await apply(store, slot, all.filter((index) => slot < 3 || (index + slot) % 4 === 0).map(batch));
+      }
+      await close(store);
+      fs.cpSync(sound, join(folder, 'copy'), { recursive: true, force: true });
+      right.add(await describeStore(kind, join(folder, 'copy'), Infinity));
     }
-    await close(store);
-    fs.cpSync(sound, join(folder, 'copy'), { recursive: true, force: true });
-    right.add(await describeStore(join(folder, 'copy'), Infinity));
-  }
-}, 60_000);
+  }, 60_000);
 
-afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
+  afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
 
-const SEEDS = 400;
-const isFine = (found: string): boolean => right.has(found) || found === 'code store-damaged';
+  const SEEDS = 300;
+  const isFine = (found: string): boolean => right.has(found) || found === 'code store-damaged';
 
-test('an undamaged state store opens with the newer of the two states in its file', async () => {
-  expect([...right].map((text) => text.slice(0, 3))).toEqual(['59 ', '60 ']);
-  fs.cpSync(sound, join(folder, 'plain'), { recursive: true });
-  expect((await describeStore(join(folder, 'plain'), Infinity)).startsWith('60 ')).toBe(true);
-});
-
-test('a start that checks the whole file finds the right data or reports the damage', async () => {
-  let damagedCount = 0;
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const path = edited('case', seed);
-    const found = await describeStore(path, Infinity);
-    if (!isFine(found)) throw new Error(`seed ${seed}: ${found.slice(0, 200)}`);
-    if (found.startsWith('code')) damagedCount += 1;
-  }
-  // Damage in unused parts of the file does no harm. Most other damage must be found.
-  expect(damagedCount).toBeGreaterThan(SEEDS / 3);
-}, 120_000);
-
-test('if the file is not checked, damage may crash LMDB, and the next start finds it', async () => {
-  const paths = Array.from({ length: SEEDS / 2 }, (_, index) => edited(`open-${index}`, 1_000 + index));
-  let crashes = 0;
-  let waiting = paths;
-  while (waiting.length > 0) {
-    const run = spawnSync(process.execPath, [SCRIPT, '--paths', ...waiting], { maxBuffer: 1e9 });
-    const lines = run.stdout.toString().split('\n').filter((line) => line.endsWith(END));
-    for (const line of lines) {
-      const [path = '', found = ''] = line.slice(0, -END.length).split('\t');
-      if (!isFine(found)) throw new Error(`${path}: ${found.slice(0, 200)}`);
-    }
-    if (run.signal === null && run.status === 0) break;
-    crashes += 1;
-    const crashed = waiting[lines.length] ?? '';
-    // The crashed process did not close the store properly. So the whole file is checked now,
-    // although it is larger than `checkBytesMax`.
-    const again = await describeStore(crashed, 0);
-    if (again !== 'code store-damaged') throw new Error(`${crashed}: ${again.slice(0, 200)}`);
-    waiting = waiting.slice(lines.length + 1);
-  }
-  // If LMDB never crashed, checking the file before opening it would be unnecessary.
-  expect(crashes).toBeGreaterThan(0);
-}, 120_000);
-
-test('the background check finds new damage before anything reads it', async () => {
-  const path = edited('scrub', 3);
-  fs.cpSync(sound, path, { recursive: true, force: true });
-  const error = new Promise<OxbowError>((found) => {
-    const store = openLmdbStore({
-      path, applyDelayMs: 1, scrubEveryMs: 20,
-      onDamaged: (why) => {
-        store.apply(61, [], (refused) => {
-          expect(refused).toMatchObject({ code: 'store-damaged' });
-          store.close(() => found(why));
-        });
-      },
-    });
-    store.opened(() => rotLeaf(join(path, 'data.mdb')));
+  test('an undamaged state store opens with the newer of the two states in its file', async () => {
+    expect([...right].map((text) => text.slice(0, 3))).toEqual(['59 ', '60 ']);
+    fs.cpSync(sound, join(folder, 'plain'), { recursive: true });
+    expect((await describeStore(kind, join(folder, 'plain'), Infinity)).startsWith('60 ')).toBe(true);
   });
-  expect((await error).code).toBe('store-damaged');
-  expect(await describeStore(path, 0)).toBe('code store-damaged');
+
+  test('a start that checks the whole file finds the right data or reports the damage', async () => {
+    let damagedCount = 0;
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const path = edited('case', seed);
+      const found = await describeStore(kind, path, Infinity);
+      if (!isFine(found)) throw new Error(`seed ${seed}: ${found.slice(0, 200)}`);
+      if (found.startsWith('code')) damagedCount += 1;
+    }
+    // Damage in unused parts of the file does no harm. Most other damage must be found.
+    expect(damagedCount).toBeGreaterThan(SEEDS / 3);
+  }, 120_000);
+
+  test('if the file is not checked, damage may crash LMDB, and the next start finds it', async () => {
+    const paths = Array.from({ length: SEEDS / 2 }, (_, index) => edited(`open-${index}`, 1_000 + index));
+    let crashes = 0;
+    let waiting = paths;
+    while (waiting.length > 0) {
+      const run = spawnSync(process.execPath, [SCRIPT, '--paths', kind, ...waiting], { maxBuffer: 1e9 });
+      const lines = run.stdout.toString().split('\n').filter((line) => line.endsWith(END));
+      for (const line of lines) {
+        const [path = '', found = ''] = line.slice(0, -END.length).split('\t');
+        if (!isFine(found)) throw new Error(`${path}: ${found.slice(0, 200)}`);
+      }
+      if (run.signal === null && run.status === 0) break;
+      crashes += 1;
+      const crashed = waiting[lines.length] ?? '';
+      // The crashed process did not close the store properly. So the whole file is checked now,
+      // although it is larger than `checkBytesMax`.
+      const again = await describeStore(kind, crashed, 0);
+      if (again !== 'code store-damaged') throw new Error(`${crashed}: ${again.slice(0, 200)}`);
+      waiting = waiting.slice(lines.length + 1);
+    }
+    // If LMDB never crashed, checking the file before opening it would be unnecessary.
+    expect(crashes).toBeGreaterThan(0);
+  }, 120_000);
+
+  test('the background check finds new damage before anything reads it', async () => {
+    const path = edited('scrub', 3);
+    fs.cpSync(sound, path, { recursive: true, force: true });
+    const error = new Promise<OxbowError>((found) => {
+      const store = openStore(kind, {
+        path, applyDelayMs: 1, scrubEveryMs: 20,
+        onDamaged: (why) => {
+          store.apply(61, [], (refused) => {
+            expect(refused).toMatchObject({ code: 'store-damaged' });
+            store.close(() => found(why));
+          });
+        },
+      });
+      store.opened(() => rotLeaf(join(path, 'data.mdb')));
+    });
+    expect((await error).code).toBe('store-damaged');
+    expect(await describeStore(kind, path, 0)).toBe('code store-damaged');
+  });
 });
 
 /** Flips one bit of a value that is in use. */

@@ -5,23 +5,20 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { StateStore } from '../../space/state-store.js';
 import { apply, close, entry, load, put, space } from '../../space/testing/store-calls.js';
 import type { StateExport } from '../../snapshots/state-transfer.js';
-import { GroupStates } from './group-states.js';
-import { openLmdbStore } from './lmdb-store.js';
+import { KINDS, openStore } from './testing/file-kinds.js';
 
 const TEAM = space('team');
 
 const pictureOf = (store: StateStore): Promise<StateExport> => new Promise((resolve, reject) =>
   store.exportState((picture, error) => (picture === undefined ? reject(error) : resolve(picture))));
 
-test.each(['of its own', 'that groups share'])('a store %s with too many readers says that it is busy, goes on writing, and recovers', async (kind) => {
+test.each(KINDS)('a store in the file %j with too many readers says that it is busy, goes on writing, and recovers', async (kind) => {
   const path = mkdtempSync(join(tmpdir(), 'oxbow-readers-'));
   const damages: Error[] = [];
   const options = { path, applyDelayMs: 0, onDamaged: (error: Error) => void damages.push(error) };
-  const states = kind === 'of its own' ? undefined : new GroupStates(options);
-  const store = states?.store(1) ?? openLmdbStore(options);
+  const store = openStore(kind, options);
   onTestFinished(async () => {
     await close(store);
-    if (states !== undefined) await new Promise<void>((done) => states.close(done));
     rmSync(path, { recursive: true, force: true });
   });
   let csn = 0;

@@ -3,7 +3,7 @@
  * transaction, so that LMDB does not overwrite its pages. All these transactions must end before
  * the database is closed, so `Snapshots` keeps a list of them.
  */
-import { mustBeSound, READERS_MAX, type Database, type RecordCheck } from './lmdb-environment.js';
+import { READERS_MAX, type Database, type RecordCheck } from './lmdb-environment.js';
 import { PageFile } from './lmdb-walk.js';
 import { Pace } from '../records/pace.js';
 import { damaged } from '../records/store-records.js';
@@ -46,7 +46,7 @@ export class Snapshots {
   /** How many pins each transaction has. Pins share one if nothing was written between them. */
   readonly #readers = new Map<Pin['transaction'], number>();
 
-  constructor(path: string, check = mustBeSound) {
+  constructor(path: string, check: RecordCheck) {
     this.#path = path;
     this.#check = check;
   }

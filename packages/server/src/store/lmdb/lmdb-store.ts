@@ -1,53 +1,46 @@
 /**
- * Stores the rows of all spaces in LMDB (`lmdb`), as they are after an entry of the log. The number
- * of this entry, the applied slot, is written in the same transaction (etcd #13766 shows what
- * happens otherwise).
+ * The state of one group in an LMDB file (state-file.ts): the rows of its spaces, as they are after
+ * an entry of its log. The slot of this entry is written in the same transaction (etcd #13766 shows
+ * what happens otherwise).
  *
- * No client waits for this store, because its commit is already in the log on disk. So commits are
- * collected for `applyDelayMs`, or while a transaction is running, and written together. A row that
- * changes often is then written once.
+ * The store queues commits and tasks. The file decides when to write, and when the tasks run.
  */
-import { isDiskFull } from '@oxbow/sdk/disk';
 import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { nodeLimits } from '../../clients/limits.js';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
+import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';
 import {
   SpaceTooLarge,
   type PastAsk, type PastFound, type SpaceEntries, type StateStore, type StoredSpace,
   type StorePlace,
 } from '../../space/state-store.js';
-import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';
-import type { TransactionWord } from '../../transactions/log-words.js';
-import { dataError } from '../../drivers/disk/data-error.js';
-import {
-  attachState, closeState, endedCleanly, isDamage, markShared, mustBeNew, nameHash, openState,
-  reasonOf, replaceFile, viewOf, writeRecords, type Database, type OpenState,
-} from './lmdb-environment.js';
 import type { Gap } from '../../time/lone-time.js';
+import type { TransactionWord } from '../../transactions/log-words.js';
 import { FormerRows } from '../records/former-rows.js';
-import { LmdbImport } from './lmdb-import.js';
-import { LmdbRewrite } from './lmdb-rewrite.js';
-import { Snapshots } from './lmdb-snapshots.js';
 import { inSlices, Pace } from '../records/pace.js';
 import { readPast } from '../records/past-rows.js';
 import { SlotMarks } from '../records/slot-marks.js';
 import { RecordExport } from '../records/state-chunks.js';
-import { metaKey, spaceKey } from '../records/store-keys.js';
 import { loadSpace } from '../records/store-load.js';
-import {
-  damaged, readSpaceRecord, sealBytes, sealOfBytes, sealRecord,
-  type RecordView, type SpaceRecord,
-} from '../records/store-records.js';
+import { damaged, type PutRecord, type RecordView } from '../records/store-records.js';
 import { mustBelong, mustBeNewer, storeClosed } from '../records/store-refusals.js';
-import { numbersOf, writeRun, type Former, type KeptBounds } from '../records/store-writes.js';
+import { numbersOf, writeRun } from '../records/store-writes.js';
 import { readUnsettled } from '../records/unsettled-records.js';
 import {
   ENTRIES_PER_TRANSACTION_MAX, entriesIn, putTimestamp, takeNext, timestampOf, type StoreTask,
   type WaitingSlot,
 } from '../records/waiting-slots.js';
+import {
+  formerIn, GroupPart, groupRecord, groupsIn, NO_PREFIX, openPart, type OpenPart,
+} from './group-part.js';
+import {
+  emptyStateRecords, metaRecord, nameHash, storeError, type Database, type KeyedRecord,
+} from './lmdb-environment.js';
+import type { LmdbImport } from './lmdb-import.js';
+import type { Snapshot, Snapshots } from './lmdb-snapshots.js';
 
-export interface LmdbStoreOptions {
-  /** The store's own folder. It is created if it is missing. */
+export interface StoreOptions {
+  /** The folder of the file. It is created if it is missing. */
   readonly path: string;
   /**
    * How many of the newest commits of a space are kept for clients that were away, and how many
@@ -57,261 +50,90 @@ export interface LmdbStoreOptions {
   readonly keptCharsMax?: number;
   /** How long the past of each row can be read (former-rows.ts). Default: 0, not at all. */
   readonly historyMs?: number;
-  /** See `FormerRowsOptions.isTimed`. Default: false. */
+  /** See `FormerRowsOptions.isTimed`. Partitions always are. Default: false. */
   readonly isTimed?: boolean;
   /**
-   * How long commits wait for others, to share a transaction. A longer delay only needs more space
-   * for the log. A busy node then writes less, because it stores only the last state of each row.
-   * Default: 400.
-   */
-  readonly applyDelayMs?: number;
-  /**
-   * Files up to this size are checked completely at every start. Larger ones are checked only after
-   * a crash. Default: 64 MiB.
-   */
-  readonly checkBytesMax?: number;
-  /** How often the whole file is read to find damage. Default: 6 hours. */
-  readonly scrubEveryMs?: number;
-  /**
-   * Called when damage is found. If the regular check has found it, every later call of the store
-   * fails with this error. If it was found while a space was loaded, other spaces may still be
-   * readable.
+   * Called when damage is found in an open file. If the scrub has found it, every later call fails
+   * with this error. If it was found while a space was read, other spaces may still be readable.
    */
   readonly onDamaged?: (error: OxbowError) => void;
-  /** Called with the duration of each transaction, in ms. */
-  readonly observeApply?: (durationMs: number) => void;
-  readonly monotonicMs?: () => number;
-  /** True if other groups use the same log as this state. Default: false. */
-  readonly sharesLog?: boolean;
 }
 
-/**
- * Each transaction syncs the disk. During that time the log must wait, and nothing is committed. A
- * longer delay needs more memory for the waiting commits. Measured with 64 writers: a twelfth more
- * commits per second than with a delay of 100 ms.
- */
-const APPLY_DELAY_MS = 400;
-/**
- * If a space is too large to be loaded, its size is remembered, so that the next request for it
- * costs nothing. This is the limit for such sizes.
- */
-const SIZES_MAX = 10_000;
-const CHECK_BYTES_MAX = 64 * 1024 * 1024;
-const SCRUB_EVERY_MS = 6 * 3_600_000;
-/**
- * How soon after the start the file is checked for the first time. Large files were not checked at
- * the start.
- */
-const FIRST_SCRUB_MS = 60_000;
+/** What a store needs of its file. */
+export interface FileOfStore {
+  readonly options: StoreOptions;
+  /** False: the file belongs to one group alone. */
+  readonly hasPrefixes: boolean;
+  readonly snapshots: Snapshots;
+  /** See `StateStore.opened`. Resolves only while a large file of one group is checked. */
+  readonly foreseen: Promise<StorePlace>;
+  /** True if the file was closed as whole the last time. */
+  readonly wasWhole: boolean;
+  readonly failure: OxbowError | undefined;
+  /** Errors: the failure, `store-closed`. */
+  readonly database: Database;
+  /** Asks for a round: at once, or when commits have waited long enough. */
+  wake(isUrgent: boolean): void;
+  write(records: readonly KeyedRecord[]): Promise<void>;
+  errorOf(task: () => unknown): Promise<OxbowError | undefined>;
+  /** An error of this task becomes the failure of the file, and so of all its groups. */
+  failOnError(task: () => unknown): Promise<void>;
+  nextStore(): number;
+  /** Deletes the records of this store number, little by little. */
+  sweep(store: number): void;
+  /** `replace` is called with the store number of the new state, when it is whole and checked. */
+  beginImport(head: ImportHead, replace: (store: number) => Promise<void>): Promise<LmdbImport>;
+  /** Puts the new file in the place of the present one. Nothing else may use the file meanwhile. */
+  changeFile(): Promise<void>;
+  purge(done: (error?: Error) => void): void;
+  stopChecking(): void;
+  close(done: () => void, isWhole: boolean): void;
+}
 
+export type Reading<T> = Generator<undefined, T>;
+type Exported = (snapshot: StateExport | undefined, error?: Error) => void;
+
+/** How many sizes of spaces that are too large a store remembers. */
+const SIZES_MAX = 10_000;
 const NOWHERE: StorePlace = { appliedSlot: 0, history: '', isBound: false, base: undefined };
 
-export interface ReadableStore extends StateStore {
-  /**
-   * Reads the records as they are after all earlier calls of `apply`. The store goes on meanwhile.
-   * `run` runs the steps of `read`, one after the other. Errors: those of `read`, and
-   * `store-closed` if the store was closed or has got another file. Then read again.
-   */
-  read<T>(
-    read: (view: RecordView) => Reading<T>, run?: (reading: Reading<T>) => Promise<T>,
-  ): Promise<T>;
-}
-export type Reading<T> = Generator<undefined, T>;
-
-/**
- * Opens the store, or creates it. `opened` reports the errors: `store-newer`, `store-older`,
- * `store-damaged`, `data-unavailable`.
- */
-export function openLmdbStore(
-  options: LmdbStoreOptions,
-): ReadableStore & { readonly gaps: readonly Gap[] } {
-  return new LmdbStore(options);
-}
-
-class LmdbStore implements ReadableStore {
-  readonly #options: LmdbStoreOptions;
-  readonly #bounds: KeptBounds;
-  readonly #delayMs: number;
-  #open: OpenState | undefined;
-  #place: StorePlace = NOWHERE;
-  /**
-   * The last slot (the number of a log entry) that is in the file. Always: written ≤ reaching ≤
-   * last.
-   */
+export class LmdbStore implements StateStore {
+  readonly #group: number;
+  readonly #file: FileOfStore;
+  readonly #former: FormerRows;
+  readonly #marks = new SlotMarks();
+  /** Undefined before the part is opened, and while the file is replaced by an import. */
+  #open: OpenPart | undefined;
+  #isClosed = false;
+  /** The last slot on disk. Always: written ≤ reaching ≤ last. */
   #written = 0;
-  /** The last slot that is in the file or in the running transaction. */
+  /** The last slot that is on disk or in the running transaction. */
   #reaching = 0;
   /** The last slot that was given to `apply`. */
   #last = 0;
-  /** The last slot of the state that was received from another node. */
-  #taken = 0;
+  /** The slot of the last imported state. */
+  #imported = 0;
   #waiting: WaitingSlot[] = [];
   #waitingEntries = 0;
-  #timer: NodeJS.Timeout | undefined;
-  #scrubTimer: NodeJS.Timeout | undefined;
-  /** True while the store opens, writes or runs a task. */
-  #isBusy = true;
-  #tasks: StoreTask[] = [];
-  readonly #marks = new SlotMarks();
-  readonly #former: FormerRows;
-  readonly #snapshots: Snapshots;
-  readonly #wasWhole: boolean;
+  /** The slots in the running transaction, and the part as it will be afterwards. */
+  #taken: { readonly slots: readonly WaitingSlot[]; next?: OpenPart } = { slots: [] };
+  readonly #tasks: StoreTask[] = [];
+  readonly #readings = new Set<Promise<unknown>>();
+  /** Counted up to end the running calls of `read`. */
+  #readEpoch = 0;
   /**
-   * Resolves while the file is still being checked, with the cluster and the slot that it will have
-   * if it is undamaged.
-   */
-  readonly #foreseen: Promise<StorePlace>;
-  readonly #opening = new AbortController();
-  /**
-   * The sizes of spaces that were too large to be loaded. `sum` is the checksum of the space at
-   * that time. If it has changed, the size is out of date.
+   * The sizes of spaces that were too large to be loaded, so that the next request costs nothing.
+   * If `sum`, the checksum of the space, has changed, the size is out of date.
    */
   readonly #sizes = new Map<SpaceId, { readonly sum: number; readonly bytes: number }>();
   #import: LmdbImport | undefined;
-  #rewrite: LmdbRewrite | undefined;
-  /** Spaces that are being read. */
-  readonly #loads = new Set<Promise<unknown>>();
-  /** How often the file was written anew. */
-  #rewrites = 0;
-  /** The first failure. It is final, because nobody knows what is in the file after it. */
-  #failure: OxbowError | undefined;
 
-  constructor(options: LmdbStoreOptions) {
-    this.#options = options;
-    this.#bounds = {
-      keptEntriesMax: options.keptEntriesMax ?? nodeLimits.keptEntriesMax,
-      keptCharsMax: options.keptCharsMax ?? nodeLimits.keptCharsMax,
-    };
-    const { historyMs: keepMs = 0, isTimed = false } = options;
-    this.#former = new FormerRows({ keepMs, isTimed });
-    this.#snapshots = new Snapshots(options.path);
-    this.#wasWhole = endedCleanly(options.path);
-    this.#delayMs = options.applyDelayMs ?? APPLY_DELAY_MS;
-    const checkBytesMax = options.checkBytesMax ?? CHECK_BYTES_MAX;
-    this.#foreseen = new Promise((foreseen) => {
-      const { signal } = this.#opening;
-      void this.#attach(() => openState(options.path, checkBytesMax, foreseen, signal))
-        .then(() => this.#settle());
-    });
-    const everyMs = options.scrubEveryMs ?? SCRUB_EVERY_MS;
-    this.#scrubLater(Math.min(everyMs, FIRST_SCRUB_MS), everyMs);
-  }
-
-  opened(
-    done: (at: StorePlace, error?: Error) => void, foreseen?: (at: StorePlace) => void,
-  ): void {
-    this.#alone(() => done(this.#place, this.#failure), 0);
-    if (foreseen === undefined) return;
-    void this.#foreseen.then((at) => {
-      if (this.#open === undefined && this.#failure === undefined) foreseen(at);
-    });
-  }
-
-  bind(cluster: string, done: (error?: Error) => void): void {
-    this.#alone(async () => done(await this.#errorOf(async () => {
-      const { database } = this.#mustBeOpen();
-      mustBelong(this.#place, cluster);
-      if (this.#place.isBound) return;
-      await database.batch(() => {
-        for (const [name, text] of [['history', cluster], ['bound', '1']] as const) {
-          const key = metaKey(name);
-          database.put(key, sealRecord(key, text)).catch(() => undefined);
-        }
-      });
-      this.#place = { ...this.#place, history: cluster, isBound: true };
-    })));
-  }
-
-  load(
-    space: SpaceId, done: (stored: StoredSpace | undefined, error?: Error) => void,
-    bytesMax?: number,
-  ): void {
-    this.#alone(() => {
-      if (this.#failure !== undefined) return done(undefined, this.#failure);
-      const loading = this.#load(space, bytesMax);
-      this.#loads.add(loading);
-      loading.finally(() => this.#loads.delete(loading)).catch(() => undefined);
-      loading.then(
-        (stored) => done(stored),
-        (error: unknown) => {
-          if (error instanceof SpaceTooLarge) return done(undefined, error);
-          // The record is undamaged, but this version of the program cannot read its format. Every
-          // node has the same record, so another node could not repair it.
-          if (isOfUnknownForm(error) || isPassing(error)) return done(undefined, error);
-          const damage = damaged(`space '${space}' cannot be read`, error);
-          this.#options.onDamaged?.(damage);
-          done(undefined, damage);
-        },
-      );
-    });
-  }
-
-  unsettled(done: (words: readonly TransactionWord[] | undefined, error?: Error) => void): void {
-    this.#alone(async () => {
-      let words: readonly TransactionWord[] | undefined;
-      const error = await this.#errorOf(() => {
-        words = readUnsettled(viewOf(this.#mustBeOpen().database));
-      });
-      done(words, error);
-    });
-  }
-
-  read<T>(
-    read: (view: RecordView) => Reading<T>,
-    run: (reading: Reading<T>) => Promise<T> = (reading) => inSlices(reading),
-  ): Promise<T> {
-    return new Promise((resolve, reject) => {
-      this.#alone(() => {
-        const reading = this.#read(read, run);
-        this.#loads.add(reading);
-        reading.finally(() => this.#loads.delete(reading)).then(resolve, reject);
-      });
-    });
-  }
-
-  readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void {
-    const read = (): void => {
-      this.#former.noteRead(ask.atUs);
-      const reading = this.#read(
-        (view) => readPast(view, ask, this.#former.timeline), (steps) => inSlices(steps));
-      this.#loads.add(reading);
-      reading.finally(() => this.#loads.delete(reading)).catch(() => undefined);
-      reading.then(
-        (found) => done(found),
-        (error: unknown) => done(undefined, writeError(this.#options.path, error)));
-    };
-    if (ask.isSettled) read();
-    else this.#alone(read);
-  }
-
-  async #read<T>(
-    read: (view: RecordView) => Reading<T>, run: (reading: Reading<T>) => Promise<T>,
-  ): Promise<T> {
-    const { database } = this.#mustBeOpen();
-    const { transaction, release, guard } = this.#snapshots.pin(database);
-    const rewrites = this.#rewrites;
-    try {
-      const reading = read(viewOf(database, transaction));
-      return await run(guard(endedWhen(() => this.#rewrites !== rewrites, reading)));
-    } finally {
-      release();
-    }
-  }
-
-  apply(
-    slot: number, batches: readonly SpaceEntries[], done: (error?: Error) => void, timestampUs = 0,
-  ): void {
-    // This commit waited for the log. Meanwhile a state that already contains it came from another
-    // node.
-    if (slot <= this.#taken) return void setImmediate(done);
-    invariant(slot > this.#last, 'slots are applied in order');
-    this.#last = slot;
-    this.#waiting.push({ slot, batches, done, timestampUs });
-    for (const { entries } of batches) this.#waitingEntries += entries.length;
-    // When the map of the partitions changes, clients may be waiting for it.
-    const isUrgent = this.#waitingEntries >= ENTRIES_PER_TRANSACTION_MAX ||
-      batches.some(({ space }) => space === MAP_SPACE);
-    this.#flushSoon(isUrgent ? 0 : this.#delayMs);
+  constructor(group: number, file: FileOfStore) {
+    this.#group = group;
+    this.#file = file;
+    const { historyMs: keepMs = 0, isTimed = false } = file.options;
+    this.#former = new FormerRows({ keepMs, isTimed: isTimed || file.hasPrefixes });
+    this.#queue(() => this.#attach());
   }
 
   /** See `LoneTimeParts.gaps`. */
@@ -323,192 +145,315 @@ class LmdbStore implements ReadableStore {
     return this.#former.isKept;
   }
 
-  exportState(
-    done: (picture: StateExport | undefined, error?: Error) => void, withPast = false,
+  opened(
+    done: (at: StorePlace, error?: Error) => void, foreseen?: (at: StorePlace) => void,
   ): void {
-    this.#alone(() => this.#takePicture(done, withPast));
+    this.#queue(() => done(this.#open?.place ?? NOWHERE, this.#error), 0);
+    void this.#file.foreseen.then((at) => {
+      if (this.#open === undefined && this.#error === undefined) foreseen?.(at);
+    });
   }
 
-  exportAt(slot: number, done: (picture: StateExport | undefined, error?: Error) => void): void {
+  bind(cluster: string, done: (error?: Error) => void): void {
+    this.#answer(async (open) => {
+      mustBelong(open.place, cluster);
+      if (open.place.isBound) return;
+      const records = [metaRecord('history', cluster), metaRecord('bound', '1')];
+      await this.#file.write(open.part.keyed(records));
+      this.#open = { ...open, place: { ...open.place, history: cluster, isBound: true } };
+    }, (_nothing, error) => done(error));
+  }
+
+  apply(
+    slot: number, batches: readonly SpaceEntries[], done: (error?: Error) => void, timestampUs = 0,
+  ): void {
+    // This commit waited for the log while a state was imported that already contains it.
+    if (slot <= this.#imported) return void setImmediate(done);
+    invariant(slot > this.#last, 'slots are applied in order');
+    this.#last = slot;
+    this.#waiting.push({ slot, batches, done, timestampUs });
+    for (const { entries } of batches) this.#waitingEntries += entries.length;
+    // When the map of the partitions changes, clients may be waiting for it.
+    this.#file.wake(this.isUrgent || batches.some(({ space }) => space === MAP_SPACE));
+  }
+
+  load(
+    space: SpaceId, done: (stored: StoredSpace | undefined, error?: Error) => void,
+    bytesMax = Infinity,
+  ): void {
+    this.#queue(() => {
+      if (this.#error !== undefined) return done(undefined, this.#error);
+      this.#load(space, bytesMax).then(done, (error: unknown) => {
+        if (error instanceof SpaceTooLarge || isHarmless(error)) return done(undefined, error);
+        done(undefined, this.#report(damaged(`space '${space}' cannot be read`, error)));
+      });
+    });
+  }
+
+  unsettled(done: (words: readonly TransactionWord[] | undefined, error?: Error) => void): void {
+    this.#answer(({ part }) => readUnsettled(part.viewOf()), done);
+  }
+
+  readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void {
+    const read = (): void => {
+      this.#former.noteRead(ask.atUs);
+      this.#read((view) => readPast(view, ask, this.#former.timeline)).then(
+        done,
+        async (error: unknown) =>
+          done(undefined, this.#report(await storeError(this.#file.options.path, error))));
+    };
+    if (ask.isSettled) read();
+    else this.#queue(read);
+  }
+
+  /**
+   * Reads the records as they are after all earlier calls of `apply`. The store goes on meanwhile.
+   * `run` runs the steps of `read`, one after the other. Errors: those of `read`, and
+   * `store-closed` if the store was closed or has got another file. Then read again.
+   */
+  read<T>(
+    read: (view: RecordView) => Reading<T>, run?: (reading: Reading<T>) => Promise<T>,
+  ): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#queue(() => {
+        const epoch = this.#readEpoch;
+        this.#read(read, run, () => this.#readEpoch !== epoch).then(resolve, reject);
+      });
+    });
+  }
+
+  exportState(done: Exported, withPast = false): void {
+    this.#answer(() => this.#export(withPast), done);
+  }
+
+  exportAt(slot: number, done: Exported): void {
     const take = (error?: Error): void => {
-      const later: typeof done = (...answer) => setImmediate(() => done(...answer));
-      if (error === undefined) this.#takePicture(later);
-      else later(undefined, error);
+      const later: Exported = (...answer) => setImmediate(() => done(...answer));
+      if (error !== undefined) return later(undefined, error);
+      // `errorOf` begins its task at once, so the snapshot is taken before the next transaction.
+      void this.#file.errorOf(() => later(this.#export())).then((failure) => {
+        if (failure !== undefined) later(undefined, failure);
+      });
     };
     this.#marks.add({ slot, take }, this.#reaching);
-    this.#alone(() => this.#reachMarks(), 0);
+    this.#queue(() => this.#reachMarks(), 0);
   }
 
   importState(
     head: ImportHead, done: (taking: StateImport | undefined, error?: Error) => void,
   ): void {
-    this.#alone(async () => {
-      const error = await this.#errorOf(async () => {
-        this.#mustBeOpen();
-        mustBelong(this.#place, head.cluster);
-        mustBeNewer(head.slot, this.#written);
-        if (this.#import?.isEnding === true) throw givenUp();
-        await this.#import?.giveUp();
-        await this.#rewrite?.giveUp();
-        this.#rewrite = undefined;
-        this.#import = new LmdbImport(head, {
-          path: this.#options.path,
-          replace: (taken) => this.#replace(taken),
-          mapError: (cause) => writeError(this.#options.path, cause),
-        });
-      });
-      if (error === undefined) done(this.#import);
-      else done(undefined, error);
-    });
+    this.#answer(async (open) => {
+      mustBeReplaceable(open.place, head);
+      const next = await this.#file.beginImport(head, (store) => this.#replace(head, store));
+      this.#import?.cancel();
+      this.#import = next;
+      return next;
+    }, done);
   }
 
   purge(done: (error?: Error) => void): void {
-    this.#alone(async () => {
-      const error = await this.#errorOf(async () => {
-        const { database } = this.#mustBeOpen();
-        if (this.#import?.isEnding === true) throw givenUp();
-        // End a running import or an older rewrite first, because they would use the same folder.
-        await this.#import?.giveUp();
-        await this.#rewrite?.giveUp();
-        const rewrite = new LmdbRewrite(this.#options.path, database);
-        this.#rewrite = rewrite;
-        const { file, release } = this.#snapshots.open(database);
-        void this.#errorOf(() => rewrite.copy(file).finally(release))
-          .then((failure) => this.#finishRewrite(rewrite, failure, done));
-      });
-      if (error !== undefined) done(error);
-    });
+    this.#queue(() => this.#file.purge(done));
   }
 
   close(done: () => void, isWhole?: boolean): void {
-    // A node that has failed does not need its state, so stop checking it.
-    if (isWhole === false) this.#opening.abort(storeClosed());
-    this.#alone(async () => {
-      clearTimeout(this.#scrubTimer);
-      await this.#import?.giveUp().catch(() => undefined);
-      await this.#rewrite?.giveUp().catch(() => undefined);
-      this.#snapshots.releaseAll();
-      const open = this.#open;
-      this.#open = undefined;
-      // The caller already knows of a failure. The file `running` stays in that case, so the next
-      // start checks the state.
-      if (open === undefined) return done();
-      const closing = (isWhole ?? this.#wasWhole) && this.#failure === undefined
-        ? closeState(this.#options.path, open) : open.database.close();
-      await closing.catch(() => undefined);
-      done();
+    const file = this.#file;
+    // A node that has failed does not need its state.
+    if (isWhole === false && !file.hasPrefixes) file.stopChecking();
+    this.#queue(() => {
+      this.#isClosed = true;
+      this.#import?.cancel();
+      if (file.hasPrefixes) done();
+      else file.close(done, isWhole ?? file.wasWhole);
     });
   }
 
-  #alone(run: () => Promise<void> | void, after = this.#last): void {
-    this.#tasks.push({ after, run });
-    this.#flushSoon(0);
+  // For the rounds of the file.
+
+  get isWaiting(): boolean {
+    return this.#waiting.length > 0;
   }
 
-  /** Runs the tasks whose slot is in the file, and then allows the next transaction. */
-  async #settle(): Promise<void> {
+  get isUrgent(): boolean {
+    return this.#tasks.length > 0 || this.#waitingEntries >= ENTRIES_PER_TRANSACTION_MAX;
+  }
+
+  /**
+   * Adds the records of waiting slots to the next transaction, and returns the number of their
+   * commits. Call `written` after the transaction.
+   */
+  async take(records: KeyedRecord[]): Promise<number> {
+    // A task opens the part after this transaction.
+    if (this.#open === undefined && this.#error === undefined) return 0;
+    this.#reachMarks();
+    const slots = takeNext(this.#waiting, this.#marks.lowest);
+    const entries = entriesIn(slots);
+    this.#waitingEntries -= entries;
+    this.#taken = { slots };
+    const last = slots.at(-1);
+    if (last === undefined || this.#error !== undefined) return entries;
+    this.#reaching = last.slot;
+    await this.#file.failOnError(async () => {
+      this.#taken.next = await this.#collect(slots, last.slot, records);
+    });
+    return entries;
+  }
+
+  written(): void {
+    const { slots, next } = this.#taken;
+    this.#taken = { slots: [] };
+    if (next !== undefined && this.#error === undefined) {
+      this.#open = next;
+      this.#written = next.place.appliedSlot;
+    }
+    this.#reachMarks();
+    for (const { done } of slots) done(this.#error);
+  }
+
+  /** Runs the tasks whose slot is on disk. */
+  async runTasks(): Promise<void> {
     for (;;) {
+      if (this.#error !== undefined) this.#marks.fail(this.#error);
       const index = this.#tasks.findIndex(
-        ({ after }) => after <= this.#written || this.#failure !== undefined);
-      if (index < 0) break;
+        ({ after }) => after <= this.#written || this.#error !== undefined);
+      if (index < 0) return;
       await this.#tasks.splice(index, 1)[0]?.run();
     }
-    this.#isBusy = false;
-    if (this.#tasks.length > 0) this.#flushSoon(0);
-    else if (this.#waiting.length > 0) this.#flushSoon(this.#delayMs);
   }
 
-  #flushSoon(delayMs: number): void {
-    if (this.#isBusy) return;
-    if (delayMs === 0) {
-      clearTimeout(this.#timer);
-      this.#timer = undefined;
-      // Write later, not while the caller is still running. More commits of this turn of the event
-      // loop can then join.
-      this.#isBusy = true;
-      setImmediate(() => void this.#flush());
-    } else {
-      this.#timer ??= setTimeout(() => this.#flushSoon(0), delayMs);
-    }
+  /** Waits for loads. `read` may take minutes, and nobody could write so long, so it is ended. */
+  async endReadings(): Promise<void> {
+    this.#readEpoch += 1;
+    await Promise.allSettled(this.#readings);
   }
 
-  async #flush(): Promise<void> {
-    const group = this.#takeGroup();
-    const last = group.at(-1);
-    if (last !== undefined && this.#failure === undefined) await this.#write(group, last.slot);
-    for (const { done } of group) done(this.#failure);
-    await this.#settle();
+  fileChanged(database: Database): void {
+    if (this.#open === undefined) return;
+    this.#open = { ...this.#open, part: new GroupPart(database, this.#open.part.store) };
   }
 
-  #takeGroup(): WaitingSlot[] {
-    this.#reachMarks();
-    const group = takeNext(this.#waiting, this.#marks.lowest);
-    this.#waitingEntries -= entriesIn(group);
-    return group;
+  /** The group's state in a snapshot of the file that was taken since the last transaction. */
+  exportFrom({ file, release }: Snapshot, withPast = false): StateExport {
+    const { part, place } = this.#mustBeOpen();
+    const head = { slot: this.#written, cluster: place.history, bytes: file.bytes };
+    return new RecordExport(head, {
+      brisk: part.recordsIn(file, () => Pace.brisk()),
+      calm: part.recordsIn(file, () => Pace.calm()),
+    }, release, withPast);
   }
 
-  async #write(group: readonly WaitingSlot[], slot: number): Promise<void> {
-    const now = this.#options.monotonicMs ?? (() => 0);
-    const startedMs = now();
-    this.#reaching = slot;
-    const error = await this.#errorOf(() => this.#writeRun(group, slot));
-    if (error !== undefined) {
-      this.#fail(error);
-      return;
-    }
-    this.#written = slot;
-    const timestampUs = timestampOf(group, this.#place);
-    this.#place = { ...this.#place, appliedSlot: slot, timestampUs };
-    this.#options.observeApply?.(now() - startedMs);
-    this.#reachMarks();
+  get #error(): OxbowError | undefined {
+    return this.#file.failure ?? (this.#isClosed ? storeClosed() : undefined);
   }
 
-  async #writeRun(group: readonly WaitingSlot[], slot: number): Promise<void> {
+  #mustBeOpen(): OpenPart {
+    if (this.#error !== undefined || this.#open === undefined) throw this.#error ?? storeClosed();
+    return this.#open;
+  }
+
+  /** Runs a task between two transactions, when the slot `after` is on disk. */
+  #queue(run: StoreTask['run'], after = this.#last): void {
+    // The file may have dropped this group, so no round would run the task.
+    if (this.#isClosed) return void setImmediate(() => void run());
+    this.#tasks.push({ after, run });
+    this.#file.wake(true);
+  }
+
+  /** Queues a task that needs the open part, and passes on its result or its error. */
+  #answer<T>(
+    task: (open: OpenPart) => T | Promise<T>, done: (value: T | undefined, error?: Error) => void,
+  ): void {
+    this.#queue(async () => {
+      let value: T | undefined;
+      const error = await this.#file.errorOf(async () => (value = await task(this.#mustBeOpen())));
+      done(value, error);
+    });
+  }
+
+  /** Opens the group's part of the file, or creates it. */
+  #attach(): Promise<void> {
+    const file = this.#file;
+    return file.failOnError(async () => {
+      const { database } = file;
+      const known = file.hasPrefixes ? groupsIn(database).get(this.#group) : NO_PREFIX;
+      const part = new GroupPart(database, known ?? file.nextStore());
+      if (known === undefined) {
+        const records = part.keyed(emptyStateRecords());
+        await file.write([...records, groupRecord(this.#group, part.store)]);
+      }
+      this.#use(await openPart(part));
+    });
+  }
+
+  #use(open: OpenPart): void {
+    this.#open = open;
+    this.#former.open(open.part.viewOf(), open.place);
+    this.#written = open.place.appliedSlot;
+    this.#reaching = this.#written;
+    this.#last = Math.max(this.#last, this.#written);
+  }
+
+  /** Adds the records of these slots to `records`. Returns the part as it is with them. */
+  async #collect(
+    slots: readonly WaitingSlot[], slot: number, records: KeyedRecord[],
+  ): Promise<OpenPart> {
     const open = this.#mustBeOpen();
-    const { database } = open;
-    invariant((group[0]?.slot ?? slot) > this.#written, 'slots are applied in order');
-    const batches = group.flatMap((waiting) => waiting.batches);
-    // Collect all records before the first write, so that an exception leaves no half-written
-    // transaction.
-    const puts: [Buffer, Buffer | null][] = [];
-    const run = { batches, spaces: open.spaceCount };
-    const put = (key: Buffer, value: Buffer | null): unknown => puts.push([key, value]);
+    invariant((slots[0]?.slot ?? slot) > this.#written, 'slots are applied in order');
+    const { part, place, spaces, spaceCount } = open;
+    const {
+      keptEntriesMax = nodeLimits.keptEntriesMax, keptCharsMax = nodeLimits.keptCharsMax,
+    } = this.#file.options;
+    const former = formerIn(open);
+    const put: PutRecord = (key, value) => records.push([part.key(key), value]);
+    const run = { batches: slots.flatMap(({ batches }) => batches), spaces: spaceCount };
     // Work in slices, because this may be half a second's commits of all spaces.
-    const created = await inSlices(writeRun(run, formerIn(open), this.#bounds, put));
-    const applied = metaKey('applied');
-    puts.push([applied, sealBytes(applied, String(slot))]);
-    putTimestamp(timestampOf(group, this.#place), this.#place, put);
-    const numberOf = numbersOf(formerIn(open), created, open.spaceCount);
-    await inSlices(this.#former.write({ slots: group, numberOf }, formerIn(open), put));
-    await writeRecords(database, puts);
-    this.#rewrite?.noteChanged(puts.map(([key]) => key));
-    for (const space of created) open.spaces.add(nameHash(space));
-    this.#open = { ...open, spaceCount: open.spaceCount + created.length };
+    const created = await inSlices(writeRun(run, former, { keptEntriesMax, keptCharsMax }, put));
+    put(...metaRecord('applied', String(slot)));
+    const timestampUs = timestampOf(slots, place);
+    putTimestamp(timestampUs, place, put);
+    const numberOf = numbersOf(former, created, spaceCount);
+    await inSlices(this.#former.write({ slots, numberOf }, former, put));
+    for (const space of created) spaces.add(nameHash(space));
+    return {
+      ...open, spaceCount: spaceCount + created.length,
+      place: { ...place, appliedSlot: slot, timestampUs },
+    };
   }
 
   #reachMarks(): void {
-    if (this.#failure !== undefined) this.#marks.fail(this.#failure);
+    if (this.#error !== undefined) this.#marks.fail(this.#error);
     else this.#marks.reached(this.#written, this.#waiting[0]?.slot);
   }
 
-  async #load(space: SpaceId, bytesMax = Infinity): Promise<StoredSpace | undefined> {
-    const open = this.#mustBeOpen();
-    const { database, spaces, spaceCount } = open;
-    const sum = formerIn(open).space(space)?.sum ?? 0;
+  /** Reads from a snapshot, while the store goes on writing. */
+  async #read<T>(
+    read: (view: RecordView) => Reading<T>,
+    run: (reading: Reading<T>) => Promise<T> = (reading) => inSlices(reading),
+    isEnded = (): boolean => false,
+  ): Promise<T> {
+    const { part } = this.#mustBeOpen();
+    const { transaction, release, guard } = this.#file.snapshots.pin(this.#file.database);
+    let reading: Promise<T> | undefined;
+    try {
+      const steps = read(part.viewOf(transaction));
+      reading = run(guard(endedWhen(() => this.#isClosed || isEnded(), steps)));
+      this.#readings.add(reading);
+      return await reading;
+    } finally {
+      if (reading !== undefined) this.#readings.delete(reading);
+      release();
+    }
+  }
+
+  async #load(space: SpaceId, bytesMax: number): Promise<StoredSpace | undefined> {
+    // This also checks that damage does not hide the space.
+    const sum = formerIn(this.#mustBeOpen()).space(space)?.sum ?? 0;
     const size = this.#sizes.get(space);
     if (size?.sum === sum && size.bytes > bytesMax) throw new SpaceTooLarge(space, size.bytes);
-    const { transaction, release, guard } = this.#snapshots.pin(database);
     try {
-      const reading = loadSpace(viewOf(database, transaction), space, bytesMax);
-      const stored = await inSlices(guard(reading));
-      const isKnown = spaces.has(nameHash(space));
-      if (stored === undefined && isKnown) mustBeNew(database, spaceCount);
-      return stored;
+      return await this.#read((view) => loadSpace(view, space, bytesMax));
     } catch (error) {
       if (error instanceof SpaceTooLarge) this.#noteSize(space, { sum, bytes: error.bytes });
       throw error;
-    } finally {
-      release();
     }
   }
 
@@ -519,154 +464,63 @@ class LmdbStore implements ReadableStore {
     if (this.#sizes.size > SIZES_MAX && oldest !== undefined) this.#sizes.delete(oldest);
   }
 
-  #takePicture(
-    done: (picture: StateExport | undefined, error?: Error) => void, withPast = false,
-  ): void {
-    let picture: StateExport;
-    try {
-      picture = this.#picture(withPast);
-    } catch (error) {
-      return done(undefined, writeError(this.#options.path, error));
-    }
-    done(picture);
+  #report(error: OxbowError): OxbowError {
+    const isNews = error.code === 'store-damaged' && this.#error === undefined;
+    if (isNews) this.#file.options.onDamaged?.(error);
+    return error;
   }
 
-  /**
-   * Takes a snapshot. Call this while the store writes nothing, because the snapshot is read from
-   * the file, and the file must not be newer.
-   */
-  #picture(withPast: boolean): StateExport {
-    const { file, release } = this.#snapshots.open(this.#mustBeOpen().database);
-    const head = { slot: this.#written, cluster: this.#place.history, bytes: file.bytes };
-    return new RecordExport(head, {
-      brisk: (after) => file.records(Pace.brisk(), after),
-      calm: (after) => file.records(Pace.calm(), after),
-    }, release, withPast);
+  #export(withPast = false): StateExport {
+    this.#mustBeOpen();
+    return this.exportFrom(this.#file.snapshots.open(this.#file.database), withPast);
   }
 
-  #finishRewrite(
-    rewrite: LmdbRewrite, failure: OxbowError | undefined, done: (error?: Error) => void,
-  ): void {
-    this.#alone(async () => {
-      const error = failure ?? await this.#errorOf(async () => {
-        if (this.#rewrite !== rewrite) throw givenUp();
-        // `read` may take minutes, and nobody could write so long. So end it.
-        this.#rewrites += 1;
-        await Promise.allSettled(this.#loads);
-        await rewrite.finish();
-        await this.#changeFile(this.#mustBeOpen().database);
-      });
-      await rewrite.giveUp();
-      if (this.#rewrite === rewrite) this.#rewrite = undefined;
-      done(error);
-    });
+  /** Replaces the state by the imported one, which has this store number. */
+  #replace(head: ImportHead, store: number): Promise<void> {
+    const file = this.#file;
+    return new Promise((resolve, reject) => this.#answer(async (old) => {
+      mustBeReplaceable(old.place, head);
+      await this.endReadings();
+      try {
+        if (file.hasPrefixes) {
+          const next = await openPart(new GroupPart(file.database, store));
+          await file.write([groupRecord(this.#group, store)]);
+          this.#use(next);
+          file.sweep(old.part.store);
+        } else {
+          this.#open = undefined;
+          await file.changeFile().finally(() => this.#attach());
+          this.#mustBeOpen();
+        }
+      } finally {
+        this.#skipImported();
+      }
+    }, (_nothing, error) => (error === undefined ? resolve() : reject(error))));
   }
 
-  /**
-   * Puts the new state file in the place of the present one. Nothing else may use the store
-   * meanwhile.
-   */
-  async #changeFile(database: Database): Promise<void> {
-    this.#snapshots.releaseAll();
-    this.#open = undefined;
-    await database.close();
-    const failed = await this.#errorOf(() => replaceFile(this.#options.path));
-    // The old or the new file is in place now. Both are complete.
-    await this.#attach(() => attachState(this.#options.path));
-    if (failed !== undefined) throw failed;
-    if (this.#failure !== undefined) throw this.#failure;
-  }
-
-  #replace(head: ImportHead): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#alone(async () => {
-        const error = await this.#errorOf(async () => {
-          const { database } = this.#mustBeOpen();
-          mustBelong(this.#place, head.cluster);
-          mustBeNewer(head.slot, this.#written);
-          await this.#changeFile(database).finally(() => (this.#taken = this.#written));
-        });
-        if (error === undefined) resolve();
-        else reject(error);
-      });
-    });
-  }
-
-  async #attach(open: () => Promise<OpenState>): Promise<void> {
-    try {
-      this.#open = await open();
-      if (this.#options.sharesLog === true) await markShared(this.#open.database);
-      this.#place = this.#open.place;
-      this.#former.open(viewOf(this.#open.database), this.#place);
-      this.#written = this.#place.appliedSlot;
-      this.#reaching = this.#written;
-      this.#last = this.#waiting.at(-1)?.slot ?? this.#written;
-    } catch (error) {
-      this.#fail(writeError(this.#options.path, error));
-    }
-  }
-
-  #mustBeOpen(): OpenState {
-    if (this.#failure !== undefined) throw this.#failure;
-    if (this.#open !== undefined) return this.#open;
-    throw storeClosed();
-  }
-
-  #fail(error: OxbowError): void {
-    this.#failure ??= error;
-    this.#marks.fail(this.#failure);
-  }
-
-  async #errorOf(task: () => Promise<void> | void): Promise<OxbowError | undefined> {
-    try {
-      await task();
-      return undefined;
-    } catch (error) {
-      return writeError(this.#options.path, await reasonOf(error));
-    }
-  }
-
-  #scrubLater(delayMs: number, everyMs: number): void {
-    this.#scrubTimer = setTimeout(() => {
-      this.#alone(() => void this.#scrub().then(() => {
-        if (this.#open !== undefined) this.#scrubLater(everyMs, everyMs);
-      }));
-    }, delayMs).unref();
-  }
-
-  async #scrub(): Promise<void> {
-    const database = this.#open?.database;
-    if (database === undefined) return;
-    const failure = await this.#errorOf(() => this.#snapshots.check(database));
-    // Damage does not matter if the state has been replaced meanwhile.
-    const isPresent = this.#open?.database === database && this.#failure === undefined;
-    if (failure?.code !== 'store-damaged' || !isPresent) return;
-    this.#fail(failure);
-    this.#options.onDamaged?.(failure);
+  /** Slots that were applied while the state was replaced may be part of the new state. */
+  #skipImported(): void {
+    this.#imported = this.#written;
+    const included = this.#waiting.filter(({ slot }) => slot <= this.#imported);
+    this.#waiting = this.#waiting.slice(included.length);
+    this.#waitingEntries -= entriesIn(included);
+    for (const { done } of included) setImmediate(done);
   }
 }
 
-function formerIn({ database, spaces, spaceCount }: OpenState): Former {
-  return {
-    range: ({ start, end }) => database.getRange({ start, end }),
-    value: (key) => database.get(key),
-    seal: (key) => {
-      const value = database.getBinaryFast(key);
-      // NaN would silently spoil the sum, so a checksum that is not a number counts as 0.
-      return value === undefined ? undefined : sealOfBytes(value) || 0;
-    },
-    space: (space): SpaceRecord | undefined => {
-      const key = spaceKey(space);
-      const value = database.get(key);
-      if (value !== undefined) return readSpaceRecord(key, value);
-      if (spaces.has(nameHash(space))) mustBeNew(database, spaceCount);
-      return undefined;
-    },
-  };
+/** Errors: `store-foreign`, `snapshot-outdated`. */
+function mustBeReplaceable(place: StorePlace, head: ImportHead): void {
+  mustBelong(place, head.cluster);
+  mustBeNewer(head.slot, place.appliedSlot);
 }
 
-const isOfUnknownForm = (error: unknown): error is OxbowError =>
-  error instanceof OxbowError && (error.code === 'bad-message' || error.code === 'message-too-large');
+/**
+ * Errors of a load that are no damage. With the first two, this program cannot read the format of
+ * an undamaged record. Every node has the same record, so another node could not repair it.
+ */
+const HARMLESS = new Set(['bad-message', 'message-too-large', 'store-closed', 'store-busy']);
+const isHarmless = (error: unknown): error is OxbowError =>
+  error instanceof OxbowError && HARMLESS.has(error.code);
 
 /** Ends the reading early, so that it closes its cursors. Errors: `store-closed`. */
 function* endedWhen<T>(isOver: () => boolean, reading: Reading<T>): Reading<T> {
@@ -675,23 +529,4 @@ function* endedWhen<T>(isOver: () => boolean, reading: Reading<T>): Reading<T> {
     if (step.done === true) return step.value;
     yield;
   }
-}
-
-const givenUp = (): OxbowError =>
-  new OxbowError('snapshot-given-up', 'Another state is taking the place of this one. Try again later.');
-
-const isPassing = (error: unknown): error is OxbowError =>
-  error instanceof OxbowError && (error.code === 'store-closed' || error.code === 'store-busy');
-
-function writeError(path: string, cause: unknown): OxbowError {
-  if (cause instanceof OxbowError) return cause;
-  if (isDamage(cause)) return damaged('LMDB refuses it', cause);
-  if (isDiskFull(cause)) return dataError(path, cause);
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return new OxbowError(
-    'store-failed',
-    `Cannot write the state store '${path}': ${why}. Everything that was acknowledged is safe in the log: ` +
-      'repair the disk and start again.',
-    { cause },
-  );
 }

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { StoredSpace } from '../../space/state-store.js';
 import { apply, close, entry, holding, load, opened, put, space } from '../../space/testing/store-calls.js';
 import { backupData, restoreData } from '../../backup/backup-data.js';
-import { openLmdbStore } from './lmdb-store.js';
+import { openLmdbStore } from './state-file.js';
 
 const SPACES = Array.from({ length: 30 }, (_, index) => space(`space-${String(index).padStart(2, '0')}`));
 const PAGE_BYTES = 4_096;

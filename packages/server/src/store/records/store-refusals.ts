@@ -30,3 +30,6 @@ export const storeBusy = (): OxbowError =>
 
 export const storeClosed = (): OxbowError =>
   new OxbowError('store-closed', 'The state store was closed before.');
+
+export const givenUp = (): OxbowError =>
+  new OxbowError('snapshot-given-up', 'Another state is taking the place of this one. Try again later.');
