@@ -46,7 +46,7 @@ import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { nameOfMember } from '../cluster/node-name.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import type { Logger } from '../drivers/process/log.js';
-import type { GroupHost } from '../host/group-host.js';
+import type { MapChange } from '../group/map-writer.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { GroupReport } from '../cluster/placement/group-report.js';
 import { MapRows } from '../cluster/placement/map-app.js';
@@ -90,7 +90,11 @@ export interface MovingSpaces {
 /** Group 0 on this node. */
 export interface DividedGroup {
   readonly moving: MovingSpaces;
-  readonly host: Pick<GroupHost, 'writeMap' | 'takeBackMap'>;
+  /** See `GroupHost`. */
+  readonly host: {
+    writeMap(change: MapChange): void;
+    takeBackMap(done: () => void): void;
+  };
   readonly isLeading: () => boolean;
   /** Writes an order into the log. Errors: `not-leader`, `log-full`. */
   readonly propose: (order: Uint8Array) => void;

@@ -78,7 +78,8 @@ export type PastFound =
   /** This server does not keep the past. */
   | { readonly kind: 'off' };
 
-export interface StateStore {
+/** What a group needs of a database. Every engine has one. */
+export interface GroupStore {
   /**
    * Calls `done` when the database is open, with the slot that it has reached, or 0 if it is empty.
    * If there is an error, ignore `at`.
@@ -126,6 +127,19 @@ export interface StateStore {
    * `store-closed`.
    */
   readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void;
+  /**
+   * Closes the database. `isWhole` is stored with the data. True means that it includes all commits
+   * that the log knows as confirmed. Undefined leaves the value as it was when the database was
+   * opened. False also cancels the check after a crash.
+   */
+  close(done: () => void, isWhole?: boolean): void;
+}
+
+/**
+ * A database of which each node has a copy. The embedded engine sends, compares and purges these
+ * copies. An engine whose nodes share one database needs none of that.
+ */
+export interface StateStore extends GroupStore {
   /** True if the store keeps the past of its rows. Then copies for it should contain the past. */
   readonly keepsPast?: boolean;
   /**
@@ -154,12 +168,6 @@ export interface StateStore {
    * anew. The database can be used meanwhile.
    */
   purge(done: (error?: Error) => void): void;
-  /**
-   * Closes the database. `isWhole` is stored with the data. True means that it includes all commits
-   * that the log knows as confirmed. Undefined leaves the value as it was when the database was
-   * opened. False also cancels the check after a crash.
-   */
-  close(done: () => void, isWhole?: boolean): void;
 }
 
 export interface SpaceEntries {
