@@ -22,7 +22,7 @@ import { belongToNoCluster } from '../drivers/disk/member-note.js';
 import { dataOfProcess, otherProcesses } from '../drivers/disk/process-data.js';
 import { endedCleanly, hasState } from '../store/lmdb/lmdb-environment.js';
 import { openLmdbStore, partitionsIn, StateFile } from '../store/lmdb/state-file.js';
-import { salvageState } from '../store/lmdb/state-salvage.js';
+import { salvageFile, type SalvagedFile, type SalvagedGroup } from '../store/lmdb/state-salvage.js';
 import {
   backupBytes, backupName, BackupReader, saveBackup, type BackupReport, type SavedBackup,
 } from './backup-file.js';
@@ -33,6 +33,7 @@ import { mergeStates } from './merged-state.js';
  * crash.
  */
 const UNCLEAN = 'The server of this data was killed, or failed. The commits that it acknowledged last may be missing here: they may be only in its log.';
+const UNCOUNTED = 'A list of spaces is damaged, too, so more spaces may be missing.';
 /** Each partition has a state of its own, and writes it a moment later than its log. */
 const UNCLEAN_PARTS = 'An update over several partitions may be missing in some of its spaces.';
 
@@ -58,17 +59,70 @@ export async function backupData(data: string, to: string, takenAt: string): Pro
   try {
     return { ...await backupWhole(data, to, takenAt), lost: [] };
   } catch (error) {
-      if (!(error instanceof OxbowError) || error.code !== 'store-damaged') throw error;
-      // If there are partitions, save nothing. What can be read of one damaged state would look
-      // like a backup of all.
-      if (hasState(partitionsIn(data))) throw damagedWithPartitions(data, error);
-    const { picture, lost, unnamed } = await salvageState(state);
-    const caution = lacking(lost, unnamed);
-    const bytes = backupBytes(picture, { takenAt, caution });
-    return { ...(await saveBackup(bytes, to, backupName(takenAt))), lost, partitionsElsewhere: 0 };
+    if (!isDamaged(error)) throw error;
+    return await backupReadable(data, to, takenAt, error).catch((cause: unknown) => {
+      const hasPartitions = hasState(partitionsIn(data));
+      throw isDamaged(cause) && hasPartitions ? damagedWithPartitions(data, cause) : cause;
+    });
   } finally {
     await lock.release();
   }
+}
+
+const isDamaged = (error: unknown): error is OxbowError =>
+  error instanceof OxbowError && error.code === 'store-damaged';
+
+/**
+ * Saves every complete space of damaged data. With partitions, the file `state` must be whole,
+ * because only its map says which partitions there are. Errors: `store-damaged`.
+ */
+async function backupReadable(
+  data: string, to: string, takenAt: string, damage: OxbowError,
+): Promise<DataBackup> {
+  const paths = foldersOf(data).map(partitionsIn).filter(hasState);
+  const files: SalvagedFile[] = [];
+  try {
+    files.push(await salvageFile({ path: join(data, 'state'), kind: 'state' }));
+    for (const path of paths) files.push(await salvageFile({ path, kind: 'partitions' }));
+    const all = files.flatMap(({ groups }) => groups);
+    // See `StoppedPartitions` for which copy of a group counts.
+    const copies = all.filter(({ slot }) => slot > 0).sort((a, b) => a.slot - b.slot);
+    const newest = new Map(copies.map((copy) => [copy.group, copy]));
+    const groups = [...newest.values()].sort((a, b) => a.group - b.group);
+    const [zero, ...others] = groups.map(({ snapshot }) => snapshot);
+    if (zero === undefined || groups.every(({ saved }) => saved === 0)) throw damage;
+    const partitionsElsewhere = paths.length === 0 ? 0 : await elsewhereOf(data, newest);
+    const lost = groups.flatMap((group) => group.lost).sort();
+    const caution = [
+      lacking(lost, groups),
+      ...(all.some(({ isUncounted }) => isUncounted) ? [UNCOUNTED] : []),
+      ...(paths.length === 0 ? [] : [UNCLEAN_PARTS]),
+      ...(partitionsElsewhere === 0 ? [] : [elsewhere(partitionsElsewhere)]),
+    ].join(' ');
+    const merged = await mergeStates([zero, ...others], paths.length === 0 ? undefined : MAP_SPACE);
+    const bytes = backupBytes(merged, { takenAt, caution });
+    return { ...await saveBackup(bytes, to, backupName(takenAt)), lost, partitionsElsewhere };
+  } finally {
+    for (const file of files) file.close();
+  }
+}
+
+async function elsewhereOf(data: string, here: ReadonlyMap<number, unknown>): Promise<number> {
+  const store = openLmdbStore({ path: join(data, 'state'), checkBytesMax: Infinity });
+  return countElsewhere(store, here).finally(() => new Promise<void>((done) => store.close(done)));
+}
+
+/** How many partitions have copies on other nodes only. `zero` has the map, if there is one. */
+async function countElsewhere(
+  zero: StateStore, here: ReadonlyMap<number, unknown>,
+): Promise<number> {
+  const stored = await new Promise<StoredSpace | undefined>((resolve, reject) => {
+    zero.load(MAP_SPACE, (map, error) => (error === undefined ? resolve(map) : reject(error)));
+  });
+  if (stored === undefined || !isMap(stored.rows)) return 0;
+  const rows = new MapRows();
+  rows.take(stored.rows);
+  return (rows.map?.rows ?? []).filter(({ group }) => !here.has(group)).length;
 }
 
 async function backupWhole(
@@ -82,7 +136,7 @@ async function backupWhole(
     if ((await opened(store)).appliedSlot === 0) throw noState(data);
     const partitions = await StoppedPartitions.open(data);
     try {
-      const partitionsElsewhere = await partitions.countElsewhere(store);
+      const partitionsElsewhere = await countElsewhere(store, partitions.newest);
       const cautions = [
         ...(isClean ? [] : [UNCLEAN]),
         ...(isClean || partitions.stores.length === 0 ? [] : [UNCLEAN_PARTS]),
@@ -140,10 +194,10 @@ class StoppedPartitions {
    * and the newer one counts. If a process was stopped while it received its first copy, it has an
    * empty state, which does not count.
    */
-  readonly #newest = new Map<number, StoppedPartition>();
+  readonly newest = new Map<number, StoppedPartition>();
 
   get stores(): readonly StateStore[] {
-    return [...this.#newest.values()].map(({ store }) => store);
+    return [...this.newest.values()].map(({ store }) => store);
   }
 
   /** Errors: `store-damaged`, `store-newer`. */
@@ -168,26 +222,15 @@ class StoppedPartitions {
     for (const [group, store] of stores) {
       const { appliedSlot: slot } = await opened(store);
       const copy = { file, store, slot };
-      if (slot > (this.#newest.get(group)?.slot ?? 0)) this.#newest.set(group, copy);
+      if (slot > (this.newest.get(group)?.slot ?? 0)) this.newest.set(group, copy);
     }
-  }
-
-  /** How many partitions have copies on other nodes only. `zero` has the map, if there is one. */
-  async countElsewhere(zero: StateStore): Promise<number> {
-    const stored = await new Promise<StoredSpace | undefined>((resolve, reject) => {
-      zero.load(MAP_SPACE, (map, error) => (error === undefined ? resolve(map) : reject(error)));
-    });
-    if (stored === undefined || !isMap(stored.rows)) return 0;
-    const rows = new MapRows();
-    rows.take(stored.rows);
-    return (rows.map?.rows ?? []).filter(({ group }) => !this.#newest.has(group)).length;
   }
 
   /** All groups as one state. `zero`: the state of group 0, which is closed with the result. */
   async withAll(zero: StateExport): Promise<StateExport> {
     if (this.#files.length === 0) return zero;
     const pictures = await Promise.all(this.#files.map((file) => file.exportAll(
-      [...this.#newest].filter(([, copy]) => copy.file === file).map(([group]) => group))));
+      [...this.newest].filter(([, copy]) => copy.file === file).map(([group]) => group))));
     return mergeStates([zero, ...pictures.flat()], MAP_SPACE);
   }
 
@@ -203,12 +246,13 @@ const elsewhere = (count: number): string =>
 /** How many lost spaces a backup names. Its first line has no room for more. */
 const NAMES_MAX = 20;
 
-function lacking(lost: readonly string[], unnamed: number): string {
+function lacking(lost: readonly string[], groups: readonly SalvagedGroup[]): string {
+  const unnamed = groups.reduce((sum, group) => sum + group.unnamed, 0);
   const names = lost.slice(0, NAMES_MAX).map((name) => `'${name}'`);
   const more = lost.length - names.length + unnamed;
   const all = [...names, ...(more > 0 ? [`${more} more`] : [])].join(', ');
   return `The state was damaged. This is what could be read of it. ${
-    all === '' ? 'No space is missing; what was committed last may be.' : `These spaces are missing: ${all}.`}`;
+    all === '' ? 'No space is known to be missing; what was committed last may be.' : `These spaces are missing: ${all}.`}`;
 }
 
 export interface StoppedStore {
@@ -358,7 +402,7 @@ function unwritable(data: string, error: unknown): unknown {
 
 const damagedWithPartitions = (data: string, cause: OxbowError): OxbowError => new OxbowError(
   'store-damaged',
-  `Cannot back up '${data}': its state is damaged, and the spaces of partitions cannot be saved one by one. ` +
+  `Cannot back up '${data}': its state is damaged where it says which partitions there are. ` +
     'Take the backup from another node, or use an older one.',
   { cause },
 );

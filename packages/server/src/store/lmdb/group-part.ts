@@ -79,12 +79,25 @@ export function groupRecord(group: number, store: number): KeyedRecord {
 export const noGroupRecord = (group: number): KeyedRecord => [groupKey(group), null];
 
 /** The store number of each group. Errors: `store-damaged`. */
-export function groupsIn(database: Database): Map<number, number> {
+export const groupsIn = (database: Database): Map<number, number> =>
+  new Map([...database.getRange(GROUPS)].map(({ key, value }) => readGroup(key, value)));
+
+/** The same without LMDB, for a file that is damaged further on. Errors: `store-damaged`. */
+export async function groupsInPages(file: PageFile): Promise<Map<number, number>> {
   const groups = new Map<number, number>();
-  for (const { key, value } of database.getRange(GROUPS)) {
-    groups.set(key.readUInt32BE(key.length - 4), Number(openRecord(key, value)));
+  for await (const records of file.records(Pace.brisk())) {
+    for (const { key, value } of records) {
+      // The layout comes after the groups.
+      if (key.equals(LAYOUT_KEY)) return groups;
+      groups.set(...readGroup(key, value.toString()));
+    }
   }
   return groups;
+}
+
+function readGroup(key: Buffer, value: string): [group: number, store: number] {
+  const store = Number(openRecord(key, value));
+  return [key.readUInt32BE(key.length - 4), store];
 }
 
 /** All store numbers that have records, also those that no group uses. */
@@ -156,17 +169,22 @@ export class GroupPart {
 
   /** The records in a snapshot of the file, read at the given pace. */
   recordsIn(file: PageFile, pace: () => Pace): RecordSource {
-    const prefix = this.#prefix;
-    if (prefix === undefined) return (after) => file.records(pace(), after);
-    return async function* (after) {
-      const from = after === undefined ? prefix : Buffer.concat([prefix, after]);
-      for await (const records of file.records(pace(), from)) {
-        const own = records.filter(({ key }) => startsWith(key, prefix));
-        if (own.length > 0) yield [...withoutPrefixes(own)];
-        if (own.length < records.length) return;
-      }
-    };
+    return recordsOfPart(this.store, (after) => file.records(pace(), after));
   }
+}
+
+/** The records of one store number among those of the whole file. */
+export function recordsOfPart(store: number, all: RecordSource): RecordSource {
+  if (store === NO_PREFIX) return all;
+  const prefix = prefixOf(store);
+  return async function* (after) {
+    const from = after === undefined ? prefix : Buffer.concat([prefix, after]);
+    for await (const records of all(from)) {
+      const own = records.filter(({ key }) => startsWith(key, prefix));
+      if (own.length > 0) yield [...withoutPrefixes(own)];
+      if (own.length < records.length) return;
+    }
+  };
 }
 
 const startsWith = (key: Buffer, prefix: Buffer): boolean =>

@@ -87,10 +87,10 @@ export class PageFile {
    * everything that can be found only through them. Errors: `store-damaged` if the first page of
    * the tree is damaged.
    */
-  readable(pace: Pace): AsyncGenerator<PageRecord[]> {
+  readable(pace: Pace, after?: Buffer): AsyncGenerator<PageRecord[]> {
     const walk = new TreeWalk(this, this.meta.main, Buffer.compare);
     walk.isLenient = true;
-    return this.#guarded(walk.records(undefined), pace);
+    return this.#guarded(walk.records(after), pace);
   }
 
   /**
@@ -230,7 +230,7 @@ class TreeWalk {
     for (let index = 0; index < children.length; index += ahead) {
       const group = children.slice(index, index + ahead);
       if (this.isLenient) {
-        for (const child of group) yield* this.#readableBelow(child);
+        for (const child of group) yield* this.#readableBelow(child, after);
         continue;
       }
       const pages = await this.#file.read(group.map((child) => child.page));
@@ -242,10 +242,10 @@ class TreeWalk {
     }
   }
 
-  async *#readableBelow(child: Expected): AsyncGenerator<PageRecord[]> {
+  async *#readableBelow(child: Expected, after: Buffer | undefined): AsyncGenerator<PageRecord[]> {
     try {
       const page = (await this.#file.read([child.page])).get(child.page);
-      if (page !== undefined) yield* this.#below(page, child, undefined);
+      if (page !== undefined) yield* this.#below(page, child, after);
     } catch (error) {
       if (!isDamaged(error)) throw error;
     }

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { StoredSpace } from '../../space/state-store.js';
 import { apply, close, entry, holding, load, opened, put, space } from '../../space/testing/store-calls.js';
 import { backupData, restoreData } from '../../backup/backup-data.js';
-import { openLmdbStore } from './state-file.js';
+import { openLmdbStore, partitionsIn, StateFile } from './state-file.js';
 
 const SPACES = Array.from({ length: 30 }, (_, index) => space(`space-${String(index).padStart(2, '0')}`));
 const PAGE_BYTES = 4_096;
@@ -50,8 +50,8 @@ async function contents(path: string): Promise<Map<string, StoredSpace>> {
 }
 
 /** Damages the page that contains `text`. */
-function damagePage(text: string): void {
-  const path = join(data, 'state', 'data.mdb');
+function damagePage(text: string, file = 'state'): void {
+  const path = join(data, file, 'data.mdb');
   const bytes = readFileSync(path);
   const page = Math.floor(bytes.lastIndexOf(text) / PAGE_BYTES);
   bytes.fill(0xa5, page * PAGE_BYTES, (page + 1) * PAGE_BYTES);
@@ -97,4 +97,55 @@ it('a backup keeps the rows of a space if only its older commits are damaged', a
   const after = await contents(join(folder, 'restored'));
   expect(after.size).toBe(SPACES.length);
   for (const { rows, entries } of after.values()) expect([rows.length, entries.length]).toEqual([3, 2]);
+});
+
+/** Moves the spaces into three partitions, each with ten of them. */
+async function partition(): Promise<Map<string, StoredSpace>> {
+  const before = await contents(data);
+  rmSync(join(data, 'state'), { recursive: true });
+  const zero = openLmdbStore({ path: join(data, 'state'), applyDelayMs: 1 });
+  await apply(zero, 7, []);
+  await close(zero);
+  const file = new StateFile({ kind: 'partitions', path: partitionsIn(data), applyDelayMs: 1 });
+  const stores = [1, 2, 3].map((group) => file.store(group));
+  await Promise.all(stores.map(opened));
+  await Promise.all(stores.map((store, at) => apply(store, 2, SPACES.slice(at * 10, at * 10 + 10)
+    .map((name) => ({ space: name, entries: before.get(name)?.entries ?? [] })))));
+  await Promise.all(stores.map(close));
+  await new Promise<void>((done) => file.close(done));
+  return before;
+}
+
+it('a backup of damaged partitions has every undamaged space of all of them', async () => {
+  const before = await partition();
+  damagePage('space-12 xxx', 'partitions');
+  const { path, lost, report } = await backupData(data, join(folder, 'backups'), TAKEN_AT);
+  expect(lost).toContain('space-12');
+  expect(lost.length).toBeLessThan(10);
+  expect(report.caution).toContain("'space-12'");
+  await restoreData(path, join(folder, 'restored'));
+  const after = await contents(join(folder, 'restored'));
+  expect([...after.keys()]).toEqual(SPACES.filter((name) => !lost.includes(name)));
+  for (const [name, stored] of after) expect(stored.rows).toEqual(before.get(name)?.rows);
+});
+
+it('whichever page of the partitions is damaged, a backup never lacks a space silently', async () => {
+  await partition();
+  const file = join(partitionsIn(data), 'data.mdb');
+  const sound = readFileSync(file);
+  const ends = new Set<string>();
+  for (let at = 2 * PAGE_BYTES; at < sound.length; at += PAGE_BYTES) {
+    const page = sound.subarray(at, at + PAGE_BYTES);
+    // One page of rows is like the other.
+    if (page.includes('xxxxxxxx') && !page.includes('"sum"')) continue;
+    writeFileSync(file, Buffer.from(sound).fill(0xa5, at, at + PAGE_BYTES));
+    const saved = await backupData(data, join(folder, `${at}.backup`), TAKEN_AT)
+      .catch((error: unknown) => void expect(error).toMatchObject({ code: 'store-damaged' }));
+    const { spaces = 0, caution = '' } = saved?.report ?? {};
+    const told = (saved?.lost.length ?? 0) + Number(/(\d+) more/.exec(caution)?.[1] ?? 0);
+    if (saved === undefined) ends.add('refused');
+    else if (spaces + told === SPACES.length) ends.add('counted');
+    else ends.add(caution.includes('more spaces may be missing') ? 'warned' : 'silent');
+  }
+  expect([...ends].sort()).toEqual(['counted', 'refused', 'warned']);
 });

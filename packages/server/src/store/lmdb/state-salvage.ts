@@ -1,31 +1,44 @@
 /**
- * Saves what can be read of a damaged state. A space is saved only if none of its rows is missing,
- * because a part of it would look like the whole. The same holds for its ledger, which says for
- * each replica which of its updates was executed last. Old commits of the space may be missing.
+ * Finds what can be read of a damaged file. A space is saved only if none of its rows is missing,
+ * because a part of it would look like the whole. The same holds for its ledger. Old commits of the
+ * space may be missing.
  *
- * The file is read three times: to find out which spaces are complete, to compute new checksums,
- * and to write. The spaces get new numbers without gaps, because a store gives the next new space
- * the number after their count.
+ * The numbers of the saved spaces have gaps, so merge the states before they are imported
+ * (backup/merged-state.ts).
  */
-import type { StateExport, StateHead } from '../../snapshots/state-transfer.js';
-import { PageFile, type PageRecord } from './lmdb-walk.js';
+import { OxbowError } from '@oxbow/sdk/protocol';
+import type { StateExport } from '../../snapshots/state-transfer.js';
 import { Pace } from '../records/pace.js';
-import { encodeRecords, StreamedState, type TravellingRecord } from '../records/state-chunks.js';
+import { RecordExport, type RecordSource, type TravellingRecord } from '../records/state-chunks.js';
 import {
-  csnOf, isEntryKey, isFormerKey, isMetaKey, isSpaceKey, isWordKey, metaKey, renumbered,
-  spaceNumberOf, spaceOf,
+  csnOf, isEntryKey, isFormerKey, isMetaKey, isSpaceKey, isWordKey, metaKey, spaceNumberOf, spaceOf,
 } from '../records/store-keys.js';
 import {
   damaged, isSound, openRecord, readSpaceRecord, sealBytes, sealOfBytes, SEAL_CHARS,
   type SpaceRecord,
 } from '../records/store-records.js';
+import { groupsInPages, NO_PREFIX, recordsOfPart } from './group-part.js';
+import { PageFile } from './lmdb-walk.js';
+import type { StateFileOptions } from './state-file.js';
 
-export interface Salvage {
-  readonly picture: StateExport;
+export interface SalvagedGroup {
+  readonly group: number;
+  readonly slot: number;
+  /** The number of complete spaces. */
+  readonly saved: number;
   /** The names of the spaces that are not complete. */
   readonly lost: readonly string[];
   /** How many more spaces are lost, of which not even the name can be read. */
   readonly unnamed: number;
+  /** True if the number of spaces cannot be read either, so that even more may be lost. */
+  readonly isUncounted: boolean;
+  /** The complete spaces. It can be read until the file is closed. */
+  readonly snapshot: StateExport;
+}
+
+export interface SalvagedFile {
+  readonly groups: readonly SalvagedGroup[];
+  close(): void;
 }
 
 interface Found {
@@ -37,52 +50,52 @@ interface Found {
   first: number;
   last: number;
   chars: number;
-  /** The space's number in the copy. */
-  number: number;
-  newSum: number;
 }
 
-/** `path`: the folder of the state. Errors: `store-damaged` if nothing can be read. */
-export async function salvageState(path: string): Promise<Salvage> {
+/** Errors: `store-damaged` if the root of the file or its list of groups cannot be read. */
+export async function salvageFile(
+  { path, kind }: Pick<StateFileOptions, 'path' | 'kind'>,
+): Promise<SalvagedFile> {
   const file = PageFile.open(path);
   if (file === undefined) throw damaged('its file is gone');
   try {
-    const survey = new Survey();
-    for await (const records of file.readable(Pace.brisk())) {
-      for (const record of records) survey.add(record);
-    }
-    const spaces = survey.whole();
-    if (spaces.size === 0) throw damaged('no space of it can be read whole');
-    for await (const records of file.readable(Pace.brisk())) {
-      for (const { key, value } of copies(records, spaces)) {
-        const space = isSpaceKey(key) || isMetaKey(key) || isEntryKey(key)
-          ? undefined : spaces.byNewNumber.get(spaceNumberOf(key));
-        if (space !== undefined) space.newSum = (space.newSum + sealOfBytes(value)) >>> 0;
-      }
-    }
-    const picture =
-      new StreamedState(survey.head(file.bytes), chunksOf(file, spaces), () => file.close());
-    return { picture, ...survey.missing() };
+    const stores = kind === 'state' ? new Map([[0, NO_PREFIX]]) : await groupsInPages(file);
+    const groups: SalvagedGroup[] = [];
+    for (const [group, store] of stores) groups.push({ group, ...await salvagePart(file, store) });
+    return { groups, close: () => file.close() };
   } catch (error) {
     file.close();
     throw error;
   }
 }
 
-class WholeSpaces {
-  readonly byNumber = new Map<number, Found>();
-  readonly byNewNumber = new Map<number, Found>();
-
-  constructor(found: readonly Found[]) {
-    for (const space of found) {
-      space.number = this.byNumber.size + 1;
-      this.byNumber.set(space.record.number, space);
-      this.byNewNumber.set(space.number, space);
-    }
+async function salvagePart(file: PageFile, store: number): Promise<Omit<SalvagedGroup, 'group'>> {
+  const readable = recordsOfPart(store, (after) => file.readable(Pace.brisk(), after));
+  const survey = new Survey();
+  for await (const records of readable()) {
+    for (const record of records) survey.add(record);
   }
+  const whole: RecordSource = async function* (after) {
+    for await (const records of readable(after)) yield records.flatMap((one) => survey.copy(one));
+  };
+  const slot = Number(survey.meta('applied') ?? 1);
+  const head = { slot, cluster: survey.meta('history') ?? 'unknown', bytes: file.bytes };
+  const snapshot = new RecordExport(head, { brisk: whole, calm: whole }, () => undefined);
+  // A state without spaces has no count either.
+  const isUncounted = survey.meta('spaces') === undefined && !await isUndamaged(file, store);
+  return { slot, snapshot, isUncounted, ...survey.result() };
+}
 
-  get size(): number {
-    return this.byNumber.size;
+async function isUndamaged(file: PageFile, store: number): Promise<boolean> {
+  const all = recordsOfPart(store, (after) => file.records(Pace.brisk(), after));
+  try {
+    for await (const records of all()) {
+      if (!records.every(({ key, value }) => isSound(key, value))) return false;
+    }
+    return true;
+  } catch (error) {
+    if (error instanceof OxbowError && error.code === 'store-damaged') return false;
+    throw error;
   }
 }
 
@@ -92,7 +105,7 @@ class Survey {
   readonly #spaces = new Map<number, Found>();
   readonly #lost: string[] = [];
 
-  add({ key, value }: PageRecord): void {
+  add({ key, value }: TravellingRecord): void {
     if (!isSound(key, value)) {
       if (isSpaceKey(key)) this.#lost.push(spaceOf(key));
       return;
@@ -105,7 +118,6 @@ class Survey {
       const record = readSpaceRecord(key, value.toString());
       this.#spaces.set(record.number, {
         name: spaceOf(key), record, count: 0, sum: 0, first: 0, last: 0, chars: 0,
-        number: 0, newSum: 0,
       });
       return;
     }
@@ -121,34 +133,34 @@ class Survey {
     space.sum = (space.sum + sealOfBytes(value)) >>> 0;
   }
 
-  /**
-   * The complete spaces, in the order of their numbers, so that the copied records stay in order.
-   */
-  whole(): WholeSpaces {
-    const found = [...this.#spaces.values()].sort((a, b) => a.record.number - b.record.number);
-    return new WholeSpaces(found.filter(isWhole));
+  /** The record as it is saved, if it belongs to a complete space. Call this after all `add`s. */
+  copy({ key, value }: TravellingRecord): TravellingRecord[] {
+    if (isMetaKey(key) || isWordKey(key) || isFormerKey(key) || !isSound(key, value)) return [];
+    const number = isSpaceKey(key)
+      ? readSpaceRecord(key, value.toString()).number : spaceNumberOf(key);
+    const space = this.#spaces.get(number);
+    if (space === undefined || !isWhole(space)) return [];
+    const { record, first, chars } = space;
+    if (isEntryKey(key) && csnOf(key) < first) return [];
+    if (!isSpaceKey(key) || record.isMoved === true) return [{ key, value }];
+    return [{ key, value: sealBytes(key, JSON.stringify({ ...record, first, chars })) }];
   }
 
-  missing(): Pick<Salvage, 'lost' | 'unnamed'> {
-    const lost = [...this.#lost];
-    for (const space of this.#spaces.values()) if (!isWhole(space)) lost.push(space.name);
-    const known = this.#spaces.size + this.#lost.length;
-    const all = Number(this.#read('spaces') ?? known);
-    return { lost: lost.sort(), unnamed: Math.max(0, all - known) };
+  result(): Pick<SalvagedGroup, 'saved' | 'lost' | 'unnamed'> {
+    const found = [...this.#spaces.values()];
+    const broken = found.filter((space) => !isWhole(space)).map(({ name }) => name);
+    const known = found.length + this.#lost.length;
+    const unnamed = Math.max(0, Number(this.meta('spaces') ?? known) - known);
+    return { saved: found.length - broken.length, lost: [...this.#lost, ...broken], unnamed };
   }
 
-  head(bytes: number): StateHead {
-    const [slot, cluster] = [Number(this.#read('applied') ?? 1), this.#read('history')];
-    return { slot, cluster: cluster ?? 'unknown', bytes };
-  }
-
-  #read(name: 'spaces' | 'applied' | 'history'): string | undefined {
+  meta(name: 'spaces' | 'applied' | 'history'): string | undefined {
     return this.#meta.get(metaKey(name).toString('latin1'));
   }
 }
 
 const isWhole = ({ record, count, sum, last }: Found): boolean =>
-  count === record.count && sum === record.sum && last === record.csn;
+  record.isMoved === true || (count === record.count && sum === record.sum && last === record.csn);
 
 function addEntry(space: Found, csn: number, chars: number): void {
   if (csn !== space.last + 1 || space.last === 0) {
@@ -157,32 +169,4 @@ function addEntry(space: Found, csn: number, chars: number): void {
   }
   space.last = csn;
   space.chars += chars;
-}
-
-/** The records of the complete spaces, with the new numbers of these spaces. */
-function copies(records: readonly PageRecord[], spaces: WholeSpaces): TravellingRecord[] {
-  return records.flatMap(({ key, value }) => {
-    const isLeftOut = isMetaKey(key) || isWordKey(key) || isFormerKey(key);
-    if (isLeftOut || !isSound(key, value)) return [];
-    if (isSpaceKey(key)) {
-      const space = spaces.byNumber.get(readSpaceRecord(key, value.toString()).number);
-      if (space === undefined) return [];
-      const { first, chars, number, newSum: sum } = space;
-      const record: SpaceRecord = { ...space.record, first, chars, number, sum };
-      return [{ key, value: sealBytes(key, JSON.stringify(record)) }];
-    }
-    const space = spaces.byNumber.get(spaceNumberOf(key));
-    if (space === undefined || (isEntryKey(key) && csnOf(key) < space.first)) return [];
-    const copy = renumbered(key, space.number);
-    return [{ key: copy, value: sealBytes(copy, value.toString('utf8', SEAL_CHARS)) }];
-  });
-}
-
-async function* chunksOf(file: PageFile, spaces: WholeSpaces): AsyncGenerator<Buffer> {
-  const key = metaKey('spaces');
-  yield encodeRecords([{ key, value: sealBytes(key, String(spaces.size)) }]);
-  for await (const records of file.readable(Pace.brisk())) {
-    const saved = copies(records, spaces);
-    if (saved.length > 0) yield encodeRecords(saved);
-  }
 }

@@ -256,6 +256,9 @@ describe.each(KINDS)('the file %j', (kind) => {
     });
     const again = openStore(kind, { ...options, onDamaged: (error) => damages.push(error) });
     const ask = { space: space('team'), atUs: nowUs + 2, after: undefined, isSettled: false };
+    // A client chooses `after`. One that is too long for a key must not count as damage.
+    await new Promise((done) => again.readPast({ ...ask, after: 'z'.repeat(4_000) }, done));
+    expect(damages).toEqual([]);
     const error = await new Promise((done) => again.readPast(ask, (_found, why) => done(why)));
     expect(error).toMatchObject({ code: 'store-damaged' });
     expect(damages).toEqual([error]);

@@ -116,7 +116,8 @@ export function damaged(what: string, cause?: unknown): OxbowError {
     'store-damaged',
     `The state store is damaged: ${what}${why}. In a cluster, the node gets its state from another node. ` +
       'For a single node, first save every space that can be read: `oxbow backup --data`. ' +
-      "Then rename the folder 'state' of its data directory and start it. Its log may have everything. " +
+      'With `--processes`, restore that backup. ' +
+      "Otherwise rename the folder 'state' of its data directory and start it. Its log may have everything. " +
       'If it says `state-behind-log`, the log does not reach back far enough: ' +
       '`oxbow restore` that backup, or an older one that has more, into an empty data directory.',
     { cause },
