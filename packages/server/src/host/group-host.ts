@@ -27,7 +27,7 @@ import type { MemberId } from '../paxos/data/ballot.js';
 import type { AsApp } from '../space/actor.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
 import {
-  SpaceTooLarge, type PastAsk, type SpaceEntries, type StateStore, type StorePlace,
+  SpaceTooLarge, type GroupStore, type PastAsk, type SpaceEntries, type StorePlace,
 } from '../space/state-store.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
@@ -37,7 +37,7 @@ export interface GroupHostParts {
   readonly app: AppDefinition;
   readonly clock: HostClock;
   readonly log: CommitLog;
-  readonly store: StateStore;
+  readonly store: GroupStore;
   readonly verifier: Verifier;
   readonly logger: Logger;
   readonly meter?: Meter;
