@@ -143,7 +143,7 @@ const bugs: readonly ListedBug[] = [
     name: 'begun-with-present-members',
     what: 'a member of a group begins with itself in the list of members, and not with the first list',
     faults: LOST_DISKS,
-    file: `${server}/engine/embedded/replicated-group.ts`,
+    file: `${server}/engine/embedded/groups.ts`,
     find: 'configuration: first, epoch: undefined },',
     put: `configuration: {
           ...first, voters: first.voters.map((one) => (self.startsWith(\`\${one.name}.\`) ? { ...one, id: self } : one)),

@@ -1,4 +1,6 @@
 /** Connects a simulated server to the other servers, over the simulated network. */
+import { controlFrame } from '../../../packages/server/src/cluster/cluster-message.js';
+import { groupOfBulk } from '../../../packages/server/src/cluster/group-frame.js';
 import {
   nodeChannels, type NodeChannel, type NodeLinkEvents, type NodeLinks, type NodeLinkState,
 } from '../../../packages/server/src/cluster/node-links.js';
@@ -69,14 +71,14 @@ export class SimNodeLinks implements NodeLinks {
 }
 
 /**
- * The links of a server, as its group 0 uses them. While `delay` lasts, the events of these links
- * wait. So group 0 falls behind on this server, and the other groups do not.
+ * While `delay` lasts, the frames of the system group wait. So that group falls behind on this
+ * server, and the other groups do not.
  */
 export class LateLinks implements NodeLinks {
   readonly #links: NodeLinks;
   readonly #process: Process;
-  /** The events that wait, in order. Undefined: they are passed on at once. */
-  #held: (() => void)[] | undefined;
+  /** The frames that wait, in order. Undefined: they are passed on at once. */
+  #held: { readonly link: string; readonly tell: () => void }[] | undefined;
 
   constructor(links: NodeLinks, process: Process) {
     this.#links = links;
@@ -89,19 +91,22 @@ export class LateLinks implements NodeLinks {
     this.#process.clock.after(ms, () => {
       const held = this.#held ?? [];
       this.#held = undefined;
-      for (const tell of held) tell();
+      for (const { tell } of held) tell();
     });
   }
 
   start(events: NodeLinkEvents): void {
-    const inTime = (tell: () => void): void => {
-      if (this.#held === undefined) tell();
-      else this.#held.push(tell);
-    };
     this.#links.start({
-      linked: (peer, channel) => inTime(() => events.linked(peer, channel)),
-      frame: (peer, channel, frame) => inTime(() => events.frame(peer, channel, frame)),
-      cut: (peer, channel) => inTime(() => events.cut(peer, channel)),
+      linked: (peer, channel) => events.linked(peer, channel),
+      frame: (peer, channel, frame) => {
+        const tell = (): void => events.frame(peer, channel, frame);
+        if (this.#held === undefined || !isOfSystemGroup(channel, frame)) tell();
+        else this.#held.push({ link: `${peer} ${channel}`, tell });
+      },
+      cut: (peer, channel) => {
+        this.#held &&= this.#held.filter(({ link }) => link !== `${peer} ${channel}`);
+        events.cut(peer, channel);
+      },
     });
   }
 
@@ -122,3 +127,6 @@ export class LateLinks implements NodeLinks {
     this.#links.stop(done);
   }
 }
+
+const isOfSystemGroup = (channel: NodeChannel, frame: Uint8Array): boolean =>
+  (channel === 'bulk' ? groupOfBulk(frame) === undefined : channel === 'control' && frame[0] !== controlFrame.group);

@@ -3,8 +3,7 @@
  * This class also does what `create-server.ts` and a service supervisor such as systemd do for a
  * real server: it puts damaged data aside, and restarts a node that has ended.
  */
-import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
-import type { OrderResult } from '../../../packages/server/src/cluster/order.js';
+import type { OxbowError } from '@oxbow/sdk/protocol';
 import type { Order, SpaceOrder } from '../../../packages/server/src/cluster/outputs.js';
 import { nodeChannels, oldChannels } from '../../../packages/server/src/cluster/node-links.js';
 import type { NodeList } from '../../../packages/server/src/cluster/node-list.js';
@@ -13,22 +12,20 @@ import type { PurgeNote } from '../../../packages/server/src/drivers/disk/purge-
 import { spaceKey } from '../../../packages/server/src/store/records/store-keys.js';
 import type { MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import type { MemoryDisk } from '../../../packages/server/src/drivers/testing/memory-store.js';
-import { ClusterNode, type Refill } from '../../../packages/server/src/engine/embedded/system-group.js';
-import { GroupHost, type GroupHostParts } from '../../../packages/server/src/host/group-host.js';
+import { EmbeddedEngine } from '../../../packages/server/src/engine/embedded/engine.js';
+import type { Refill } from '../../../packages/server/src/engine/embedded/system-group.js';
+import type { EngineHost } from '../../../packages/server/src/engine/engine.js';
+import { Node, type NodeParts, type NodeReadiness } from '../../../packages/server/src/host/node.js';
 import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
 import type { LogShare } from '../../../packages/server/src/log/log-share.js';
 import { SegmentLog, segmentLogLimits } from '../../../packages/server/src/log/segment-log.js';
-import { nodeLimits, type NodeLimits } from '../../../packages/server/src/clients/limits.js';
-import { GroupPurging } from '../../../packages/server/src/engine/embedded/group-purging.js';
-import type { Partitions, PartitionsParts } from '../../../packages/server/src/engine/embedded/map-follower.js';
+import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
 import { MAP_SPACE } from '../../../packages/server/src/cluster/placement/map-space.js';
 import { MapRows } from '../../../packages/server/src/cluster/placement/map-app.js';
 import type { PartitionRow } from '../../../packages/server/src/cluster/placement/partition-map.js';
 import { isSettled } from '../../../packages/server/src/cluster/placement/placer.js';
-import { shareLinks } from '../../../packages/server/src/engine/embedded/share-links.js';
 import { groupOfRecord } from '../../../packages/server/src/paxos/codec/record-codec.js';
 import type { Configuration } from '../../../packages/server/src/paxos/data/configuration.js';
-import { COMMAND_TAG } from '../../../packages/server/src/snapshots/state-command.js';
 import { transferLimits, type TransferLimits } from '../../../packages/server/src/snapshots/limits.js';
 import { Violation } from '../checks/checkers.js';
 import type { ErasedData } from '../checks/erased-data.js';
@@ -45,7 +42,7 @@ import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
 import { restoreInto, takeBackup, type RestoredData, type SimBackup } from './backup.js';
 import { recordedLog } from './recorded-log.js';
-import { MachineClock, timedLog, type SimTime } from './sim-clock.js';
+import { MachineClock, timedLog } from './sim-clock.js';
 import { LateLinks, SimNodeLinks } from './sim-node-links.js';
 import { SimPartitions, type GroupMemberView } from './sim-partitions.js';
 import { SimStateStore, type SimStateStoreOptions } from './state-store.js';
@@ -92,15 +89,12 @@ const STEPS_PER_TURN_MAX = 8;
 const TOLD_CHARS_PER_TURN_MAX = 1_000;
 /** For copies of a state. Runs are short, so a server that is gone must be noticed soon. */
 const TRANSFER: TransferLimits = {
-  ...transferLimits, retryMs: 100, aliveMs: 300, silentMs: 1_500, resumeMs: 1_500,
+  ...transferLimits, retryMs: 100, aliveMs: 300, silentMs: 1_500, resumeMs: 1_500, chunkBytes: 1_024,
 };
 
 interface Run {
-  readonly host: GroupHost;
-  readonly node: ClusterNode;
+  readonly node: Node<EmbeddedEngine>;
   readonly share: LogShare | undefined;
-  readonly partitions: Partitions | undefined;
-  readonly purging: GroupPurging | undefined;
   /** The links of group 0. Undefined: the node has no other groups. */
   readonly late: LateLinks | undefined;
   /** The newest list of voters that this run of the node knows. */
@@ -163,7 +157,7 @@ export class SimNode {
     });
     this.#store = this.#newStore(`store-of-${name}`);
     this.#partitions = servers.partitions && new SimPartitions({
-      node: name, swarm: servers.partitions, slotsOf: parts.slotsOf, timestamps: parts.timestamps,
+      node: name, swarm: servers.partitions, slotsOf: parts.slotsOf,
       newStore: (group) => this.#newStore(`store-of-${name}-${group}`),
       configured: parts.configured,
       leads: (group) => {
@@ -190,12 +184,21 @@ export class SimNode {
 
   /** True if the server serves partitions. */
   get hasPartitions(): boolean {
-    return this.#run?.partitions?.hasStarted === true;
+    return this.#engine?.map !== undefined && this.#engine.access !== 'none';
+  }
+
+  get #engine(): EmbeddedEngine | undefined {
+    return this.#run?.node.engine;
+  }
+
+  /** What `/readyz` would say. Undefined: the node is down. */
+  get readiness(): NodeReadiness | undefined {
+    return this.#run?.node.readiness();
   }
 
   /** True if the server was started without partitions, but should have them by now. */
   get lacksPartitions(): boolean {
-    return this.#partitions !== undefined && this.#run !== undefined && this.#run.partitions === undefined;
+    return this.#partitions !== undefined && this.#run !== undefined && this.#run.share === undefined;
   }
 
   get store(): SimStateStore {
@@ -221,7 +224,7 @@ export class SimNode {
   }
 
   get isLeading(): boolean {
-    return this.process.isAlive && this.#run?.node.leadership.kind === 'leading';
+    return this.process.isAlive && this.#engine?.system.isLeading === true;
   }
 
   get configuration(): Configuration | undefined {
@@ -241,8 +244,8 @@ export class SimNode {
   }
 
   get state(): string {
-    const { host, node, configuration, chosenSlot } = this.#run ?? {};
-    return `${this.id ?? this.name} ${this.process.isAlive ? host?.state : 'down'} ${node?.leadership.kind} ` +
+    const { configuration, chosenSlot } = this.#run ?? {};
+    return `${this.id ?? this.name} ${this.readiness?.state ?? 'down'} ${this.isLeading ? 'leading' : 'following'} ` +
       `configuration ${configuration?.number} chosen ${chosenSlot} applied ${this.appliedSlot}`;
   }
 
@@ -276,13 +279,7 @@ export class SimNode {
       if (this.#run === run) this.crash(false);
       done();
     };
-    const { host, node, share, partitions } = run;
-    const stopZero = (): void => host.stop(() => node.log.stop(() => {
-      if (share === undefined) end();
-      else share.stop(end);
-    }));
-    if (partitions === undefined) stopZero();
-    else partitions.stop(stopZero);
+    run.node.stop(end);
     this.#parts.setting.world.after(killedMs, end);
   }
 
@@ -317,24 +314,19 @@ export class SimNode {
   }
 
   order(order: Order | SpaceOrder): void {
-    const { node, partitions } = this.#run ?? {};
-    const done = ({ code }: OrderResult): void =>
-      this.#parts.setting.world.trace(`${order.kind} ${order.name}: ${code}`);
-    // The same as in `create-server.ts`.
-    const isOfSpace = order.kind === 'delete-space' || order.kind === 'forget-history';
-    if (isOfSpace && partitions?.hasStarted === true) partitions.orderErasure(order, done);
-    else node?.order(order, done);
+    this.#engine?.order(order, ({ code }) =>
+      this.#parts.setting.world.trace(`${order.kind} ${order.name}: ${code}`));
   }
 
   /** An operator asks whether deleted data is gone. This also removes the data of former groups. */
   hurryPurge(): void {
-    this.#run?.purging?.hurry();
+    this.#engine?.purging?.hurry();
   }
 
   /** True if deleted data, or an old copy of a partition, may still be on the disk. */
   get isPurging(): boolean {
-    const { node, purging, partitions } = this.#run ?? {};
-    return node?.isPurging === true || purging?.isDue === true || partitions?.isDivided === false;
+    const { system, purging, map } = this.#engine ?? {};
+    return system?.isPurging === true || purging?.isDue === true || map?.isDivided === false;
   }
 
   /** Checks that these deleted commits are neither in the log nor in a state. */
@@ -350,7 +342,7 @@ export class SimNode {
     const led = [...this.members].filter(([, { isLeading }]) => isLeading);
     const [group, { configuration }] = led[Math.floor(which * led.length)] ?? [0, {}];
     const heir = configuration?.voters.find(({ name }) => name !== this.name);
-    if (heir !== undefined) this.#run?.partitions?.handOver(group, heir.name);
+    if (heir !== undefined) this.#engine?.groups.handOver(group, heir.name);
   }
 
   /**
@@ -358,17 +350,17 @@ export class SimNode {
    * do that. Like the placer, it waits until the last move of the partition has ended.
    */
   move(random: Random): void {
-    const { host, node } = this.#run ?? {};
+    const { system } = this.#engine ?? {};
     const still = this.#mapRows.filter((row) => this.#isAsWished(row));
     if (still.length === 0) return;
     const row = random.pick(still);
-    const names = node?.configuration?.voters.map(({ name }) => name) ?? [];
+    const names = system?.configuration?.voters.map(({ name }) => name) ?? [];
     // With two copies, a group does not survive the loss of a disk.
     const canShrink = this.#parts.setting.swarm.servers.loseEveryMs === 0;
     const { number, wish: from } = row;
     const wish = drawWish(random, from, names, canShrink);
     this.#trace(`moves partition ${number} from ${from.join()} to ${wish.join()}`);
-    host?.writeMap({ name: 'wish', args: { changes: [{ number, from, wish }] } });
+    system?.group.server.writeMap({ name: 'wish', args: { changes: [{ number, from, wish }] } });
   }
 
   /** True if all partitions are on the nodes that the map names, as far as this node knows. */
@@ -388,7 +380,7 @@ export class SimNode {
   }
 
   #isAsWished(row: PartitionRow): boolean {
-    return isSettled(row, this.#run?.partitions?.reports().get(row.group));
+    return isSettled(row, this.#engine?.groups.reports().get(row.group));
   }
 
   /** Somebody sets the date of the machine, mostly to a wrong one. */
@@ -490,22 +482,21 @@ export class SimNode {
     const share = groups && new WatchedShare({
       wal: segments, groupOf: groupOfRecord, rewriteBytes: swarm.segmentBytes * 2,
     }, this.#needed, () => !this.isRotten);
-    const purging = groups && share && new GroupPurging({
-      note: this.#purgeNote('groups'),
-      store: { purge: (done) => groups.purge(this.process.clock, done) },
-      purgeLog: (done) => share.purge(done),
-      isZeroAtWork: () => node.isPurging,
-      clock: this.process.clock,
-      logger: { log: (level, event, fields) => this.#logged(level, event, fields) },
-    });
+    const late = own && share && new LateLinks(own, this.process);
     const time = swarm.servers.hasClocks ? this.#clock.start(swarm.servers) : undefined;
-    const partitions = share && own &&
-      this.#openPartitions({ links: own, share, purging, time }, () => node);
-    const late = own && partitions && new LateLinks(shareLinks(own, partitions), this.process);
-    const node: ClusterNode = new ClusterNode({
-      node: this.name, list, time,
+    const parts = this.#nodeParts();
+    /** The checks get each event of a log before its server does. */
+    const watched = (host: EngineHost): EngineHost => ({
+      ...host,
+      serve: (group) => {
+        const log = timedLog(group.log, group.id, time, this.#parts.timestamps);
+        const recorded = group.id === 0 ? this.#recorded(log) : groups?.recorded(group.id, log);
+        return host.serve({ ...group, log: recorded ?? log });
+      },
+    });
+    const node: Run['node'] = new Node(parts, (host) => new EmbeddedEngine({
+      node: this.name, list, time, clock: parts.clock, logger: parts.logger,
       links: late ?? own,
-      leads: (leadership) => partitions?.leads(leadership),
       peerAddress: list.get(this.name)?.peerAddress ?? '',
       clientUrl: addressOf(this.process),
       version: 'simulated',
@@ -516,50 +507,39 @@ export class SimNode {
         },
       },
       purgeNote: this.#purgeNote('zero'),
-      erase: (order, done) => (partitions ?? run.host).erase(order, done),
-      arrange: partitions && ((order, done) => partitions.order(order, done)),
       wal: share?.view(0) ?? segments,
       store: this.store,
-      clock: this.process.clock,
+      partitions: groups && share && {
+        ...groups.open(this.store, parts.clock), share, purgeNote: this.#purgeNote('groups'),
+      },
+      setAside: (refill) => this.#setAside(refill),
       monotonicMs: this.process.monotonic,
+      sleepWatch: () => () => false,
       random: () => dice.unit(),
       randomText: () => `${dice.uint32().toString(radix)}${dice.uint32().toString(radix)}00000000`.slice(0, 12),
       randomCluster: () => `cluster-${dice.uint32().toString(16)}`,
-      logger: { log: (level, event, fields) => this.#logged(level, event, fields) },
       fsyncMs: () => 0,
       limits: {
         paxos: swarm.servers.paxos,
         checkpointBytes: swarm.segmentBytes / 8,
-        transfer: { ...TRANSFER, chunkBytes: 1_024 },
-        checks: checkLimits(swarm.servers.checkEveryMs),
+        transfer: TRANSFER,
+        // A comparison wakes its group, and the groups of partitions must get time to rest.
+        checks: checkLimits(swarm.servers.checkEveryMs * (groups === undefined ? 1 : 10)),
+        unusedMs: swarm.servers.partitions?.unusedMs,
       },
+    }, watched(host)), {
+      ready: () => {
+        this.#trace('is ready');
+        if (this.isLeading) this.#woke(0);
+      },
+      failed: (error) => this.#failed(node.engine, error),
     });
-    const host = this.#host(node, partitions, time);
-    const run: Run = { host, node, share, partitions, purging, late, configuration: undefined, chosenSlot: 0 };
-    this.#run = run;
-    const moving = groups?.movingFrom(this.store, this.process.clock);
-    if (moving !== undefined) partitions?.adopt({
-      host, moving, store: this.store,
-      belonging: () => node.belonging,
-      configuration: () => node.configuration,
-      isPresent: (member) => node.isPresent(member),
-      isPurging: () => !node.hasPurged(0),
-      labelsOf: (name) => node.labelsOf(name),
-      isLeading: () => node.leadership.kind === 'leading',
-      hasSpaces: (done) => node.log.barrier((slot = Infinity) => {
-        if (this.appliedSlot < slot) return done(undefined);
-        this.#parts.founds();
-        done(this.#hasSpaces);
-      }),
-      unreadableBy: (format) => node.log.unreadableBy(format),
-      propose: (order) => node.log.propose(order, COMMAND_TAG),
-      passOn: (leader, order, done) => node.passOn(leader, order, done),
-    });
-    host.start();
+    this.#run = { node, share, late, configuration: undefined, chosenSlot: 0 };
+    node.start();
     network.listen(this.process, {
       accept: (link) => {
         const since = world.now;
-        return (partitions ?? host).accept({
+        return node.accept({
           send: (frame) => {
             this.#mustBeValid(since);
             link.send(frame);
@@ -595,46 +575,10 @@ export class SimNode {
     };
   }
 
-  get #hasSpaces(): boolean {
-    // reason: the simulation's spaces have valid names.
-    return this.#parts.setting.swarm.spaces.some((name) => this.store.disk.read(name as SpaceId) !== undefined);
-  }
-
-  #host(
-    node: ClusterNode, partitions: Partitions | undefined, time: SimTime | undefined,
-  ): GroupHost {
-    const { limits, ...parts } = this.#serverParts();
-    return new GroupHost({
-      ...parts, store: this.store,
-      hasOthers: this.#parts.links !== undefined,
-      log: this.#recorded(timedLog(node.log, 0, time, this.#parts.timestamps)),
-      limits,
-      certifier: this.#parts.setting.certifier,
-      // The same as in `composition.ts`: only fronts link to this group.
-      ...(partitions && {
-        budgets: partitions.budgets,
-        limits: { ...limits, silentMs: Infinity, linksMax: Infinity },
-        hasSpace: (space) => partitions.hasSpace(0, space),
-        sayToSpace: (to, message) => partitions.sayToSpace(to, message),
-        committed: (batches) => partitions.chosen(batches),
-        saved: (batches) => partitions.saved(batches),
-      }),
-    }, {
-      ready: () => {
-        this.#trace('is ready');
-        if (this.isLeading) this.#woke(0);
-        partitions?.ready();
-      },
-      stateNeeded: (from) => node.stateNeeded(from),
-      failed: (error) => this.#failed(node, error),
-    });
-  }
-
-  /** What the servers of all groups of this node have in common. */
-  #serverParts(): Pick<GroupHostParts, 'app' | 'dev' | 'clock' | 'verifier' | 'logger'> & { limits: NodeLimits } {
-    const { swarm, rights } = this.#parts.setting;
+  #nodeParts(): NodeParts {
+    const { swarm, rights, certifier } = this.#parts.setting;
     return {
-      app: apps[this.version], dev: true, clock: this.process.clock,
+      name: this.name, app: apps[this.version], dev: true, clock: this.process.clock, certifier,
       verifier: {
         warnings: [],
         verify: (token, _replica, done) => {
@@ -659,24 +603,6 @@ export class SimNode {
     };
   }
 
-  #openPartitions(
-    parts: Pick<PartitionsParts, 'links' | 'share' | 'purging'> & { readonly time: SimTime | undefined },
-    node: () => ClusterNode,
-  ): Partitions | undefined {
-    const { setting: { world, swarm, certifier }, list } = this.#parts;
-    const dice = this.#random.fork(`partitions-${world.now}`);
-    return this.#partitions?.open({
-      ...this.#serverParts(), ...parts, list, certifier,
-      paxos: swarm.servers.paxos,
-      transfer: TRANSFER,
-      monotonicMs: this.process.monotonic,
-      sleepWatch: () => () => false,
-      random: () => dice.unit(),
-      incarnation: dice.uint32().toString(16),
-      failed: (error) => this.#failed(node(), error, true),
-    });
-  }
-
   /**
    * Tells the checks that a server has begun to lead the group, because it may have forgotten older
    * updates.
@@ -691,7 +617,7 @@ export class SimNode {
   }
 
   /** Does what `create-server.ts` and a supervisor do when a node fails. */
-  #failed(node: ClusterNode, error: OxbowError, isOfPartition = false): void {
+  #failed(engine: EmbeddedEngine, error: OxbowError): void {
     const { setting: { world }, links } = this.#parts;
     this.#trace(`failed: ${error.code} ${error.message}`);
     // A server that is alone must survive all faults of its disk without such an error.
@@ -704,14 +630,13 @@ export class SimNode {
       world.soon(() => this.crash(false));
       return;
     }
-    const refill = node.refill(error, isOfPartition);
-    world.soon(this.process.bound(() => {
+    engine.repair(error, (repair) => world.soon(this.process.bound(() => {
       this.crash(false);
-      if (refill !== undefined) this.#setAside(refill);
+      if (repair.kind === 'refill') repair.setAside();
       world.after(RESTART_MS, () => {
         if (!this.process.isAlive) this.start();
       });
-    }));
+    })));
   }
 
   #setAside({ what }: Refill): void {
@@ -727,6 +652,7 @@ export class SimNode {
 
   #logged(level: string, event: string, fields: Readonly<Record<string, unknown>>): void {
     this.#trace(`${level} ${event} ${JSON.stringify(fields)}`);
+    if (event === 'partitions-made') this.#parts.founds();
     if (event === 'space-migrated') this.#maybeCrashInLift();
     if (event === 'link-ended' && fields['code'] === 'link-stalled') this.#parts.linkStalled(this.name);
   }

@@ -1,11 +1,8 @@
-/**
- * The partitions of one simulated server: the real groups and the real front, over simulated disks.
- * This object lives as long as the server's machine. Each start of the server makes new
- * `Partitions` with `open`.
- */
+/** The disk of one simulated server's partitions, and what the checks know of their groups. */
 import type { Clock } from '../../../packages/sdk/src/drivers/clock.js';
 import type { Configuration } from '../../../packages/server/src/paxos/data/configuration.js';
-import { Partitions, type PartitionsParts } from '../../../packages/server/src/engine/embedded/map-follower.js';
+import type { PartitionParts } from '../../../packages/server/src/engine/embedded/engine.js';
+import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
 import { MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import { putInto } from '../../../packages/server/src/drivers/testing/memory-moving.js';
 import {
@@ -14,10 +11,8 @@ import {
 import type { MovingSpaces } from '../../../packages/server/src/resharding/division.js';
 import { COPY_SLOT } from '../../../packages/server/src/cluster/placement/partition-map.js';
 import type { SlotChecks } from '../checks/slots.js';
-import type { TimestampChecks } from '../checks/timestamps.js';
 import type { PartitionSwarm } from '../swarm.js';
 import { recordedLog } from './recorded-log.js';
-import { timedLog, type SimTime } from './sim-clock.js';
 import type { SimStateStore } from './state-store.js';
 
 /** What the simulation knows of the server's member of one group. */
@@ -39,7 +34,6 @@ export interface SimPartitionsParts {
   readonly slotsOf: (group: number) => SlotChecks;
   /** The group has a new list of members, as this server has just heard. */
   readonly configured: (group: number, configuration: Configuration) => void;
-  readonly timestamps: TimestampChecks;
   /** The server has begun to lead the group. */
   readonly leads: (group: number) => void;
 }
@@ -60,61 +54,57 @@ export class SimPartitions {
     this.#parts = parts;
   }
 
-  open(
-    parts: Omit<PartitionsParts, 'node' | 'states' | 'partitions' | 'together' | 'unusedMs' | 'watched' | 'time'> &
-      { readonly time: SimTime | undefined },
-  ): Partitions {
-    const {
-      node, swarm: { count, together, unusedMs }, leads, slotsOf, configured, timestamps,
-    } = this.#parts;
-    return new Partitions({
-      ...parts, node, together, unusedMs, partitions: count,
+  /** Call this at each start of the server. */
+  open(system: SimStateStore, clock: Clock): Omit<PartitionParts, 'share' | 'purgeNote'> {
+    const { count, together } = this.#parts.swarm;
+    return {
+      count, together, moving: this.#movingFrom(system, clock),
       states: {
         store: (group) => this.#store(group),
         exportAll: () => Promise.reject(new Error('The simulation takes no backups of partitions.')),
-        drop: (group, done) => parts.clock.after(DROP_MS, () => {
+        drop: (group, done) => clock.after(DROP_MS, () => {
           this.members.delete(group);
           this.stores.delete(group);
           done();
         }),
         bytes: () => 0,
+        // Here, deleted data is gone from the start.
+        purge: (done) => void clock.after(PURGE_MS, done),
         close: (done) => done(),
       },
-      watched: (group, log) => {
-        const member = this.#member(group);
-        const slots = slotsOf(group);
-        return recordedLog(timedLog(log, group, parts.time, timestamps), {
-          onJoined: (_, { id }) => (member.id = id),
-          onConfigured: (configuration) => {
-            slots.configured(node, configuration);
-            member.configuration = configuration;
-            configured(group, configuration);
-          },
-          onChosen: (slot, payload) => {
-            slots.chosen(node, slot, payload);
-            member.isStateless = false;
-            member.chosenSlot = slot;
-          },
-          onStateReplaced: (slot) => (member.chosenSlot = slot),
-          onLeadership: ({ kind }) => {
-            member.isLeading = kind === 'leading';
-            if (member.isLeading) leads(group);
-          },
-        });
-      },
-    });
+    };
   }
 
-  /** Removes deleted data from the file with the states. Here, it is gone from the start. */
-  purge(clock: Clock, done: (error?: Error) => void): void {
-    clock.after(PURGE_MS, done);
+  /** Wraps the log of a group, so that the checks get each event before its server does. */
+  recorded(group: number, log: CommitLog): CommitLog {
+    const { node, leads, slotsOf, configured } = this.#parts;
+    const member = this.#member(group);
+    const slots = slotsOf(group);
+    return recordedLog(log, {
+      onJoined: (_, { id }) => (member.id = id),
+      onConfigured: (configuration) => {
+        slots.configured(node, configuration);
+        member.configuration = configuration;
+        configured(group, configuration);
+      },
+      onChosen: (slot, payload) => {
+        slots.chosen(node, slot, payload);
+        member.isStateless = false;
+        member.chosenSlot = slot;
+      },
+      onStateReplaced: (slot) => (member.chosenSlot = slot),
+      onLeadership: ({ kind }) => {
+        member.isLeading = kind === 'leading';
+        if (member.isLeading) leads(group);
+      },
+    });
   }
 
   /**
    * Copies spaces out of the state of group 0. The real code walks through the records, but it does
    * so at once, and all copies are on disk a moment later.
    */
-  movingFrom({ disk }: SimStateStore, clock: Clock): MovingSpaces {
+  #movingFrom({ disk }: SimStateStore, clock: Clock): MovingSpaces {
     let prepared = new Map<number, MemoryRecords>();
     return {
       prepare: (partitions, done) => void clock.after(COPY_MS, () => {

@@ -235,3 +235,14 @@ function failure(error: unknown): OrderResult {
   const message = error instanceof Error ? error.message : String(error);
   return { code: error instanceof OxbowError ? error.code : 'internal-error', message };
 }
+
+/**
+ * Returns the token that operators must present: the given one, or one that is calculated from the
+ * cluster's secret. Errors: `config-invalid`.
+ */
+export function resolveAdminToken(
+  given: string | undefined, cluster: { readonly secret?: string } | undefined,
+): string | undefined {
+  if (given !== undefined) return mustAdminToken(given);
+  return cluster?.secret === undefined ? undefined : adminTokenOf(cluster.secret);
+}

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { resolveAdminToken, resolveCluster } from '../engine/embedded/cluster-options.js';
+import { resolveAdminToken } from '../admin/admin-http.js';
+import { resolveCluster } from '../engine/embedded/cluster-options.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import { clusterOf, togetherOf, type ClusterFlags } from './cluster-flags.js';
 

@@ -4,7 +4,6 @@
  */
 import { existsSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { mustBeApp } from '@oxbow/sdk/model';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { limits, OxbowError } from '@oxbow/sdk/protocol';
@@ -18,12 +17,12 @@ import { closeToOthers } from '../drivers/disk/data-access.js';
 import { lockData, type DataLock } from '../drivers/disk/data-lock.js';
 import { memberNotes } from '../drivers/disk/member-note.js';
 import { testSync } from '../drivers/disk/sync-test.js';
-import { answerAdmin, type AdminOptions } from '../admin/admin-http.js';
+import { answerAdmin, resolveAdminToken, type AdminOptions } from '../admin/admin-http.js';
 import { answerBackup } from '../admin/backup-http.js';
 import { listenHttp, type HttpServer, type Readiness, type SharedPort } from '../admin/http.js';
-import { listSpaces, readPart } from '../backup/space-figures.js';
 import type { Problem } from '../drivers/node-links/greeting.js';
 import { RefusalLog } from '../drivers/node-links/refusal-log.js';
+import { asApp } from '../drivers/process/app-work.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
 import { DiskWatch } from '../drivers/process/disk-watch.js';
 import { systemClock } from '../drivers/process/host-clock.js';
@@ -35,21 +34,19 @@ import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { certifierOf } from '../drivers/peers/peers-file.js';
 import { partitionsIn } from '../store/lmdb/state-file.js';
 import { createVerifier, type AuthOptions, type Verifier } from '../drivers/tokens/auth.js';
-import { isLoss } from '../log/log-errors.js';
 import type { Certifier } from '../clients/certifier.js';
 import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/limits.js';
 import type { UserQuotas } from '../clients/user-quotas.js';
-import { backupSource } from '../backup/backup-source.js';
 import { diagnose } from '../admin/cluster-doctor.js';
-import { isStateLoss } from '../engine/embedded/system-group.js';
-import type { ClusterNode, Refill } from '../engine/embedded/system-group.js';
 import {
-  resolveAdminToken, resolveCluster, type ClusterOptions, type ResolvedCluster,
+  resolveCluster, type ClusterOptions, type ResolvedCluster,
 } from '../engine/embedded/cluster-options.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
-import {
-  compose, setAside, setAsideIn, type Composition, type CompositionParts,
-} from '../engine/embedded/open.js';
+import { datedClock } from '../engine/embedded/machine-time.js';
+import { prepareEmbedded, setAsideIn, type PreparedEngine } from '../engine/embedded/open.js';
+import { SYSTEM_GROUP, type Engine, type ServerFigures } from '../engine/engine.js';
+import { EMPTY_GAUGES } from './group-host.js';
+import { Node, notYet } from './node.js';
 import { SERVER_VERSION } from './version.js';
 
 export interface ServerOptions {
@@ -206,20 +203,9 @@ function mustBePlace({ data, port = 0 }: ServerOptions): void {
   throw new OxbowError('config-invalid', `Cannot use port ${String(port)}: give a number from 0 to 65535.`);
 }
 
-const NO_GAUGES = {
-  links: 0, spaces: 0, spacesBytes: 0, spacesBytesMax: 0, spaceFullest: 0, userQuotaUsed: 0,
-  slotsInFlight: 0, entriesInFlight: 0, slotsUnapplied: 0,
-  linksWaiting: 0, logBytesInFlight: 0,
-};
-
+const STARTING: OrderResult = { code: 'not-leader', message: 'This node is starting. Try again in a moment.' };
 const NO_ADMIN = 'This node has certificates and no admin token: it refuses `oxbow cluster …` and backups. ' +
   'Start it with --admin-token-file, the same file on all nodes.';
-
-interface NewStart {
-  readonly cluster: ResolvedCluster;
-  readonly http: HttpServer;
-  readonly refill: Refill;
-}
 
 /**
  * If a web page from a forbidden origin connects, the log contains this many characters of the
@@ -232,10 +218,6 @@ const ORIGIN_CHARS_MAX = 200;
  * disk must be broken.
  */
 const NEW_STARTS_MAX = 3;
-/** How long a server that has failed reads the map of the partitions. It is small. */
-const MAP_READ_MS = 10_000;
-const FEW_COPIES = 'Other nodes cannot replace this data, because they have too few copies of some partitions. ' +
-  'So nothing was moved or deleted.';
 
 interface NodeOptions extends ServerOptions {
   readonly logger: Logger;
@@ -256,8 +238,10 @@ export class NodeServer implements OxbowServer {
   readonly #commit = new RecentSamples();
   #commits = 0;
   #wasStarted = false;
-  #cluster: ResolvedCluster | undefined;
-  #run: Composition | undefined;
+  /** Builds the node. It is built again after damaged data was set aside. */
+  #openNode: (() => Promise<Node>) | undefined;
+  #node: Node | undefined;
+  #links: PreparedEngine['links'];
   #newStarts = 0;
   #http: HttpServer | undefined;
   #lock: DataLock | undefined;
@@ -289,10 +273,14 @@ export class NodeServer implements OxbowServer {
     // cluster, is read later.
     resolveCluster(options.cluster, undefined);
     const metrics = createMetrics(
-      () => this.#gauges(), () => this.#run?.node.gauges, () => this.#disk?.use,
-      () => this.#run?.partitions?.status());
+      () => this.#gauges(), () => this.#node?.engine.gauges(), () => this.#disk?.use,
+      () => this.#node?.engine.partitions());
     this.#metrics = {
       ...metrics,
+      barrier: (durationMs) => {
+        this.#fsync.add(durationMs);
+        metrics.barrier(durationMs);
+      },
       count: (counter, by) => {
         if (counter === 'entries_committed') this.#commits += by;
         metrics.count(counter, by);
@@ -322,8 +310,8 @@ export class NodeServer implements OxbowServer {
     const opening = this.#open();
     this.#opening = opening;
     try {
-      const { run, url } = await opening;
-      await this.#started(run);
+      const { node, url } = await opening;
+      await this.#started(node);
       this.#logger.log('info', 'listening', { url, app: this.#options.app.name });
       return { url };
     } catch (error) {
@@ -339,13 +327,13 @@ export class NodeServer implements OxbowServer {
 
   /** True if the cluster has partitions, and no space is waiting to move into its partition. */
   get isDivided(): boolean {
-    const { count = 0, isDivided = false } = this.#run?.partitions?.status() ?? {};
+    const { count = 0, isDivided = false } = this.#node?.engine.partitions() ?? {};
     return count > 0 && isDivided;
   }
 
-  /** What users have written here. Undefined: the node is starting, or has no partitions. */
+  /** What users have written here. Undefined: the node is starting. */
   get quotas(): UserQuotas | undefined {
-    return this.#run?.partitions?.budgets.quotas;
+    return this.#node?.budgets.quotas;
   }
 
   /** The metrics of this process alone. */
@@ -355,15 +343,12 @@ export class NodeServer implements OxbowServer {
 
   /** Carries out an operator's order. */
   order(order: Order | SpaceOrder, done: (result: OrderResult) => void): void {
-    const { node, partitions } = this.#run ?? {};
-    const isOfSpace = order.kind === 'delete-space' || order.kind === 'forget-history';
-    if (isOfSpace && partitions?.hasStarted === true) partitions.orderErasure(order, done);
-    else if (node !== undefined) node.order(order, done);
-    else done({ code: 'not-leader', message: 'This node is starting. Try again in a moment.' });
+    if (this.#node !== undefined) this.#node.engine.order(order, done);
+    else done(STARTING);
   }
 
   reloadCertificates(): void {
-    this.#run?.links?.reloadCertificates();
+    this.#links?.reloadCertificates();
   }
 
   reopenAuditLog(): void {
@@ -375,14 +360,14 @@ export class NodeServer implements OxbowServer {
     return this.#closing;
   }
 
-  async #open(): Promise<{ readonly run: Composition; readonly url: string }> {
+  async #open(): Promise<{ readonly node: Node; readonly url: string }> {
     const { app, data, cluster } = this.#options;
     this.#lock = await lockData(data);
     if (cluster === undefined && existsSync(partitionsIn(data))) throw inPartitions(data);
     closeToOthers(data, this.#logger);
     this.#disk = new DiskWatch(data, this.#logger);
     this.#mustGoOn();
-    this.#cluster = resolveCluster(cluster, memberNotes(data).read());
+    const resolved = resolveCluster(cluster, memberNotes(data).read());
     // Listen first, so that health checks get an answer while the log is read: the server is alive,
     // but not ready.
     const http = await this.#listenHttp();
@@ -393,42 +378,33 @@ export class NodeServer implements OxbowServer {
     // Write the name of the app into the data directory only now. A start that has failed earlier
     // then leaves the directory free for another app.
     mustBelongTo(app.name, data);
-    const run = await this.#compose(this.#cluster, http);
-    this.#run = run;
+    this.#openNode = () => this.#newNode(resolved, clientUrlOf(resolved, http));
+    const node = await this.#openNode();
     this.#mustGoOn();
-    return { run, url };
+    return { node, url };
   }
 
   #mustGoOn(): void {
     if (this.#closing !== undefined) throw stopping();
   }
 
-  #compose(cluster: ResolvedCluster, http: HttpServer): Promise<Composition> {
-    const { app, data, dev = process.env['NODE_ENV'] !== 'production' } = this.#options;
-    return compose({
-      app, data, dev, cluster,
-      limits: this.#limits,
-      resetTime: this.#options.resetTime,
-      clientUrl: clientUrlOf(cluster, http),
-      version: SERVER_VERSION,
+  async #newNode(cluster: ResolvedCluster, clientUrl: string): Promise<Node> {
+    const { app, data, resetTime, shared } = this.#options;
+    const { dev = process.env['NODE_ENV'] !== 'production' } = this.#options;
+    const [limits, logger, metrics] = [this.#limits, this.#logger, this.#metrics];
+    const { links, open } = await prepareEmbedded({
+      data, cluster, limits, resetTime, clientUrl, logger, metrics, version: SERVER_VERSION,
+    });
+    this.#links = links;
+    this.#node = new Node({
+      app, dev, limits, logger, asApp, name: cluster.node, meter: metrics, clock: datedClock(),
       verifier: this.#verifier,
       certifier: this.#certifier,
-      logger: this.#logger,
-      metrics: this.#metrics,
-      fsync: this.#fsync,
-      ...this.#auditParts(),
-      events: {
-        ready: () => this.#becameReady(),
-        failed: (error, isOfPartition) => this.#failed(error, isOfPartition),
+      committed: (batches, group) => {
+        if (group !== SYSTEM_GROUP || shared?.isFirst !== false) this.#audit?.committed(batches);
       },
-    });
-  }
-
-  #auditParts(): Pick<CompositionParts, 'committed' | 'committedInZero'> {
-    if (this.#audit === undefined) return {};
-    const { committed } = this.#audit;
-    return this.#options.shared?.isFirst === false
-      ? { committed, committedInZero: () => undefined } : { committed };
+    }, open, { ready: () => this.#becameReady(), failed: (error) => this.#failed(error) });
+    return this.#node;
   }
 
   async #listenHttp(): Promise<HttpServer> {
@@ -441,11 +417,7 @@ export class NodeServer implements OxbowServer {
     const fullness = new RefusalLog(this.#logger, 'too-many-links');
     const strangers = new RefusalLog(this.#logger, 'operator-refused');
     const links = clientLinks({
-      accept: (link) => {
-        if (this.#run !== undefined) return this.#run.accept(link);
-        link.close('server-starting');
-        return { received: () => undefined, closed: () => undefined };
-      },
+      accept: (link) => this.#node?.accept(link) ?? notYet(link),
       greetingBytesMax: socketLimits.greetingBytesMax,
       frameBytesMax: limits.frameBytesMax,
       bufferedBytesMax: socketLimits.unreadBytesMax,
@@ -488,29 +460,19 @@ export class NodeServer implements OxbowServer {
       status: () => this.#status(),
       doctor: () => this.#doctor(),
       backup: (response) => this.#backup(response),
-      listSpaces: async () => {
-        const { node, partitions } = this.#mustRun();
-        const picture = await node.picture();
-        return partitions === undefined ? listSpaces(picture) : partitions.data.listSpaces(picture);
-      },
-      readSpace: async (space, part) => {
-        const { store, partitions } = this.#mustRun();
-        return partitions === undefined
-          ? readPart(store, space, part) : partitions.data.readSpace(space, part);
-      },
+      listSpaces: async () => this.#engine.listSpaces(),
+      readSpace: async (space, part) => this.#engine.readSpace(space, part),
       order: (order, done) => this.order(order, done),
-      preview: (order) => this.#run?.partitions?.preview(order) ?? {
-        code: 'done', message: 'This cluster has no partitions: every node has all data, so nothing would move.',
-      },
-      erasedBy: async (place) => this.#run?.partitions?.erasedBy(place) ?? [],
+      preview: (order) => this.#node?.engine.preview(order) ?? STARTING,
+      erasedBy: async (place) => this.#node?.engine.erasedBy(place) ?? [],
     };
   }
 
-  #started({ host }: Composition): Promise<void> {
+  #started(node: Node): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#resolveReady = resolve;
       this.#endListening = reject;
-      host.start();
+      node.start();
     });
   }
 
@@ -519,20 +481,18 @@ export class NodeServer implements OxbowServer {
     this.#resolveReady?.();
   }
 
-  #failed(error: OxbowError, isOfPartition: boolean): void {
-    const partitions = this.#run?.partitions;
-    const startAnew = (): void => {
-      if (!this.#maybeStartAnew(error, isOfPartition)) this.#giveUp(error);
-    };
-    const isLogLost = isLoss(error);
-    const isLost = isLogLost || (isOfPartition && isStateLoss(error));
-    if (partitions === undefined || !isLost) return startAnew();
-    // With few machines, this node may have the only copies of some partitions. Then their data
-    // must stay in its place.
-    const answer = new Promise<boolean>((done) => partitions.canBeReplaced(isLogLost, done));
-    void Promise.race([answer, sleep(MAP_READ_MS, true, { ref: false })]).then((canBeReplaced) => {
-      if (canBeReplaced) startAnew();
-      else this.#giveUp(new OxbowError(error.code, `${error.message} ${FEW_COPIES}`, { cause: error }));
+  /** If other nodes have the same data, a damaged disk need not end this one. */
+  #failed(error: OxbowError): void {
+    const node = this.#node;
+    const mayStart = this.#closing === undefined && this.#newStarts < NEW_STARTS_MAX;
+    if (node === undefined || !mayStart) return this.#giveUp(error);
+    node.engine.repair(error, (repair) => {
+      if (repair.kind === 'fatal') return this.#giveUp(repair.error);
+      this.#newStarts += 1;
+      this.#opening = this.#startAnew(node, repair.setAside).catch((cause: unknown) => {
+        this.#logger.log('error', 'start-anew-failed', { error: cause });
+        this.#giveUp(cause instanceof OxbowError ? cause : error);
+      });
     });
   }
 
@@ -547,63 +507,33 @@ export class NodeServer implements OxbowServer {
     void this.close().then(() => this.#options.onFailure?.(error));
   }
 
-  /**
-   * If other servers have the same data, a damaged disk need not stop this one: it starts again and
-   * copies their data. Returns false if that is impossible.
-   */
-  #maybeStartAnew(error: OxbowError, isOfPartition: boolean): boolean {
-    const [run, cluster, http] = [this.#run, this.#cluster, this.#http];
-    if (run === undefined || cluster === undefined || http === undefined) return false;
-    if (this.#closing !== undefined || this.#newStarts >= NEW_STARTS_MAX) return false;
-    const refill = run.node.refill(error, isOfPartition);
-    if (refill === undefined) return false;
-    this.#newStarts += 1;
-    const opening = this.#startAnew(run, { cluster, http, refill });
-    this.#opening = opening;
-    opening.catch((cause: unknown) => {
-      this.#logger.log('error', 'start-anew-failed', { error: cause });
-      this.#giveUp(cause instanceof OxbowError ? cause : error);
-    });
-    return true;
-  }
-
-  async #startAnew(run: Composition, { cluster, http, refill }: NewStart): Promise<void> {
-    await within(socketLimits.drainMs, (done) => run.stop(done));
+  async #startAnew(failed: Node, setAside: () => void): Promise<void> {
+    await within(socketLimits.drainMs, (done) => failed.stop(done));
     if (this.#closing !== undefined) return;
-    const folder = setAside(this.#options.data, refill);
-    this.#logger.log('error', 'data-set-aside', { folder });
-    const next = await this.#compose(cluster, http);
-    this.#run = next;
-    if (this.#closing === undefined) next.host.start();
+    setAside();
+    const next = await this.#openNode?.();
+    if (this.#closing === undefined) next?.start();
   }
 
-  /**
-   * The answer to a health check. The server is ready as long as it can serve clients or send them
-   * to the leader, even if other servers are down. Restarting it would not help them.
-   */
+  /** The answer to a health check. */
   #readiness(): Readiness {
-    const { host, node, partitions } = this.#run ?? {};
-    const state = this.#closing === undefined ? (host?.state ?? 'starting') : 'draining';
-    const isWhole = partitions?.hasStarted !== false;
-    const ready = state === 'ready' && node?.isOfUse === true && isWhole;
-    const obstacle = node?.obstacle ?? (isWhole ? undefined : 'waiting-for-nodes');
-    const reason = ready || this.#closing !== undefined ? undefined : obstacle;
-    return { ready, state, reason, warnings: this.#verifier.warnings };
+    const { warnings } = this.#verifier;
+    if (this.#closing !== undefined) return { ready: false, state: 'draining', warnings };
+    return { ready: false, state: 'starting', ...this.#node?.readiness(), warnings };
   }
 
   #status(): ClusterStatus | { readonly state: string } {
-    if (this.#run === undefined) return { state: this.#readiness().state };
-    return { ...this.#statusOf(this.#run.node), partitions: this.#run.partitions?.status() };
+    return this.#node?.engine.status(this.#figures()) ?? { state: this.#readiness().state };
   }
 
-  #statusOf(node: ClusterNode): ClusterStatus {
-    return node.status({
+  #figures(): ServerFigures {
+    return {
       state: this.#readiness().state,
       fsync: this.#fsync.spread(),
       commit: this.#commit.spread(),
       proposalsInFlight: this.#gauges().slotsInFlight,
       commits: this.#commits,
-    });
+    };
   }
 
   async #doctor(): Promise<unknown> {
@@ -612,7 +542,7 @@ export class NodeServer implements OxbowServer {
       ({ error: cause instanceof Error ? cause.message : String(cause) }));
     const checkup = {
       syncs, room: await this.#disk?.look(), setAside: setAsideIn(data),
-      certificateEndsAtMs: this.#run?.links?.certificateEndsAtMs,
+      certificateEndsAtMs: this.#links?.certificateEndsAtMs,
       spaceFullest: this.#gauges().spaceFullest,
     };
     const status = this.#status();
@@ -620,34 +550,22 @@ export class NodeServer implements OxbowServer {
     return { status, findings: diagnose(status, checkup) };
   }
 
-  #mustRun(): Composition {
-    if (this.#run !== undefined) return this.#run;
+  get #engine(): Engine {
+    if (this.#node !== undefined) return this.#node.engine;
     throw new OxbowError('server-starting', 'This node is starting. Try again.');
   }
 
   async #backup(response: ServerResponse): Promise<Advice | undefined> {
-    const { node, partitions } = this.#mustRun();
-    const source = await backupSource({
-      status: () => this.#statusOf(node),
-      exportState: () => node.exportState(),
-    });
-    if (source.kind === 'refused') return source.why;
     const takenAt = new Date(systemClock.now()).toISOString();
-    // The snapshots of all groups must be taken together.
-    if (partitions !== undefined) source.picture.close();
-    const whole = partitions === undefined
-      ? source : await partitions.data.backup(() => node.exportState());
+    const whole = await this.#engine.backup(this.#figures());
     if (whole.kind === 'refused') return whole.why;
-    const cautions = new Set([source.caution, whole.caution].filter((text) => text !== undefined));
-    const caution = cautions.size === 0 ? undefined : [...cautions].join(' ');
-    await answerBackup(response, whole.picture, { takenAt, caution });
+    await answerBackup(response, whole.picture, { takenAt, caution: whole.caution });
     return undefined;
   }
 
   #gauges(): Gauges {
-    const { ready } = this.#readiness();
-    const { partitions, host } = this.#run ?? {};
-    return { ...((partitions ?? host)?.gauges() ?? NO_GAUGES), ready };
+    const gauges = this.#node?.gauges() ?? { ...EMPTY_GAUGES, logBytesInFlight: 0 };
+    return { ...gauges, ready: this.#readiness().ready };
   }
 
   /**
@@ -656,16 +574,16 @@ export class NodeServer implements OxbowServer {
    */
   async #close(): Promise<void> {
     await this.#opening.catch(() => undefined);
-    const [run, http, lock] = [this.#run, this.#http, this.#lock];
-    if (run !== undefined) {
-      const isDrained = await within(socketLimits.drainMs, (done) => run.stop(done));
+    const [node, http, lock] = [this.#node, this.#http, this.#lock];
+    if (node !== undefined) {
+      const isDrained = await within(socketLimits.drainMs, (done) => node.stop(done));
       if (!isDrained) this.#logger.log('error', 'drain-timeout', { waitedMs: socketLimits.drainMs });
     }
     this.#endListening?.(stopping());
     this.#endLinks('server-stopping');
     if (http !== undefined) await within(socketLimits.drainMs, (done) => http.close(done));
     this.#http = undefined;
-    this.#run = undefined;
+    this.#node = undefined;
     const audit = this.#audit;
     if (audit !== undefined) await within(socketLimits.drainMs, (done) => audit.close(done));
     this.#disk?.stop();

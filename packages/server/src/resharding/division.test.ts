@@ -173,14 +173,15 @@ test.each([
     cluster.start('c');
   }
   until(() => cluster.statesOn('c').length === 1);
-  cluster.pass(100);
+  // The question makes the node remove the rest of the copies from its files at once.
+  await cluster.erasedBy(1, 1);
+  cluster.pass(1_000);
   expect(await cluster.erasedBy(1, 1)).toEqual(['a', 'b', 'c']);
   expect(cluster.failures).toEqual([]);
 });
 
 test('a node can be replaced only if others have copies of its partitions', () => {
-  const { cluster } = beginDivision();
-  cluster.labels = { machine: 'm1' };
+  const { cluster } = beginDivision(SPACES, { machine: 'm1' });
   const canBeReplaced = (): readonly unknown[] =>
     [false, true].map((isLogLost) => cluster.canBeReplaced('a', isLogLost));
   expect(canBeReplaced()).toEqual([true, true]);

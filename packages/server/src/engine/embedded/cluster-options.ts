@@ -7,7 +7,6 @@ import {
 } from '../../cluster/node-list.js';
 import { nameOfMember } from '../../cluster/node-name.js';
 import type { MemberNote } from '../../drivers/disk/member-note.js';
-import { adminTokenOf, mustAdminToken } from '../../admin/admin-http.js';
 import type { NodeTrust } from '../../drivers/node-links/node-links.js';
 
 export interface ClusterNodeOptions {
@@ -130,17 +129,6 @@ export function resolveCluster(
       trust: trustOf(options), port, host: peerHost ?? (isLoopback(host) ? host : undefined),
     },
   };
-}
-
-/**
- * Returns the token that operators must present: the given one, or one that is calculated from the
- * cluster's secret. Errors: `config-invalid`.
- */
-export function resolveAdminToken(
-  given: string | undefined, cluster: ClusterOptions | undefined,
-): string | undefined {
-  if (given !== undefined) return mustAdminToken(given);
-  return cluster?.secret === undefined ? undefined : adminTokenOf(cluster.secret);
 }
 
 function listed(nodes: Readonly<Record<string, ClusterNodeOptions>>): [string, ListedNode][] {

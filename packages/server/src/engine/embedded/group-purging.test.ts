@@ -53,7 +53,7 @@ async function leaving() {
   const timers = new Timers();
   const note = purgeNote(folder, 'partitions');
   const purging = new GroupPurging({
-    note, store: states, purgeLog: (done) => done(), isZeroAtWork: () => false, logger: silentLogger,
+    note, store: states, purgeLog: (done) => done(), isSystemAtWork: () => false, logger: silentLogger,
     clock: timers.clock,
   });
   purging.left(1);
@@ -96,7 +96,7 @@ test('a node that has joined a group renews its log, which may have data that th
   const done: string[] = [];
   const note = purgeNote(folder, 'partitions');
   const purging = new GroupPurging({
-    note, clock: timers.clock, logger: silentLogger, isZeroAtWork: () => false,
+    note, clock: timers.clock, logger: silentLogger, isSystemAtWork: () => false,
     store: {
       purge: (then) => {
         done.push('states');
@@ -108,20 +108,20 @@ test('a node that has joined a group renews its log, which may have data that th
       then();
     },
   });
-  purging.replacing(1);
-  purging.replacing(2);
-  purging.replaced(1, true);
+  purging.of(1).replacing();
+  purging.of(2).replacing();
+  purging.of(1).replaced(1, true);
   expect(note.isDue()).toBe(true);
   purging.hurry();
   expect([done, purging.isDue]).toEqual([['log'], false]);
   expect(note.isDue(), 'while group 2 waits for its state').toBe(true);
-  purging.replaced(2, true);
+  purging.of(2).replaced(1, true);
   timers.pass(9 * MINUTE);
   expect([done, note.isDue()]).toEqual([['log'], true]);
   timers.pass(MINUTE);
   expect([done, note.isDue()]).toEqual([['log', 'log'], false]);
   // A partition that has left is in the states, too.
-  purging.replaced(3, true);
+  purging.of(3).replaced(1, true);
   purging.left(4);
   purging.hurry();
   expect([done.slice(2), note.isDue()]).toEqual([['states', 'log'], false]);

@@ -5,6 +5,7 @@
  */
 import type { PurgeNote } from '../../drivers/disk/purge-note.js';
 import { Purging, type PurgingParts } from './purging.js';
+import type { GroupPurge } from './replicated-group.js';
 
 /**
  * When this node has left a group, the group's data is still in unused parts of the files. So is
@@ -16,10 +17,10 @@ const QUIET_MS = 10 * 60_000;
 
 export interface GroupPurgingParts extends PurgingParts {
   /**
-   * True while group 0 removes deleted data from this disk. The data may be of a partition, because
-   * group 0 had all spaces before the cluster was divided.
+   * True while the system group removes deleted data from this disk. The data may be of a
+   * partition, because the system group had all spaces before the cluster was divided.
    */
-  readonly isZeroAtWork: () => boolean;
+  readonly isSystemAtWork: () => boolean;
 }
 
 export class GroupPurging {
@@ -54,7 +55,17 @@ export class GroupPurging {
 
   /** True if deleted data may still be on this disk. */
   get isDue(): boolean {
-    return this.#purging.isDue || this.#parts.isZeroAtWork();
+    return this.#purging.isDue || this.#parts.isSystemAtWork();
+  }
+
+  /** The part of one group. */
+  of(group: number): GroupPurge {
+    return {
+      foreseen: (slot) => this.#foreseen(group, slot),
+      applied: (slot) => this.#applied(group, slot),
+      replacing: () => this.#beginReplacing(group),
+      replaced: (_slot, wasEmpty) => this.#replaced(group, wasEmpty),
+    };
   }
 
   /** Continues work that was interrupted by a restart. */
@@ -66,20 +77,20 @@ export class GroupPurging {
    * Call this when the group's log contains a deletion at `slot`, before the state includes it.
    * Errors: `data-unavailable`.
    */
-  foreseen(group: number, slot: number): void {
+  #foreseen(group: number, slot: number): void {
     this.#last += 1;
     this.#awaited.set(group, slot);
     this.#purging.foreseen(this.#last);
   }
 
   /** Call this when the group's state on this disk includes all log entries up to `slot`. */
-  applied(group: number, slot: number): void {
+  #applied(group: number, slot: number): void {
     const awaited = this.#awaited.get(group);
     if (awaited !== undefined && slot >= awaited) this.#settled(group);
   }
 
   /** Call this before a group gets its state from another node. Errors: `data-unavailable`. */
-  replacing(group: number): void {
+  #beginReplacing(group: number): void {
     this.#replacing.add(group);
     this.#note(true);
   }
@@ -90,10 +101,10 @@ export class GroupPurging {
    * contain such data all the same, because the group had sent log entries before the state.
    * Errors: `data-unavailable`.
    */
-  replaced(group: number, wasEmpty: boolean): void {
+  #replaced(group: number, wasEmpty: boolean): void {
     this.#replacing.delete(group);
     if (wasEmpty) return this.#wait();
-    this.foreseen(group, 0);
+    this.#foreseen(group, 0);
     this.#settled(group);
   }
 
@@ -130,7 +141,7 @@ export class GroupPurging {
     this.#cancelWait = undefined;
     if (this.#areStatesOld || this.#purging.isDue) {
       this.#areStatesOld = false;
-      this.replaced(0, false);
+      this.#replaced(0, false);
     } else {
       this.#last += 1;
       this.#purging.replaced(this.#last);

@@ -1,73 +1,72 @@
 /**
- * One node of a partitioned cluster. Each partition of the spaces has a *group* of nodes with
- * copies of its data, and one of them leads the group. This class has the node's members of these
- * groups, and the front, which connects clients with the groups' leaders:
- *
- *   clients ── Front ── PassedLinks ──┬── GroupHost of group 17 ── PaxosLog ──┐
- *                                     └── GroupHost of group 93 ── PaxosLog ──┴── LogShare ── disk
- *   other nodes ── GroupPorts ──────────── messages between the members of each group
+ * The groups of this node. It always has the system group. With partitions it also has those that
+ * the map gives it, and starts and ends them as the map changes.
  *
  * Each group has its own replicated log and state. All groups share one write-ahead log, and the
- * links between the nodes. A group that fails or stops does not affect the others, unless the disk
- * has failed.
+ * links between the nodes (group-ports.ts). A group that is idle quiesces: its members stop their
+ * heartbeats, because those of hundreds of groups would cost much.
  */
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import type { GroupView } from '../../cluster/status/partitions-status.js';
+import { QuietTimes } from '../../backup/quiet-times.js';
+import { READS, RemoteReads, type ReadQuestion, type ReadSource } from '../../backup/remote-reads.js';
 import { controlFrame, type StuckSpaceOfGroup } from '../../cluster/cluster-message.js';
-import type { NodeChannel } from '../../cluster/node-links.js';
-import { joinOf, nameOfMember } from '../../cluster/node-name.js';
+import { groupHead, groupOfBulk } from '../../cluster/group-frame.js';
+import type { NodeChannel, NodeLinks } from '../../cluster/node-links.js';
+import { nameOfMember } from '../../cluster/node-name.js';
 import type { OrderResult, SpaceOrder } from '../../cluster/order.js';
-import type { ServerLink, ServerLinkEvents } from '../../drivers/client-links/server-link.js';
-import type { Gauges } from '../../drivers/process/metrics.js';
-import { Front } from '../../clients/router/front.js';
-import type { GroupHost } from '../../host/group-host.js';
-import { Wake } from '../../host/wake.js';
-import type { LogLeadership } from '../../log/commit-log.js';
-import type { PaxosLog } from '../../log/paxos-log.js';
-import { NodeBudgets } from '../../group/budgets.js';
-import type { LinkId } from '../../clients/outputs.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
-import { findMember, type Configuration } from '../../paxos/data/configuration.js';
-import { paxosLimits, type PaxosLimits } from '../../paxos/data/limits.js';
 import type { GroupReport } from '../../cluster/placement/group-report.js';
-import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import { joinedId, type PartitionMap, type PartitionRow } from '../../cluster/placement/partition-map.js';
+import type { Logger } from '../../drivers/process/log.js';
+import type { LogLeadership } from '../../log/commit-log.js';
+import type { LogShare } from '../../log/log-share.js';
+import type { PaxosLog } from '../../log/paxos-log.js';
+import type { MemberId } from '../../paxos/data/ballot.js';
+import type { PaxosLimits } from '../../paxos/data/limits.js';
+import type { StateStore } from '../../space/state-store.js';
 import type { TransactionMessage } from '../../transactions/message.js';
+import { SYSTEM_GROUP } from '../engine.js';
+import { Governor, isTaken } from './governor.js';
 import { GroupEvents } from './group-events.js';
 import { GroupLeaders, type LeaderNews } from './group-leaders.js';
 import { GroupPorts } from './group-ports.js';
-import { groupOfBulk } from '../../cluster/group-frame.js';
-import { LocalGroup, type GroupSurroundings } from './replicated-group.js';
-import { nextMembers } from './next-members.js';
-import type { GroupView } from '../../cluster/status/partitions-status.js';
-import { PassedLinks } from '../../host/partitions/passed-links.js';
-import { QuietTimes } from '../../backup/quiet-times.js';
-import { READS, RemoteReads, type ReadQuestion, type ReadSource } from '../../backup/remote-reads.js';
+import type { GroupPurging } from './group-purging.js';
+import {
+  ReplicatedGroup, type GroupPlace, type GroupSurroundings, type ReplicatedGroupEvents,
+} from './replicated-group.js';
 import { SharedTimers } from './shared-timers.js';
 
-export interface PartitionedNodeParts extends GroupSurroundings {
+export interface GroupsParts extends GroupSurroundings {
   /** This node's name. */
   readonly node: string;
-  /** Deletes the state of a group that this node has left. Its store is closed. */
-  readonly dropState: (group: number, done: (error?: OxbowError) => void) => void;
-  readonly paxos?: PaxosLimits;
-  /**
-   * If nobody has used a group for this long, its members rest: they stop their heartbeats.
-   * Default: 5,000.
-   */
-  readonly unusedMs?: number | undefined;
-  /** True if group 0 may still have old copies of deleted spaces on this disk. */
-  readonly hasOldCopies?: () => boolean;
+  readonly logger: Logger;
+  readonly send: NodeLinks['send'];
+  /** Undefined: the node runs without partitions. */
+  readonly files: PartitionFiles | undefined;
+  /** True if the system group may still have old copies of deleted spaces on this disk. */
+  readonly hasOldCopies: () => boolean;
   /** Opens data of this node for another one. */
   readonly give: (question: ReadQuestion) => Promise<readonly ReadSource[]>;
-  /** The group has failed on this node. The other groups go on. */
+  /** The group of a partition has failed on this node. */
   readonly failed: (group: number, error: OxbowError) => void;
 }
 
+/** The files that the groups of all partitions share. */
+export interface PartitionFiles {
+  readonly share: LogShare;
+  readonly states: {
+    store(group: number): StateStore;
+    /** Deletes the state of a group whose store is closed. */
+    drop(group: number, done: (error?: OxbowError) => void): void;
+  };
+  readonly purging: GroupPurging;
+}
+
 /** What a node must know before it can serve partitions. */
-export interface PartitionsOf {
+export interface KnownMap {
   /** The id of the cluster, which is also the history of all its spaces. */
   readonly cluster: string;
-  /** This node's id in group 0. */
+  /** This node's id in the system group. */
   readonly self: MemberId;
   /**
    * The map must be on this node's disk already. Otherwise the node could begin with an older map
@@ -75,152 +74,111 @@ export interface PartitionsOf {
    * the promises that it had made under this id.
    */
   readonly map: PartitionMap;
-  /** Groups whose spaces this node is still copying from group 0. Their members start later. */
+  /** Groups whose spaces this node is still copying. Their members start later. */
   readonly unready?: ReadonlySet<number>;
 }
 
 const TICK_MS = 500;
 const UNUSED_MS = 5_000;
-const GOVERN_MS = 500;
-/**
- * How many groups change a member or their leader in one turn of `#govern`. Each change pauses its
- * group for some milliseconds.
- */
-const CHANGED_AT_ONCE = 8;
 /** After a change of its members, a group has chosen the next log entry within this time. */
 const CHANGED_MS = 50;
-/** A learner that lacks more slots than this does not vote yet. */
-const LAG_MAX = 64;
+/** All groups together may keep this many times as much of their logs as one group alone. */
+const KEPT_SHARES = 4;
 
-export class PartitionedNode {
-  /** What the groups share, group 0 included. */
-  readonly budgets: NodeBudgets;
-  readonly #parts: PartitionedNodeParts;
-  /**
-   * What `follow` has got last. Undefined: the cluster has no partitions yet, or this node is still
-   * reading its state.
-   */
-  #known: PartitionsOf | undefined;
-  /** The server of group 0, which every node has. */
-  #zero: GroupHost | undefined;
+export class Groups {
+  /** Reads data of groups at other nodes. */
+  readonly reads: RemoteReads;
+  readonly #parts: GroupsParts;
+  readonly #groups = new Map<number, ReplicatedGroup>();
+  /** Undefined: the cluster has no partitions, or this node is still reading its state. */
+  #known: KnownMap | undefined;
   /** The rows of the map, by the number of the group. */
   #rows: ReadonlyMap<number, PartitionRow> = new Map();
-  readonly #groups = new Map<number, LocalGroup>();
   /** Groups whose states are on this node's disk, as `found` has told. */
   readonly #stored = new Set<number>();
-  /** Groups that this node is leaving. */
   readonly #leaving = new Set<number>();
   readonly #leaders: GroupLeaders;
   readonly #timers: SharedTimers;
   readonly #events: GroupEvents;
   readonly #ports: GroupPorts;
-  /** Reads data of groups at other nodes. */
-  readonly reads: RemoteReads;
   readonly #quiet: QuietTimes;
-  readonly #passed: PassedLinks;
-  readonly #front: Front;
-  readonly #wake: Wake;
+  readonly #governor = new Governor();
   /** Nodes with a link on the channel `bulk`. */
   readonly #bulkLinked = new Set<string>();
   #cancelTick = (): void => undefined;
-  #cancelGovern = (): void => undefined;
-  /** How many more groups may change until the next turn of `#govern`. */
-  #changesLeft = 0;
-  /** The place in the list of groups at which `#govern` has begun the last time. */
-  #governed = 0;
-  readonly #clients = new Map<LinkId, ServerLink>();
-  #lastClient = 0;
-  /** Inputs of the front that came while it was running. */
-  readonly #queued: ((front: Front, now: number) => void)[] = [];
-  #isInside = false;
   /** The callback of `stop`, while the node is stopping. */
   #stopped: (() => void) | undefined;
 
-  constructor(parts: PartitionedNodeParts) {
-    const { app, limits, certifier, links, clock, logger, node } = parts;
+  constructor(parts: GroupsParts) {
+    const { send, clock, logger, node } = parts;
     this.#parts = parts;
-    this.budgets = new NodeBudgets(limits);
     this.#quiet = new QuietTimes(parts.monotonicMs);
     this.#timers = new SharedTimers(clock, parts.monotonicMs);
     this.#events = new GroupEvents(logger, (delayMs, task) => clock.after(delayMs, task));
     this.#ports = new GroupPorts({
-      send: (to, ...bytes) => links.send(to, 'control', ...bytes),
+      send: (to, ...bytes) => send(to, 'control', ...bytes),
       soon: (task) => clock.soon(task),
-      after: (delayMs, task) => void clock.after(delayMs, task),
+      after: (delayMs, task) => clock.after(delayMs, task),
       barrier: (group, done) => this.#barrierHere(group, done),
       erasedSlot: (group) => this.#erasedSlotHere(group),
       quiet: (number, isBegin) => this.#quietHere(number, isBegin),
       rested: (node, group, slot) => this.#rested(node, group, slot),
-      woke: (group) => this.#groups.get(group)?.log.wake(),
+      woke: (group) => this.#groups.get(group)?.paxos.wake(),
       news: (from, news) => this.#onNews(from, news),
-      joined: (group) => clock.soon(() => this.#governOne(group)),
+      joined: (group) => clock.soon(() => this.#govern(group)),
       said: (to, message) => this.#heardOf(to, message),
     });
     this.reads = new RemoteReads({
-      send: (to, ...bytes) => links.send(to, 'bulk', ...bytes),
+      send: (to, ...bytes) => send(to, 'bulk', ...bytes),
       isLinked: (node) => this.#bulkLinked.has(node),
       after: (delayMs, task) => void clock.after(delayMs, task),
       open: (question) => parts.give(question),
     });
     this.#leaders = new GroupLeaders(node, (news, to) => this.#ports.sayNews(news, to));
-    this.#passed = new PassedLinks({
-      node,
-      leaderOf: (group) => this.#leaders.of(group),
-      accept: (group, link, client) => this.#hostOf(group)?.accept(link, client),
-      send: (to, bytes) => links.send(to, 'passed', bytes),
-      soon: (task) => clock.soon(task),
-      told: (id, frame) => this.#input((front, now) => front.passedFrame(id, frame, now)),
-      ended: (id) => this.#input((front, now) => front.passedEnded(id, now)),
-    });
-    this.#wake = new Wake(clock, () => this.#input((front, now) => front.tick(now)));
-    this.#front = new Front({ app, limits, certifier, groupOf: (space) => this.groupOf(space) }, {
-      send: (link, frame) => this.#clients.get(link)?.send(frame),
-      closeLink: (link, code) => {
-        const client = this.#clients.get(link);
-        this.#clients.delete(link);
-        parts.meter?.linkClosed(code);
-        client?.close(code);
-      },
-      verify: (link, token, replica) => parts.verifier.verify(token, replica, (result) => {
-        if (!('code' in result)) this.#clients.get(link)?.letIn?.();
-        else if (result.cause !== undefined) logger.log('error', result.code, { error: result.cause });
-        this.#input((front, now) => front.verified(link, result, now));
-      }),
-      pass: (id, group, hello, claims) => this.#passed.open(id, group, hello, claims),
-      sendPassed: (id, frame) => this.#passed.say(id, frame),
-      endPassed: (id) => this.#passed.leave(id),
-      wakeAt: (atMs) => this.#wake.at(atMs),
-      log: (level, event, fields) => logger.log(level, event, this.#withAddress(fields)),
-      count: (counter, by) => parts.meter?.count(counter, by),
-    });
   }
 
-  /**
-   * Clients of group 0 are passed on to this server. This class does not start or stop it.
-   */
-  adopt(zero: GroupHost): void {
-    this.#zero = zero;
+  /** Builds this node's member of a group. The caller starts its server. */
+  open(place: GroupPlace, events: ReplicatedGroupEvents): ReplicatedGroup {
+    const group = new ReplicatedGroup(this.#parts, place, {
+      ...events,
+      leads: (leadership) => {
+        this.noteLeader(place.id, leadership);
+        return events.leads(leadership);
+      },
+    });
+    this.#groups.set(place.id, group);
+    return group;
   }
+
+  /** The groups of the partitions, without the system group. */
+  get #partitions(): readonly (readonly [number, ReplicatedGroup])[] {
+    return [...this.#groups].filter(([id]) => id !== SYSTEM_GROUP);
+  }
+
+  get #files(): PartitionFiles {
+    invariant(this.#parts.files !== undefined, 'only a node with partitions follows a map');
+    return this.#parts.files;
+  }
+
+  // Following the map.
 
   /**
    * Starts this node's members of the groups that the map gives it, and ends those of groups that
    * no longer have them. Call it with each new map.
    *
-   * A node that has lost its log, and its promises with it, has a new id in group 0. Its ids in all
-   * other groups are made from that id. So it begins there without a vote, too, until the leaders
-   * have replaced its old ids.
+   * A node that has lost its log, and its promises with it, has a new id in the system group. Its
+   * ids in all other groups are made from that id. So it begins there without a vote, too, until
+   * the leaders have replaced its old ids.
    */
-  follow(known: PartitionsOf): void {
+  follow(known: KnownMap): void {
     const isFirst = this.#known === undefined;
     this.#known = known;
     const former = this.#rows.size;
     this.#rows = new Map([...known.map.rows].map((row) => [row.group, row]));
-    this.#align(known);
-    // Spaces move only from group 0 to a new group.
-    if (this.#rows.size > former) this.#input((front, now) => front.spacesMoved(now));
-    if (!isFirst) return;
-    this.#govern();
-    this.#tick();
+    this.#align();
+    // Spaces move only from the system group to a new group.
+    if (isFirst || this.#rows.size > former) this.#parts.host.spacesMoved();
+    if (isFirst) this.#tick();
   }
 
   /**
@@ -230,108 +188,162 @@ export class PartitionedNode {
    */
   found(stored: ReadonlySet<number>): void {
     for (const group of stored) this.#stored.add(group);
-    if (this.#known !== undefined && this.#stopped === undefined) this.#align(this.#known);
+    this.#align();
   }
 
-  #align(known: PartitionsOf): void {
-    const { node, share } = this.#parts;
+  #align(): void {
+    const known = this.#known;
+    if (known === undefined || this.#stopped !== undefined) return;
+    const { node, limits } = this.#parts;
     // If this node has records of a group, the group may still need its vote.
-    const kept = new Set([...share.groups, ...this.#stored]);
+    const kept = new Set([...this.#files.share.groups, ...this.#stored]);
     const own = [...this.#rows.values()].filter(({ group, wish }) =>
       (wish.includes(node) || kept.has(group)) && known.unready?.has(group) !== true);
     for (const group of this.#groups.keys()) this.#maybeLeave(group);
-    const paxos = shareOfGroup(this.#parts.paxos ?? paxosLimits, own.length);
+    const paxos = shareOfGroup(limits.paxos, own.length);
     for (const row of own) {
       const isHere = this.#groups.has(row.group) || this.#leaving.has(row.group);
       if (!isHere) this.#join(row, known, paxos);
     }
   }
 
+  #join(row: PartitionRow, known: KnownMap, paxos: PaxosLimits): void {
+    const { group: id, first } = row;
+    const { send, logger, failed } = this.#parts;
+    const { share, states, purging } = this.#files;
+    // If the log has records of the group, the member goes on under the id in these records.
+    const self = joinedId(row, known.self);
+    const head = groupHead(id);
+    const group: ReplicatedGroup = this.open({
+      id, paxos, hasOthers: true,
+      form: (slot, joined) => joined({
+        kind: 'joined', cluster: known.cluster, self,
+        base: { slot: Math.max(slot, first.fromSlot - 1), configuration: first, epoch: undefined },
+      }),
+      wal: share.view(id),
+      store: states.store(id),
+      purging: purging.of(id),
+      port: this.#ports.port(id, () => group.paxos.self ?? self),
+      sendBulk: (node, frame) => send(node, 'bulk', head, frame),
+      memberAt: (node) => [...this.#ports.linkedIn(id)].find((one) => nameOfMember(one) === node),
+      after: (delayMs, task) => this.#timers.after(delayMs, task),
+      logger: { log: (level, event, fields) => logger.log(level, event, { group: id, ...fields }) },
+      paxosLogger: this.#events.of(id),
+      among: {
+        hasSpace: (space) => this.groupOf(space) === id,
+        sayToSpace: (to, message) => {
+          // A group does not rest while its transactions are open. They repeat their messages.
+          group.paxos.wake();
+          this.sayToSpace(to, message);
+        },
+      },
+      failed: (error) => {
+        this.#leaders.follow(id, undefined);
+        failed(id, error);
+      },
+    }, {
+      leads: (leadership) => leadership,
+      configured: () => void this.#timers.after(CHANGED_MS, () => this.#tellNews(id)),
+      removed: () => this.#maybeLeave(id),
+      woke: () => this.#woke(id),
+    });
+    group.server.start();
+  }
+
   /**
-   * Ends this node's member of a group if the map does not wish it, and the group no longer has it.
+   * Ends this node's member of a group if the map does not name it, and the group no longer has it.
    * The map alone ends no member, because the group may still need its vote.
    */
-  #maybeLeave(group: number): void {
-    const [row, local] = [this.#rows.get(group), this.#groups.get(group)];
-    if (row === undefined || local === undefined) return;
+  #maybeLeave(id: number): void {
+    const [row, group] = [this.#rows.get(id), this.#groups.get(id)];
+    if (row === undefined || group === undefined) return;
     if (this.#known === undefined || this.#stopped !== undefined) return;
-    const { self, log: { member }, isRemoved } = local;
-    const isWished = row.wish.includes(this.#parts.node) &&
-      joinedId(row, this.#known.self) === self;
-    if (isWished || (member === undefined && !isRemoved)) return;
-    const told = this.#leaders.membersOf(group);
+    const { paxos: { member, self }, isRemoved } = group;
+    if (self === undefined || (member === undefined && !isRemoved)) return;
+    if (row.wish.includes(this.#parts.node) && joinedId(row, this.#known.self) === self) return;
+    const told = this.#leaders.membersOf(id);
     const isNew = told !== undefined && told.number >= (member?.configuration.number ?? 0);
     const isOut = isNew && !told.voters.includes(self) && !told.learners.includes(self);
-    if (isOut || isRemoved) this.#leave(group, local);
+    if (isOut || isRemoved) this.#leave(id, group);
   }
 
   /**
    * Deletes the state first, and the log records last. If the node is killed in between, it finds
    * the records at its next start, and leaves the group again.
    */
-  #leave(group: number, local: LocalGroup): void {
-    const { logger, share, dropState, failed, purging } = this.#parts;
-    logger.log('info', 'partition-left', { group });
-    this.#groups.delete(group);
-    this.#leaving.add(group);
-    this.#leaders.follow(group, undefined);
-    this.#leaders.unlead(group);
-    this.#ports.close(group);
-    const left = (): void => {
-      this.#leaving.delete(group);
-      this.#stored.delete(group);
-      if (this.#stopped !== undefined) this.#maybeStopped();
-      else if (this.#known !== undefined) this.#align(this.#known);
-    };
-    local.stop(() => dropState(group, (error) => {
+  #leave(id: number, group: ReplicatedGroup): void {
+    const { logger, failed, host } = this.#parts;
+    const { share, states, purging } = this.#files;
+    logger.log('info', 'partition-left', { group: id });
+    this.#groups.delete(id);
+    this.#leaving.add(id);
+    host.left(id);
+    this.#leaders.follow(id, undefined);
+    this.#leaders.unlead(id);
+    this.#ports.close(id);
+    group.close(() => states.drop(id, (error) => {
       try {
         if (error !== undefined) throw error;
         // The files still contain the group's data. Without the records, only this note says so.
-        purging?.left(group);
+        purging.left(id);
       } catch (cause) {
         if (!(cause instanceof OxbowError)) throw cause;
-        this.#leaving.delete(group);
-        failed(group, cause);
+        this.#leaving.delete(id);
+        failed(id, cause);
         return this.#maybeStopped();
       }
-      share.drop(group, left);
+      share.drop(id, () => {
+        this.#leaving.delete(id);
+        this.#stored.delete(id);
+        this.#align();
+        this.#maybeStopped();
+      });
     }));
   }
 
-  /** The reports of the groups' leaders, by the number of the group. */
-  reports(): ReadonlyMap<number, GroupReport> {
-    return this.#leaders.reports(this.#rows.values());
-  }
-
   #tick(): void {
-    const { unusedMs = UNUSED_MS } = this.#parts;
-    this.#passed.tick();
-    for (const [group, local] of this.#groups) {
-      local.tick();
-      this.#tellNews(group);
-      const { log } = local;
-      if (log.isUnused(unusedMs) && !this.#isTeaching(group, log)) this.#letRest(group, log);
+    const { clock, limits: { unusedMs = UNUSED_MS } } = this.#parts;
+    for (const id of this.#governor.round(this.#partitions.map(([number]) => number))) {
+      this.#govern(id);
+      // The member may have been starting when it had to leave. So try again.
+      this.#maybeLeave(id);
     }
-    this.#cancelTick = this.#parts.clock.after(TICK_MS, () => this.#tick());
+    for (const [id, group] of this.#partitions) {
+      group.tick();
+      this.#tellNews(id);
+      const { paxos } = group;
+      if (paxos.isUnused(unusedMs) && !this.#isTeaching(id, paxos)) this.#letRest(id, paxos);
+    }
+    this.#cancelTick = clock.after(TICK_MS, () => this.#tick());
   }
 
-  /**
-   * True if a linked member is a learner. The leader must then stay awake, or it would not hear
-   * when the learner is ready to vote.
-   */
-  #isTeaching(group: number, { member }: PaxosLog): boolean {
-    const linked = this.#ports.linkedIn(group);
-    return member?.configuration.learners.some(({ id }) => linked.has(id)) === true;
+  #govern(id: number): void {
+    const [row, group] = [this.#rows.get(id), this.#groups.get(id)];
+    if (row === undefined || group === undefined) return;
+    // While the system group has no leader, this node's map may be old.
+    if (this.leaderOf(SYSTEM_GROUP) === undefined) return;
+    this.#governor.govern(row, group.paxos, this.#ports.linkedIn(id));
   }
 
-  /**
-   * Call this if nobody has used the group for a while. All members stop their heartbeats together,
-   * because heartbeats of hundreds of idle groups cost much. Members that are down do not matter:
-   * the group wakes when they are linked again.
-   */
-  #letRest(group: number, log: PaxosLog): void {
-    for (const member of this.#ports.linkedIn(group)) {
-      this.#ports.sayRest(nameOfMember(member), group, log.member?.chosenSlot ?? 0);
+  /** Asks another node to lead the group. Does nothing unless this node leads it and can do so. */
+  handOver(id: number, to: string): void {
+    const log = this.#groups.get(id)?.paxos;
+    const heir = log?.member?.configuration.voters.find(({ name }) => name === to);
+    if (log !== undefined && heir !== undefined) isTaken(() => log.transfer(heir.id));
+  }
+
+  // Quiescing.
+
+  /** A leader with a linked learner stays awake, or it would not hear when the learner is ready. */
+  #isTeaching(id: number, { member }: PaxosLog): boolean {
+    const linked = this.#ports.linkedIn(id);
+    return member?.configuration.learners.some((learner) => linked.has(learner.id)) === true;
+  }
+
+  /** Members that are down do not matter: the group wakes when they are linked again. */
+  #letRest(id: number, log: PaxosLog): void {
+    for (const member of this.#ports.linkedIn(id)) {
+      this.#ports.sayRest(nameOfMember(member), id, log.member?.chosenSlot ?? 0);
     }
     log.rest();
   }
@@ -340,47 +352,71 @@ export class PartitionedNode {
    * The leader of the group rests. This member rests, too, unless it lacks log entries or its
    * state, or has work to do. In these cases, it wakes the leader.
    */
-  #rested(node: string, group: number, slot: number): void {
-    const log = this.#groups.get(group)?.log;
+  #rested(node: string, id: number, slot: number): void {
+    const log = this.#groups.get(id)?.paxos;
     const { leadership, chosenSlot = 0, lacksState = true } = log?.member ?? {};
     const leader = leadership?.kind === 'following' ? leadership.leader : undefined;
     const isOurs = leader !== undefined && nameOfMember(leader) === node;
     if (isOurs && chosenSlot >= slot && !lacksState && log?.hasWork === false) log.rest();
-    else this.#ports.sayWake(node, group);
+    else this.#ports.sayWake(node, id);
   }
 
-  /**
-   * This member has ended its rest, and expects heartbeats again. So it wakes its leader, which
-   * would otherwise seem dead.
-   */
-  #woke(group: number): void {
-    const leader = this.#leaders.of(group);
-    if (leader !== undefined && leader !== this.#parts.node) this.#ports.sayWake(leader, group);
+  /** This member expects heartbeats again. So it wakes its leader, which would seem dead. */
+  #woke(id: number): void {
+    const leader = this.leaderOf(id);
+    if (leader !== undefined && leader !== this.#parts.node) this.#ports.sayWake(leader, id);
   }
 
-  get hasStarted(): boolean {
+  // Finding spaces and leaders.
+
+  get hasMap(): boolean {
     return this.#known !== undefined;
   }
 
   groupOf(space: SpaceId): number {
-    return this.#known?.map.groupOf(space) ?? 0;
+    return this.#known?.map.groupOf(space) ?? SYSTEM_GROUP;
   }
 
-  /**
-   * Whether the group has the space. Before the node knows the map, only the map itself is open.
-   */
-  hasSpace(group: number, space: SpaceId): boolean {
-    if (this.#known === undefined) return space === MAP_SPACE;
-    return this.#known.map.groupOf(space) === group;
+  leaderOf(id: number): string | undefined {
+    return this.#leaders.of(id);
   }
+
+  /** Call this when a group has another leader, as far as this node knows. */
+  noteLeader(id: number, leadership: LogLeadership): void {
+    const leader = leadership.kind === 'leading' ? this.#parts.node : leadership.leader?.name;
+    this.#leaders.follow(id, leader);
+    // Every node is a member of the system group, so none needs news of it.
+    if (id !== SYSTEM_GROUP) this.#tellNews(id);
+    if (leader !== undefined) this.#parts.host.leaderChosen(id);
+  }
+
+  /** If this node leads the group, tells the other nodes what they do not know yet. */
+  #tellNews(id: number): void {
+    const group = this.#groups.get(id);
+    const member = group?.paxos.member;
+    if (group === undefined || member?.leadership.kind !== 'leading') return this.#leaders.unlead(id);
+    const { leadership: { ballot }, configuration, chosenSlot } = member;
+    // A new list of members counts when its first log entry is chosen. Until then, the group may
+    // still need the members that were removed. So do not tell the nodes yet.
+    if (chosenSlot < configuration.fromSlot) return;
+    this.#leaders.lead(id, { ballot, configuration, isDisputed: group.isDisputed });
+  }
+
+  #onNews(from: string, news: LeaderNews): void {
+    if (!this.#leaders.take(from, news) || news.members === undefined) return;
+    this.#maybeLeave(news.group);
+    this.#parts.host.leaderChosen(news.group);
+  }
+
+  // Two-phase commit between groups.
 
   /**
    * Brings a message to the leader of the group that has the space. If this node knows no leader,
    * the message is lost, and the sender repeats it. If the message is too large to be sent, the
-   * space in which the update was made hears that, and rejects the update.
+   * coordinator hears that, and rejects the update.
    */
   sayToSpace(to: SpaceId, message: TransactionMessage): void {
-    const leader = this.#leaders.of(this.groupOf(to));
+    const leader = this.leaderOf(this.groupOf(to));
     if (leader === undefined) return;
     if (leader === this.#parts.node) this.#parts.clock.soon(() => this.#heardOf(to, message));
     else if (!this.#ports.say(leader, to, message) && 'transaction' in message) {
@@ -391,23 +427,31 @@ export class PartitionedNode {
 
   #heardOf(to: SpaceId, message: TransactionMessage): void {
     if (this.#quiet.isQuiet) return;
-    const group = this.groupOf(to);
+    const group = this.#groups.get(this.groupOf(to));
     // The group may have to commit soon, so it does not rest.
-    this.#groups.get(group)?.log.wake();
-    this.#hostOf(group)?.heardOf(message);
+    group?.paxos.wake();
+    group?.server.heardOf(message);
   }
 
+  /** The spaces that wait for another group, in all groups that this node leads. */
+  stuck(): readonly StuckSpaceOfGroup[] {
+    return [...this.#groups.values()].flatMap(({ server }) => server.stuck)
+      .map(({ space, home }) => ({ space, home, group: this.groupOf(home) }));
+  }
+
+  // For backups and operators.
+
   /**
-   * Begins or ends a quiet time on all nodes. `done` gets false if it is not certain that all
-   * leaders are quiet, or have been until now.
+   * Begins or ends a backup fence on all nodes. `done` gets false if it is not certain that all
+   * leaders keep it, or have kept it until now.
    */
   quiet(number: number, isBegin: boolean, done: (isSure: boolean) => void): void {
     const asked = new Set([this.#parts.node, ...this.#ports.linkedNodes]);
-    const isMissing = (group: number): boolean => {
-      const leader = this.#leaders.of(group);
+    const isMissing = (id: number): boolean => {
+      const leader = this.leaderOf(id);
       return leader !== undefined && !asked.has(leader);
     };
-    let isSure = ![0, ...this.#rows.keys()].some(isMissing);
+    let isSure = ![SYSTEM_GROUP, ...this.#rows.keys()].some(isMissing);
     let left = asked.size;
     const answered = (isQuiet: boolean): void => {
       isSure &&= isQuiet;
@@ -425,76 +469,30 @@ export class PartitionedNode {
     return isBegin || this.#quiet.end(number);
   }
 
-  #hostOf(group: number): GroupHost | undefined {
-    return group === 0 ? this.#zero : this.#groups.get(group)?.host;
+  /** Asks the group's leader for a read index. Undefined: no leader has answered. */
+  barrier(id: number, done: (slot: number | undefined) => void): void {
+    const leader = this.leaderOf(id);
+    if (leader === undefined) done(undefined);
+    else if (leader === this.#parts.node) this.#barrierHere(id, done);
+    else this.#ports.barrierOf(leader, id, done);
   }
 
-  /**
-   * Brings the groups that this node leads in line with the map: their members, and then their
-   * leader. A few groups change at a time, because each change pauses its group.
-   */
-  #govern(): void {
-    this.#changesLeft = CHANGED_AT_ONCE;
-    const groups = [...this.#groups.keys()];
-    // Begin with another group each time. Otherwise a few groups that change again and again would
-    // hold up the others.
-    this.#governed = (this.#governed + CHANGED_AT_ONCE) % Math.max(1, groups.length);
-    const [before, after] = [groups.slice(0, this.#governed), groups.slice(this.#governed)];
-    for (const group of [...after, ...before]) {
-      this.#governOne(group);
-      // The member may have been starting when it had to leave. So try again.
-      this.#maybeLeave(group);
-    }
-    this.#cancelGovern = this.#parts.clock.after(GOVERN_MS, () => this.#govern());
+  #barrierHere(id: number, done: (slot: number | undefined) => void): void {
+    const group = this.#groups.get(id);
+    if (group === undefined) done(undefined);
+    else group.barrier(done);
   }
 
-  #governOne(group: number): void {
-    const row = this.#rows.get(group);
-    const { log, self } = this.#groups.get(group) ?? {};
-    const { member } = log ?? {};
-    if (row === undefined || self === undefined || member?.leadership.kind !== 'leading') return;
-    // While group 0 has no leader, this node's map may be old.
-    if (this.#leaders.of(0) === undefined || this.#changesLeft === 0) return;
-    const { configuration } = member;
-    if (isOlderThan(row, configuration)) return;
-    const present = new Map([[this.#parts.node, self]]);
-    for (const id of this.#ports.linkedIn(group)) {
-      const name = nameOfMember(id);
-      // If a node has left the group and must come back, it may still have its old id. Wait for the
-      // new one.
-      const isRight = joinOf(id) === (row.joins[name] ?? 0);
-      if (isRight || findMember(configuration, id) !== undefined) present.set(name, id);
-    }
-    const changes = nextMembers({
-      configuration, present, wish: row.wish, leader: self,
-      isReady: (id) => (member.lagOf(id) ?? Infinity) <= LAG_MAX,
-    });
-    // A voter leaves only when the others are ready. A leader that rests would not hear of that.
-    const isReduced = configuration.voters.length > row.wish.length;
-    const areThere = row.wish.every((name) => present.has(name));
-    if (changes.length === 0 && isReduced && areThere) log?.wake();
-    const [preferred = ''] = row.wish;
-    const heir = configuration.voters.find(({ id }) => id === present.get(preferred));
-    const mayTransfer = changes.length === 0 && heir !== undefined && heir.id !== self;
-    const isChanged = changes.some((next) => isTaken(() => log?.change(next))) ||
-      (mayTransfer && isTaken(() => log?.transfer(heir.id)));
-    if (isChanged) this.#changesLeft -= 1;
+  storeOf(id: number): StateStore | undefined {
+    return this.#groups.get(id)?.store;
   }
 
-  /** Asks another node to lead the group. Does nothing unless this node leads it and can do so. */
-  handOver(group: number, to: string): void {
-    const log = this.#groups.get(group)?.log;
-    const heir = log?.member?.configuration.voters.find(({ name }) => name === to);
-    if (log !== undefined && heir !== undefined) isTaken(() => log.transfer(heir.id));
-  }
-
-  /** What this node knows of its groups, without group 0. */
+  /** What this node knows of its partitions' groups. */
   get groups(): readonly GroupView[] {
-    if (this.#known === undefined) return [];
-    return [...this.#groups].flatMap(([group, { log: { member }, self, appliedSlot }]) =>
-      (member === undefined ? [] : [{
+    return this.#partitions.flatMap(([group, { paxos: { member, self }, appliedSlot }]) =>
+      (member === undefined || self === undefined ? [] : [{
         group, self, appliedSlot,
-        leader: this.#leaders.of(group),
+        leader: this.leaderOf(group),
         configuration: member.configuration,
         linked: this.#ports.linkedIn(group),
         chosenSlot: member.chosenSlot,
@@ -502,96 +500,9 @@ export class PartitionedNode {
       }]));
   }
 
-  /**
-   * Asks the group's leader which slot is committed. Undefined: no leader has answered.
-   */
-  barrier(group: number, done: (slot: number | undefined) => void): void {
-    const leader = this.#leaders.of(group);
-    if (leader === undefined) done(undefined);
-    else if (leader === this.#parts.node) this.#barrierHere(group, done);
-    else this.#ports.barrierOf(leader, group, done);
-  }
-
-  #barrierHere(group: number, done: (slot: number | undefined) => void): void {
-    const log = this.#groups.get(group)?.log;
-    if (log === undefined) done(undefined);
-    else log.barrier(done);
-  }
-
   /** The groups of all partitions, on any node. */
   get allGroups(): readonly number[] {
     return [...this.#rows.keys()];
-  }
-
-  /** See `GroupLeaders.disputed`. */
-  get disputed(): readonly number[] {
-    return this.#leaders.disputed;
-  }
-
-  /** The node that leads the group, as far as this node knows. */
-  leaderOf(group: number): string | undefined {
-    return this.#leaders.of(group);
-  }
-
-  /** Deletes a space or its history for an operator, if this node leads the space's group. */
-  erase(order: SpaceOrder, done: (result: OrderResult) => void): void {
-    const group = this.groupOf(order.name);
-    const host = this.#hostOf(group);
-    if (host === undefined) done(nobodyLeads);
-    else host.erase(order, (result) => done(group === 0 ? result : { ...result, group }));
-  }
-
-  /**
-   * Asks a node up to which slot of the group it has removed all deleted data from its disk.
-   * Undefined: it has not answered, or is still at work.
-   */
-  erasedSlot(node: string, group: number, done: (slot: number | undefined) => void): void {
-    if (node === this.#parts.node) done(this.#erasedSlotHere(group));
-    else this.#ports.erasedSlotOf(node, group, done);
-  }
-
-  #erasedSlotHere(group: number): number | undefined {
-    const { purging } = this.#parts;
-    // If this node has left the group, its data may still be in unused parts of the files.
-    purging?.hurry();
-    const isAtWork = this.#known === undefined || this.#leaving.has(group) ||
-      purging?.isDue === true || this.#parts.hasOldCopies?.() === true;
-    if (isAtWork) return undefined;
-    return this.#groups.get(group)?.appliedSlot ?? Infinity;
-  }
-
-  isLinked(node: string): boolean {
-    return node === this.#parts.node || this.#ports.isLinked(node);
-  }
-
-  /** The figures of all groups together, group 0 included. */
-  /** The spaces that wait for another group, in all groups that this node leads. */
-  stuck(): readonly StuckSpaceOfGroup[] {
-    const hosts = [...this.#groups.values()].map(({ host }) => host);
-    return [this.#zero, ...hosts].flatMap((host) => host?.stuck ?? [])
-      .map(({ space, home }) => ({ space, home, group: this.groupOf(home) }));
-  }
-
-  gauges(): Omit<Gauges, 'ready'> {
-    const hosts = [...this.#groups.values()].map(({ host }) => host);
-    if (this.#zero !== undefined) hosts.push(this.#zero);
-    const all = hosts.map((host) => host.gauges());
-    type Figure = keyof (typeof all)[number];
-    const sum = (name: Figure): number => all.reduce((total, gauges) => total + gauges[name], 0);
-    const most = (name: Figure): number => Math.max(0, ...all.map((gauges) => gauges[name]));
-    return {
-      links: this.#front.links,
-      spaces: sum('spaces'),
-      spacesBytes: sum('spacesBytes'),
-      spacesBytesMax: this.#parts.limits.spacesBytesMax,
-      spaceFullest: most('spaceFullest'),
-      userQuotaUsed: most('userQuotaUsed'),
-      slotsInFlight: sum('slotsInFlight'),
-      entriesInFlight: sum('entriesInFlight'),
-      slotsUnapplied: sum('slotsUnapplied'),
-      linksWaiting: sum('linksWaiting'),
-      logBytesInFlight: sum('logBytesInFlight'),
-    };
   }
 
   /** The groups that this node leads. */
@@ -599,39 +510,52 @@ export class PartitionedNode {
     return this.#leaders.followedBy(this.#parts.node);
   }
 
-  /** Takes a new link from a client. */
-  accept(link: ServerLink): ServerLinkEvents {
-    if (this.#known === undefined) {
-      link.close('server-starting');
-      return { received: () => undefined, closed: () => undefined };
-    }
-    const id = ++this.#lastClient;
-    this.#clients.set(id, link);
-    this.#input((front, now) => front.linkOpened(id, now));
-    return {
-      received: (frame) => this.#input((front, now) => front.frame(id, frame, now)),
-      closed: (code) => {
-        if (!this.#clients.has(id)) return;
-        this.#parts.meter?.linkClosed(code);
-        this.#input((front) => front.linkClosed(id));
-        this.#clients.delete(id);
-      },
-    };
+  /** See `GroupLeaders.disputed`. */
+  get disputed(): readonly number[] {
+    return this.#leaders.disputed;
   }
 
-  /** Adds the client's address to log events about a link. */
-  #withAddress(fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-    const { link } = fields;
-    const address = typeof link === 'number' ? this.#clients.get(link)?.address : undefined;
-    return address === undefined ? fields : { ...fields, address };
+  /** The reports of the groups' leaders, by the number of the group. */
+  reports(): ReadonlyMap<number, GroupReport> {
+    return this.#leaders.reports(this.#rows.values());
   }
 
-  // Events of the links between nodes.
+  /** Deletes a space or its history, if this node leads the space's group. */
+  erase(order: SpaceOrder, done: (result: OrderResult) => void): void {
+    const group = this.groupOf(order.name);
+    const server = this.#groups.get(group)?.server;
+    if (server === undefined) return done(nobodyLeads);
+    server.erase(order, (result) => done(group === SYSTEM_GROUP ? result : { ...result, group }));
+  }
+
+  /**
+   * Asks a node up to which slot of the group it has removed all deleted data from its disk.
+   * Undefined: it has not answered, or is still at work.
+   */
+  erasedSlot(node: string, id: number, done: (slot: number | undefined) => void): void {
+    if (node === this.#parts.node) done(this.#erasedSlotHere(id));
+    else this.#ports.erasedSlotOf(node, id, done);
+  }
+
+  #erasedSlotHere(id: number): number | undefined {
+    const { purging } = this.#files;
+    // If this node has left the group, its data may still be in unused parts of the files.
+    purging.hurry();
+    const isAtWork =
+      !this.hasMap || this.#leaving.has(id) || purging.isDue || this.#parts.hasOldCopies();
+    return isAtWork ? undefined : this.#groups.get(id)?.appliedSlot ?? Infinity;
+  }
+
+  // Events of the links between nodes. The system group gets its own (system-group.ts).
+
+  isLinked(node: string): boolean {
+    return node === this.#parts.node || this.#ports.isLinked(node);
+  }
 
   linked(node: string, channel: NodeChannel): void {
     if (channel === 'bulk') {
       this.#bulkLinked.add(node);
-      for (const { travel } of this.#groups.values()) travel.linked(node);
+      for (const [, group] of this.#partitions) group.bulkLinked(node, true);
     }
     if (channel !== 'control') return;
     this.#ports.linked(node);
@@ -639,41 +563,36 @@ export class PartitionedNode {
   }
 
   cut(node: string, channel: NodeChannel): void {
-    if (channel === 'passed') this.#passed.cut(node);
+    if (channel === 'passed') this.#parts.host.cut(node);
     if (channel === 'bulk') {
       this.#bulkLinked.delete(node);
       this.reads.cut(node);
-      for (const { travel } of this.#groups.values()) travel.cut(node);
+      for (const [, group] of this.#partitions) group.bulkLinked(node, false);
     }
     if (channel !== 'control') return;
     this.#leaders.cut(node);
     this.#ports.cut(node);
   }
 
-  /** Returns false if the frame is not for a group, or cannot be read. */
+  /** Returns false if the frame is for the system group, or cannot be read. */
   frame(node: string, channel: NodeChannel, bytes: Uint8Array): boolean {
-    if (channel === 'passed') return this.#passed.frame(node, bytes);
-    if (channel === 'bulk') {
-      const bulk = groupOfBulk(bytes);
-      if (bulk?.group === READS) this.reads.frame(node, bulk.frame);
-      else if (bulk !== undefined) this.#groups.get(bulk.group)?.frame(node, bulk.frame);
-      return bulk !== undefined;
-    }
-    const isOfGroup = channel === 'control' && bytes[0] === controlFrame.group;
-    return isOfGroup && this.#ports.frame(node, bytes);
+    if (channel === 'passed') return this.#parts.host.forwarded(node, bytes);
+    if (channel === 'control') return bytes[0] === controlFrame.group && this.#ports.frame(node, bytes);
+    const bulk = groupOfBulk(bytes);
+    if (bulk?.group === READS) this.reads.frame(node, bulk.frame);
+    else if (bulk !== undefined) this.#groups.get(bulk.group)?.bulkFrame(node, bulk.frame);
+    return bulk !== undefined;
   }
 
-  /** Finishes the work in flight, and lets other nodes lead. Group 0 goes on. */
+  /** Closes the groups of the partitions. The system group goes on, because they need its links. */
   stop(done: () => void): void {
-    this.#input((front) => front.stop());
-    this.#wake.at(undefined);
-    this.#cancelGovern();
     this.#cancelTick();
     this.reads.stop();
     this.#stopped = done;
-    for (const [group, local] of this.#groups) {
-      local.stop(() => {
-        this.#groups.delete(group);
+    for (const [id, group] of this.#partitions) {
+      group.close(() => {
+        this.#groups.delete(id);
+        this.#parts.host.left(id);
         this.#maybeStopped();
       });
     }
@@ -682,88 +601,10 @@ export class PartitionedNode {
 
   #maybeStopped(): void {
     const done = this.#stopped;
-    if (done === undefined || this.#groups.size + this.#leaving.size > 0) return;
+    if (done === undefined || this.#partitions.length + this.#leaving.size > 0) return;
     this.#stopped = () => undefined;
     this.#ports.stop();
     done();
-  }
-
-  #join(row: PartitionRow, { cluster, self }: PartitionsOf, paxos: PaxosLimits): void {
-    const { group, first } = row;
-    const local = new LocalGroup(this.#parts, {
-      group, cluster, first, paxos,
-      self: joinedId(row, self),
-      after: (delayMs, task) => this.#timers.after(delayMs, task),
-      events: this.#events.of(group),
-      ports: this.#ports,
-      budgets: this.budgets,
-      hasSpace: (space) => this.hasSpace(group, space),
-      sayToSpace: (to, message) => this.sayToSpace(to, message),
-    }, {
-      leads: (leadership) => this.noteLeader(group, leadership),
-      configured: () => void this.#timers.after(CHANGED_MS, () => this.#tellNews(group)),
-      removed: () => this.#maybeLeave(group),
-      woke: () => this.#woke(group),
-      failed: (error) => {
-        this.#leaders.follow(group, undefined);
-        this.#parts.failed(group, error);
-      },
-    });
-    for (const node of this.#bulkLinked) local.travel.linked(node);
-    this.#groups.set(group, local);
-    local.host.start();
-  }
-
-  /** Call this when a group has another leader, as far as this node knows. */
-  noteLeader(group: number, leadership: LogLeadership): void {
-    const { node } = this.#parts;
-    const leader = leadership.kind === 'leading' ? node : leadership.leader?.name;
-    this.#leaders.follow(group, leader);
-    this.#tellNews(group);
-    // The group's server gets the news only after this call. So the front gets it in a later turn.
-    if (leader !== undefined) this.#leaderChosen(group);
-  }
-
-  #leaderChosen(group: number): void {
-    this.#parts.clock.soon(() => this.#input((front) => front.leaderChosen(group)));
-  }
-
-  /** If this node leads the group, tells the other nodes what they do not know yet. */
-  #tellNews(group: number): void {
-    const { log, checks } = this.#groups.get(group) ?? {};
-    const member = log?.member;
-    if (member?.leadership.kind !== 'leading') return this.#leaders.unlead(group);
-    const { leadership: { ballot }, configuration, chosenSlot } = member;
-    // A new list of members counts when its first log entry is chosen. Until then, the group may
-    // still need the members that were removed. So do not tell the nodes yet.
-    if (chosenSlot < configuration.fromSlot) return;
-    this.#leaders.lead(group, { ballot, configuration, isDisputed: checks?.isDisputed === true });
-  }
-
-  #onNews(from: string, news: LeaderNews): void {
-    if (!this.#leaders.take(from, news) || news.members === undefined) return;
-    this.#maybeLeave(news.group);
-    this.#leaderChosen(news.group);
-  }
-
-  /**
-   * Runs one step of the front. Inputs that come meanwhile wait for its end. An exception is a bug,
-   * and stops the node.
-   */
-  #input(input: (front: Front, now: number) => void): void {
-    this.#queued.push(input);
-    if (this.#isInside) return;
-    this.#isInside = true;
-    try {
-      for (let next = this.#queued.shift(); next !== undefined; next = this.#queued.shift()) {
-        next(this.#front, this.#parts.clock.now());
-      }
-    } catch (cause) {
-      const message = `The node stopped because of an unexpected error: ${String(cause)}`;
-      this.#parts.failed(0, new OxbowError('invariant', message, { cause }));
-    } finally {
-      this.#isInside = false;
-    }
   }
 }
 
@@ -773,27 +614,8 @@ const nobodyLeads: OrderResult = {
 };
 
 /**
- * True if the group has a member that came to it by a newer map than the one with this row. By the
- * old row, the leader would remove that member again. The newest map still wishes it, but a removed
- * member does nothing more until its node starts again.
- */
-const isOlderThan = ({ joins }: PartitionRow, { voters, learners }: Configuration): boolean =>
-  [...voters, ...learners].some(({ id, name }) => joinOf(id) > (joins[name] ?? 0));
-
-/** False: the group cannot change in this way now. Try again later. */
-function isTaken(change: () => void): boolean {
-  try {
-    change();
-    return true;
-  } catch (error) {
-    if (!(error instanceof OxbowError)) throw error;
-    return false;
-  }
-}
-
-/**
  * Each member keeps a part of its log in memory, for members that are behind. This memory is shared
- * among the groups. A member that is further behind gets the state, which is small.
+ * among the groups. A member that is further behind gets a snapshot, which is small.
  */
 const shareOfGroup = (limits: PaxosLimits, groups: number): PaxosLimits => {
   const keptBytesMax = Math.ceil(limits.keptBytesMax / Math.max(1, groups / KEPT_SHARES));
@@ -802,5 +624,3 @@ const shareOfGroup = (limits: PaxosLimits, groups: number): PaxosLimits => {
     heldBytesMax: Math.max(keptBytesMax, Math.ceil(limits.heldBytesMax / Math.max(1, groups))),
   };
 };
-/** All groups together may keep this many times as much as one group alone. */
-const KEPT_SHARES = 4;

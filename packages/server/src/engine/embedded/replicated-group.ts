@@ -1,232 +1,306 @@
-/** This node's member of one group: its log, its server, and transfers of its state. */
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import type { NodeLinks } from '../../cluster/node-links.js';
+/**
+ * This node's member of one group. Every group is built here: that of a single server, the system
+ * group of a cluster, and those of the partitions. They differ only in their `GroupPlace`.
+ *
+ * To its server, a group is a `CommitLog`: a Paxos log whose entries have timestamps. Beside that,
+ * it keeps the state in step with the other members. It sends and fetches snapshots, compares
+ * states, and removes erased data from the disk. `#handler` shows the order of these steps.
+ */
+import { OxbowError } from '@oxbow/sdk/protocol';
+import { nameOfMember } from '../../cluster/node-name.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import type { Logger } from '../../drivers/process/log.js';
-import type { Meter } from '../../drivers/process/metrics.js';
-import type { Verifier } from '../../drivers/tokens/auth.js';
-import { GroupHost, type GroupHostParts } from '../../host/group-host.js';
-import type { CommitLog, LogLeadership } from '../../log/commit-log.js';
-import type { LogShare } from '../../log/log-share.js';
-import { PaxosLog, type LogClock } from '../../log/paxos-log.js';
-import type { NodeBudgets } from '../../group/budgets.js';
-import type { NodeLimits } from '../../clients/limits.js';
-import type { NodeOutputs } from '../../clients/outputs.js';
+import type { AppliedState, CommitLogEvents, LogLeadership } from '../../log/commit-log.js';
+import type { MemberPort } from '../../log/member-port.js';
+import { PaxosLog, type LogClock, type PaxosLogParts } from '../../log/paxos-log.js';
+import type { WriteAheadLog } from '../../log/write-ahead-log.js';
+import { baseFromText, baseToText, timestampIn } from '../../paxos/codec/base-text.js';
 import type { MemberId } from '../../paxos/data/ballot.js';
-import type { Configuration } from '../../paxos/data/configuration.js';
+import type { Configuration, Member } from '../../paxos/data/configuration.js';
 import type { PaxosLimits } from '../../paxos/data/limits.js';
-import type { AsApp } from '../../space/actor.js';
+import { checkLimits, type CheckLimits, type TransferLimits } from '../../snapshots/limits.js';
+import { isCheckFrame } from '../../snapshots/state-check-message.js';
+import { isErasure } from '../../space/erasure.js';
+import { decodeMoved } from '../../space/moved-spaces.js';
 import type { StateStore } from '../../space/state-store.js';
-import type { TransferLimits } from '../../snapshots/limits.js';
 import { TimedLog, type NodeTime } from '../../time/timed-log.js';
-import { GroupChecks } from './group-checks.js';
-import { groupLog } from './group-log.js';
-import { groupMeter } from '../../host/partitions/group-meter.js';
-import type { GroupPorts } from './group-ports.js';
-import type { GroupPurging } from './group-purging.js';
-import { groupHead, GroupTravel } from '../../cluster/group-frame.js';
+import { SYSTEM_GROUP, type EngineHost, type GroupServer, type OpenGroup } from '../engine.js';
+import { StateChecks } from './state-checks.js';
+import { StateTravel } from './state-travel.js';
 
-/** What a node gives to all its groups. */
+/** What all groups of a node share. */
 export interface GroupSurroundings {
-  readonly app: AppDefinition;
-  readonly share: LogShare;
-  /** The state of a group. */
-  readonly storeOf: (group: number) => StateStore;
-  readonly links: Pick<NodeLinks, 'send'>;
-  readonly verifier: Verifier;
+  readonly host: EngineHost;
   readonly clock: HostClock;
   readonly monotonicMs: () => number;
   /** Makes a `LogClock.hasSlept` for one group. */
   readonly sleepWatch: () => () => boolean;
   readonly random: () => number;
-  /** A text that differs at every start of the node. */
-  readonly incarnation: string;
-  readonly logger: Logger;
-  readonly meter?: Meter;
-  readonly asApp?: AsApp;
-  /** See `GroupHostParts.committed`. */
-  readonly committed?: GroupHostParts['committed'];
-  readonly dev: boolean;
-  readonly limits: NodeLimits;
-  /** For copies of a group's state. Default: `transferLimits`. */
-  readonly transfer?: TransferLimits;
-  /** See `NodeConfig.certifier`. */
-  readonly certifier?: GroupHostParts['certifier'];
-  /** Removes deleted data from the disk. Tests without real files need none. */
-  readonly purging?: GroupPurging | undefined;
-  /** Undefined: the entries of the log get no timestamps. */
+  /** Returns 16 random hexadecimal digits. */
+  readonly randomText: () => string;
+  /** Undefined: commits get no timestamps. */
   readonly time?: NodeTime | undefined;
-  /**
-   * See `CommitLog.unreadableBy`. Nodes announce what they can read to the cluster, not to a group.
-   */
+  /** See `TimedLogParts.stampsEntries`. */
+  readonly stampsEntries?: boolean;
+  /** See `CommitLog.unreadableBy`. Nodes tell the cluster what they can read, not each group. */
   readonly unreadableBy: (format: number) => readonly string[];
-  /** Wraps the log of a group, so that a test sees what is chosen. Default: the log itself. */
-  readonly watched?: ((group: number, log: CommitLog) => CommitLog) | undefined;
+  readonly limits: EngineLimits;
 }
 
-export interface LocalGroupParts {
-  readonly group: number;
-  readonly cluster: string;
-  /**
-   * The id under which this node joins the group. If its log has records of the group, it goes on
-   * under the id in these records.
-   */
-  readonly self: MemberId;
-  /** See `PartitionRow.first`. */
-  readonly first: Configuration;
+export interface EngineLimits {
   readonly paxos: PaxosLimits;
+  readonly transfer?: TransferLimits;
+  readonly checks?: CheckLimits;
+  /** See `PaxosLogParts.checkpointBytes`. */
+  readonly checkpointBytes?: number;
+  /** A partition's group stops its heartbeats if nobody has used it for this long. */
+  readonly unusedMs?: number | undefined;
+}
+
+/** How a group is founded, where it keeps its data, and how it reaches its other members. */
+export interface GroupPlace extends Omit<OpenGroup, 'log' | 'store'> {
+  readonly form: PaxosLogParts['form'];
+  readonly wal: WriteAheadLog;
+  readonly store: StateStore;
+  readonly purging: GroupPurge;
+  readonly port: MemberPort;
+  /** Sends a frame of a snapshot or a comparison. Returns false if there is no link. */
+  readonly sendBulk: (node: string, frame: Uint8Array) => boolean;
+  /** The member that a linked node has in this group. */
+  readonly memberAt: (node: string) => MemberId | undefined;
+  readonly paxos: PaxosLimits;
+  /** The timer and the logger of the Paxos log. Hundreds of groups share theirs. */
   readonly after: LogClock['after'];
-  /** Receives what the group's log reports. */
-  readonly events: Logger;
-  readonly ports: GroupPorts;
-  readonly budgets: NodeBudgets;
-  readonly hasSpace: (space: SpaceId) => boolean;
-  /** See `NodeOutputs.sayToSpace`. */
-  readonly sayToSpace: NodeOutputs['sayToSpace'];
+  readonly paxosLogger: Logger;
 }
 
-export interface LocalGroupEvents {
-  leads(leadership: LogLeadership): void;
-  /** The group has other members than before. */
-  configured(): void;
-  /** This member was removed from the group. */
-  removed(): void;
-  /** This member has ended its rest. It sends or expects heartbeats again (`PaxosLog.rest`). */
-  woke(): void;
-  failed(error: OxbowError): void;
+/** Removes a group's erased data from the disk. See `Purging`. */
+export interface GroupPurge {
+  foreseen(slot: number): void;
+  applied(slot: number): void;
+  replacing(): void;
+  replaced(slot: number, wasEmpty: boolean): void;
 }
 
-export class LocalGroup {
-  readonly log: PaxosLog;
-  readonly host: GroupHost;
-  readonly travel: GroupTravel;
-  readonly checks: GroupChecks;
-  readonly #joining: MemberId;
+export interface ReplicatedGroupEvents {
+  joined?(cluster: string, self: Member): void;
+  /** See `TimedLogParts.leads`. */
+  elected?(isLeading: boolean): void;
+  /** Returns what the server is told. The leader may have a newer URL than the log knows. */
+  leads(leadership: LogLeadership): LogLeadership;
+  configured(configuration: Configuration): void;
+  /** The group has removed this member. Default: the server fails with `removed`. */
+  removed?(): void;
+  /** This member sends or expects heartbeats again (`PaxosLog.rest`). */
+  woke?(): void;
+  /** The log has stopped. The store is closed after `done`. */
+  stopped?(done: () => void): void;
+}
+
+/** The fractional parts of its multiples are spread evenly between 0 and 1. */
+const GOLDEN = 0.618_033_988_75;
+
+export class ReplicatedGroup extends TimedLog {
+  readonly paxos: PaxosLog;
+  readonly server: GroupServer;
+  readonly store: StateStore;
   /** The last slot in the state on this disk. */
   appliedSlot = 0;
-  /** True if the member was removed from the group. It does nothing more. */
   isRemoved = false;
+  readonly #around: GroupSurroundings;
+  readonly #place: GroupPlace;
+  readonly #events: ReplicatedGroupEvents;
+  #told: CommitLogEvents | undefined;
+  /** Both are undefined until the log has joined its group. */
+  #snapshots: StateTravel | undefined;
+  #checks: StateChecks | undefined;
+  #isClosing = false;
 
-  constructor(
-    surroundings: GroupSurroundings, parts: LocalGroupParts, events: LocalGroupEvents,
-  ) {
-    const {
-      app, share, storeOf, clock, monotonicMs, random, dev, limits, sleepWatch, incarnation,
-      unreadableBy, verifier, certifier, links, meter, asApp, committed, purging,
-      watched = (_, own) => own,
-    } = surroundings;
-    const { group, cluster, self, first, ports } = parts;
-    const store = storeOf(group);
-    const logger: Logger = {
-      log: (level, event, fields) => surroundings.logger.log(level, event, { group, ...fields }),
-    };
-    /** Writes a small file that the node needs after a restart. */
-    const noted = (write: () => void): void => {
-      try {
-        write();
-      } catch (error) {
-        if (!(error instanceof OxbowError)) throw error;
-        events.failed(error);
-      }
-    };
-    this.log = new PaxosLog({
-      group, random,
-      wal: share.view(group),
-      limits: parts.paxos,
-      clock: { monotonicMs, hasSlept: sleepWatch(), after: parts.after },
-      form: (slot, joined) => joined({
-        kind: 'joined', cluster, self,
-        base: { slot: Math.max(slot, first.fromSlot - 1), configuration: first, epoch: undefined },
-      }),
-      members: ports.port(group, () => this.self),
-      woke: () => events.woke(),
-      log: (level, event, fields) => parts.events.log(level, event, fields),
+  constructor(around: GroupSurroundings, place: GroupPlace, events: ReplicatedGroupEvents) {
+    const { clock, monotonicMs, random, time, stampsEntries = true, unreadableBy } = around;
+    const { checkpointBytes } = around.limits;
+    const paxos = new PaxosLog({
+      random, group: place.id, wal: place.wal, form: place.form, members: place.port,
+      limits: place.paxos,
+      clock: { monotonicMs, hasSlept: around.sleepWatch(), after: place.after },
+      woke: () => events.woke?.(),
+      log: (level, event, fields) => place.paxosLogger.log(level, event, fields),
+      ...(checkpointBytes === undefined ? {} : { checkpointBytes }),
     });
-    const timed = new TimedLog({
-      log: this.log, unreadableBy,
-      time: surroundings.time,
+    super({
+      log: paxos, time, stampsEntries, unreadableBy,
       after: (delayMs, task) => clock.after(delayMs, task),
+      leads: (isLeading) => events.elected?.(isLeading),
     });
-    this.#joining = self;
-    this.checks = new GroupChecks({
-      group, store, logger,
-      now: monotonicMs,
-      send: (node, frame) => void links.send(node, 'bulk', groupHead(group), frame),
-      diverged: (error) => events.failed(error),
-    });
-    this.host = new GroupHost({
-      app, clock, dev, verifier, certifier, store, logger, committed,
-      // Clients come through the front of a node. The front ends silent ones, and limits their
-      // number.
-      limits: { ...limits, silentMs: Infinity, linksMax: Infinity },
-      log: watched(group, this.checks.watch(groupLog({
-        log: timed,
-        leads: (leadership) => events.leads(leadership),
-        configured: () => events.configured(),
-        removed: () => {
-          this.isRemoved = true;
-          events.removed();
-        },
-        applied: (slot) => {
-          this.appliedSlot = Math.max(this.appliedSlot, slot);
-          purging?.applied(group, this.appliedSlot);
-        },
-        replaced: (slot) => {
-          const wasEmpty = this.appliedSlot === 0;
-          this.appliedSlot = slot;
-          noted(() => purging?.replaced(group, wasEmpty));
-        },
-        erasing: (slot) => noted(() => purging?.foreseen(group, slot)),
-      }))),
-      hasOthers: true,
-      hasSpace: parts.hasSpace,
-      sayToSpace: (to, message) => {
-        // A group does not rest while its transactions are open. They repeat their messages.
-        this.log.wake();
-        parts.sayToSpace(to, message);
+    this.paxos = paxos;
+    this.store = place.store;
+    this.#around = around;
+    this.#place = place;
+    this.#events = events;
+    this.server = around.host.serve({ ...place, log: this });
+  }
+
+  /** The members have different states, and no majority agrees. Only the leader knows this. */
+  get isDisputed(): boolean {
+    return this.#checks?.isDisputed === true;
+  }
+
+  /** Set while this member fetches a snapshot. */
+  get transfer(): StateTravel['progress'] {
+    return this.#snapshots?.progress;
+  }
+
+  override start(state: AppliedState, server: CommitLogEvents): void {
+    this.#told = server;
+    this.appliedSlot = state.slot;
+    super.start(state, this.#handler(server));
+  }
+
+  /** Each event of the log comes here first, and goes to the server last. */
+  #handler(server: CommitLogEvents): CommitLogEvents {
+    const { purging, store } = this.#place;
+    return {
+      onJoined: (cluster, self) => {
+        this.#join(cluster, self.id);
+        this.#events.joined?.(cluster, self);
+        server.onJoined(cluster, self);
       },
-      budgets: parts.budgets,
-      ...(meter === undefined ? {} : { meter: groupMeter(meter) }),
-      ...(asApp === undefined ? {} : { asApp }),
-    }, {
-      ready: () => undefined,
-      stateNeeded: (from) => {
-        noted(() => purging?.replacing(group));
-        this.travel.fetch(from);
+      onChosen: (slot, payload, tag, timestampUs) => {
+        if (payload !== undefined && this.#isDeleting(payload)) {
+          this.#orFail(() => purging.foreseen(slot));
+        }
+        server.onChosen(slot, this.#checks?.seen(slot, payload), tag, timestampUs);
       },
-      failed: (error) => events.failed(error),
-    });
-    this.travel = new GroupTravel({
-      group, cluster, incarnation, store, logger, timed,
-      log: this.log,
-      now: monotonicMs,
-      ...(surroundings.transfer && { limits: surroundings.transfer }),
-      send: (node, ...bytes) => links.send(node, 'bulk', ...bytes),
-      damaged: (error) => events.failed(error),
+      onConfigured: (configuration) => {
+        this.#checks?.configured(configuration);
+        this.#events.configured(configuration);
+        server.onConfigured(configuration);
+      },
+      onLeadership: (leadership) => {
+        const told = this.#events.leads(leadership);
+        this.#checks?.led(told.kind === 'leading' ? this.paxos.self : told.leader?.id);
+        server.onLeadership(told);
+      },
+      // The present state must be open before a snapshot can replace it.
+      onStateNeeded: (from) => store.opened(() => this.#fetch(from)),
+      onStateReplaced: (slot) => {
+        const wasEmpty = this.appliedSlot === 0;
+        this.appliedSlot = slot;
+        this.#checks?.replaced();
+        server.onStateReplaced(slot);
+        this.#orFail(() => purging.replaced(slot, wasEmpty));
+      },
+      onLost: (error) => server.onLost(error),
+      onFatal: (error) => {
+        this.isRemoved ||= error.code === 'removed';
+        if (error.code === 'removed' && this.#events.removed !== undefined) this.#events.removed();
+        else server.onFatal(error);
+      },
+    };
+  }
+
+  override trim(slot: number): void {
+    this.appliedSlot = Math.max(this.appliedSlot, slot);
+    super.trim(slot);
+    this.#place.purging.applied(this.appliedSlot);
+  }
+
+  override stop(done: () => void): void {
+    super.stop(() => {
+      if (this.#events.stopped === undefined) done();
+      else this.#events.stopped(done);
     });
   }
 
-  /** This node's id in the group. */
-  get self(): MemberId {
-    return this.log.self ?? this.#joining;
+  /** Ends the group's server with this error. */
+  fail(error: OxbowError): void {
+    this.#told?.onFatal(error);
   }
 
-  /** Takes a frame of another member from a bulk link. */
-  frame(node: string, frame: Uint8Array): void {
-    if (!this.checks.frame(node, frame)) this.travel.frame(node, frame);
+  // The link for snapshots and comparisons. Its other end is a node, known by its name.
+
+  bulkLinked(node: string, isUp: boolean): void {
+    if (isUp) this.#snapshots?.linked(node);
+    else this.#snapshots?.cut(node);
+  }
+
+  bulkFrame(node: string, frame: Uint8Array): void {
+    if (!isCheckFrame(frame)) return this.#snapshots?.frame(node, frame);
+    const from = this.#place.memberAt(node);
+    if (from !== undefined) this.#checks?.frame(from, frame);
   }
 
   /** Call this at least once a second. */
   tick(): void {
-    this.travel.tick();
-    this.checks.tick();
+    this.#snapshots?.tick();
+    this.#checks?.tick();
   }
 
-  /** Finishes the work in flight, and lets another member lead. */
-  stop(done: () => void): void {
-    this.checks.stop();
-    this.travel.stop();
-    this.host.stop(done);
+  /** Completes accepted updates, lets another member lead, and closes the store. */
+  close(done: () => void): void {
+    this.#isClosing = true;
+    this.#checks?.stop();
+    this.#snapshots?.stop();
+    this.#snapshots = undefined;
+    // A server that has failed does not stop its log.
+    this.server.stop(() => this.stop(done));
+  }
+
+  #join(cluster: string, self: MemberId): void {
+    const { id, store, logger, sendBulk } = this.#place;
+    const { monotonicMs: now, randomText, limits } = this.#around;
+    const { transfer, checks = checkLimits } = limits;
+    this.#checks = new StateChecks({
+      self, store, logger, now,
+      // The groups take turns, so that a node does not wake all its idle groups at once.
+      limits: { ...checks, firstMs: checks.firstMs + checks.everyMs * (id * GOLDEN % 1) },
+      propose: (payload, tag) => this.paxos.propose(payload, tag),
+      send: (to, frame) => void sendBulk(nameOfMember(to), frame),
+      diverged: (error) => this.fail(error),
+    });
+    if (this.#isClosing) return;
+    this.#snapshots = new StateTravel({
+      store, cluster, logger, now, send: sendBulk, ...(transfer && { limits: transfer }),
+      incarnation: randomText(),
+      baseAt: (slot) => {
+        const base = this.paxos.baseAt(slot);
+        return base && baseToText(base, this.timestampUs);
+      },
+      hold: (slot) => this.paxos.hold(slot),
+    }, {
+      fetched: (from, base, why) => {
+        logger.log(base === undefined ? 'warn' : 'info', 'state-fetched', { from, why });
+        if (base !== undefined) this.noteTimestamp(timestampIn(base));
+        if (why !== 'cancelled') this.paxos.installed(base === undefined ? undefined : baseFromText(base));
+      },
+      damaged: (error) => this.fail(error),
+    });
+  }
+
+  /** This member has lost its state, or lacks log entries that the others have deleted. */
+  #fetch(from: MemberId): void {
+    if (this.#isClosing) return;
+    this.#place.logger.log('info', 'state-fetch', { from });
+    this.#orFail(() => this.#place.purging.replacing());
+    // After the loss of a state, the log begins behind the last entry that the state had. So the
+    // snapshot must reach to the end of the log. Nobody may have written to the group since.
+    const atLeast = Math.max(this.appliedSlot + 1, this.paxos.member?.chosenSlot ?? 0);
+    this.#snapshots?.fetch(nameOfMember(from), atLeast);
+  }
+
+  /** Resharding ends by deleting the old copies in the system group. */
+  #isDeleting(payload: Uint8Array): boolean {
+    return isErasure(payload) ||
+      (this.#place.id === SYSTEM_GROUP && decodeMoved(payload)?.isLast === true);
+  }
+
+  /** For steps that write a small file which the node needs after a restart. */
+  #orFail(write: () => void): void {
+    try {
+      write();
+    } catch (error) {
+      if (!(error instanceof OxbowError)) throw error;
+      this.fail(error);
+    }
   }
 }

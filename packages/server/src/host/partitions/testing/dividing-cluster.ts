@@ -11,8 +11,9 @@ import type { MemberNote } from '../../../drivers/disk/member-note.js';
 import { SPACES, spaceOf } from '../../../store/records/store-keys.js';
 import { movingInMemory } from '../../../drivers/testing/memory-moving.js';
 import { MemoryDisk, MemoryStore } from '../../../drivers/testing/memory-store.js';
-import { ClusterNode } from '../../../engine/embedded/system-group.js';
-import { GroupHost } from '../../group-host.js';
+import { EmbeddedEngine } from '../../../engine/embedded/engine.js';
+import type { PartitionsStatus } from '../../../cluster/status/partitions-status.js';
+import { Node } from '../../node.js';
 import { LogShare } from '../../../log/log-share.js';
 import { SegmentLog } from '../../../log/segment-log.js';
 import { MemorySegments } from '../../../log/testing/memory-segments.js';
@@ -22,8 +23,6 @@ import { groupOfRecord } from '../../../paxos/codec/record-codec.js';
 import { paxosLimits } from '../../../paxos/data/limits.js';
 import { MapRows } from '../../../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../../../cluster/placement/map-space.js';
-import { Partitions } from '../../../engine/embedded/map-follower.js';
-import { shareLinks } from '../../../engine/embedded/share-links.js';
 import { VirtualCluster } from './virtual-cluster.js';
 
 const NAMES = ['a', 'b', 'c'];
@@ -34,19 +33,18 @@ interface Machine {
   readonly segments: MemorySegments;
   readonly states: Map<number, MemoryDisk>;
   note: MemberNote | undefined;
-  isPurgeDue: boolean;
+  /** The folders in which deleted data may be left. */
+  readonly purgesDue: Set<string>;
 }
 
 interface Run {
-  readonly node: ClusterNode;
-  readonly partitions: Partitions | undefined;
+  readonly node: Node<EmbeddedEngine>;
   readonly stores: MemoryStore[];
-  readonly accept: Partitions['accept'];
   readonly stopLinks: () => void;
 }
 
 export class DividingCluster extends VirtualCluster {
-  /** Where all nodes stand. */
+  /** Where the nodes stand that start next. */
   labels: NodeLabels | undefined;
   /** The flag `--together` of the nodes that start next. */
   together: readonly string[] = ['rooms'];
@@ -57,7 +55,7 @@ export class DividingCluster extends VirtualCluster {
   /** How much the time of day is behind the time that has passed. */
   setBackMs = 0;
   readonly #machines = new Map(NAMES.map((name): [string, Machine] => [name, {
-    segments: new MemorySegments(), states: new Map(), note: undefined, isPurgeDue: false,
+    segments: new MemorySegments(), states: new Map(), note: undefined, purgesDue: new Set(),
   }]));
   readonly #runs = new Map<string, Run>();
   constructor(seed = 1) {
@@ -68,36 +66,36 @@ export class DividingCluster extends VirtualCluster {
   /** The nodes that run. The one that leads group 0 comes first. */
   get upNodes(): readonly string[] {
     const isLeading = (name: string): boolean =>
-      this.#runs.get(name)?.node.leadership.kind === 'leading';
+      this.#runs.get(name)?.node.engine.system.isLeading === true;
     return NAMES.filter((name) => this.#runs.has(name))
       .toSorted((a, b) => Number(isLeading(b)) - Number(isLeading(a)));
   }
 
-  statusOf(name: string): ReturnType<Partitions['status']> | undefined {
-    return this.#runs.get(name)?.partitions?.status();
+  statusOf(name: string): PartitionsStatus | undefined {
+    return this.#runs.get(name)?.node.engine.partitions();
   }
 
   /** Gives an operator's order to the node that leads group 0. Returns the code of the result. */
   order(order: Order): string | undefined {
-    return this.#resultOf((done) => this.#leader?.node.order(order, done));
+    return this.#resultOf((done) => this.#leader?.order(order, done));
   }
 
   /** Gives an order about a space to the node that leads group 0, which passes it on. */
   erase(order: SpaceOrder): string | undefined {
-    return this.#resultOf((done) => this.#leader?.partitions?.orderErasure(order, done));
+    return this.#resultOf((done) => this.#leader?.order(order, done));
   }
 
   /** Asks a node to give its partitions to others. */
   drain(name: string): string | undefined {
     return this.#resultOf((done) => {
-      const isTaken = this.#leader?.partitions?.order({ kind: 'drain', name }, done);
+      const isTaken = this.#leader?.map?.order({ kind: 'drain', name }, done);
       if (isTaken !== true) done({ code: 'change-under-way', message: '' });
     });
   }
 
   /** The nodes that have removed everything that was deleted in the group up to this slot. */
   async erasedBy(group: number, slot: number): Promise<readonly string[]> {
-    const answers = this.#leader?.partitions?.erasedBy({ group, slot });
+    const answers = this.#leader?.erasedBy({ group, slot });
     this.pass(50);
     return (await answers ?? []).flatMap(({ name, hasErased }) => (hasErased ? [name] : []));
   }
@@ -114,16 +112,16 @@ export class DividingCluster extends VirtualCluster {
     return [...this.#machines.get(name)?.states.keys() ?? []].toSorted((a, b) => a - b);
   }
 
-  /** See `Partitions.canBeReplaced`. */
+  /** See `MapFollower.canBeReplaced`. */
   canBeReplaced(name: string, isLogLost: boolean): boolean | undefined {
     let answer: boolean | undefined;
-    this.#runs.get(name)?.partitions?.canBeReplaced(isLogLost, (found) => (answer = found));
+    this.#runs.get(name)?.node.engine.map?.canBeReplaced(isLogLost, (found) => (answer = found));
     this.settle();
     return answer;
   }
 
-  get #leader(): Run | undefined {
-    return this.#runs.get(this.upNodes[0] ?? '');
+  get #leader(): EmbeddedEngine | undefined {
+    return this.#runs.get(this.upNodes[0] ?? '')?.node.engine;
   }
 
   #resultOf(give: (done: (result: OrderResult) => void) => void): string | undefined {
@@ -172,93 +170,62 @@ export class DividingCluster extends VirtualCluster {
     const logger = {
       log: (_level: string, event: string): unknown => this.logged.push(`${this.now} ${name} ${event}`),
     };
-    const nothing = (): undefined => undefined;
-    const server = {
-      app: testApp, dev: false, clock, logger, limits: nodeLimits,
-      asApp: <T>(work: () => T): T => work(),
-      meter: { count: nothing, observe: nothing, linkClosed: nothing },
-      verifier: {
-        warnings: [],
-        verify: (_token: unknown, _replica: unknown, done: (claims: {
-          user: string; spaces: Record<string, 'rw'>;
-        }) => void) => soon(() => done({ user: 'ann', spaces: { '*': 'rw' } })),
-      },
-    };
-    const failed = (error: { readonly code: string }): unknown =>
-      this.failures.push(`${name} ${error.code}`);
+    const purgeNote = (folder: string) => ({
+      isDue: () => machine.purgesDue.has(folder),
+      setDue: (isDue: boolean) => void machine.purgesDue[isDue ? 'add' : 'delete'](folder),
+    });
     const segments = new SegmentLog(machine.segments);
     const share = isPartitioned ? new LogShare({ wal: segments, groupOf: groupOfRecord }) : undefined;
-    const partitions = share && new Partitions({
-      ...server, node: name, list, share, links: own, together: this.together, partitions: PARTITIONS,
-      states: {
-        store: storeOf,
-        drop: (group, done) => later(() => {
-          machine.states.delete(group);
-          done();
-        }),
-        exportAll: () => Promise.reject(new Error('This cluster takes no backups.')),
-        bytes: () => 0,
-        close: (done) => done(),
+    const node = new Node({
+      name, clock, logger, app: testApp, dev: false, limits: nodeLimits,
+      verifier: {
+        warnings: [],
+        verify: (_token, _replica, done) => soon(() => done({ user: 'ann', spaces: { '*': 'rw' } })),
       },
-      monotonicMs, sleepWatch: () => () => false, random: () => this.random(),
-      incarnation: String(this.now), paxos: paxosLimits, failed,
-    });
-    const store = storeOf(0);
-    const node: ClusterNode = new ClusterNode({
-      node: name, list, store, clock, logger,
-      links: partitions === undefined ? own : shareLinks(own, partitions),
-      leads: (leadership) => partitions?.leads(leadership),
+    }, (host) => new EmbeddedEngine({
+      node: name, list, clock, logger, monotonicMs, links: own, labels: this.labels,
       peerAddress: `${name}:1`, clientUrl: `ws://${name}/`, version: 'test',
       notes: { read: () => machine.note, write: (note) => (machine.note = note) },
-      purgeNote: { isDue: () => machine.isPurgeDue, setDue: (isDue) => (machine.isPurgeDue = isDue) },
-      erase: (order, done) => (partitions ?? host).erase(order, done),
+      purgeNote: purgeNote('state'),
+      store: storeOf(0),
       wal: share?.view(0) ?? segments,
-      monotonicMs, random: () => this.random(), fsyncMs: () => 0,
+      partitions: share && {
+        share, together: this.together, count: PARTITIONS,
+        purgeNote: purgeNote('partitions'),
+        states: {
+          store: storeOf,
+          drop: (group, done) => later(() => {
+            machine.states.delete(group);
+            done();
+          }),
+          exportAll: () => Promise.reject(new Error('This cluster takes no backups.')),
+          bytes: () => 0,
+          purge: later,
+          close: (done) => done(),
+        },
+        moving: movingInMemory(machine.states, (group) => this.stateOf(name, group), later, (task) =>
+          void this.after(name, this.copyMs.get(name) ?? 5, task)),
+      },
+      setAside: ({ why }) => this.failures.push(`${name} ${why}`),
+      sleepWatch: () => () => false,
+      random: () => this.random(),
       randomText: () => `${Math.floor(this.random() * 1e9)}`.padStart(12, '0'),
       randomCluster: () => 'cluster',
+      fsyncMs: () => 0,
+      limits: { paxos: paxosLimits },
+    }, host), {
+      ready: () => undefined,
+      failed: ({ code }) => this.failures.push(`${name} ${code}`),
     });
-    const host = new GroupHost({
-      ...server, store, log: node.log, hasOthers: true,
-      ...(partitions && {
-        budgets: partitions.budgets,
-        hasSpace: (space) => partitions.hasSpace(0, space),
-        sayToSpace: (to, message) => partitions.sayToSpace(to, message),
-        committed: (batches) => partitions.chosen(batches),
-        saved: (batches) => partitions.saved(batches),
-      }),
-    }, {
-      ready: () => partitions?.ready(),
-      stateNeeded: (from) => node.stateNeeded(from),
-      failed,
-    });
-    partitions?.adopt({
-      host, store,
-      belonging: () => node.belonging,
-      configuration: () => node.configuration,
-      isPresent: (member) => node.isPresent(member),
-      isPurging: () => machine.isPurgeDue,
-      labelsOf: () => this.labels,
-      passOn: (leader, order, done) => node.passOn(leader, order, done),
-      isLeading: () => node.leadership.kind === 'leading',
-      hasSpaces: (done) => later(() => done(this.spacesIn(name, 0).length > 0)),
-      unreadableBy: (format) => node.log.unreadableBy(format),
-      moving: movingInMemory(machine.states, (group) => this.stateOf(name, group), later, (task) =>
-        void this.after(name, this.copyMs.get(name) ?? 5, task)),
-      propose: (order) => node.log.propose(order, 0),
-    });
-    this.#runs.set(name, {
-      node, partitions, stores,
-      accept: (link) => (partitions ?? host).accept(link),
-      stopLinks: () => own.stop(() => undefined),
-    });
-    host.start();
+    this.#runs.set(name, { node, stores, stopLinks: () => own.stop(() => undefined) });
+    node.start();
   }
 
   /** An operator removes a node from the cluster. */
   remove(name: string): void {
     const [leader = ''] = this.upNodes;
     let code = '';
-    this.#runs.get(leader)?.node.order({ kind: 'remove', name }, (result) => (code = result.code));
+    this.#runs.get(leader)?.node.engine.order({ kind: 'remove', name }, (result) => (code = result.code));
     this.pass(1_000);
     if (code !== 'done') throw new Error(`'${name}' was not removed: ${code}`);
   }
@@ -280,7 +247,7 @@ export class DividingCluster extends VirtualCluster {
   protected accept(node: string, link: ServerLink): ServerLinkEvents {
     const run = this.#runs.get(node);
     if (run === undefined) throw new Error(`'${node}' is down`);
-    return run.accept(link);
+    return run.node.accept(link);
   }
 
   protected runDisks(): void {

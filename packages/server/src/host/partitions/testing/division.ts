@@ -12,12 +12,13 @@ export const GROUPS = Array.from({ length: 8 }, (_, i) => i + 1);
 
 /** A cluster that has spaces, and whose nodes were just started again with partitions. */
 export function beginDivision(
-  spaces: readonly string[] = SPACES,
+  spaces: readonly string[] = SPACES, labels?: DividingCluster['labels'],
 ): { readonly cluster: DividingCluster; readonly writer: SteadyWriter } {
   const cluster = new DividingCluster();
   cluster.pass(3_000);
   const writer = new SteadyWriter(cluster, 'r1', spaces);
   writer.write(1_000);
+  cluster.labels = labels;
   for (const name of NODES) {
     cluster.kill(name);
     cluster.start(name);

@@ -24,7 +24,9 @@ import {
 import { planTable } from '../../../cluster/placement/plan.js';
 import type { SpaceEntries } from '../../../space/state-store.js';
 import { GroupPurging } from '../../../engine/embedded/group-purging.js';
-import { PartitionedNode } from '../../../engine/embedded/groups.js';
+import { Groups } from '../../../engine/embedded/groups.js';
+import type { EngineHost, ServingEngine } from '../../../engine/engine.js';
+import { Node } from '../../node.js';
 import { VirtualCluster } from './virtual-cluster.js';
 
 const FOUNDERS = ['a', 'b', 'c'];
@@ -35,11 +37,25 @@ const SILENT: WriteAheadLogEvents = { onRecovered: () => undefined, onFatal: () 
 const LATE_MS = 1_500;
 
 interface Run {
-  readonly node: PartitionedNode;
+  readonly server: Node<ServingEngine>;
+  readonly node: Groups;
   readonly share: LogShare;
   readonly links: NodeLinks;
   readonly stores: readonly MemoryStore[];
 }
+
+const withoutSystemGroup = (groups: Groups, send: NodeLinks['send']): ServingEngine & { groups: Groups } => ({
+  groups,
+  get access() {
+    return groups.hasMap ? 'routed' : 'none';
+  },
+  start: () => undefined,
+  stop: (done) => groups.stop(done),
+  readiness: () => ({ ready: true, reason: undefined }),
+  groupOf: (space) => groups.groupOf(space),
+  leaderOf: (group) => groups.leaderOf(group),
+  forward: (node, bytes) => send(node, 'passed', bytes),
+});
 
 export class PartitionCluster extends VirtualCluster {
   /** The newest map. */
@@ -145,43 +161,53 @@ export class PartitionCluster extends VirtualCluster {
       },
       store: { purge: (done) => void this.after(name, this.rewriteMs, done) },
       purgeLog: (done) => share.purge(done),
-      isZeroAtWork: () => false, logger: silentLogger, clock,
+      isSystemAtWork: () => false, logger: silentLogger, clock,
     });
-    const node = new PartitionedNode({
-      node: name, app: testApp, dev: false,
-      links: {
-        send: (to, channel, ...parts) => {
-          this.frames += 1;
-          const hasRoom = channel !== 'control' || !this.slow.has(to);
-          return hasRoom && links.send(to, channel, ...parts);
+    const send: NodeLinks['send'] = (to, channel, ...parts) => {
+      this.frames += 1;
+      const hasRoom = channel !== 'control' || !this.slow.has(to);
+      return hasRoom && links.send(to, channel, ...parts);
+    };
+    const openGroups = (host: EngineHost): Groups => new Groups({
+      node: name, host, send, clock, logger: silentLogger,
+      files: {
+        share, purging,
+        states: {
+          store: (group) => {
+            const key = `${name} ${group}`;
+            const state = this.#states.get(key) ?? new MemoryDisk({ history: 'shards' });
+            this.#states.set(key, state);
+            const store = new MemoryStore(state, soon);
+            stores.push(store);
+            return store;
+          },
+          drop: (group, done) => soon(() => {
+            this.#states.delete(`${name} ${group}`);
+            done();
+          }),
         },
       },
-      share, purging, clock,
-      storeOf: (group) => {
-        const key = `${name} ${group}`;
-        const state = this.#states.get(key) ?? new MemoryDisk({ history: 'shards' });
-        this.#states.set(key, state);
-        const store = new MemoryStore(state, soon);
-        stores.push(store);
-        return store;
-      },
       give: () => Promise.resolve([]),
-      dropState: (group, done) => soon(() => {
-        this.#states.delete(`${name} ${group}`);
-        done();
-      }),
+      hasOldCopies: () => false,
+      monotonicMs: () => this.now,
+      sleepWatch: () => () => false,
+      random: () => this.random(),
+      randomText: () => String(this.now),
+      limits: { paxos: this.#paxos },
+      unreadableBy: () => [],
+      failed: (group, error) => this.failures.push(`${name} ${group} ${error.code}`),
+    });
+    const server = new Node({
+      name, clock, app: testApp, dev: false, logger: silentLogger, limits: nodeLimits,
       verifier: {
         warnings: [],
         verify: (_token, _replica, done) => soon(() => done({ user: 'ann', spaces: { '*': 'rw' } })),
       },
-      monotonicMs: () => this.now,
-      sleepWatch: () => () => false,
-      incarnation: String(this.now),
-      random: () => this.random(),
-      logger: silentLogger, limits: nodeLimits, paxos: this.#paxos,
-      unreadableBy: () => [],
-      failed: (group, error) => this.failures.push(`${name} ${group} ${error.code}`),
+    }, (host) => withoutSystemGroup(openGroups(host), send), {
+      ready: () => undefined,
+      failed: ({ code }) => this.failures.push(`${name} ${code}`),
     });
+    const { groups: node } = server.engine;
     links.start({
       linked: (other, channel) => node.linked(other, channel),
       cut: (other, channel) => node.cut(other, channel),
@@ -189,7 +215,7 @@ export class PartitionCluster extends VirtualCluster {
         if (!node.frame(other, channel, bytes)) throw new Error('a frame that cannot be read');
       },
     });
-    this.#runs.set(name, { node, share, links, stores });
+    this.#runs.set(name, { server, node, share, links, stores });
     for (const [one, run] of this.#runs) {
       const others = [...this.#runs.keys()].filter((other) => other !== one);
       run.links.want(new Map(others.map((other) => [other, other])));
@@ -207,7 +233,7 @@ export class PartitionCluster extends VirtualCluster {
   stop(name: string): void {
     const run = this.#runs.get(name);
     let isOver = false;
-    run?.node.stop(() => run.share.stop(() => (isOver = true)));
+    run?.server.stop(() => run.share.stop(() => (isOver = true)));
     for (let waited = 0; !isOver; waited += 50) {
       if (waited > 10_000) throw new Error(`'${name}' does not stop`);
       this.pass(50);
@@ -249,7 +275,7 @@ export class PartitionCluster extends VirtualCluster {
     return deleted;
   }
 
-  /** See `PartitionedNode.erasedSlot`. Returns the answer of the node itself. */
+  /** See `Groups.erasedSlot`. Returns the answer of the node itself. */
   erasedSlot(name: string, group: number): number | undefined {
     let erased: number | undefined;
     this.#runs.get(name)?.node.erasedSlot(name, group, (slot) => (erased = slot));
@@ -262,7 +288,7 @@ export class PartitionCluster extends VirtualCluster {
     return files.some(({ durable }) => Buffer.from(durable).includes(text));
   }
 
-  /** See `PartitionedNode.quiet`. Returns the answer. */
+  /** See `Groups.quiet`. Returns the answer. */
   quiet(name: string, isBegin: boolean): boolean {
     let answer: boolean | undefined;
     this.#runs.get(name)?.node.quiet(1, isBegin, (isSure) => (answer = isSure));
@@ -315,7 +341,7 @@ export class PartitionCluster extends VirtualCluster {
   protected accept(node: string, link: ServerLink): ServerLinkEvents {
     const run = this.#runs.get(node);
     if (run === undefined) throw new Error(`'${node}' is down`);
-    return run.node.accept(link);
+    return run.server.accept(link);
   }
 
   protected runDisks(): void {

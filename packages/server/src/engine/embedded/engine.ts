@@ -1,0 +1,372 @@
+/**
+ * The engine that needs nothing but a disk: each group has a Paxos log and a state in LMDB. This
+ * file puts its parts together. Disk, links and clocks are passed in (open.ts has the real ones),
+ * so the simulation runs the same wiring.
+ *
+ *   SystemGroup ── the members of the cluster, and the map ── MapFollower
+ *        │                                                        │ each new map
+ *     Groups ── ReplicatedGroup 0, 17, 93 … ◄─────────────────────┘
+ *                    └── PaxosLog ── write-ahead log, links between the nodes
+ */
+import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import type { ClusterStatus } from '../../cluster/status/cluster-status.js';
+import type { PartitionsStatus } from '../../cluster/status/partitions-status.js';
+import { backupSource } from '../../backup/backup-source.js';
+import { ClusterData, type WholePicture } from '../../backup/cluster-data.js';
+import type { Lines, SpaceFigures, SpacePart } from '../../backup/space-figures.js';
+import type { NodeLinks } from '../../cluster/node-links.js';
+import type {
+  ErasedPlace, NodeErased, Order, OrderResult, SpaceOrder,
+} from '../../cluster/order.js';
+import { isMap } from '../../cluster/placement/map-app.js';
+import { MAP_SPACE } from '../../cluster/placement/map-space.js';
+import type { PurgeNote } from '../../drivers/disk/purge-note.js';
+import type { ClusterGauges } from '../../drivers/process/metrics.js';
+import { isLoss } from '../../log/log-errors.js';
+import type { LogShare } from '../../log/log-share.js';
+import type { MovingSpaces } from '../../resharding/division.js';
+import type { StateExport } from '../../snapshots/state-transfer.js';
+import {
+  SYSTEM_GROUP, type Engine, type EngineHost, type Repair, type ServerFigures,
+} from '../engine.js';
+import { GroupPurging } from './group-purging.js';
+import { Groups, type PartitionFiles } from './groups.js';
+import { MapFollower, type MapFollowerParts } from './map-follower.js';
+import type { GroupSurroundings } from './replicated-group.js';
+import { isStateLoss, SystemGroup, type Refill, type SystemGroupParts } from './system-group.js';
+
+export interface EmbeddedParts extends
+  Omit<GroupSurroundings, 'host' | 'time' | 'unreadableBy'>,
+  Pick<
+    SystemGroupParts,
+    'node' | 'list' | 'peerAddress' | 'clientUrl' | 'labels' | 'version' | 'logger' | 'links' |
+    'time' | 'loneTime' | 'randomCluster' | 'fsyncMs' | 'notes' | 'wal' | 'store' | 'purgeNote'
+  > {
+  /** Undefined: the system group has all spaces. */
+  readonly partitions: PartitionParts | undefined;
+  /** Moves damaged data out of the way. The engine has stopped by then. */
+  readonly setAside: (refill: Refill) => void;
+}
+
+export interface PartitionParts extends Pick<MapFollowerParts, 'count' | 'together'> {
+  /** `EmbeddedParts.wal` is the view of the system group. */
+  readonly share: LogShare;
+  readonly states: PartitionFiles['states'] & {
+    bytes(): number;
+    exportAll(groups: readonly number[]): Promise<readonly StateExport[]>;
+    purge(done: (error?: Error) => void): void;
+    close(done: () => void): void;
+  };
+  readonly purgeNote: PurgeNote;
+  readonly moving: MovingSpaces;
+}
+
+/** The folders with states. */
+type StateFolder = 'state' | 'partitions';
+
+const RETRY_MS = 500;
+/** How long a command about a space waits if its group has no leader. */
+const ELECTION_MS = 5_000;
+/** How long a node that has failed tries to read the map. It is small. */
+const MAP_READ_MS = 10_000;
+
+export class EmbeddedEngine implements Engine {
+  readonly groups: Groups;
+  readonly system: SystemGroup;
+  /** Both are undefined without partitions. */
+  readonly map: MapFollower | undefined;
+  readonly purging: GroupPurging | undefined;
+  readonly #parts: EmbeddedParts;
+  readonly #host: EngineHost;
+  readonly #data: ClusterData;
+  /** Where the first failure was. If the disk fails, all groups report it. */
+  #failedIn: StateFolder | undefined;
+  #isOver = false;
+
+  constructor(parts: EmbeddedParts, host: EngineHost) {
+    const { node, links, partitions, clock, logger, limits } = parts;
+    this.#parts = parts;
+    this.#host = host;
+    const files = partitions && {
+      ...partitions,
+      purging: new GroupPurging({
+        clock, logger, note: partitions.purgeNote, store: partitions.states,
+        purgeLog: (done) => partitions.share.purge(done),
+        isSystemAtWork: () => this.system.isPurging,
+      }),
+    };
+    this.purging = files?.purging;
+    const groups = new Groups({
+      ...parts, host, files,
+      time: parts.time ?? parts.loneTime,
+      send: (to, channel, ...bytes) => links?.send(to, channel, ...bytes) === true,
+      unreadableBy: (format) => this.system.unreadableBy(format),
+      hasOldCopies: () => this.map?.isDivided === false || this.system.isPurging,
+      give: (question) => this.#data.give(question),
+      failed: (group, error) => {
+        logger.log('error', error.code, { group, reason: error.message });
+        this.#fail(error, 'partitions');
+      },
+    });
+    this.groups = groups;
+    this.system = new SystemGroup({
+      ...parts, groups, paxos: limits.paxos,
+      links: links && partitions ? this.#shared(links) : links,
+      erase: (order, done) => this.#eraseHere(order, done),
+      arrange: partitions && ((order, done) => this.map?.order(order, done) === true),
+      among: partitions && {
+        hasSpace: (space) => this.map?.hasSpace(space) === true,
+        sayToSpace: (to, message) => groups.sayToSpace(to, message),
+      },
+      hasDeletedCopies: () => this.map?.hasDeletedData === true,
+      chosen: (batches) => this.map?.chosen(batches),
+      saved: (batches) => this.map?.saved(batches),
+      ready: () => this.map?.start(),
+      leaderChanged: () => this.#maybeRefuse(),
+      failed: (error) => this.#fail(error, 'state'),
+    });
+    this.map = files && new MapFollower({
+      ...parts, ...files, groups, system: this.system,
+      bytes: () => files.states.bytes(),
+      votersMax: limits.paxos.votersMax,
+    });
+    this.#data = new ClusterData({
+      name: node, node: groups, storeOf: (group) => groups.storeOf(group),
+      states: partitions?.states ?? { exportAll: () => Promise.resolve([]) },
+    });
+  }
+
+  start(): void {
+    this.system.group.server.start();
+  }
+
+  stop(done: () => void): void {
+    const { partitions } = this.#parts;
+    this.#isOver = true;
+    this.map?.stop();
+    this.purging?.stop();
+    this.groups.stop(() => {
+      if (partitions === undefined) return this.system.group.close(done);
+      partitions.states.close(() => this.system.group.close(() => partitions.share.stop(done)));
+    });
+  }
+
+  /** Offers each event of the links to the partitions first, and the rest to the system group. */
+  #shared(links: NodeLinks): NodeLinks {
+    return {
+      start: (system) => links.start({
+        linked: (node, channel) => {
+          this.groups.linked(node, channel);
+          if (channel === 'passed') this.map?.ready.add(node);
+          else system.linked(node, channel);
+        },
+        cut: (node, channel) => {
+          this.groups.cut(node, channel);
+          if (channel === 'passed') this.map?.ready.delete(node);
+          else system.cut(node, channel);
+        },
+        frame: (node, channel, bytes) => {
+          if (!this.groups.frame(node, channel, bytes)) system.frame(node, channel, bytes);
+        },
+      }),
+      want: (nodes) => links.want(nodes),
+      send: (node, channel, ...bytes) => links.send(node, channel, ...bytes),
+      states: () => links.states(),
+      stop: (done) => links.stop(done),
+    };
+  }
+
+  /**
+   * A node that was started without `--partitions` must not serve clients of a partitioned cluster.
+   * It would look for all spaces in the system group. So it ends when it finds the map. The store
+   * answers this question before any client can open a space, because the question comes first.
+   */
+  #maybeRefuse(): void {
+    if (this.map !== undefined) return;
+    this.#parts.store.load(MAP_SPACE, (stored) => {
+      if (stored !== undefined && isMap(stored.rows)) this.#fail(needsPartitions(), 'state');
+    });
+  }
+
+  // For the router.
+
+  get access(): Engine['access'] {
+    if (this.groups.hasMap) return 'routed';
+    return this.map?.isInUse === false ? 'none' : 'direct';
+  }
+
+  readiness(): ReturnType<Engine['readiness']> {
+    const { hasLeader, obstacle } = this.system;
+    if (this.access !== 'none') return { ready: hasLeader, reason: obstacle };
+    return { ready: false, reason: obstacle ?? 'waiting-for-nodes' };
+  }
+
+  groupOf(space: SpaceId): number {
+    return this.groups.groupOf(space);
+  }
+
+  leaderOf(group: number): string | undefined {
+    return this.groups.leaderOf(group);
+  }
+
+  forward(node: string, bytes: Uint8Array): boolean {
+    return this.#parts.links?.send(node, 'passed', bytes) === true;
+  }
+
+  // Damage.
+
+  /**
+   * Call this when a store cannot read a part of its file. If other nodes have the same data, this
+   * node fails, so that it is filled again. Otherwise it goes on with the spaces that are whole.
+   */
+  damaged(error: OxbowError, folder: StateFolder): void {
+    this.#parts.logger.log('error', 'state-damaged', { code: error.code, error });
+    if (this.system.others.intact === 0) return;
+    if (folder === 'state') return this.system.group.fail(error);
+    this.#hasCopies(false, (hasCopies) => {
+      if (hasCopies) this.#fail(error, folder);
+    });
+  }
+
+  /** Call this when a state of a partition was deleted, or a part of one. */
+  abandoned(): void {
+    try {
+      this.purging?.abandoned();
+    } catch (error) {
+      if (!(error instanceof OxbowError)) throw error;
+      this.#fail(error, 'partitions');
+    }
+  }
+
+  #fail(error: OxbowError, folder: StateFolder): void {
+    if (this.#failedIn !== undefined) return;
+    this.#failedIn = folder;
+    this.#host.failed(error);
+  }
+
+  repair(error: OxbowError, done: (repair: Repair) => void): void {
+    const folder = this.#failedIn ?? 'state';
+    const plan = (hasCopies: boolean): void => {
+      if (!hasCopies) return done({ kind: 'fatal', error: fewCopies(error) });
+      const refill = this.#isOver ? undefined : this.system.refill(error, folder);
+      if (refill === undefined) done({ kind: 'fatal', error });
+      else done({ kind: 'refill', setAside: () => this.#parts.setAside(refill) });
+    };
+    const arePartitionsLost = isLoss(error) || (folder === 'partitions' && isStateLoss(error));
+    if (arePartitionsLost) this.#hasCopies(isLoss(error), plan);
+    else plan(true);
+  }
+
+  /** With few machines, this node may have the only copies of some partitions. */
+  #hasCopies(isLogLost: boolean, done: (hasCopies: boolean) => void): void {
+    if (this.map === undefined) return done(true);
+    let isAnswered = false;
+    const answer = (hasCopies: boolean): void => {
+      if (isAnswered) return;
+      isAnswered = true;
+      cancel();
+      done(hasCopies);
+    };
+    const cancel = this.#parts.clock.after(MAP_READ_MS, () => answer(true));
+    this.map.canBeReplaced(isLogLost, answer);
+  }
+
+  // For operators.
+
+  order(order: Order | SpaceOrder, done: (result: OrderResult) => void): void {
+    const isOfSpace = order.kind === 'delete-space' || order.kind === 'forget-history';
+    if (!isOfSpace || this.groupOf(order.name) === SYSTEM_GROUP) {
+      return this.system.order(order, done);
+    }
+    this.#parts.store.load(order.name, (old, error) => {
+      if (error instanceof OxbowError) done({ code: error.code, message: error.message });
+      else if (old === undefined) this.#passErasure(order, done, ELECTION_MS);
+      else done(beingDivided);
+    });
+  }
+
+  #passErasure(order: SpaceOrder, done: (result: OrderResult) => void, waitMs: number): void {
+    const leader = this.leaderOf(this.groupOf(order.name));
+    if (leader === undefined && waitMs > 0 && !this.#isOver) {
+      this.#parts.clock.after(RETRY_MS, () => this.#passErasure(order, done, waitMs - RETRY_MS));
+    } else if (leader === undefined || leader === this.#parts.node) this.#eraseHere(order, done);
+    else this.system.passOn(leader, order, done);
+  }
+
+  #eraseHere(order: SpaceOrder, done: (result: OrderResult) => void): void {
+    if (order.name === MAP_SPACE && this.map !== undefined) done(notOfApp);
+    else this.groups.erase(order, done);
+  }
+
+  erasedBy({ group, slot }: ErasedPlace): Promise<readonly NodeErased[]> {
+    const { voters = [], learners = [] } = (this.map && this.system.configuration) ?? {};
+    return Promise.all([...voters, ...learners].map(async ({ name }) => {
+      const erased = await new Promise<number | undefined>((done) =>
+        this.groups.erasedSlot(name, group, done));
+      return { name, isUp: this.groups.isLinked(name), hasErased: (erased ?? 0) >= slot };
+    }));
+  }
+
+  preview(order: Order): OrderResult {
+    return this.map?.preview(order) ?? nothingMoves;
+  }
+
+  status(figures: ServerFigures): ClusterStatus {
+    return { ...this.system.status(figures), partitions: this.partitions() };
+  }
+
+  partitions(): PartitionsStatus | undefined {
+    return this.map?.status();
+  }
+
+  gauges(): ClusterGauges {
+    return this.system.gauges();
+  }
+
+  async backup(figures: ServerFigures): Promise<WholePicture> {
+    const exportState = () => this.system.exportState();
+    const source = await backupSource({ exportState, status: () => this.system.status(figures) });
+    if (source.kind === 'refused' || this.map === undefined) return source;
+    // The snapshots of all groups must be taken together.
+    source.picture.close();
+    const whole = await this.#data.backup(exportState);
+    if (whole.kind === 'refused') return whole;
+    const cautions = new Set([source.caution, whole.caution].filter((text) => text !== undefined));
+    return { ...whole, caution: cautions.size === 0 ? undefined : [...cautions].join(' ') };
+  }
+
+  async listSpaces(): Promise<readonly SpaceFigures[]> {
+    return this.#data.listSpaces(await this.system.picture());
+  }
+
+  readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined> {
+    return this.#data.readSpace(space, part);
+  }
+}
+
+const needsPartitions = (): OxbowError => new OxbowError(
+  'config-invalid', 'The spaces of this cluster are in partitions: start this node with --partitions, like the others.',
+);
+
+const fewCopies = (cause: OxbowError): OxbowError => new OxbowError(
+  cause.code,
+  `${cause.message} Other nodes cannot replace this data, because they have too few copies of some partitions. ` +
+    'So nothing was moved or deleted.',
+  { cause },
+);
+
+const nothingMoves: OrderResult = {
+  code: 'done', message: 'This cluster has no partitions: every node has all data, so nothing would move.',
+};
+
+const beingDivided: OrderResult = {
+  code: 'change-under-way',
+  message: 'Nothing was erased: the cluster is being divided, and still has an old copy of the space. Try again when ' +
+    '`oxbow cluster status` no longer says that the cluster is being divided.',
+};
+
+const notOfApp: OrderResult = {
+  code: 'space-unknown',
+  message: `Nothing was erased: '${MAP_SPACE}' is the map of the partitions, not a space of the app. Without it, no node ` +
+    'would find the other spaces.',
+};

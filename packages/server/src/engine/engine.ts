@@ -1,0 +1,123 @@
+/**
+ * The seam between a node and the place where its data lives. An engine decides which groups the
+ * node has, and gives each of them a `CommitLog` and a `StateStore`. The node runs the app on top
+ * of these and serves the clients (host/node.ts). It knows nothing of Paxos, files or LMDB.
+ */
+import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import type { WholePicture } from '../backup/cluster-data.js';
+import type { Lines, SpaceFigures, SpacePart } from '../backup/space-figures.js';
+import type { ClusterStatus, StatusView } from '../cluster/status/cluster-status.js';
+import type { PartitionsStatus } from '../cluster/status/partitions-status.js';
+import type {
+  ErasedPlace, NodeErased, Order, OrderResult, SpaceOrder,
+} from '../cluster/order.js';
+import type { Logger } from '../drivers/process/log.js';
+import type { ClusterGauges } from '../drivers/process/metrics.js';
+import type { MapChange } from '../group/map-writer.js';
+import type { CommitLog } from '../log/commit-log.js';
+import type { SpaceEntries, StateStore } from '../space/state-store.js';
+import type { TransactionMessage } from '../transactions/message.js';
+import type { StuckSpace } from '../transactions/participant.js';
+
+/** The group that every node has. It keeps the map, and all spaces that are in no partition. */
+export const SYSTEM_GROUP = 0;
+
+/** A group that an engine has opened, and what the engine wants to hear of it. */
+export interface OpenGroup {
+  readonly id: number;
+  readonly log: CommitLog;
+  readonly store: StateStore;
+  readonly logger: Logger;
+  /** Other nodes may be waiting for the vote of this one. */
+  readonly hasOthers: boolean;
+  /** Undefined: this is the only group, so it has all spaces, and clients reach it directly. */
+  readonly among: OtherGroups | undefined;
+  /** Gets all commits in order, as soon as they are chosen. */
+  readonly chosen?: ((batches: readonly SpaceEntries[]) => void) | undefined;
+  /** Gets them again when they are in the store. Undefined: a snapshot has replaced the state. */
+  readonly saved?: ((batches: readonly SpaceEntries[] | undefined) => void) | undefined;
+  /** The state has caught up with the log. */
+  readonly ready?: (() => void) | undefined;
+  readonly failed: (error: OxbowError) => void;
+}
+
+export interface OtherGroups {
+  readonly hasSpace: (space: SpaceId) => boolean;
+  /** Brings a message to the leader of the group that has the space. It may get lost. */
+  readonly sayToSpace: (to: SpaceId, message: TransactionMessage) => void;
+}
+
+/** What runs the app on one group. The engine starts and stops it. See `GroupHost`. */
+export interface GroupServer {
+  start(): void;
+  stop(done: () => void): void;
+  erase(order: SpaceOrder, done: (result: OrderResult) => void): void;
+  heardOf(message: TransactionMessage): void;
+  writeMap(change: MapChange): void;
+  takeBackMap(done: () => void): void;
+  readonly stuck: readonly StuckSpace[];
+}
+
+/** What an engine asks of its node. */
+export interface EngineHost {
+  serve(group: OpenGroup): GroupServer;
+  /** The node no longer has this group. */
+  left(group: number): void;
+  leaderChosen(group: number): void;
+  /** `groupOf` has new answers. */
+  spacesMoved(): void;
+  /** A frame that another node has sent with `forward`. Returns false if it cannot be read. */
+  forwarded(node: string, bytes: Uint8Array): boolean;
+  /** Frames of `forward` to or from this node may have been lost. */
+  cut(node: string): void;
+  failed(error: OxbowError): void;
+}
+
+/** What a node needs to serve its clients. */
+export interface ServingEngine {
+  start(): void;
+  /** Completes accepted updates and closes everything, even after a failure. */
+  stop(done: () => void): void;
+  /**
+   * `direct`: the system group has all spaces, and sends clients to its leader. `routed`: each node
+   * forwards their frames to the leaders. `none`: the spaces have no groups yet.
+   */
+  readonly access: 'direct' | 'routed' | 'none';
+  /** Whether clients are served here or sent on. `reason` is a code of docs/errors.md. */
+  readiness(): { readonly ready: boolean; readonly reason: string | undefined };
+  groupOf(space: SpaceId): number;
+  /** The name of the node that leads the group, as far as this node knows. */
+  leaderOf(group: number): string | undefined;
+  /** Sends a frame of a forwarded connection. Returns false if that is not possible. */
+  forward(node: string, bytes: Uint8Array): boolean;
+}
+
+/** What the process has measured, for the status. */
+export type ServerFigures =
+  Pick<StatusView, 'state' | 'fsync' | 'commit' | 'proposalsInFlight' | 'commits'>;
+
+/** What becomes of a node that has failed. */
+export type Repair =
+  /** Stop the engine, call `setAside`, and open a new engine. Other nodes fill it again. */
+  | { readonly kind: 'refill'; readonly setAside: () => void }
+  | { readonly kind: 'fatal'; readonly error: OxbowError };
+
+/** An engine with what operators need. */
+export interface Engine extends ServingEngine {
+  /** Call this after `EngineHost.failed`, and only if the node may start again. */
+  repair(error: OxbowError, done: (repair: Repair) => void): void;
+  order(order: Order | SpaceOrder, done: (result: OrderResult) => void): void;
+  /** Says what a command would move, and changes nothing. */
+  preview(order: Order): OrderResult;
+  /** Asks all nodes whether erased data is gone from their disks. */
+  erasedBy(place: ErasedPlace): Promise<readonly NodeErased[]>;
+  status(figures: ServerFigures): ClusterStatus;
+  /** Undefined: the node runs without partitions. */
+  partitions(): PartitionsStatus | undefined;
+  gauges(): ClusterGauges;
+  /** Takes a snapshot of all spaces. */
+  backup(figures: ServerFigures): Promise<WholePicture>;
+  listSpaces(): Promise<readonly SpaceFigures[]>;
+  /** Undefined: there is no such space. */
+  readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined>;
+}

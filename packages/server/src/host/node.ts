@@ -1,0 +1,176 @@
+/**
+ * One running server: a `GroupHost` for each group that its engine opens, and the way from clients
+ * to these groups. A single server is a node with one group.
+ *
+ *   clients ─┬───── one group: directly ─────┬─ GroupHost ── CommitLog, StateStore ─┐
+ *            └─ RouterHost ── forwarded ─────┼─ GroupHost ── CommitLog, StateStore ─┴─ Engine
+ *                             connections    └─ the groups of other nodes
+ *
+ * It touches neither network nor disk nor clock by itself, so the simulation runs it unchanged.
+ */
+import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { NodeLimits } from '../clients/limits.js';
+import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
+import type { Gauges } from '../drivers/process/metrics.js';
+import {
+  SYSTEM_GROUP, type Engine, type EngineHost, type OpenGroup, type ServingEngine,
+} from '../engine/engine.js';
+import { NodeBudgets } from '../group/budgets.js';
+import type { SpaceEntries } from '../space/state-store.js';
+import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
+import { groupMeter } from './partitions/group-meter.js';
+import { RouterHost } from './router-host.js';
+
+export interface NodeParts extends Pick<
+  GroupHostParts, 'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp'
+> {
+  readonly name: string;
+  readonly limits: NodeLimits;
+  /** Gets all commits of each group, in order. After a crash, it may get the last ones again. */
+  readonly committed?: ((batches: readonly SpaceEntries[], group: number) => void) | undefined;
+}
+
+export interface NodeEvents {
+  /** The system group has read its log. */
+  ready(): void;
+  /** Call `Engine.repair` if the node may start again, and stop it in any case. */
+  failed(error: OxbowError): void;
+}
+
+export interface NodeReadiness {
+  readonly ready: boolean;
+  readonly state: HostState;
+  /** Why the node is not ready, as an error code, if the cause is outside the node. */
+  readonly reason: string | undefined;
+}
+
+export class Node<E extends ServingEngine = Engine> {
+  readonly engine: E;
+  /** The memory and the quotas that all groups share. */
+  readonly budgets: NodeBudgets;
+  readonly #parts: NodeParts;
+  readonly #events: NodeEvents;
+  readonly #hosts = new Map<number, GroupHost>();
+  readonly #router: RouterHost;
+  /** Clients that the system group serves directly, until the cluster has its partitions. */
+  readonly #early = new Set<ServerLink>();
+  #hasSeveralGroups = false;
+
+  constructor(parts: NodeParts, openEngine: (host: EngineHost) => E, events: NodeEvents) {
+    const failed = (error: OxbowError): void => events.failed(error);
+    this.#parts = parts;
+    this.#events = events;
+    this.budgets = new NodeBudgets(parts.limits);
+    this.engine = openEngine({
+      failed,
+      serve: (group) => this.#serve(group),
+      left: (group) => void this.#hosts.delete(group),
+      leaderChosen: (group) => this.#router.leaderChosen(group),
+      spacesMoved: () => this.#spacesMoved(),
+      forwarded: (node, bytes) => this.#router.forwarded.frame(node, bytes),
+      cut: (node) => this.#router.forwarded.cut(node),
+    });
+    this.#router = new RouterHost({
+      ...parts, failed, engine: this.engine, hostOf: (group) => this.#hosts.get(group),
+    });
+  }
+
+  start(): void {
+    this.engine.start();
+  }
+
+  /** Completes accepted updates and closes everything, even after a failure. */
+  stop(done: () => void): void {
+    this.#router.stop();
+    this.engine.stop(done);
+  }
+
+  #serve(group: OpenGroup): GroupHost {
+    const { id, log, store, logger, hasOthers, among, chosen, saved } = group;
+    const { limits, meter, committed } = this.#parts;
+    this.#hasSeveralGroups ||= among !== undefined;
+    const host = new GroupHost({
+      ...this.#parts, log, store, logger, hasOthers, saved, budgets: this.budgets,
+      committed: (batches) => {
+        chosen?.(batches);
+        committed?.(batches, id);
+      },
+      // Clients come through a router, which counts them and ends the silent ones.
+      ...(among && {
+        ...among,
+        limits: { ...limits, silentMs: Infinity, linksMax: Infinity },
+        ...(meter && { meter: groupMeter(meter) }),
+      }),
+    }, {
+      failed: group.failed,
+      ready: () => {
+        if (id === SYSTEM_GROUP) this.#events.ready();
+        group.ready?.();
+      },
+    });
+    this.#hosts.set(id, host);
+    return host;
+  }
+
+  /** Call this when a client has connected. */
+  accept(link: ServerLink): ServerLinkEvents {
+    const { access } = this.engine;
+    if (access === 'routed') return this.#router.accept(link);
+    const system = this.#hosts.get(SYSTEM_GROUP);
+    if (access === 'none' || system === undefined) return notYet(link);
+    if (!this.#hasSeveralGroups) return system.accept(link);
+    this.#early.add(link);
+    const { received, closed } = system.accept(link);
+    return {
+      received,
+      closed: (code) => {
+        this.#early.delete(link);
+        closed(code);
+      },
+    };
+  }
+
+  #spacesMoved(): void {
+    // These clients connect again, and are then served by the router.
+    for (const link of this.#early) link.close('server-starting');
+    this.#early.clear();
+    this.#router.spacesMoved();
+  }
+
+  /**
+   * A node is ready as long as it can serve clients or send them on, even if other nodes are down.
+   * Restarting it would not help them.
+   */
+  readiness(): NodeReadiness {
+    const state = this.#hosts.get(SYSTEM_GROUP)?.state ?? 'new';
+    const { ready, reason } = this.engine.readiness();
+    return { state, reason, ready: ready && state === 'ready' };
+  }
+
+  /** The figures of all groups together. */
+  gauges(): Omit<Gauges, 'ready'> {
+    const all = [...this.#hosts.values()].map((host) => host.gauges());
+    type Figure = keyof (typeof all)[number];
+    const sum = (name: Figure): number => all.reduce((total, gauges) => total + gauges[name], 0);
+    const most = (name: Figure): number => Math.max(0, ...all.map((gauges) => gauges[name]));
+    return {
+      links: this.engine.access === 'routed' ? this.#router.links : sum('links'),
+      spaces: sum('spaces'),
+      spacesBytes: sum('spacesBytes'),
+      spacesBytesMax: this.#parts.limits.spacesBytesMax,
+      spaceFullest: most('spaceFullest'),
+      userQuotaUsed: most('userQuotaUsed'),
+      slotsInFlight: sum('slotsInFlight'),
+      entriesInFlight: sum('entriesInFlight'),
+      slotsUnapplied: sum('slotsUnapplied'),
+      linksWaiting: sum('linksWaiting'),
+      logBytesInFlight: sum('logBytesInFlight'),
+    };
+  }
+}
+
+/** Tells a client to come back later. */
+export function notYet(link: ServerLink): ServerLinkEvents {
+  link.close('server-starting');
+  return { received: () => undefined, closed: () => undefined };
+}

@@ -1,0 +1,139 @@
+/**
+ * The loop of the router, which serves the clients of a node with several groups. It forwards the
+ * frames of each space to the leader of the space's group, on this node or on another one.
+ */
+import { OxbowError } from '@oxbow/sdk/protocol';
+import type { LinkId } from '../clients/outputs.js';
+import { Front } from '../clients/router/front.js';
+import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
+import type { ServingEngine } from '../engine/engine.js';
+import type { NodeLimits } from '../clients/limits.js';
+import type { GroupHost, GroupHostParts } from './group-host.js';
+import { PassedLinks } from './partitions/passed-links.js';
+import { Wake } from './wake.js';
+
+export interface RouterHostParts extends
+  Pick<GroupHostParts, 'app' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter'> {
+  /** This node's name. */
+  readonly name: string;
+  readonly limits: NodeLimits;
+  readonly engine: ServingEngine;
+  readonly hostOf: (group: number) => GroupHost | undefined;
+  readonly failed: (error: OxbowError) => void;
+}
+
+const TICK_MS = 500;
+
+export class RouterHost {
+  readonly forwarded: PassedLinks;
+  readonly #parts: RouterHostParts;
+  readonly #router: Front;
+  readonly #wake: Wake;
+  readonly #clients = new Map<LinkId, ServerLink>();
+  #lastClient = 0;
+  /** Inputs that came while the router was running. */
+  readonly #queued: ((router: Front, now: number) => void)[] = [];
+  #isInside = false;
+  #cancelTick: (() => void) | undefined;
+
+  constructor(parts: RouterHostParts) {
+    const { app, limits, certifier, engine, clock, logger, meter } = parts;
+    this.#parts = parts;
+    this.forwarded = new PassedLinks({
+      node: parts.name,
+      leaderOf: (group) => engine.leaderOf(group),
+      accept: (group, link, client) => parts.hostOf(group)?.accept(link, client),
+      send: (to, bytes) => engine.forward(to, bytes),
+      soon: (task) => clock.soon(task),
+      told: (id, frame) => this.#input((router, now) => router.passedFrame(id, frame, now)),
+      ended: (id) => this.#input((router, now) => router.passedEnded(id, now)),
+    });
+    this.#wake = new Wake(clock, () => this.#input((router, now) => router.tick(now)));
+    const groupOf: ServingEngine['groupOf'] = (space) => engine.groupOf(space);
+    this.#router = new Front({ app, limits, certifier, groupOf }, {
+      send: (link, frame) => this.#clients.get(link)?.send(frame),
+      closeLink: (link, code) => {
+        const client = this.#clients.get(link);
+        this.#clients.delete(link);
+        meter?.linkClosed(code);
+        client?.close(code);
+      },
+      verify: (link, token, replica) => parts.verifier.verify(token, replica, (result) => {
+        if (!('code' in result)) this.#clients.get(link)?.letIn?.();
+        else if (result.cause !== undefined) logger.log('error', result.code, { error: result.cause });
+        this.#input((router, now) => router.verified(link, result, now));
+      }),
+      pass: (id, group, hello, claims) => this.forwarded.open(id, group, hello, claims),
+      sendPassed: (id, frame) => this.forwarded.say(id, frame),
+      endPassed: (id) => this.forwarded.leave(id),
+      wakeAt: (atMs) => this.#wake.at(atMs),
+      log: (level, event, fields) => logger.log(level, event, this.#withAddress(fields)),
+      count: (counter, by) => meter?.count(counter, by),
+    });
+  }
+
+  get links(): number {
+    return this.#router.links;
+  }
+
+  accept(link: ServerLink): ServerLinkEvents {
+    const id = ++this.#lastClient;
+    this.#clients.set(id, link);
+    this.#input((router, now) => router.linkOpened(id, now));
+    return {
+      received: (frame) => this.#input((router, now) => router.frame(id, frame, now)),
+      closed: (code) => {
+        if (!this.#clients.has(id)) return;
+        this.#parts.meter?.linkClosed(code);
+        this.#input((router) => router.linkClosed(id));
+        this.#clients.delete(id);
+      },
+    };
+  }
+
+  /** The server of a local group hears of its leader only after this call. So wait a turn. */
+  leaderChosen(group: number): void {
+    this.#parts.clock.soon(() => this.#input((router) => router.leaderChosen(group)));
+  }
+
+  spacesMoved(): void {
+    if (this.#cancelTick === undefined) this.#tick();
+    this.#input((router, now) => router.spacesMoved(now));
+  }
+
+  stop(): void {
+    this.#input((router) => router.stop());
+    this.#wake.at(undefined);
+    this.#cancelTick?.();
+  }
+
+  #tick(): void {
+    this.forwarded.tick();
+    this.#cancelTick = this.#parts.clock.after(TICK_MS, () => this.#tick());
+  }
+
+  /** Adds the client's address to log events about a link. */
+  #withAddress(fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+    const { link } = fields;
+    const address = typeof link === 'number' ? this.#clients.get(link)?.address : undefined;
+    return address === undefined ? fields : { ...fields, address };
+  }
+
+  /** Runs one step of the router. An exception is a bug, and stops the node. */
+  #input(input: (router: Front, now: number) => void): void {
+    this.#queued.push(input);
+    if (this.#isInside) return;
+    this.#isInside = true;
+    try {
+      for (let next = this.#queued.shift(); next !== undefined; next = this.#queued.shift()) {
+        next(this.#router, this.#parts.clock.now());
+      }
+    } catch (cause) {
+      const message = `The node stopped because of an unexpected error: ${String(cause)}`;
+      this.#parts.logger.log('error', 'invariant', { reason: message });
+      this.#parts.failed(new OxbowError('invariant', message, { cause }));
+    } finally {
+      this.#isInside = false;
+    }
+  }
+}
