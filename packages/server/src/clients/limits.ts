@@ -8,8 +8,7 @@
  * contains all commits of one turn. A slot is chosen when a majority of the servers has it on disk.
  */
 import { checkLimits, invariant, limits as protocolLimits, OxbowError } from '@oxbow/sdk/protocol';
-import { paxosLimits, TIMESTAMP_ROOM } from '../paxos/data/limits.js';
-import type { PaxosLimits } from '../paxos/data/limits.js';
+import { BATCH_HEAD_CHARS, logLimits } from '../log/limits.js';
 import { ROWS_SHARE } from '../space/space-size.js';
 
 const KI = 1024;
@@ -312,15 +311,12 @@ export function resolveNodeLimits(
  * Errors: `config-invalid` if a limit is not a positive whole number, or contradicts another limit,
  * the protocol or the log.
  */
-export function checkNodeLimits(
-  limits: NodeLimits,
-  logLimits: PaxosLimits = paxosLimits,
-): void {
+export function checkNodeLimits(limits: NodeLimits): void {
   for (const [name, value] of Object.entries(limits)) {
     const least = name === 'historyMs' ? 0 : 1;
     must(Number.isSafeInteger(value) && value >= least, name, `it must be a whole number of at least ${least}, not ${value}`);
   }
-  checkPayloads(limits, logLimits);
+  checkPayloads(limits);
   const {
     windowChars, frameCharsMax, pingIntervalMs, ackDelayMs, vectorReplicasMax, updatesPerMessageMax,
   } = protocolLimits;
@@ -364,7 +360,7 @@ export function checkNodeLimits(
   );
 }
 
-function checkPayloads(limits: NodeLimits, log: PaxosLimits): void {
+function checkPayloads(limits: NodeLimits): void {
   // A JavaScript char takes at most three bytes in UTF-8.
   const payloadMin = 3 * (protocolLimits.entryCharsMax + BATCH_HEAD_CHARS);
   must(
@@ -377,16 +373,16 @@ function checkPayloads(limits: NodeLimits, log: PaxosLimits): void {
   );
   const taken = 'the log must have room for every proposal';
   must(
-    limits.payloadBytesMax <= log.payloadBytesMax - TIMESTAMP_ROOM, 'payloadBytesMax',
-    `${taken}: at most ${log.payloadBytesMax - TIMESTAMP_ROOM}`,
+    limits.payloadBytesMax <= logLimits.payloadBytesMax, 'payloadBytesMax',
+    `${taken}: at most ${logLimits.payloadBytesMax}`,
   );
   must(
-    limits.bytesInFlightMax < log.windowBytesMax, 'bytesInFlightMax',
-    `${taken}: less than ${log.windowBytesMax}`,
+    limits.bytesInFlightMax < logLimits.windowBytesMax, 'bytesInFlightMax',
+    `${taken}: less than ${logLimits.windowBytesMax}`,
   );
   must(
-    limits.slotsInFlightMax <= log.windowSlotsMax, 'slotsInFlightMax',
-    `${taken}: at most ${log.windowSlotsMax}`,
+    limits.slotsInFlightMax <= logLimits.windowSlotsMax, 'slotsInFlightMax',
+    `${taken}: at most ${logLimits.windowSlotsMax}`,
   );
 }
 
@@ -411,9 +407,6 @@ function must(condition: boolean, name: string, rule: string): void {
 
 const unusable = (name: string, rule: string): OxbowError =>
   new OxbowError('config-invalid', `Cannot use the limit '${name}': ${rule}.`);
-
-/** How many chars surround a commit in a slot of the log: the name of the space, and brackets. */
-export const BATCH_HEAD_CHARS = 2 * protocolLimits.spaceCharsMax + 64;
 
 checkLimits();
 checkNodeLimits(nodeLimits);

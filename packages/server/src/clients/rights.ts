@@ -1,13 +1,8 @@
 /** Finds out which rights a valid token gives for a space. */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
+import type { Right } from '../space/right.js';
 import type { Claims } from './outputs.js';
-
-/**
- * The rights to a space. With `w`, a user reads nothing there. They can only write through
- * mutations that they call in another space.
- */
-export type Right = 'none' | 'r' | 'w' | 'rw';
 
 /**
  * Returns the right to a space. A token lists rights by the name of a space, or by a pattern such
@@ -29,9 +24,6 @@ export function rightTo(space: SpaceId, { spaces }: Claims): Right {
  */
 export const isMap = (space: SpaceId, { hasSpace }: { readonly hasSpace?: unknown }): boolean =>
   space === MAP_SPACE && hasSpace !== undefined;
-
-export const includesRead = (right: Right): boolean => right === 'r' || right === 'rw';
-export const includesWrite = (right: Right): boolean => right === 'w' || right === 'rw';
 
 function both(a: Right, given: Claims['spaces'][string] | undefined): Right {
   if (given === undefined || a === given) return a;

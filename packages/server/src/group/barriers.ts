@@ -9,7 +9,7 @@
  * for it. Ongaro, "Consensus: Bridging Theory and Practice", 2014, §6.4.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { NodeOutputs } from '../clients/outputs.js';
+import type { NodeOutputs } from './outputs.js';
 import type { Guest } from './space-directory.js';
 
 export type BarrierReader = Pick<Guest, 'barrierReached' | 'barrierFailed'>;

@@ -23,7 +23,8 @@ import type { Certifier } from '../clients/certifier.js';
 import type { NodeParts } from './config.js';
 import type { Present } from './introductions.js';
 import { isTooDeep } from '../clients/nesting.js';
-import { hasAll, isMap, rightTo, type Right } from '../clients/rights.js';
+import { hasAll, isMap, rightTo } from '../clients/rights.js';
+import type { Right } from '../space/right.js';
 import type { Claims } from '../clients/outputs.js';
 
 interface Client {

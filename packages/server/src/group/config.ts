@@ -6,7 +6,7 @@ import type { NodeBudgets } from './budgets.js';
 import type { Certifier } from '../clients/certifier.js';
 import type { Introductions } from './introductions.js';
 import type { NodeLimits } from '../clients/limits.js';
-import type { NodeOutputs } from '../clients/outputs.js';
+import type { NodeOutputs } from './outputs.js';
 import type { RevocationList } from '../clients/revocation-list.js';
 import type { Tally } from '../clients/tally.js';
 import type { Turn } from '../clients/turn.js';

@@ -18,7 +18,7 @@ import { effectFor } from '../space/private-details.js';
 import type { PastAsk, PastFound } from '../space/state-store.js';
 import { isDate } from '../time/timestamps.js';
 import type { Barriers } from './barriers.js';
-import type { NodeOutputs } from '../clients/outputs.js';
+import type { NodeOutputs } from './outputs.js';
 import type { Pipeline } from './pipeline.js';
 import type { Guest } from './space-directory.js';
 

@@ -5,7 +5,7 @@ import { hasParts } from '../log/log-format.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { checkSocketLimits, nodeLimits, resolveNodeLimits, socketLimits } from '../clients/limits.js';
 import type { NodeLimits } from '../clients/limits.js';
-import type { NodeOutputs } from '../clients/outputs.js';
+import type { NodeOutputs } from './outputs.js';
 import { Pipeline } from './pipeline.js';
 import { replicaOf, spaceOf } from './testing/test-server.js';
 

@@ -18,9 +18,9 @@ import {
 } from '../transactions/log-words.js';
 import type { NodeBudgets } from './budgets.js';
 import type { Utf8 } from './config.js';
-import { BATCH_HEAD_CHARS } from '../clients/limits.js';
+import { BATCH_HEAD_CHARS } from '../log/limits.js';
 import type { NodeLimits } from '../clients/limits.js';
-import type { NodeOutputs } from '../clients/outputs.js';
+import type { NodeOutputs } from './outputs.js';
 
 /** The commits of one space that are executed and not proposed yet. */
 interface Waiting {

@@ -23,7 +23,7 @@ import { transactionLimits } from '../transactions/limits.js';
 import type { OrderMessage } from '../transactions/message.js';
 import type { NodeParts } from './config.js';
 import type { Wait } from './group-transactions.js';
-import { includesRead } from '../clients/rights.js';
+import { includesRead } from '../space/right.js';
 import type { SpaceDirectory } from './space-directory.js';
 import { SpaceOpener } from './space-opener.js';
 

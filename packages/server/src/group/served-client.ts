@@ -12,7 +12,8 @@ import type {
 } from '@oxbow/sdk/protocol';
 import type { Client, ClientConnection, ClientHandler } from '../clients/connection.js';
 import type { Claims } from '../clients/outputs.js';
-import { hasAll, includesRead, isExpired, isMap, rightTo, type Right } from '../clients/rights.js';
+import { hasAll, isExpired, isMap, rightTo } from '../clients/rights.js';
+import { includesRead, type Right } from '../space/right.js';
 import type { Author, SpaceActor } from '../space/actor.js';
 import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';

@@ -19,9 +19,8 @@ import type { NodeConfig } from '../group/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
 import { GroupMachine } from '../group/machine.js';
 import type { MapChange } from '../group/map-writer.js';
-import type {
-  Claims, Counter, Histogram, LinkId, LogLevel, NodeOutputs,
-} from '../clients/outputs.js';
+import type { Claims, Counter, LinkId, LogLevel } from '../clients/outputs.js';
+import type { Histogram, NodeOutputs } from '../group/outputs.js';
 import { baseFromText, timestampIn } from '../paxos/codec/base-text.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { AsApp } from '../space/actor.js';

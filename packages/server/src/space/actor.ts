@@ -16,12 +16,13 @@ import type {
   CommitEntry, Effect, LedgerLine, Mark, Outcome, Parts, PlaceOfUpdate, ReplicaId, SpaceId, Update,
   UpdateId, VersionVector,
 } from '@oxbow/sdk/protocol';
-import { BATCH_HEAD_CHARS } from '../clients/limits.js';
-import { includesWrite } from '../clients/rights.js';
-import type { Right } from '../clients/rights.js';
+import { BATCH_HEAD_CHARS } from '../log/limits.js';
+import { includesWrite } from './right.js';
+import type { Right } from './right.js';
 import type { Rejection, Visit } from '../transactions/message.js';
 import { ANY_USER, isMadeBefore, SPACE_DELETED } from './erasure.js';
-import type { Deletion, Made } from './erasure.js';
+import type { Deletion } from './erasure.js';
+import type { Made } from '../transactions/message.js';
 import { GivenSnapshot } from './given-snapshot.js';
 import type { StateSnapshot } from './given-snapshot.js';
 import { KeptLog } from './kept-log.js';

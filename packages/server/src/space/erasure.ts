@@ -12,6 +12,7 @@
 import { isSpaceId, limits } from '@oxbow/sdk/protocol';
 import type { CommitEntry, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
 import { encodeWord, isWord, logNewer, wordFields } from '../log/log-format.js';
+import type { Made } from '../transactions/message.js';
 import { LIFTER } from './lift.js';
 
 /**
@@ -34,16 +35,6 @@ export interface Deletion {
   readonly csn: number;
   /** The time of the deletion, in milliseconds since 1970. */
   readonly at: number;
-}
-
-/** What shows when an update was made, for a space that it uses besides its home. */
-export interface Made {
-  /** The last commit that the author had of that space. Undefined if that is not known. */
-  readonly csn?: number | undefined;
-  /** When the update was made, in milliseconds since 1970. Usually the author's clock says so. */
-  readonly at: number;
-  /** The update was made after this time, as a server's clock has measured it. Default: 0. */
-  readonly afterAt?: number | undefined;
 }
 
 /** The clocks of two servers may differ by this much without a fault. */

@@ -3,13 +3,10 @@
  * a space from disk must get the same number as the code that later changes its rows.
  */
 import type { Reader } from '@oxbow/sdk/model';
-import type { Effect, Row } from '@oxbow/sdk/protocol';
+import type { Effect } from '@oxbow/sdk/protocol';
 import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+import { rowBytes } from '../transactions/row-bytes.js';
 
-/** The memory for a row without its values: the object, its key and its entry in the table. */
-const ROW_BYTES = 100;
-/** The memory for a property of the row, or for the header of a string or an object. */
-const VALUE_BYTES = 16;
 /** The memory for what the server remembers about one replica (space/ledger.ts). */
 export const LEDGER_LINE_BYTES = 350;
 
@@ -98,25 +95,4 @@ function sum(
     else if (table === TRANSACTED_TABLE) ids += growth;
   }
   return { all, app, ids };
-}
-
-export function rowBytes(row: Row | null | undefined): number {
-  return row === null || row === undefined ? 0 : ROW_BYTES + partsOf(row);
-}
-
-function partsOf(record: object): number {
-  let bytes = 0;
-  // This loop is faster than making a list of the keys or values.
-  for (const key in record) {
-    // reason: this is a plain object or an array, whose properties can be read by name.
-    bytes += VALUE_BYTES + textOrParts((record as Record<string, unknown>)[key]);
-  }
-  return bytes;
-}
-
-function textOrParts(value: unknown): number {
-  if (typeof value === 'string') return value.length;
-  if (typeof value !== 'object' || value === null) return 0;
-  if (value instanceof Map) return partsOf([...value.keys()]) + partsOf([...value.values()]);
-  return partsOf(value instanceof Set ? [...value] : value);
 }

@@ -13,7 +13,7 @@
 import { ALL, FORM_TABLE, Hits, isInRange, PRIMARY } from '@oxbow/sdk/model';
 import type { IndexHit, Range, RangeRead, Reader } from '@oxbow/sdk/model';
 import type { Effect, KeyText, Row } from '@oxbow/sdk/protocol';
-import { rowBytes } from '../space/space-size.js';
+import { rowBytes } from './row-bytes.js';
 
 /** A row or a range that a mutation reads. */
 export type Want =

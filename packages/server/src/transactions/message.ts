@@ -9,7 +9,6 @@ import type { Standing } from '@oxbow/sdk/model';
 import { decodeEffects, encodeEffects } from '@oxbow/sdk/protocol';
 import type { Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import type { NamedRows } from '@oxbow/sdk/several-spaces';
-import type { Made } from '../space/erasure.js';
 import type { FoundRange, Want } from './fetched-rows.js';
 
 /** One attempt to commit an update over spaces of several groups. */
@@ -30,6 +29,16 @@ export const keyOf = ({ home, attempt }: TransactionId): string => `${home} ${at
 /** The rows that a mutation has read in a space, and their hash. */
 export interface SeenRows extends NamedRows {
   readonly digest: string;
+}
+
+/** What shows when an update was made, for a space that it uses besides its home. */
+export interface Made {
+  /** The last commit that the author had of that space. Undefined if that is not known. */
+  readonly csn?: number | undefined;
+  /** When the update was made, in milliseconds since 1970. Usually the author's clock says so. */
+  readonly at: number;
+  /** The update was made after this time, as a server's clock has measured it. Default: 0. */
+  readonly afterAt?: number | undefined;
 }
 
 /**

@@ -3,7 +3,8 @@
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { NodeGauges } from '../../group/machine.js';
-import type { Counter as NodeCounter, Histogram as NodeHistogram } from '../../clients/outputs.js';
+import type { Counter as NodeCounter } from '../../clients/outputs.js';
+import type { Histogram as NodeHistogram } from '../../group/outputs.js';
 import type { DiskUse } from './disk-use.js';
 
 /** Events that the host reports when they happen. */

@@ -10,7 +10,7 @@ import {
   decodeEntry, decodeRows,
   type CommitEntry, type LedgerLine, type SpaceId,
 } from '@oxbow/sdk/protocol';
-import { rowBytes } from '../../space/space-size.js';
+import { rowBytes } from '../../transactions/row-bytes.js';
 import { SpaceTooLarge, type StoredSpace } from '../../space/state-store.js';
 import { spaceKey, spanOf, tableOf } from './store-keys.js';
 import {
