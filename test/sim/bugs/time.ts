@@ -135,8 +135,8 @@ export const TIME_BUGS: readonly PlantedBug[] = [
     name: 'timestamps-forgotten-after-a-restart',
     home: { servers: 3, partitions: 2, browsers: 0, clocks: 1 },
     what: 'a server that restarts does not look for the last timestamp in its state',
-    file: 'packages/server/src/host/group-host.ts',
-    find: '        timestampUs: timestampUs || (base === undefined ? 0 : timestampIn(base)),',
-    put: '        timestampUs: 0 * timestampUs * (base === undefined ? 0 : timestampIn(base)),',
+    file: 'packages/server/src/time/timed-log.ts',
+    find: '    this.noteTimestamp(timestampUs || (base === undefined ? 0 : timestampIn(base)));',
+    put: '',
   },
 ];

@@ -7,6 +7,7 @@
  * Peers know each other's ids before the server does. So a client must prove that it owns an id
  * that was made from a key. Otherwise it could write under the id of another member.
  */
+import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   decodeCertificate, decodeUpdate, encodeCertificate, encodeEntry, encodeMessage,
   encodePeerMessage, isOfKey, isRevokedBy, isSeatOf, isSignedUpdate, limits, OxbowError, profileOf,
@@ -17,15 +18,31 @@ import type {
   ReplicaId, RevocationsMessage, Signal, Signatures, Signed, SignedUpdate, SignedUpdates, SpaceId,
   Update, Updates,
 } from '@oxbow/sdk/protocol';
+import type { Introductions, Present } from './introductions.js';
 import type { Author } from '../space/actor.js';
 import { publicEntry } from '../space/private-details.js';
 import type { Certifier } from '../clients/certifier.js';
-import type { NodeParts } from './config.js';
-import type { Present } from './introductions.js';
+import type { RevocationList } from '../clients/revocation-list.js';
+import type { Turn } from '../clients/turn.js';
+import type { UserQuotas } from '../clients/user-quotas.js';
 import { isTooDeep } from '../clients/nesting.js';
 import { hasAll, isMap, rightTo } from '../clients/rights.js';
 import type { Right } from '../space/right.js';
 import type { Claims } from '../clients/outputs.js';
+
+/** What certified clients need of their group. See `NodeParts`. */
+interface PeerParts {
+  readonly config: {
+    readonly app: AppDefinition;
+    readonly history: string;
+    readonly date?: (() => number) | undefined;
+    readonly hasSpace?: (space: SpaceId) => boolean;
+  };
+  readonly turn: Turn;
+  readonly budgets: { readonly quotas: Pick<UserQuotas, 'isUsedUp'> };
+  readonly introductions: Introductions;
+  readonly revocations: RevocationList;
+}
 
 interface Client {
   readonly replica: ReplicaId;
@@ -42,7 +59,7 @@ type CannotSettle = (update: Update, author: Author) => boolean;
 const signatures = new WeakMap<CommitEntry, Signed>();
 
 export class CertifiedClient implements Present {
-  readonly #node: NodeParts;
+  readonly #node: PeerParts;
   readonly #certifier: Certifier;
   readonly #client: Client;
   /** The client's public key, once it has proved that it holds the private one. */
@@ -60,7 +77,7 @@ export class CertifiedClient implements Present {
   readonly #present = new Set<SpaceId>();
   readonly #signals = new SignalBudget();
 
-  constructor(node: NodeParts, certifier: Certifier, client: Client) {
+  constructor(node: PeerParts, certifier: Certifier, client: Client) {
     this.#node = node;
     this.#certifier = certifier;
     this.#client = client;

@@ -21,7 +21,6 @@ import { GroupMachine } from '../group/machine.js';
 import type { MapChange } from '../group/map-writer.js';
 import type { Claims, Counter, LinkId, LogLevel } from '../clients/outputs.js';
 import type { Histogram, NodeOutputs } from '../group/outputs.js';
-import { baseFromText, timestampIn } from '../paxos/codec/base-text.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { AsApp } from '../space/actor.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
@@ -266,16 +265,12 @@ export class GroupHost {
   }
 
   #startLog(
-    { appliedSlot, history, isBound, base, timestampUs = 0 }: StorePlace, isInDoubt: boolean,
+    { appliedSlot, history, isBound, base, timestampUs }: StorePlace, isInDoubt: boolean,
   ): void {
     this.#isLogStarted = true;
     try {
       this.#parts.log.start({
-        isInDoubt,
-        slot: appliedSlot,
-        cluster: isBound ? history : undefined,
-        base: base === undefined ? undefined : baseFromText(base),
-        timestampUs: timestampUs || (base === undefined ? 0 : timestampIn(base)),
+        isInDoubt, base, timestampUs, slot: appliedSlot, cluster: isBound ? history : undefined,
       }, this.#logEvents(appliedSlot));
     } catch (error) {
       this.#fail(error);

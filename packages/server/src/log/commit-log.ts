@@ -11,7 +11,6 @@
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { Configuration, Member } from '../paxos/data/configuration.js';
-import type { Base } from '../paxos/data/record.js';
 
 export type LogLeadership =
   /** `term` names this leadership. No other one in any log of the cluster has the same name. */
@@ -33,9 +32,9 @@ export interface AppliedState {
   readonly cluster: string | undefined;
   /**
    * Set for a state that was copied from another node. It says where the log continues after this
-   * state, and which nodes were members at that point.
+   * state, and which nodes were members at that point. Only the log reads this text.
    */
-  readonly base: Base | undefined;
+  readonly base: string | undefined;
   /**
    * True while the server is still checking its state for damage, which can take minutes. This node
    * votes in the meantime, because that needs only the log. It does not become the leader before

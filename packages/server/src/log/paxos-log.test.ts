@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { baseToText } from '../paxos/codec/base-text.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import { paxosLimits } from '../paxos/data/limits.js';
 import { PaxosLog } from './paxos-log.js';
@@ -220,7 +221,7 @@ describe('a PaxosLog group with one member', () => {
     const slot = last + 100;
     const log = bench.log();
     const heard = listen(log, {
-      slot, cluster: CLUSTER, base: { slot, configuration, epoch: undefined },
+      slot, cluster: CLUSTER, base: baseToText({ slot, configuration, epoch: undefined }),
     });
     bench.settle();
     log.propose(bytes('goes on'), 1);

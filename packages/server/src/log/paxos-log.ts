@@ -9,6 +9,7 @@
  * group with one member, and uses the same code.
  */
 import { OxbowError, invariant } from '@oxbow/sdk/protocol';
+import { baseFromText } from '../paxos/codec/base-text.js';
 import { decodeMessage } from '../paxos/codec/message-codec.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import { findMember } from '../paxos/data/configuration.js';
@@ -373,8 +374,9 @@ export class PaxosLog implements CommitLog {
    * The log must contain this base, too. If the node crashed before writing it, write it now.
    */
   #withStateBase(records: readonly PaxosRecord[]): readonly PaxosRecord[] {
-    const { slot, base } = this.#state;
-    if (base === undefined || base.slot !== slot) return records;
+    if (this.#state.base === undefined) return records;
+    const base = baseFromText(this.#state.base);
+    if (base.slot !== this.#state.slot) return records;
     const trimmed = { kind: 'trimmed' as const, base };
     this.#disk.persist(trimmed);
     return [...records, trimmed];

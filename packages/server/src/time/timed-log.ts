@@ -19,6 +19,7 @@ import { invariant, OxbowError } from '@oxbow/sdk/protocol';
 import type {
   AppliedState, CommitLog, CommitLogEvents, LogLeadership,
 } from '../log/commit-log.js';
+import { timestampIn } from '../paxos/codec/base-text.js';
 import type { TimeLimits } from './limits.js';
 import { isDate, Timestamps, type CommonClock } from './timestamps.js';
 
@@ -108,7 +109,8 @@ export class TimedLog implements CommitLog {
 
   start(state: AppliedState, events: CommitLogEvents): void {
     this.#events = events;
-    this.noteTimestamp(state.timestampUs ?? 0);
+    const { base, timestampUs = 0 } = state;
+    this.noteTimestamp(timestampUs || (base === undefined ? 0 : timestampIn(base)));
     this.#parts.log.start(state, {
       ...events,
       onChosen: (slot, payload, tag) => this.#chosen(slot, payload, tag),
