@@ -28,7 +28,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'nearby-carrier-is-author',
     what: 'an update that one program brings for another is executed in the name of the first one',
-    file: 'packages/server/src/group/certified-client.ts',
+    file: 'packages/server/src/group/peers/certified-client.ts',
     find: 'replica, user, isCertified: true,',
     put: 'replica, user: this.#client.claims.user, isCertified: true,',
   },

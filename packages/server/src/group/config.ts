@@ -4,11 +4,11 @@ import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { AsApp } from '../space/actor.js';
 import type { NodeBudgets } from './budgets.js';
 import type { Certifier } from '../clients/certifier.js';
-import type { Introductions } from './introductions.js';
+import type { Introductions } from './peers/introductions.js';
 import type { NodeLimits } from '../clients/limits.js';
 import type { NodeOutputs } from './outputs.js';
-import type { RevocationList } from '../clients/revocation-list.js';
-import type { Tally } from '../clients/tally.js';
+import type { RevocationList } from './peers/revocation-list.js';
+import type { Tally } from './tally.js';
 import type { Turn } from '../clients/turn.js';
 
 /**

@@ -16,15 +16,15 @@ import type { StuckSpace } from '../transactions/participant.js';
 import { NodeBudgets } from './budgets.js';
 import type { NodeConfig, NodeParts } from './config.js';
 import { emptied, Group } from './group.js';
-import { Introductions } from './introductions.js';
+import { Introductions } from './peers/introductions.js';
 import { ServedClient, type ClientOwner } from './served-client.js';
 import type { MapChange } from './map-writer.js';
 import { ConnectionTable } from '../clients/connection-table.js';
 import { STOPPING, type Refused } from '../clients/refused.js';
 import type { Claims, LinkId, Refusal } from '../clients/outputs.js';
 import type { NodeOutputs } from './outputs.js';
-import { RevocationList } from '../clients/revocation-list.js';
-import { Tally } from '../clients/tally.js';
+import { RevocationList } from './peers/revocation-list.js';
+import { Tally } from './tally.js';
 import { TurnBudget } from '../clients/turn-budget.js';
 import { Turn } from '../clients/turn.js';
 

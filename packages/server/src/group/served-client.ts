@@ -17,7 +17,7 @@ import { includesRead, type Right } from '../space/right.js';
 import type { Author, SpaceActor } from '../space/actor.js';
 import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
-import { CertifiedClient } from './certified-client.js';
+import { CertifiedClient } from './peers/certified-client.js';
 import type { NodeParts } from './config.js';
 import type { Group } from './group.js';
 import type { PastReader } from './past-reads.js';

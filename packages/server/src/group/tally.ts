@@ -3,8 +3,8 @@
  * of the server's work). Reporting each event separately would take more time than handling a
  * message.
  */
-import type { Counter } from './outputs.js';
-import type { NodeOutputs } from '../group/outputs.js';
+import type { Counter } from '../clients/outputs.js';
+import type { NodeOutputs } from './outputs.js';
 
 export class Tally {
   readonly #counts = new Map<Counter, number>();

@@ -19,16 +19,16 @@ import type {
   Update, Updates,
 } from '@oxbow/sdk/protocol';
 import type { Introductions, Present } from './introductions.js';
-import type { Author } from '../space/actor.js';
-import { publicEntry } from '../space/private-details.js';
-import type { Certifier } from '../clients/certifier.js';
-import type { RevocationList } from '../clients/revocation-list.js';
-import type { Turn } from '../clients/turn.js';
-import type { UserQuotas } from '../clients/user-quotas.js';
-import { isTooDeep } from '../clients/nesting.js';
-import { hasAll, isMap, rightTo } from '../clients/rights.js';
-import type { Right } from '../space/right.js';
-import type { Claims } from '../clients/outputs.js';
+import type { Author } from '../../space/actor.js';
+import { publicEntry } from '../../space/private-details.js';
+import type { Certifier } from '../../clients/certifier.js';
+import type { RevocationList } from './revocation-list.js';
+import type { Turn } from '../../clients/turn.js';
+import type { UserQuotas } from '../../clients/user-quotas.js';
+import { isTooDeep } from '../../clients/nesting.js';
+import { hasAll, isMap, rightTo } from '../../clients/rights.js';
+import type { Right } from '../../space/right.js';
+import type { Claims } from '../../clients/outputs.js';
 
 /** What certified clients need of their group. See `NodeParts`. */
 interface PeerParts {

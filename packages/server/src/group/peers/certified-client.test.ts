@@ -4,12 +4,12 @@ import {
   signableCommit, signableConsent, signableKey, signableUpdate,
 } from '@oxbow/sdk/protocol';
 import type { CertificateMessage, CommitEntry, PeerMessage, SignedUpdate, Update } from '@oxbow/sdk/protocol';
-import { isSigned, type SigningKey } from '../drivers/peers/ed25519.js';
-import { MAP_SPACE } from '../cluster/placement/map-space.js';
-import type { Certifier } from '../clients/certifier.js';
-import type { Claims } from '../clients/outputs.js';
-import { keyNamed, replicaWith, testCertifier } from './testing/test-certifier.js';
-import { HISTORY, spaceOf, TestServer, type TestClient } from './testing/test-server.js';
+import { isSigned, type SigningKey } from '../../drivers/peers/ed25519.js';
+import { MAP_SPACE } from '../../cluster/placement/map-space.js';
+import type { Certifier } from '../../clients/certifier.js';
+import type { Claims } from '../../clients/outputs.js';
+import { keyNamed, replicaWith, testCertifier } from '../testing/test-certifier.js';
+import { HISTORY, spaceOf, TestServer, type TestClient } from '../testing/test-server.js';
 
 const TEAM = spaceOf('team');
 const APP = 'test';

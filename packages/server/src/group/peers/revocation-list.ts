@@ -5,7 +5,7 @@
  */
 import { signableRevocations } from '@oxbow/sdk/protocol';
 import type { RevocationsMessage } from '@oxbow/sdk/protocol';
-import type { Certifier } from './certifier.js';
+import type { Certifier } from '../../clients/certifier.js';
 
 export class RevocationList {
   #message: RevocationsMessage | undefined;
