@@ -17,9 +17,18 @@ const rooms = (folder, names, ground = '^$', source = 'packages/sdk/src') => nam
 
 const serverRooms = (folder, names) => rooms(folder, names, undefined, 'packages/server/src');
 
+const serverFolders = [
+  'paxos', 'log', 'time', 'transactions', 'snapshots', 'space', 'cluster', 'clients', 'group',
+  'drivers', '(store|backup|resharding|engine|admin|host|cli)',
+];
+
 module.exports = {
   forbidden: [
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
+    ...rooms('src', serverFolders, undefined, 'packages/server'),
+    ...serverRooms('cluster', ['.', 'placement', 'status']),
+    ...serverRooms('clients', ['.', 'router']),
+    ...serverRooms('group', ['peers', '.']),
     ...serverRooms('drivers', ['process', 'settings', 'disk', 'tokens', 'peers', 'client-links', 'node-links']),
     ...serverRooms('paxos', ['data', 'codec', 'slots', 'following', 'leading', '.']),
     { name: 'no-cycles', severity: 'error', from: { pathNot: test }, to: { circular: true } },
@@ -68,19 +77,15 @@ module.exports = {
       to: { path: '^packages/(sdk/src/(?!(model|protocol|drivers/disk)/index\\.ts|model/(run/guard|several-spaces)\\.ts)|examples/)' },
     },
     {
-      name: 'log-knows-nothing-of-spaces', severity: 'error',
-      from: { path: '^packages/server/src/log/', pathNot: test },
-      to: { path: '^packages/server/src/(?!(log|paxos)/)' },
-    },
-    {
       name: 'paxos-carries-bytes', severity: 'error',
       from: { path: '^packages/server/src/paxos/', pathNot: test },
       to: { path: '^packages/', pathNot: '^packages/(server/src/paxos/|sdk/src/protocol/)' },
     },
     {
-      name: 'server-machines-never-touch-the-world', severity: 'error',
-      from: { path: '^packages/server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group)/', pathNot: test },
-      to: { path: '^packages/server/src/(drivers|store|engine|backup|resharding|admin|host|cli)/' },
+      // An engine without Paxos runs the same code.
+      name: 'groups-and-clients-know-no-paxos', severity: 'error',
+      from: { path: '^packages/server/src/(clients|group)/', pathNot: test },
+      to: { path: '^packages/server/src/paxos/' },
     },
     {
       name: 'examples-use-package-entries', severity: 'error',
