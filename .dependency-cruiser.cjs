@@ -26,6 +26,7 @@ module.exports = {
   forbidden: [
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
     ...rooms('src', serverFolders, undefined, 'packages/server'),
+    ...serverRooms('log', ['wal', '.']),
     ...serverRooms('cluster', ['.', 'placement', 'status']),
     ...serverRooms('clients', ['.', 'router']),
     ...serverRooms('group', ['peers', '.']),

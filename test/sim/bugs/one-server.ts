@@ -41,14 +41,14 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'skip-the-fsync',
     what: 'the log reports records as durable when it has written them without a sync',
-    file: `${server}/log/segment-row.ts`,
+    file: `${server}/log/wal/segment-row.ts`,
     find: 'this.#sync(current.file, () => {',
     put: '((_file: unknown, done: () => void) => done())(current.file, () => {',
   },
   {
     name: 'acknowledge-before-durable',
     what: 'the log reports records as durable while their sync is running',
-    file: `${server}/log/segment-log.ts`,
+    file: `${server}/log/wal/segment-log.ts`,
     find: `    this.#writeAndSync(bytes, () => {
       this.#durableLinks = upTo;`,
     put: `    this.#durableLinks = upTo;

@@ -24,7 +24,7 @@ const bugs: readonly ListedBug[] = [
     name: 'damage-taken-for-a-torn-tail',
     what: 'a log that is damaged in the middle goes on from the last record before the damage',
     faults: LOST_DISKS,
-    file: `${server}/log/scan.ts`,
+    file: `${server}/log/wal/scan.ts`,
     find: 'return { links, last, offset, isDamaged: proves(segment, offset, last) };',
     put: 'return { links, last, offset, isDamaged: false };',
   },
@@ -32,7 +32,7 @@ const bugs: readonly ListedBug[] = [
     name: 'marks-prove-nothing',
     what: 'damaged records at the end of the log count as half-written, although the log itself says that they were on disk',
     faults: { servers: { ...LOST_DISKS?.servers, stopEveryMs: 1_000 } },
-    file: `${server}/log/scan.ts`,
+    file: `${server}/log/wal/scan.ts`,
     find: 'if (link !== undefined && (last === undefined || link.durable >= missing)) return true;',
     put: `const isProof = link !== undefined && (last === undefined || link.durable >= missing);
     if (isProof && link.kind === 'record') return true;`,

@@ -17,8 +17,8 @@ import type { Refill } from '../../../packages/server/src/engine/embedded/system
 import type { EngineHost } from '../../../packages/server/src/engine/engine.js';
 import { Node, type NodeParts, type NodeReadiness } from '../../../packages/server/src/host/node.js';
 import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
-import type { LogShare } from '../../../packages/server/src/log/log-share.js';
-import { SegmentLog, segmentLogLimits } from '../../../packages/server/src/log/segment-log.js';
+import type { LogShare } from '../../../packages/server/src/log/wal/log-share.js';
+import { SegmentLog, segmentLogLimits } from '../../../packages/server/src/log/wal/segment-log.js';
 import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
 import { MAP_SPACE } from '../../../packages/server/src/cluster/placement/map-space.js';
 import { MapRows } from '../../../packages/server/src/cluster/placement/map-app.js';

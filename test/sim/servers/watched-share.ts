@@ -3,8 +3,8 @@
  * one log, which deletes its oldest files. If it deleted a vote of another group, that group could
  * later choose a second value for the same slot.
  */
-import { LogShare, type LogShareOptions } from '../../../packages/server/src/log/log-share.js';
-import type { WriteAheadLog } from '../../../packages/server/src/log/write-ahead-log.js';
+import { LogShare, type LogShareOptions } from '../../../packages/server/src/log/wal/log-share.js';
+import type { WriteAheadLog } from '../../../packages/server/src/log/wal/write-ahead-log.js';
 import { Violation } from '../checks/checkers.js';
 
 /** Which records of the log one group needs. Records have numbers. */

@@ -4,7 +4,7 @@
  * any of these later writes may be on the disk, and the last one of them may be torn: only its
  * first part is there.
  */
-import type { SegmentDirectory, SegmentFile } from '../../../packages/server/src/log/append-file.js';
+import type { SegmentDirectory, SegmentFile } from '../../../packages/server/src/log/wal/append-file.js';
 import type { Random } from './random.js';
 import { isOfLog } from './rot.js';
 import type { Process, World } from './world.js';

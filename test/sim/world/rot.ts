@@ -2,8 +2,8 @@
  * Finds out whether a byte on a server's disk belongs to a record of its log. If such a byte is
  * damaged, the server must notice it.
  */
-import { HEADER_BYTES, type ChainPlace } from '../../../packages/server/src/log/record.js';
-import { scanSegment } from '../../../packages/server/src/log/scan.js';
+import { HEADER_BYTES, type ChainPlace } from '../../../packages/server/src/log/wal/record.js';
+import { scanSegment } from '../../../packages/server/src/log/wal/scan.js';
 
 /** The header of a record has this many unused bytes, which no checksum covers. */
 const FILLING_BYTES = 4;

@@ -9,8 +9,8 @@
  * group, and a Paxos member would forget its promises.
  */
 import { describe, expect, it } from 'vitest';
-import { MARK_BYTES, bytesOf, readLink, recordBytes } from './record.js';
-import { SegmentLog } from './segment-log.js';
+import { MARK_BYTES, bytesOf, readLink, recordBytes } from './wal/record.js';
+import { SegmentLog } from './wal/segment-log.js';
 import { MemorySegments } from './testing/memory-segments.js';
 import { appendText, listenWal } from './testing/write-ahead-log-laws.js';
 import type { WalHeard } from './testing/write-ahead-log-laws.js';

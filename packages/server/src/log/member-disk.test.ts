@@ -4,10 +4,10 @@ import type { MemberId } from '../paxos/data/ballot.js';
 import type { PaxosRecord } from '../paxos/data/record.js';
 import { recover } from '../paxos/slots/recovery.js';
 import { MemberDisk } from './member-disk.js';
-import { SegmentLog } from './segment-log.js';
+import { SegmentLog } from './wal/segment-log.js';
 import { foundAlone } from './testing/founding.js';
 import { MemorySegments } from './testing/memory-segments.js';
-import type { WalRecord } from './write-ahead-log.js';
+import type { WalRecord } from './wal/write-ahead-log.js';
 
 // reason: any text can be a member id here.
 const SELF = { id: 'a.1' as MemberId, name: 'a', peerAddress: '', clientUrl: '' };

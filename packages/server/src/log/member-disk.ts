@@ -15,7 +15,7 @@ import { readRecord, recordSize, writeRecord } from '../paxos/codec/record-codec
 import { compareBallots } from '../paxos/data/ballot.js';
 import type { Ballot } from '../paxos/data/ballot.js';
 import type { Base, PaxosRecord } from '../paxos/data/record.js';
-import type { WalRecord, WriteAheadLog } from './write-ahead-log.js';
+import type { WalRecord, WriteAheadLog } from './wal/write-ahead-log.js';
 
 export type JoinedRecord = PaxosRecord & { readonly kind: 'joined' };
 

@@ -6,7 +6,7 @@
  */
 import type { Repeated } from '../paxos/member.js';
 import type { MemberDisk } from './member-disk.js';
-import type { WriteAheadLog } from './write-ahead-log.js';
+import type { WriteAheadLog } from './wal/write-ahead-log.js';
 
 export interface MemberRewriteOptions {
   readonly wal: WriteAheadLog;

@@ -14,7 +14,7 @@ import type { PaxosOutputs } from '../paxos/data/outputs.js';
 import type { PaxosMember } from '../paxos/member.js';
 import type { MemberDisk } from './member-disk.js';
 import type { MemberPort } from './member-port.js';
-import type { WriteAheadLog } from './write-ahead-log.js';
+import type { WriteAheadLog } from './wal/write-ahead-log.js';
 
 /**
  * The outputs of the state machine that go to the server. Its other outputs go to the disk and the

@@ -4,7 +4,7 @@ import { baseToText } from '../paxos/codec/base-text.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import { paxosLimits } from '../paxos/data/limits.js';
 import { PaxosLog } from './paxos-log.js';
-import { SegmentLog } from './segment-log.js';
+import { SegmentLog } from './wal/segment-log.js';
 import { commitLogLaws, listen, stateAt } from './testing/commit-log-laws.js';
 import type { Heard } from './testing/commit-log-laws.js';
 import { foundAlone } from './testing/founding.js';

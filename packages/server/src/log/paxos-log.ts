@@ -27,7 +27,7 @@ import type { AppliedState, CommitLog, CommitLogEvents, LogLeadership } from './
 import { DiskWatch } from './disk-watch.js';
 import {
   asOxbowError, diskBehind, isLoss, logBehind, logMissing, removed, stateBehind,
-} from './log-errors.js';
+} from './wal/log-errors.js';
 import { LOG_FORMAT } from './log-format.js';
 import { MemberDisk } from './member-disk.js';
 import type { JoinedRecord } from './member-disk.js';
@@ -35,7 +35,7 @@ import type { MemberPort } from './member-port.js';
 import { MemberRewrite } from './member-rewrite.js';
 import { MemberRun } from './member-run.js';
 import type { MemberOutlet } from './member-run.js';
-import type { WalRecord, WriteAheadLog } from './write-ahead-log.js';
+import type { WalRecord, WriteAheadLog } from './wal/write-ahead-log.js';
 
 /** The log's clock and timers. The clock never goes back, and is independent of the wall clock. */
 export interface LogClock {

@@ -8,7 +8,7 @@
  * snapshot. Otherwise it starts again.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { crc32 } from '../log/crc32.js';
+import { crc32 } from '../log/wal/crc32.js';
 import type { TransferLimits } from './limits.js';
 import { WITH_PAST, type RefusalCode, type StateMessage } from './state-message.js';
 

@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { SegmentDirectory, SegmentFile } from '../../log/append-file.js';
+import type { SegmentDirectory, SegmentFile } from '../../log/wal/append-file.js';
 import { openSegmentDirectory } from './segment-file.js';
 
 let path = '';

@@ -14,7 +14,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { ensureSubfolder, fileModeIn, syncBusyFolder, syncFolder } from '@oxbow/sdk/disk';
 import type { OxbowError } from '@oxbow/sdk/protocol';
-import type { SegmentDirectory, SegmentFile } from '../../log/append-file.js';
+import type { SegmentDirectory, SegmentFile } from '../../log/wal/append-file.js';
 import { dataError } from './data-error.js';
 
 /**

@@ -22,8 +22,8 @@ import { isMap } from '../../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import type { PurgeNote } from '../../drivers/disk/purge-note.js';
 import type { ClusterGauges } from '../../drivers/process/metrics.js';
-import { isLoss } from '../../log/log-errors.js';
-import type { LogShare } from '../../log/log-share.js';
+import { isLoss } from '../../log/wal/log-errors.js';
+import type { LogShare } from '../../log/wal/log-share.js';
 import type { MovingSpaces } from '../../resharding/division.js';
 import type { StateExport } from '../../snapshots/state-transfer.js';
 import {

@@ -19,7 +19,7 @@ import type { GroupReport } from '../../cluster/placement/group-report.js';
 import { joinedId, type PartitionMap, type PartitionRow } from '../../cluster/placement/partition-map.js';
 import type { Logger } from '../../drivers/process/log.js';
 import type { LogLeadership } from '../../log/commit-log.js';
-import type { LogShare } from '../../log/log-share.js';
+import type { LogShare } from '../../log/wal/log-share.js';
 import type { PaxosLog } from '../../log/paxos-log.js';
 import type { MemberId } from '../../paxos/data/ballot.js';
 import type { PaxosLimits } from '../../paxos/data/limits.js';

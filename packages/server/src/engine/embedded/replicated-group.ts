@@ -13,7 +13,7 @@ import type { Logger } from '../../drivers/process/log.js';
 import type { AppliedState, CommitLogEvents, LogLeadership } from '../../log/commit-log.js';
 import type { MemberPort } from '../../log/member-port.js';
 import { PaxosLog, type LogClock, type PaxosLogParts } from '../../log/paxos-log.js';
-import type { WriteAheadLog } from '../../log/write-ahead-log.js';
+import type { WriteAheadLog } from '../../log/wal/write-ahead-log.js';
 import { baseFromText, baseToText, timestampIn } from '../../paxos/codec/base-text.js';
 import type { MemberId } from '../../paxos/data/ballot.js';
 import type { Configuration, Member } from '../../paxos/data/configuration.js';

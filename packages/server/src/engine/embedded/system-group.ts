@@ -14,7 +14,7 @@ import type { Belonging, Order, OrderResult, SpaceOrder } from '../../cluster/ou
 import type { PurgeNote } from '../../drivers/disk/purge-note.js';
 import type { ClusterGauges } from '../../drivers/process/metrics.js';
 import type { LogLeadership } from '../../log/commit-log.js';
-import { isLoss } from '../../log/log-errors.js';
+import { isLoss } from '../../log/wal/log-errors.js';
 import type { Configuration, Member } from '../../paxos/data/configuration.js';
 import type { StateExport } from '../../snapshots/state-transfer.js';
 import type { LoneTime } from '../../time/lone-time.js';

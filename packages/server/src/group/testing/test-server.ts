@@ -10,7 +10,7 @@ import type {
   CommitEntry, Commits, Message, PeerMessage, ReplicaId, SpaceId, Summary, Update,
 } from '@oxbow/sdk/protocol';
 import { PaxosLog } from '../../log/paxos-log.js';
-import { SegmentLog } from '../../log/segment-log.js';
+import { SegmentLog } from '../../log/wal/segment-log.js';
 import { foundAlone } from '../../log/testing/founding.js';
 import { MemorySegments } from '../../log/testing/memory-segments.js';
 import type { MemberId } from '../../paxos/data/ballot.js';

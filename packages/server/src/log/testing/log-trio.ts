@@ -7,7 +7,7 @@ import type { Member } from '../../paxos/data/configuration.js';
 import { paxosLimits } from '../../paxos/data/limits.js';
 import type { MemberPortEvents } from '../member-port.js';
 import { PaxosLog } from '../paxos-log.js';
-import { SegmentLog } from '../segment-log.js';
+import { SegmentLog } from '../wal/segment-log.js';
 import { listen, stateAt } from './commit-log-laws.js';
 import type { Heard } from './commit-log-laws.js';
 import { MemorySegments } from './memory-segments.js';

@@ -3,7 +3,7 @@
  * the test calls `run`. In a crash, any part of what was not synced yet may be lost, in small
  * pieces.
  */
-import type { SegmentDirectory, SegmentFile } from '../append-file.js';
+import type { SegmentDirectory, SegmentFile } from '../wal/append-file.js';
 
 interface StoredFile {
   durable: Uint8Array;

@@ -1,7 +1,7 @@
 /** The rules for every WriteAheadLog. Each implementation must pass this suite. */
 import { describe, expect, it } from 'vitest';
 import type { OxbowError } from '@oxbow/sdk/protocol';
-import type { WriteAheadLog } from '../write-ahead-log.js';
+import type { WriteAheadLog } from '../wal/write-ahead-log.js';
 
 /** A log on a disk that survives crashes. */
 export interface WalBench {

@@ -14,8 +14,8 @@ import { MemoryDisk, MemoryStore } from '../../../drivers/testing/memory-store.j
 import { EmbeddedEngine } from '../../../engine/embedded/engine.js';
 import type { PartitionsStatus } from '../../../cluster/status/partitions-status.js';
 import { Node } from '../../node.js';
-import { LogShare } from '../../../log/log-share.js';
-import { SegmentLog } from '../../../log/segment-log.js';
+import { LogShare } from '../../../log/wal/log-share.js';
+import { SegmentLog } from '../../../log/wal/segment-log.js';
 import { MemorySegments } from '../../../log/testing/memory-segments.js';
 import { nodeLimits } from '../../../clients/limits.js';
 import { testApp } from '../../../group/testing/test-app.js';

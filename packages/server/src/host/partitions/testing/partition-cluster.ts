@@ -8,10 +8,10 @@ import type { ServerLink, ServerLinkEvents } from '../../../drivers/client-links
 import type { HostClock } from '../../../drivers/process/host-clock.js';
 import { silentLogger } from '../../../drivers/process/log.js';
 import { MemoryDisk, MemoryStore } from '../../../drivers/testing/memory-store.js';
-import { LogShare } from '../../../log/log-share.js';
-import { SegmentLog } from '../../../log/segment-log.js';
+import { LogShare } from '../../../log/wal/log-share.js';
+import { SegmentLog } from '../../../log/wal/segment-log.js';
 import { MemorySegments } from '../../../log/testing/memory-segments.js';
-import type { WriteAheadLogEvents } from '../../../log/write-ahead-log.js';
+import type { WriteAheadLogEvents } from '../../../log/wal/write-ahead-log.js';
 import { nodeLimits } from '../../../clients/limits.js';
 import { testApp } from '../../../group/testing/test-app.js';
 import { spaceOf } from '../../../group/testing/test-server.js';

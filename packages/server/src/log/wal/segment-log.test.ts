@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { openSegmentDirectory } from '../drivers/disk/segment-file.js';
+import { openSegmentDirectory } from '../../drivers/disk/segment-file.js';
 import { MARK_BYTES, bytesOf, readLink, recordBytes } from './record.js';
 import type { ChainPlace } from './record.js';
 import { scanSegment } from './scan.js';
 import { SegmentLog } from './segment-log.js';
 import type { SegmentLogLimits } from './segment-log.js';
-import { MemorySegments } from './testing/memory-segments.js';
-import { appendText, listenWal, writeAheadLogLaws } from './testing/write-ahead-log-laws.js';
-import type { WalHeard } from './testing/write-ahead-log-laws.js';
+import { MemorySegments } from '../testing/memory-segments.js';
+import { appendText, listenWal, writeAheadLogLaws } from '../testing/write-ahead-log-laws.js';
+import type { WalHeard } from '../testing/write-ahead-log-laws.js';
 
 const small: SegmentLogLimits = {
   segmentBytes: 640, payloadBytesMax: 200, inFlightBytesMax: 8_000,

@@ -1,17 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { groupOfRecord } from '../paxos/codec/record-codec.js';
-import type { MemberId } from '../paxos/data/ballot.js';
-import { paxosLimits } from '../paxos/data/limits.js';
+import { groupOfRecord } from '../../paxos/codec/record-codec.js';
+import type { MemberId } from '../../paxos/data/ballot.js';
+import { paxosLimits } from '../../paxos/data/limits.js';
 import { LogShare } from './log-share.js';
-import { PaxosLog } from './paxos-log.js';
+import { PaxosLog } from '../paxos-log.js';
 import { SegmentLog } from './segment-log.js';
-import { listen, stateAt } from './testing/commit-log-laws.js';
-import type { Heard } from './testing/commit-log-laws.js';
-import { foundAlone } from './testing/founding.js';
-import { MemorySegments } from './testing/memory-segments.js';
-import { appendText, listenWal, writeAheadLogLaws } from './testing/write-ahead-log-laws.js';
-import type { WalHeard } from './testing/write-ahead-log-laws.js';
+import { listen, stateAt } from '../testing/commit-log-laws.js';
+import type { Heard } from '../testing/commit-log-laws.js';
+import { foundAlone } from '../testing/founding.js';
+import { MemorySegments } from '../testing/memory-segments.js';
+import { appendText, listenWal, writeAheadLogLaws } from '../testing/write-ahead-log-laws.js';
+import type { WalHeard } from '../testing/write-ahead-log-laws.js';
 import type { WriteAheadLog } from './write-ahead-log.js';
 
 const small = { segmentBytes: 640, payloadBytesMax: 200, inFlightBytesMax: 8_000 };

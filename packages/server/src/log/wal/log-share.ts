@@ -8,7 +8,7 @@
  * ever. It is therefore asked to write again what it still needs (`WriteAheadLogEvents.onRewrite`).
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { groupOfRecord, isLeftRecord, leftRecord } from '../paxos/codec/record-codec.js';
+import { groupOfRecord, isLeftRecord, leftRecord } from '../../paxos/codec/record-codec.js';
 import type {
   PayloadWriter, WalRecord, WriteAheadLog, WriteAheadLogEvents,
 } from './write-ahead-log.js';
