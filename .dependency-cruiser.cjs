@@ -31,6 +31,7 @@ module.exports = {
     ...serverRooms('clients', ['.', 'router']),
     ...serverRooms('group', ['peers', '.']),
     ...serverRooms('drivers', ['process', 'settings', 'disk', 'tokens', 'peers', 'client-links', 'node-links']),
+    ...serverRooms('store', ['records', 'lmdb']),
     ...serverRooms('paxos', ['data', 'codec', 'slots', 'following', 'leading', '.']),
     { name: 'no-cycles', severity: 'error', from: { pathNot: test }, to: { circular: true } },
     {
