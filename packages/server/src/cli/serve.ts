@@ -99,6 +99,7 @@ function teamOf(flags: ServeFlags, processes: string): ProcessTeam {
     options: optionsOf(flags),
     together: togetherOf(flags),
     logger: createLogger({ level: flags.logLevel }),
+    onFailure: () => void exit(1),
   });
 }
 

@@ -41,6 +41,8 @@ export interface TeamOptions {
   /** Spaces that stay together on the first node. See `ClusterOptions.partitions`. */
   readonly together: readonly string[];
   readonly logger: Logger;
+  /** See `ServerOptions.onFailure`. */
+  readonly onFailure?: (error: OxbowError) => void;
 }
 
 /** One of the processes. It has a place here even while it is not running. */
@@ -308,6 +310,8 @@ export class ProcessTeam implements Omit<OxbowServer, 'address'> {
     if (this.#isClosing) return this.#maybeClosed();
     const { name, failure } = member;
     if (failure?.code === 'removed' && !member.isFirst) return this.#maybeClear(member);
+    // No other process has a copy of its partitions, so a restart would find the same damage.
+    if (failure?.code === 'store-damaged') return this.#giveUp(name, failure);
     member.failures = performance.now() - member.startedMs < STEADY_MS ? member.failures + 1 : 1;
     const mayBeLocked = failure?.code === 'data-in-use' && member.failures < LOCKED_MAX;
     if (this.#started !== undefined && member.isFirst && !mayBeLocked) {
@@ -319,6 +323,13 @@ export class ProcessTeam implements Omit<OxbowServer, 'address'> {
       failures: member.failures, againInMs,
     });
     member.restart = setTimeout(() => this.#start(member), againInMs);
+  }
+
+  /** If `listen` is still waiting, rejects its promise. Otherwise calls `onFailure`. */
+  #giveUp(name: string, failure: OxbowError): void {
+    if (this.#started !== undefined) return this.#started(failure);
+    this.#logger.log('error', 'process-ended', { name, reason: failure.message, code: failure.code });
+    void this.close().then(() => this.#options.onFailure?.(failure));
   }
 
   #left({ name, isEmpty }: { readonly name: string; readonly isEmpty: boolean }): void {
