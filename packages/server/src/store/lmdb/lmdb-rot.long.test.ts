@@ -12,12 +12,12 @@ import { build } from 'esbuild';
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { apply, close, entry, gone, put, space } from '../../space/testing/store-calls.js';
-import { describeStore, END, SPACES } from '../../drivers/testing/rotten-store.js';
+import { describeStore, END, SPACES } from './testing/rotten-store.js';
 import { KINDS, openStore } from './testing/file-kinds.js';
 
 const SCRIPT = fileURLToPath(new URL('../../../.tmp/rotten/program.mjs', import.meta.url));
 const bundled = build({
-  entryPoints: [fileURLToPath(new URL('../../drivers/testing/rotten-store.ts', import.meta.url))],
+  entryPoints: [fileURLToPath(new URL('./testing/rotten-store.ts', import.meta.url))],
   outfile: SCRIPT, bundle: true, platform: 'node', format: 'esm',
   conditions: ['oxbow-source'], external: ['lmdb'],
 });

@@ -3,9 +3,9 @@
  * error code. It runs as a separate process, because LMDB may end it with a signal.
  */
 import { writeSync } from 'node:fs';
-import { apply, close, entry, load, opened, put, space } from '../../space/testing/store-calls.js';
-import type { StateStore } from '../../space/state-store.js';
-import { openStore, type FileKind } from '../../store/lmdb/testing/file-kinds.js';
+import { apply, close, entry, load, opened, put, space } from '../../../space/testing/store-calls.js';
+import type { StateStore } from '../../../space/state-store.js';
+import { openStore, type FileKind } from './file-kinds.js';
 
 /** Returns everything that a reader of the store sees, as JSON. */
 export async function describeStore(

@@ -30,9 +30,9 @@ for (const name of changing) {
 }
 syncBuiltinESMExports();
 
-const { openLmdbStore } = await import('../../store/lmdb/state-file.js');
-const { close, opened } = await import('../../space/testing/store-calls.js');
-const { copy, exported, importing } = await import('../../space/testing/state-transfer-laws.js');
+const { openLmdbStore } = await import('../state-file.js');
+const { close, opened } = await import('../../../space/testing/store-calls.js');
+const { copy, exported, importing } = await import('../../../space/testing/state-transfer-laws.js');
 
 const source = openLmdbStore({ path: from });
 const target = openLmdbStore({ path: to });
