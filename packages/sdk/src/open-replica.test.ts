@@ -12,7 +12,7 @@ import { limits, OxbowError, type SpaceId } from './protocol/index.js';
 import { inspect } from './inspector/index.js';
 import { shelfApp as app } from './replica/testing/shelf-app.js';
 import type { Conflict } from './api/conflict.js';
-import { openReplica } from './open-replica.js';
+import { featuresWith, openReplica } from './open-replica.js';
 import { Replica } from './api/replica.js';
 import { TestServer } from './host/testing/test-server.js';
 import { world } from './host/testing/world.js';
@@ -439,7 +439,7 @@ describe('openReplica', () => {
       close: (done: Done<void>) => host.close(done),
     };
     const replica = new Replica({
-      app, page, clock, onClose: () => undefined, onReport: () => undefined,
+      app, page, clock, features: featuresWith(undefined), onClose: () => undefined, onReport: () => undefined,
     });
     const opened = replica.open('room');
     clock.settle();

@@ -1,6 +1,7 @@
 /**
- * `openReplica` connects the parts of a replica: the app, the storage, the transports, and the
- * platform's clock and random numbers. It turns callbacks into promises.
+ * `openReplica` puts a replica together: the core, the features, the app, the storage, the
+ * transports, and the platform's clock and random numbers. The core imports no feature, so this is
+ * also where features are loaded on demand.
  */
 import { mustBeApp } from './model/index.js';
 import type { AppDefinition, NewGuard } from './model/index.js';
@@ -13,12 +14,13 @@ import type { Storage } from './drivers/storage/storage.js';
 import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
 import { Closing, type Waiting } from './host/closing.js';
-import { loadGuard, loadJointSpaces, prefetchRescue, reportStalls } from './host/on-demand.js';
-import { PageHost } from './features/page-cache/page-host.js';
+import { loaded } from './host/on-demand.js';
+import { loadReturn, PageHost } from './features/page-cache/page-host.js';
 import { mustBeList, mustBeOptions } from './api/arguments.js';
+import type { Features } from './api/features.js';
 import { Replica } from './api/replica.js';
 import type { HostConfig } from './host/host-config.js';
-import type { Peers } from './features/peers/peers.js';
+import type { OpenedPeers, Peers } from './features/peers/peers.js';
 import { ReplicaHost } from './host/replica-host.js';
 import type { Tabs } from './features/tabs/tabs.js';
 
@@ -100,7 +102,9 @@ export async function openReplica<A extends AppDefinition>(
     extend: peers?.extend,
     dev,
     newGuard: dev ? await guardOr(app, onReport) : undefined,
-    joinSpaces: isJoint ? (await loadJointSpaces()).joinSpaces : undefined,
+    joinSpaces: isJoint
+      ? (await loaded('several spaces', import('./features/multi-space/machine/joint-spaces.js'))).joinSpaces
+      : undefined,
     onReport,
   };
   // Check the signal first, because a tab contacts other tabs as soon as its host is created.
@@ -115,15 +119,30 @@ export async function openReplica<A extends AppDefinition>(
     });
     return () => undefined;
   }, { signal });
-  prefetchRescue();
-  reportStalls(page, systemClock, { onReport, dev, app });
+  const features = featuresWith(peers);
+  // These parts are needed when the network may be down, so load them in advance. If that fails,
+  // the call that needs one reports the error.
+  void Promise.allSettled([
+    features.unsyncedFiles(), loadReturn(), import('./drivers/page/moved-locks.js'),
+  ]);
+  // If this file cannot be loaded, the page is offline, which needs no report.
+  import('./host/stall-report.js').then(
+    ({ reportStalls }) => reportStalls(page, systemClock, { onReport, dev, app }), () => undefined,
+  );
   const stopHints = onNetworkHint(() => page.present.hurry());
   const onClose = (): void => {
     stopHints();
     peers?.close();
   };
-  return new Replica({ app, page, peers, clock: systemClock, onClose, onReport });
+  return new Replica({ app, page, features, peers, clock: systemClock, onClose, onReport });
 }
+
+export const featuresWith = (peers: OpenedPeers | undefined): Features => ({
+  acrossSpaces: () => loaded('several spaces', import('./features/multi-space/across-spaces.js')),
+  bundles: () => loaded('bundles', import('./features/export/space-bundles.js')),
+  unsyncedFiles: () => loaded('the export of unsynced updates', import('./features/export/rescue.js'))
+    .then(({ unsyncedFiles }) => unsyncedFiles(peers?.files)),
+});
 
 /**
  * Reports `app-outdated` only once. The server reports its newer version, and so do the rows of
@@ -150,7 +169,7 @@ async function guardOr(
   app: AppDefinition, report: (error: OxbowError) => void,
 ): Promise<NewGuard | undefined> {
   try {
-    const { Guard } = await loadGuard();
+    const { Guard } = await loaded('the guard of mutations', import('./model/run/guard.js'));
     return (onReport) => new Guard(app, onReport);
   } catch (error) {
     if (!(error instanceof OxbowError)) throw error;

@@ -8,9 +8,12 @@ import type { Peers } from './features/peers/peers.js';
 import { OxbowError } from './protocol/index.js';
 
 export type { KeyStore } from './features/peers/drivers/replica-keys.js';
+export type { ConnectedPeers } from './api/connected-peers.js';
+export type { Peers } from './features/peers/peers.js';
+export type { WhyWithheld } from './protocol/index.js';
 export type {
-  ConnectedPeers, HandOverStage, Peers, PeerStatus, VouchRequest, WhyAlone, WhyWithheld,
-} from './features/peers/peers.js';
+  HandOverStage, PeerStatus, VouchRequest, WhyAlone,
+} from './replica/links/peer-status.js';
 
 /** The same as `RTCIceServer` in browsers. */
 export interface IceServer {

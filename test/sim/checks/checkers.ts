@@ -9,7 +9,7 @@ import { FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT } from 
 import {
   isOfKey, updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
 } from '@oxbow/sdk/protocol';
-import type { Transacted } from '../../../packages/sdk/src/features/multi-space/transact.js';
+import type { Transacted } from '../../../packages/sdk/src/api/features.js';
 import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/run/transact.js';
 import { partsWaitMs } from '../../../packages/sdk/src/features/multi-space/machine/commits-together.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/erasure.js';

@@ -7,7 +7,8 @@
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { queryRows, whenTogether, type Moment, type MomentParts } from '../../../packages/sdk/src/features/multi-space/moment.js';
 import { momentOf, PastRead } from '../../../packages/sdk/src/features/multi-space/past.js';
-import { begin, reserveSpace, type Transacted } from '../../../packages/sdk/src/features/multi-space/transact.js';
+import type { Transacted } from '../../../packages/sdk/src/api/features.js';
+import { begin, reserveSpace } from '../../../packages/sdk/src/features/multi-space/transact.js';
 import type { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import { askPast } from '../../../packages/sdk/src/features/multi-space/machine/past-questions.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';

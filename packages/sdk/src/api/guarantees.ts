@@ -10,7 +10,7 @@
  * everything that its replica held. That is always so (protocol/exchange/exchange-receiver.ts).
  */
 import type { ReplicaId } from '../protocol/index.js';
-import { loadSessionWait } from '../host/on-demand.js';
+import { loaded } from '../host/on-demand.js';
 import type { Covering, Seen, SessionParts, WaitOptions } from './session-wait.js';
 
 /**
@@ -49,7 +49,7 @@ export class Session {
    * those of `open`.
    */
   async waitFor(token: string, options: WaitOptions = {}): Promise<void> {
-    const { waitForSeen } = await loadSessionWait();
+    const { waitForSeen } = await loaded('the session guarantees', import('./session-wait.js'));
     await waitForSeen(this.#parts, token, options);
   }
 }

@@ -6,28 +6,28 @@ import * as limits from '../protocol/data/limits.js';
 import type { SpaceFacts } from '../replica/health.js';
 import type { SpaceReplica } from '../replica/space/space.js';
 import { Closing, type PastOptions, type Waiting } from '../host/closing.js';
-import type { ConnectedPeers, OpenedPeers } from '../features/peers/peers.js';
+import type { ConnectedPeers } from './connected-peers.js';
+import type {
+  CallParts, Features, Imported, ImportOptions, Transacted, TransactOptions,
+} from './features.js';
 import { seenIn, Session } from './guarantees.js';
 import { badSpace, spaceClosed } from '../host/host-errors.js';
 import type { Use } from '../host/replica-host.js';
 import type { Seen } from './session-wait.js';
 import { ReplicaHealth, SpaceHealth, type HealthSource } from './health.js';
 import { INSPECTION, type Inspection } from './inspection.js';
-import { loadAcrossSpaces, loadRescue } from '../host/on-demand.js';
 import { promised } from '../host/promised.js';
-import type { PageHost } from '../features/page-cache/page-host.js';
-import type { ReplicaInsides } from '../features/multi-space/across-spaces.js';
+import type { Page } from '../host/page.js';
 import { refusalWatch } from './refusal-watch.js';
-import type { Imported, ImportOptions } from '../features/export/rescue.js';
 import { Space } from './space.js';
-import type { Transacted, TransactOptions } from '../features/multi-space/transact.js';
 
 export interface ReplicaParts<A extends AppDefinition> {
   readonly app: A;
-  readonly page: Pick<PageHost<A>, 'present' | 'ask' | 'hold' | 'close' | 'onEnd' | 'onDropped'>;
+  readonly page: Page<A>;
+  readonly features: Features;
   readonly clock: Clock;
   /** Undefined: the app does not use `peers()`. */
-  readonly peers?: OpenedPeers | undefined;
+  readonly peers?: { readonly connected: ConnectedPeers } | undefined;
   readonly onClose: () => void;
   readonly onReport: (error: OxbowError) => void;
 }
@@ -151,7 +151,8 @@ export class Replica<A extends AppDefinition> {
   async read<R>(
     names: readonly string[], fn: (tx: SpacesTx<ReadTx<A>>) => R, options?: PastOptions,
   ): Promise<R> {
-    return (await loadAcrossSpaces()).read(this.#insides(), names, fn, options);
+    const { read } = await this.#parts.features.acrossSpaces();
+    return read(this.#callParts(), names, fn, options);
   }
 
   /**
@@ -178,7 +179,8 @@ export class Replica<A extends AppDefinition> {
   async transact<R>(
     names: readonly string[], options: TransactOptions, fn: (tx: SpacesTx<Tx<A>>) => R,
   ): Promise<Transacted<Exclude<R, Rejection>>> {
-    return (await loadAcrossSpaces()).transact(this.#insides(), names, options, fn);
+    const { transact } = await this.#parts.features.acrossSpaces();
+    return transact(this.#callParts(), names, options, fn);
   }
 
   /**
@@ -221,8 +223,8 @@ export class Replica<A extends AppDefinition> {
     const spaces = await new Promise<readonly SpaceId[]>((resolve) => {
       this.#parts.page.present.spacesWithUpdates(resolve);
     });
-    const { exportUnsynced } = await loadRescue();
-    return exportUnsynced(this.#insides(), spaces);
+    const { exportUnsynced } = await this.#parts.features.unsyncedFiles();
+    return exportUnsynced(this.#callParts(), spaces);
   }
 
   /**
@@ -244,8 +246,8 @@ export class Replica<A extends AppDefinition> {
    */
   async importUnsynced(bytes: Uint8Array, options: ImportOptions = {}): Promise<Imported> {
     this.#closing.check();
-    const { importUnsynced } = await loadRescue();
-    return importUnsynced(this.#insides(), bytes, options);
+    const { importUnsynced } = await this.#parts.features.unsyncedFiles();
+    return importUnsynced(this.#callParts(), bytes, options);
   }
 
   /**
@@ -254,7 +256,7 @@ export class Replica<A extends AppDefinition> {
    */
   session(): Session {
     return new Session({
-      ...this.#insides(),
+      ...this.#callParts(),
       seen: () => [...this.#used].flatMap(([space, last]) => {
         const replica = this.#parts.page.present.machine.space(space);
         const seen = replica === undefined ? last : seenIn(replica);
@@ -282,16 +284,13 @@ export class Replica<A extends AppDefinition> {
     }));
   }
 
-  #insides(): ReplicaInsides<A> {
-    const { app, page, clock, peers, onReport: report } = this.#parts;
-    const open: ReplicaInsides<A>['open'] = async (id, waiting) => {
+  #callParts(): CallParts<A> {
+    const { app, page, clock, onReport: report } = this.#parts;
+    const open: CallParts<A>['open'] = async (id, waiting) => {
       const close = await this.#hold(id, 'call', waiting);
       return { space: this.#spaceOf(id, 'call'), replica: this.#mustReplica(id), close };
     };
-    return {
-      app, page, user: this.user, clock, closing: this.#closing, open, report, peers,
-      holdImported: () => page.present.machine.joint?.order.hold('imported'),
-    };
+    return { app, page, user: this.user, clock, closing: this.#closing, open, report };
   }
 
   /** Keeps the space open until the returned function is called. */
@@ -339,7 +338,7 @@ export class Replica<A extends AppDefinition> {
   }
 
   #spaceOf(id: SpaceId, use: Use): Space<A> {
-    const { app, page, clock } = this.#parts;
+    const { app, page, clock, features } = this.#parts;
     // Receipts outlive their `Space`, and work again whenever the app has a space of this name.
     const mustReplica = (): SpaceReplica<A> => {
       if (use === 'app' && !this.#spaces.has(id)) throw spaceClosed(id);
@@ -357,7 +356,7 @@ export class Replica<A extends AppDefinition> {
       onChange: (fn) => this.#source.onChange(fn),
     });
     const space: Space<A> = new Space({
-      id, app, health, closing: this.#closing, clock, whenCurrent, onRefused,
+      id, app, features, health, closing: this.#closing, clock, whenCurrent, onRefused,
       close: () => this.#closeSpace(space),
       get replica() {
         return mustReplica();

@@ -11,9 +11,9 @@ import type {
 import type { Closing, ReadOptions } from '../host/closing.js';
 import { mustBeFunction, mustBeOptions } from './arguments.js';
 import { Conflict, type ConflictOf } from './conflict.js';
+import type { Features } from './features.js';
 import type { SpaceHealth } from './health.js';
 import { spaceClosed } from '../host/host-errors.js';
-import { loadBundles } from '../host/on-demand.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
 import type { OnRefused } from './refusal-watch.js';
 import { unread } from './unanswered.js';
@@ -35,6 +35,7 @@ export interface SpaceParts<A extends AppDefinition> {
    */
   readonly replica: SpaceReplica<A>;
   readonly health: SpaceHealth;
+  readonly features: Features;
   readonly closing: Closing;
   readonly clock: Pick<Clock, 'now' | 'after'>;
   /**
@@ -238,7 +239,7 @@ export class Space<A extends AppDefinition> {
    * `part-unavailable`, `replica-closed`.
    */
   async exportBundle(options: { readonly base?: Summary } = {}): Promise<Uint8Array<ArrayBuffer>> {
-    const { exportBundle } = await loadBundles();
+    const { exportBundle } = await this.#parts.features.bundles();
     return exportBundle(this.#parts, options.base);
   }
 
@@ -249,7 +250,7 @@ export class Space<A extends AppDefinition> {
    * `bundle-other-space`, `part-unavailable`, `replica-closed`.
    */
   async importBundle(bytes: Uint8Array): Promise<BundleHeader> {
-    const { importBundle } = await loadBundles();
+    const { importBundle } = await this.#parts.features.bundles();
     this.#parts.closing.check();
     return importBundle(this.#parts, bytes);
   }

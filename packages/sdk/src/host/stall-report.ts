@@ -4,26 +4,11 @@
  * reads it.
  */
 import type { Clock } from '../drivers/clock.js';
-import { OxbowError, type SpaceId } from '../protocol/index.js';
+import type { AppDefinition } from '../model/index.js';
+import { OxbowError } from '../protocol/index.js';
 import { unreachableMs } from '../protocol/data/limits.js';
 import type { Stall } from '../replica/primitives/stall.js';
-import type { ReplicaMachine } from '../replica/machine.js';
-
-/**
- * The part of `PageHost` that is needed here. `present` is the object that runs the replica of the
- * page. It is replaced when the page returns from the back/forward cache.
- */
-interface WatchedPage {
-  readonly present: Watched;
-  ask(ask: (host: Watched) => () => void): void;
-}
-
-interface Watched {
-  readonly machine: Pick<ReplicaMachine, 'links' | 'spaceIds' | 'onHealth' | 'onHealthChange'>;
-  /** Milliseconds since the replica started. Never decreases. */
-  readonly now: number;
-  facts(space: SpaceId): { readonly stalled: Stall | undefined } | undefined;
-}
+import type { Page } from './page.js';
 
 interface Reporting {
   readonly onReport: (error: OxbowError) => void;
@@ -47,8 +32,9 @@ const REFUSALS: ReadonlySet<string> =
  * so there it is reported only in development mode (`dev`). Refusals that concern one space are
  * reported once for each space.
  */
-export function reportStalls(
-  page: WatchedPage, clock: Pick<Clock, 'after'>, { onReport, dev, app }: Reporting,
+export function reportStalls<A extends AppDefinition>(
+  page: Pick<Page<A>, 'present' | 'ask'>, clock: Pick<Clock, 'after'>,
+  { onReport, dev, app }: Reporting,
 ): void {
   const told = new Set<string>();
   const tell = ({ code, message }: Stall, once = code): void => {

@@ -15,7 +15,7 @@ import type { AppDefinition, Guard, NewGuard } from '../model/index.js';
 import {
   decodeMessage, invariant, isSeatOf, OxbowError,
   type Ack, type BarrierMessage, type Message, type ReplicaId, type SpaceId,
-  type SpaceMessage, type Welcome,
+  type SpaceMessage, type UpdateId, type Welcome,
 } from '../protocol/index.js';
 import type { CommitSender } from '../protocol/exchange/commit-sender.js';
 import { seededRandom } from './primitives/backoff.js';
@@ -30,7 +30,6 @@ import type { Neighbours } from './log/ground.js';
 import { Reads, type OnCurrent } from './links/reads.js';
 import { SessionPool } from './links/session-pool.js';
 import type { LinkHealth, Session, SessionOwner, Way } from './links/session.js';
-import type { JoinedMachine, SendOrder } from '../features/multi-space/machine/send-order.js';
 import { Saving } from './saving.js';
 import { OpenSpace, type Place } from './space/open-space.js';
 import type { SpaceReplica } from './space/space.js';
@@ -82,10 +81,31 @@ export interface JointSpaces {
   isNeeded(space: SpaceId): boolean;
   /** Must be called before the listeners of a turn. `tabs` knows what another tab was refused. */
   endTurn(tabs: Companion | undefined): void;
-  readonly order: Pick<SendOrder, 'deadlineMs' | 'offerAgain' | 'stallOf' | 'hold' | 'overtaking'>;
+  readonly order: AuthorOrder;
 }
 
-export type JoinSpaces = (machine: JoinedMachine) => JointSpaces;
+/** Sends each update only after its author's earlier updates in other spaces. */
+export interface AuthorOrder {
+  /** When the links must be asked to send again. */
+  readonly deadlineMs: number;
+  /** Lets the links look again at updates that wait. `isNews`: some space has changed. */
+  offerAgain(isNews: boolean): void;
+  /** Why the updates of the space wait, if a server refuses a space for which they wait. */
+  stallOf(home: SpaceId): Stall | undefined;
+  /**
+   * Sends none of these updates until the returned function is called. Use it while the updates of
+   * several spaces are read one space after the other.
+   */
+  hold(what: 'all' | 'imported'): () => void;
+  readonly overtaking: {
+    /** The updates that were marked as overtaken since the space was opened. New after a change. */
+    markedIn(home: SpaceId): readonly UpdateId[] | undefined;
+    /** Marks these updates. The leader tab tells the other tabs to do the same. */
+    mark(home: SpaceId, ids: readonly UpdateId[]): void;
+  };
+}
+
+export type JoinSpaces = (machine: ReplicaMachine) => JointSpaces;
 
 /**
  * An extension of this state machine, which calls these methods when something happens. It has

@@ -8,7 +8,7 @@ import { failed } from '../../drivers/storage/store-queue.js';
 import { OxbowError } from '../../protocol/index.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
 import { openReplica } from '../../open-replica.js';
-import type { Imported } from './rescue.js';
+import type { Imported } from '../../api/features.js';
 import { ManualStorage } from '../../host/testing/manual-storage.js';
 import { TestServer } from '../../host/testing/test-server.js';
 

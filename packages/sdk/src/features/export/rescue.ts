@@ -10,79 +10,41 @@
 import type { AppDefinition } from '../../model/index.js';
 import type { SignedPart } from '../peers/machine/signed-file.js';
 import { updatesIn } from '../../protocol/exchange/bundle.js';
-import {
-  isForeign, OxbowError, updateKey, type SpaceId, type Update, type UpdateId,
-} from '../../protocol/index.js';
+import { isForeign, OxbowError, updateKey, type SpaceId, type Update } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { CarriedUpdate } from './carried-update.js';
-import type { Waiting } from '../../host/closing.js';
-import type { SpaceHealth } from '../../api/health.js';
-import { withSpace, type LendingParts } from '../../api/lending.js';
+import type {
+  CallParts, Imported, ImportOptions, LentSpace, UnsyncedFiles,
+} from '../../api/features.js';
+import { withSpace } from '../../api/lending.js';
 import { Receipt, type ReceiptParts } from '../../api/receipt.js';
 import { refusalWatch } from '../../api/refusal-watch.js';
-import type { OpenedPeers } from '../peers/peers.js';
+import type { SignedFiles } from '../peers/peers.js';
 import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
 import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from './unsynced-file.js';
 
-/**
- * These parts are loaded together with this file, because the network may be down when they are
- * needed.
- */
-export { moveLocks } from '../../drivers/page/moved-locks.js';
-export { comeBack } from '../page-cache/page-return.js';
-
-interface Opened<A extends AppDefinition> {
-  readonly replica: SpaceReplica<A>;
-  readonly space: {
-    readonly health: Pick<SpaceHealth, 'stalled' | 'storage' | 'subscribe'>;
-    receipt(id: UpdateId): Receipt | undefined;
-  };
+interface RescueParts<A extends AppDefinition> extends CallParts<A> {
+  readonly files: SignedFiles | undefined;
 }
 
-export interface RescueParts<A extends AppDefinition> extends LendingParts<Opened<A>> {
-  readonly app: A;
-  readonly user: string | null;
-  readonly report: (error: OxbowError) => void;
-  /** Sends no imported update until the result is called: it may follow one of another space. */
-  readonly holdImported?: () => (() => void) | undefined;
-  readonly peers?: Pick<OpenedPeers, 'files'> | undefined;
-}
-
-export interface ImportOptions extends Waiting {
-  /** How long to wait for the data that the updates build on. Default: 30,000. */
-  readonly timeoutMs?: number;
-  /**
-   * Called for each space that could not be imported. The result contains the others. Without this
-   * function, the first such error is thrown after the others were imported.
-   */
-  readonly onFailed?: (space: string, error: unknown) => void;
-  /**
-   * Set it for the file of a colleague. Then only signed updates are imported, each in the name of
-   * its author. That needs `peers()`. Otherwise the file is trusted like your own. Default: false.
-   */
-  readonly signedOnly?: boolean;
-}
-
-/**
- * A receipt for each imported update, by space. The updates were written by another replica. So
- * their receipts go from `local` to `committed` in one step, the updates never appear in
- * `conflicts`, and only that replica can undo them. Importing the same file again, also after a
- * restart, gives receipts for the same updates.
- */
-export type Imported = Readonly<Record<string, readonly Receipt[]>>;
+/** `files`: undefined if the replica has no peers. */
+export const unsyncedFiles = (files: SignedFiles | undefined): UnsyncedFiles => ({
+  exportUnsynced: (parts, spaces) => exportUnsynced({ ...parts, files }, spaces),
+  importUnsynced: (parts, bytes, options) => importUnsynced({ ...parts, files }, bytes, options),
+});
 
 /**
  * `spaces` names all spaces that may have unsynced updates, open or not. A space that cannot be
  * read is reported and left out.
  */
-export async function exportUnsynced<A extends AppDefinition>(
+async function exportUnsynced<A extends AppDefinition>(
   parts: RescueParts<A>, spaces: readonly SpaceId[],
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const { app, user, report, peers } = parts;
+  const { app, user, report, files } = parts;
   const failures: OxbowError[] = [];
   const attempts = spaces.map((space) => withSpace(parts, space, {}, async ({ replica }) => {
     // The own updates must be saved even if the tab with the signatures does not answer.
-    const signed = await peers?.files?.write(space).catch((cause: unknown) => {
+    const signed = await files?.write(space).catch((cause: unknown) => {
       report(new OxbowError('peer-failed', `The file lacks the signed updates of '${space}'. Export it again.`, { cause }));
       return undefined;
     });
@@ -102,7 +64,7 @@ export async function exportUnsynced<A extends AppDefinition>(
  * Errors: `bad-bundle`, `bundle-other-user`, `bundle-other-app`, `bundle-gap`, `peers-missing`,
  * those of `open`.
  */
-export async function importUnsynced<A extends AppDefinition>(
+async function importUnsynced<A extends AppDefinition>(
   parts: RescueParts<A>, bytes: Uint8Array, options: ImportOptions,
 ): Promise<Imported> {
   const { app, user, spaces } = decodeUnsynced(bytes);
@@ -110,10 +72,11 @@ export async function importUnsynced<A extends AppDefinition>(
     throw new OxbowError('bundle-other-app', `The file belongs to the app '${app}', not to '${parts.app.name}'.`);
   }
   if (options.signedOnly !== true) mustBeSameUser(user, parts.user);
-  else if (parts.peers?.files === undefined) {
+  else if (parts.files === undefined) {
     throw new OxbowError('peers-missing', '`signedOnly` needs peers() in `sync`. Add it from @oxbow/sdk/peers.');
   }
-  const release = parts.holdImported?.();
+  // An imported update may follow one of another space, so send none before all are there.
+  const release = parts.page.present.machine.joint?.order.hold('imported');
   const attempts = spaces.map(async (one) => {
     try {
       const receipts = await withSpace(parts, one.space, options, (opened) =>
@@ -141,10 +104,10 @@ function mustBeSameUser(writer: string | null, reader: string | null): void {
  * the user whom the file names.
  */
 async function importSpace<A extends AppDefinition>(
-  rescue: RescueParts<A>, { replica, space }: Opened<A>,
+  rescue: RescueParts<A>, { replica, space }: LentSpace<A>,
   { writer, ...one }: UnsyncedSpace & { readonly writer: string | null }, options: ImportOptions,
 ): Promise<readonly Receipt[]> {
-  const { closing, peers, report } = rescue;
+  const { closing, files, report } = rescue;
   let updates: readonly Update[] = [];
   if (options.signedOnly === true) {
     if (one.signed === undefined || !hasUpdates(one.signed)) {
@@ -152,7 +115,7 @@ async function importSpace<A extends AppDefinition>(
     }
     updates = await importSigned(rescue, replica, { ...one.signed, keyProofs: [] }, options);
   } else {
-    if (one.signed !== undefined && peers?.files !== undefined) {
+    if (one.signed !== undefined && files !== undefined) {
       // The own updates can be rescued even if the signatures are no longer valid.
       updates = await importSigned(rescue, replica, one.signed, options).catch((error: unknown) => {
         if (!(error instanceof OxbowError) || !PASSABLE.has(error.code)) throw error;
@@ -188,7 +151,7 @@ const LOOK_MS = 100;
 async function importSigned<A extends AppDefinition>(
   rescue: RescueParts<A>, replica: SpaceReplica<A>, signed: SignedPart, options: ImportOptions,
 ): Promise<readonly Update[]> {
-  const { peers: { files } = {}, clock } = rescue;
+  const { files, clock } = rescue;
   const { state } = replica.insides;
   if (files === undefined) return [];
   const mustBeReady = (): void => {

@@ -9,7 +9,6 @@ import {
   decodeUpdate, OxbowError, profileOf, type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import { isSameWish } from '../../replica/log/log.js';
-import { adopt } from '../../replica/identity/reissue.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { bringShown, holderOf, unsettledUpdates } from '../../replica/space/unsynced.js';
 import { mustHaveRoom } from '../../replica/space/writing.js';
@@ -89,7 +88,7 @@ function adoptUnknown<A extends AppDefinition>(
   const unknown = updates.filter((update) => !new CarriedUpdate(update, replica).isKnown);
   if (unknown.length === 0) return;
   mustHaveRoom(replica.insides.state, unknown.length);
-  adopt(replica.insides, unknown);
+  replica.adopt(unknown);
   toKeeper(replica);
 }
 

@@ -2,24 +2,12 @@
  * Exports a space to a file and imports it (protocol/exchange/bundle.ts). Few pages need this, so
  * it is loaded on demand.
  */
-import type { Clock } from '../../drivers/clock.js';
+import type { BundledSpace } from '../../api/features.js';
 import type { AppDefinition } from '../../model/index.js';
 import {
   readBundle, readBundleHeader, writeBundle, type BundleHeader,
 } from '../../protocol/exchange/bundle.js';
-import { OxbowError, wholeMs, type SpaceId, type Summary } from '../../protocol/index.js';
-import type { SpaceReplica } from '../../replica/space/space.js';
-import type { Closing } from '../../host/closing.js';
-
-interface Bundled<A extends AppDefinition> {
-  readonly id: SpaceId;
-  readonly replica: SpaceReplica<A>;
-}
-
-interface Exported<A extends AppDefinition> extends Bundled<A> {
-  readonly clock: Pick<Clock, 'now' | 'after'>;
-  readonly closing: Closing;
-}
+import { OxbowError, wholeMs, type Summary } from '../../protocol/index.js';
 
 /** If the latest updates are not on disk after this time, the export fails. */
 const SAVED_WITHIN_MS = 30_000;
@@ -27,7 +15,7 @@ const LOOK_MS = 10;
 
 /** Errors: `bundle-too-large`, `bundle-unavailable`. */
 export async function exportBundle<A extends AppDefinition>(
-  parts: Exported<A>, base: Summary | undefined,
+  parts: BundledSpace<A>, base: Summary | undefined,
 ): Promise<Uint8Array<ArrayBuffer>> {
   await whenReleased(parts);
   return new TextEncoder().encode(writeBundle(parts.id, parts.replica, base));
@@ -38,7 +26,7 @@ export async function exportBundle<A extends AppDefinition>(
  * should contain them.
  */
 function whenReleased<A extends AppDefinition>(
-  { replica, clock, closing }: Exported<A>,
+  { replica, clock, closing }: BundledSpace<A>,
 ): Promise<void> {
   const { log } = replica.insides.state.ground;
   const now = wholeMs(clock.now());
@@ -64,7 +52,7 @@ const unsaved = (): OxbowError => new OxbowError(
 
 /** Errors: `bad-bundle`, `bundle-gap`, `bundle-other-space`. */
 export function importBundle<A extends AppDefinition>(
-  { id, replica }: Bundled<A>, bytes: Uint8Array,
+  { id, replica }: Pick<BundledSpace<A>, 'id' | 'replica'>, bytes: Uint8Array,
 ): BundleHeader {
   const text = textOf(bytes);
   const { space } = readBundleHeader(text);

@@ -2,40 +2,20 @@
  * Carries out `replica.read` and `replica.transact`, which work on several spaces. Few pages need
  * this, so it is loaded on demand.
  */
-import type { Clock } from '../../drivers/clock.js';
 import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../../model/index.js';
 import { invariant, isSpaceId, OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { PastOptions } from '../../host/closing.js';
 import { badSpace } from '../../host/host-errors.js';
-import type { SpaceFacts } from '../../replica/health.js';
 import { askPast } from './machine/past-questions.js';
-import type { ReplicaMachine } from '../../replica/machine.js';
-import type { RescueParts } from '../export/rescue.js';
+import type { CallParts, Transacted, TransactOptions } from '../../api/features.js';
 import { mustBeFunction, mustBeList, mustBeOptions } from '../../api/arguments.js';
 import { withSpaces } from '../../api/lending.js';
 import { readTogether, type ReadParts } from './moment.js';
 import { readPast } from './past.js';
-import {
-  mustBeTransactId, reserveSpace, transact as transactIn, type Transacted, type TransactOptions,
-} from './transact.js';
-
-interface Hosted<A extends AppDefinition> {
-  readonly machine: ReplicaMachine<A>;
-  facts(space: SpaceId): SpaceFacts | undefined;
-}
-
-/** What the replica gives to code that is loaded on demand. */
-export interface ReplicaInsides<A extends AppDefinition> extends RescueParts<A> {
-  /** See `PageHost`. */
-  readonly page: {
-    readonly present: Hosted<A>;
-    ask(ask: (host: Hosted<A>) => () => void): () => void;
-  };
-  readonly clock: Clock;
-}
+import { mustBeTransactId, reserveSpace, transact as transactIn } from './transact.js';
 
 export async function read<A extends AppDefinition, R>(
-  insides: ReplicaInsides<A>, names: readonly string[], fn: (tx: SpacesTx<ReadTx<A>>) => R,
+  call: CallParts<A>, names: readonly string[], fn: (tx: SpacesTx<ReadTx<A>>) => R,
   options: PastOptions = {},
 ): Promise<R> {
   const usage = "replica.read(['a', 'b'], (tx) => …, { timeoutMs })";
@@ -43,9 +23,9 @@ export async function read<A extends AppDefinition, R>(
   mustBeFunction(fn, usage);
   mustBeOptions(options, usage);
   const { at, signal, timeoutMs = 5_000 } = options;
-  const { page } = insides;
-  const parts = partsOf(insides, names);
-  return withSpaces(insides, parts.spaces, { signal, timeoutMs }, () => {
+  const { page } = call;
+  const parts = partsOf(call, names);
+  return withSpaces(call, parts.spaces, { signal, timeoutMs }, () => {
     if (at === undefined) return readTogether(parts, options, fn);
     return readPast({
       ...parts,
@@ -57,7 +37,7 @@ export async function read<A extends AppDefinition, R>(
 }
 
 export async function transact<A extends AppDefinition, R>(
-  insides: ReplicaInsides<A>, names: readonly string[], options: TransactOptions,
+  call: CallParts<A>, names: readonly string[], options: TransactOptions,
   fn: (tx: SpacesTx<Tx<A>>) => R,
 ): Promise<Transacted<Exclude<R, Rejection>>> {
   const usage = "replica.transact(['a', 'b'], { id }, (tx) => …)";
@@ -65,19 +45,19 @@ export async function transact<A extends AppDefinition, R>(
   mustBeOptions(options, usage);
   mustBeTransactId(options.id);
   mustBeFunction(fn, usage);
-  const { app, user, page } = insides;
+  const { app, user, page } = call;
   const reserve = (space: SpaceId, reserves: boolean): void =>
     reserveSpace(page.present.machine, space, reserves);
   // The first space remembers the id, so it must not depend on the order of the names.
-  const parts = partsOf(insides, [...names].sort());
+  const parts = partsOf(call, [...names].sort());
   const { signal, timeoutMs = 10_000 } = options;
-  return withSpaces(insides, parts.spaces, { signal, timeoutMs }, () =>
+  return withSpaces(call, parts.spaces, { signal, timeoutMs }, () =>
     transactIn({ ...parts, app, user, reserve }, options, fn));
 }
 
 /** Errors: `bad-space`. */
 function partsOf<A extends AppDefinition>(
-  { page, clock, closing }: ReplicaInsides<A>, names: readonly string[],
+  { page, clock, closing }: CallParts<A>, names: readonly string[],
 ): ReadParts<A> {
   if (names.length === 0) throw new OxbowError('bad-space', 'Name at least one space.');
   const spaces = [...new Set(names)].map((name) => {

@@ -10,33 +10,13 @@ import { TRANSACT } from '../../model/index.js';
 import type { AppDefinition, Reader, SpacesTx, Tx } from '../../model/index.js';
 import { Rejection } from '../../model/define/rejection.js';
 import { ALREADY_RUN, DECLINED, ROWS_CHANGED, work, type Work } from '../../model/run/transact.js';
-import { OxbowError, type SpaceId, type Value } from '../../protocol/index.js';
+import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { Asking } from './machine/past-questions.js';
 import type { FinalOutcome, Receipt } from '../../replica/log/receipt.js';
-import type { Waiting } from '../../host/closing.js';
+import type { Transacted, TransactOptions } from '../../api/features.js';
 import { alone, whenAllCurrent, type MomentParts, type ReadParts } from './moment.js';
 import { Run } from './own-runs.js';
 import { missingRight, whyUnanswered, type AwaitedSpace } from '../../api/unanswered.js';
-
-export interface TransactOptions extends Waiting {
-  /**
-   * A name for the work, for example with the number of an order: 1 to 100 characters. The work of
-   * an id is done once, however many backends ask for it, and however often.
-   */
-  readonly id: string;
-  /** Default: 10,000. */
-  readonly timeoutMs?: number;
-}
-
-/**
- * What became of a call of `transact`. `applied`: done now. `repeated`: it was done before, under
- * the same id. `rejected`: the function returned `reject(…)`, and nothing was written.
- */
-export type Transacted<R> =
-  /** `timestamp`: see `Receipt.timestamp`. It is not enumerable. */
-  | { readonly kind: 'applied'; readonly result: R; readonly timestamp?: number | undefined }
-  | { readonly kind: 'repeated' }
-  | { readonly kind: 'rejected'; readonly code: string; readonly detail?: Value };
 
 /**
  * The parts that `begin` needs. There are no promises among them, so that the simulation can run

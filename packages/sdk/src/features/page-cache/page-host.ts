@@ -1,18 +1,22 @@
 /**
- * Holds the host of a page, which is the object that runs the page's replica (`ReplicaHost`). When
- * the page returns from the back/forward cache, it gets a new host (rescue/page-return.ts). The
- * app's objects always use the present one.
+ * Puts the host to sleep when the page enters the back/forward cache, and replaces it when the page
+ * returns (page-return.ts).
  */
 import { onPageCache } from './page-cache.js';
 import type { Done } from '../../drivers/storage/storage.js';
 import type { AppDefinition } from '../../model/index.js';
 import type { OxbowError, SpaceId } from '../../protocol/index.js';
 import { newListeners } from '../../replica/primitives/listeners.js';
-import { loadRescue } from '../../host/on-demand.js';
+import { loaded } from '../../host/on-demand.js';
+import type { Page } from '../../host/page.js';
 import type { HostConfig } from '../../host/host-config.js';
 import type { ReplicaHost, Use } from '../../host/replica-host.js';
+import type * as pageReturn from './page-return.js';
 
-export class PageHost<A extends AppDefinition> {
+export const loadReturn = (): Promise<typeof pageReturn> =>
+  loaded('the code that resumes this page', import('./page-return.js'));
+
+export class PageHost<A extends AppDefinition> implements Page<A> {
   readonly #config: HostConfig<A>;
   readonly #newHost: (config: HostConfig<A>) => ReplicaHost<A>;
   #present: ReplicaHost<A>;
@@ -29,9 +33,7 @@ export class PageHost<A extends AppDefinition> {
   readonly #holds: Record<Use, Map<SpaceId, number>> = { app: new Map(), call: new Map() };
   readonly #stopWatching: () => void;
 
-  /** Called when the store was deleted on purpose. The replica sets this. */
   onEnd: (() => void) | undefined;
-  /** Called with each space that leaves the memory. The replica sets this. */
   onDropped: HostConfig<A>['onDropped'];
 
   constructor(config: HostConfig<A>, newHost: (config: HostConfig<A>) => ReplicaHost<A>) {
@@ -57,11 +59,6 @@ export class PageHost<A extends AppDefinition> {
     });
   }
 
-  /**
-   * Calls `ask` with the present host, and again with each host that replaces it, until the
-   * returned function is called. `ask` itself returns a function that undoes what it did, such as a
-   * subscription.
-   */
   ask(ask: (host: ReplicaHost<A>) => () => void): () => void {
     let stop = ask(this.#present);
     const forget = this.#moved.add(() => {
@@ -74,10 +71,6 @@ export class PageHost<A extends AppDefinition> {
     };
   }
 
-  /**
-   * Like `ReplicaHost.open`, but calls are counted: the space stays open, also on later hosts,
-   * until the returned function is called once for each of them.
-   */
   hold(space: SpaceId, use: Use, done: Done<unknown>): () => void {
     const holds = this.#holds[use];
     holds.set(space, (holds.get(space) ?? 0) + 1);
@@ -94,10 +87,6 @@ export class PageHost<A extends AppDefinition> {
     };
   }
 
-  /**
-   * Like `ReplicaHost.close`. If the page is in the cache, this waits until the page is back and
-   * has its store.
-   */
   close(done: Done<void>): void {
     let stop = (): void => undefined;
     stop = this.ask((host) => {
@@ -125,7 +114,7 @@ export class PageHost<A extends AppDefinition> {
     const departure = this.#departures;
     const former = this.#present;
     if (former.isClosed) return;
-    loadRescue().then(({ comeBack }) => {
+    loadReturn().then(({ comeBack }) => {
       if (departure !== this.#departures) return;
       comeBack({
         former, config: this.#config, newHost: this.#newHost,

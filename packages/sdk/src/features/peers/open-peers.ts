@@ -1,7 +1,8 @@
 /** Opens the peers of a replica, in browsers and in Node. */
+import type { ConnectedPeers } from '../../api/connected-peers.js';
 import type { Entropy } from '../../drivers/clock.js';
 import { OxbowError } from '../../protocol/index.js';
-import type { ConnectedPeers, OpenedPeers } from './peers.js';
+import type { OpenedPeers } from './peers.js';
 import { PeersHost, type PeersHostConfig } from './peers-host.js';
 
 /** If peers cannot work here, reports the error of `prepare`. */

@@ -4,7 +4,7 @@
  */
 import type { SpaceNotes } from './machine/space/signed-space.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
-import type { PeerStatus, WhyAlone } from './peers.js';
+import type { PeerStatus, WhyAlone } from '../../replica/links/peer-status.js';
 
 /** What all tabs show. */
 export interface SharedPeers {

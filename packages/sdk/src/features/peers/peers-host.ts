@@ -8,11 +8,13 @@ import type { FixedPort, NewConnection } from './drivers/rtc-link.js';
 import { addressText, offerOf, partsOf, type Call } from './machine/fixed-address.js';
 import type { OwnInFile, SignedPart } from './machine/signed-file.js';
 import { invariant, OxbowError, type ReplicaId, type SpaceId } from '../../protocol/index.js';
+import type { PeerStatus, WhyAlone } from '../../replica/links/peer-status.js';
 import { newListeners } from '../../replica/primitives/listeners.js';
 import type { ExtendedHost } from '../../host/host-config.js';
+import type { ConnectedPeers } from '../../api/connected-peers.js';
 import { PeerLinks } from './peer-links.js';
 import { PeerTabs, type PeerCommand, type SharedPeers } from './peer-tabs.js';
-import type { ConnectedPeers, PeerStatus, SignedFiles, WhyAlone } from './peers.js';
+import type { SignedFiles } from './peers.js';
 
 export interface PeersHostConfig {
   readonly keys: ReplicaKeys;

@@ -1,74 +1,15 @@
 /**
- * What `openReplica` and `replica.peers` know of peers. The code itself is in the entry
- * `@oxbow/sdk/peers`, which only those pages load that use it.
+ * What `openReplica` knows of peers. The code itself is in the entry `@oxbow/sdk/peers`, which only
+ * those pages load that use it.
  */
+import type { ConnectedPeers } from '../../api/connected-peers.js';
 import type { Entropy } from '../../drivers/clock.js';
 import type { Storage } from '../../drivers/storage/storage.js';
-import type { PeerStatus, WhyAlone } from './machine/peer-machine.js';
-import type { HandOverStage, VouchRequest } from './machine/hand-over.js';
-import type { OwnInFile, SignedPart } from './machine/signed-file.js';
-import type { OxbowError, SpaceId, WhyWithheld } from '../../protocol/index.js';
 import type { ExtendedHost } from '../../host/host-config.js';
+import type { OxbowError, SpaceId } from '../../protocol/index.js';
+import type { OwnInFile, SignedPart } from './machine/signed-file.js';
 
-export type { HandOverStage, PeerStatus, VouchRequest, WhyAlone, WhyWithheld };
-
-/** The replicas that are connected with this one, without a server in between. */
-export interface ConnectedPeers {
-  readonly list: readonly PeerStatus[];
-  /**
-   * True as soon as the server has certified this replica in one of its open spaces. Others accept
-   * nothing from it before, unless one of them vouches for it (`handOver`).
-   */
-  readonly isCertified: boolean;
-  /**
-   * Why no other replica is connected, although the server is away and `prepare` was called.
-   * Undefined if there is no such problem.
-   */
-  readonly whyAlone: WhyAlone | undefined;
-  /** Calls `fn` each time that one of these has changed, until the returned function is called. */
-  subscribe(fn: () => void): () => void;
-  /**
-   * Keeps connections to other members ready, so that you go on together when the server is lost.
-   * The browser may ask the user for a permission. Errors: those of `invite`.
-   */
-  prepare(): Promise<void>;
-  /** Ends all connections to other replicas. None is made until you ask for one again. */
-  leave(): void;
-  /**
-   * Makes a text for another device, such as a QR code. The former invitation is no longer valid.
-   * Errors: `no-address`, `peer-failed`, `peers-unsupported`, and `bad-argument` for `iceServers`.
-   */
-  invite(): Promise<string>;
-  /**
-   * The other device answers an invitation with another text, which is valid for three minutes.
-   * Errors: `invitation-invalid`, and those of `invite`.
-   */
-  answer(invitation: string): Promise<string>;
-  /**
-   * Takes the answer to the last invitation, and resolves when the other device is in `list`.
-   * Errors: `invitation-invalid`, `not-invited`, and `peer-failed` if the devices do not reach each
-   * other. They need a new invitation then.
-   */
-  connect(answer: string): Promise<void>;
-  /**
-   * For a replica that the server has not certified: asks a replica from `list` to take the updates
-   * of the open spaces, and to bring them to the server. Nothing can be checked about that replica,
-   * so let the user choose it. Its entry in `list` shows the progress. Errors: `peer-failed`,
-   * `user-unknown`.
-   */
-  handOver(replica: string): Promise<void>;
-  /**
-   * Answers the request in `asks` of an entry of `list`. From now on that device can write in the
-   * name of `user`, so call this only after your user has confirmed whose device it is.
-   * Errors: `peer-failed`, `not-asked`, `may-not-vouch`.
-   */
-  vouch(replica: string, user: string): Promise<void>;
-}
-
-/**
- * What peers add to a file of unsynced updates (features/peers/machine/signed-file.ts). The spaces
- * must be open.
- */
+/** What peers add to a file of unsynced updates. The spaces must be open. */
 export interface SignedFiles {
   /** True: the server's keys are known, so signatures can be checked. */
   readonly isCertified: boolean;
@@ -92,7 +33,10 @@ export interface OpenedPeers {
 /** An entry of `sync` that lets replicas sync with each other. */
 export interface Peers {
   readonly kind: 'peers';
-  /** Reports it if peers cannot work here. The replica still syncs through its servers then. */
+  /**
+   * Reports it if peers cannot work here. The replica still syncs through its servers then.
+   * @internal
+   */
   open(
     storage: Storage, report: (error: OxbowError) => void, entropy: Entropy,
   ): Promise<OpenedPeers>;

@@ -37,7 +37,7 @@ import type { HostConfig } from '../../host/host-config.js';
 import { tooManySpaces } from '../../host/host-errors.js';
 import { ReplicaHost } from '../../host/replica-host.js';
 import { closeUnsaved, replicaClosed } from '../../host/closing.js';
-import { loadKeeperView } from '../../host/on-demand.js';
+import { loaded } from '../../host/on-demand.js';
 import { patience, storeSilent } from '../../host/patience.js';
 import { caught, orFail, readStoredProfile, refusalOf, type Result } from '../../host/stored-profile.js';
 import { readStoredSpace } from '../../host/stored-space.js';
@@ -551,7 +551,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #look(far: FarEnd, isPinging: boolean): void {
     if (isPinging) this.hurry();
     const looked = { host: this, wallNow: () => this.config.clock.now() };
-    loadKeeperView().then(
+    loaded('the data for the inspector of another tab', import('./keeper-view.js')).then(
       ({ keeperView }) => far.word({ kind: 'seen', view: keeperView(looked) }),
       (error: OxbowError) => this.config.onReport?.(error),
     );

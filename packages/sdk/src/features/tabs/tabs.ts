@@ -15,6 +15,7 @@ export interface TabsOptions {
 /** An entry of `sync` that makes this tab share its replica with the other tabs of its profile. */
 export interface Tabs {
   readonly kind: 'tabs';
+  /** @internal */
   host<A extends AppDefinition>(config: HostConfig<A>): ReplicaHost<A>;
 }
 

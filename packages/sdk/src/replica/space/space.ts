@@ -443,6 +443,11 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     this.#somethingChanged();
   }
 
+  /** Reissues updates from a file as own ones, because their author has lost them. */
+  adopt(updates: readonly Update[]): void {
+    adopt(this.insides, updates);
+  }
+
   /**
    * A server has verified another user. Own updates that are not committed run again as that user.
    */
@@ -509,7 +514,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const isDropped = voided !== undefined && !this.#state.ids.isOurs(voided.replica);
     if (isDropped) {
       const orphans = this.#settler.drop(voided);
-      if (this.isKeeper) adopt(this.insides, orphans);
+      if (this.isKeeper) this.adopt(orphans);
     }
     // Listeners are called at the end of the turn.
     this.#received(isDropped || taken.length > 0, isCloned || isTakenOver ? 'cloned' : undefined);

@@ -9,16 +9,8 @@
 import { OxbowError } from '../../../protocol/index.js';
 import type { Predecessor, SpaceId, UpdateId } from '../../../protocol/index.js';
 import type { LogEntry } from '../../../replica/log/log.js';
-import type { Saving } from '../../../replica/saving.js';
-import type { OpenSpace } from '../../../replica/space/open-space.js';
+import type { ReplicaMachine } from '../../../replica/machine.js';
 import { isOverSpaces, type Placed } from './predecessors.js';
-
-interface Machine {
-  readonly spaces: ReadonlyMap<SpaceId, OpenSpace>;
-  readonly saving: Saving;
-  report(error: OxbowError): void;
-  onHealth(): void;
-}
 
 interface Lookups {
   predecessorsOf(entry: LogEntry): readonly Predecessor[];
@@ -35,7 +27,7 @@ interface Lookups {
 type Planned = Placed & { readonly later: Placed; readonly isWhole: boolean };
 
 export class Overtaking {
-  readonly #machine: Machine;
+  readonly #machine: ReplicaMachine;
   readonly #lookups: Lookups;
   #planned: Planned[] = [];
   /** Updates that may be overtaken now, like all before them. The value is `isWhole`. */
@@ -44,7 +36,7 @@ export class Overtaking {
   readonly #unsaved = new Set<SpaceId>();
   readonly #marked = new Map<SpaceId, readonly UpdateId[]>();
 
-  constructor(machine: Machine, lookups: Lookups) {
+  constructor(machine: ReplicaMachine, lookups: Lookups) {
     this.#machine = machine;
     this.#lookups = lookups;
   }
@@ -74,12 +66,10 @@ export class Overtaking {
     return this.#planned.splice(0).map((one) => this.#pass(one)).includes(true) || isNews;
   }
 
-  /** The updates of the space that were marked since it was opened. A new list after a change. */
   markedIn(home: SpaceId): readonly UpdateId[] | undefined {
     return this.#marked.get(home);
   }
 
-  /** Marks these updates. The tab that has the server tells the other tabs to do the same. */
   mark(home: SpaceId, ids: readonly UpdateId[]): void {
     const insides = this.#machine.spaces.get(home)?.replica.insides;
     if (insides === undefined) return;

@@ -14,12 +14,9 @@
  */
 import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
 import { byReplica, updateKey } from '../../../protocol/index.js';
-import type {
-  Delays, OxbowError, Predecessor, Sending, SpaceId, Update,
-} from '../../../protocol/index.js';
-import type { Peer } from '../../../replica/links/peer.js';
+import type { Delays, Predecessor, Sending, SpaceId, Update } from '../../../protocol/index.js';
 import type { LogEntry } from '../../../replica/log/log.js';
-import type { Saving } from '../../../replica/saving.js';
+import type { AuthorOrder, ReplicaMachine } from '../../../replica/machine.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
 import { Overtaking } from './overtaking.js';
@@ -32,16 +29,6 @@ const MISSING_MS = 10_000;
 /** How often to look again at updates that wait. */
 const LOOK_MS = 1_000;
 
-/** What this file needs of the replica's machine. */
-export interface JoinedMachine {
-  readonly now: number;
-  readonly spaces: ReadonlyMap<SpaceId, OpenSpace>;
-  readonly peers: ReadonlyMap<number, Peer>;
-  readonly saving: Saving;
-  report(error: OxbowError): void;
-  onHealth(): void;
-}
-
 /** `waits`, `dropped`: the server need not be told of the predecessor. Else: what to tell it. */
 type Verdict = 'waits' | 'dropped' | Predecessor;
 
@@ -53,9 +40,9 @@ interface Blocked {
   readonly unsent: LogEntry | undefined;
 }
 
-export class SendOrder {
+export class SendOrder implements AuthorOrder {
   readonly overtaking: Overtaking;
-  readonly #machine: JoinedMachine;
+  readonly #machine: ReplicaMachine;
   readonly #predecessors: Predecessors;
   readonly #blocked = new Map<SpaceId, Blocked>();
   /** Since when the predecessor of an update has looked as if it might never come. */
@@ -70,10 +57,9 @@ export class SendOrder {
   readonly #outOfCircle = new WeakSet<LogEntry>();
   /** See `hold`. */
   readonly #holds = new Set<{ readonly what: 'all' | 'imported' }>();
-  /** When the links must be asked to send again. */
   deadlineMs = Infinity;
 
-  constructor(machine: JoinedMachine, predecessors: Predecessors) {
+  constructor(machine: ReplicaMachine, predecessors: Predecessors) {
     this.#machine = machine;
     this.#predecessors = predecessors;
     this.overtaking = new Overtaking(machine, {
@@ -83,10 +69,6 @@ export class SendOrder {
     });
   }
 
-  /**
-   * Sends none of these updates until the returned function is called. Use it while the updates of
-   * several spaces are read one space after the other.
-   */
   hold(what: 'all' | 'imported'): () => void {
     const hold = { what };
     this.#holds.add(hold);
@@ -207,7 +189,6 @@ export class SendOrder {
 
   // ---- waiting
 
-  /** Lets the links look again at updates that wait. `isNews`: some space has changed. */
   offerAgain(isNews: boolean): void {
     const { now, peers, spaces } = this.#machine;
     const isDue = now >= this.deadlineMs;
@@ -293,7 +274,6 @@ export class SendOrder {
       (way[i + 1] ?? later).entry.rank <= (unsent?.rank ?? -1));
   }
 
-  /** Why the updates of the space wait, if a server refuses a space for which they wait. */
   stallOf(home: SpaceId): Stall | undefined {
     for (const { by } of this.#chainOf(home)) {
       const refusal = by === home ? undefined : this.#refusalOf(by);

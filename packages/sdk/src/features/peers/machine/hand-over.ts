@@ -15,30 +15,12 @@ import {
   type HandOver, type ReplicaId, type SpaceId, type Taken,
 } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
+import type { HandOverStage, VouchRequest } from '../../../replica/links/peer-status.js';
 import type { Certificates, Certified } from './space/certificates.js';
 import type { PeerOutputs } from './outputs.js';
 import type { PeerEnd } from './peer-end.js';
 import type { Signatures } from './signatures.js';
 import type { SignedSpace } from './space/signed-space.js';
-
-/**
- * How far this replica has come with handing its updates to a peer.
- *
- * - `asked`: the app of the peer has not called `vouch` yet.
- * - `sending`: the peer lacks some of the updates.
- * - `done`: the peer has saved all of them.
- * - `partly-done`: it has saved those of the common spaces, but cannot vouch in another space.
- */
-export type HandOverStage = 'asked' | 'sending' | 'done' | 'partly-done';
-
-/** A peer without a certificate wants to hand over its updates. */
-export interface VouchRequest {
-  /** As the peer's app names its user. Only the person who holds that device can confirm it. */
-  readonly user: string;
-  readonly spaces: readonly SpaceId[];
-  /** False: `vouch` would fail, because the operator does not let our user vouch for others. */
-  readonly isAllowed: boolean;
-}
 
 export interface HandOverConfig {
   readonly app: string;

@@ -23,20 +23,21 @@ import {
   profileOf, proofOf, protocolVersions, signableLink, signableRevocations, signableUpdate, spaceTag,
   type Ack, type Certificate, type CertificateMessage, type LinkBinding, type Message,
   type PeerMessage, type ReplicaId, type Signal, type Signed, type SpaceId, type SpaceMessage,
-  type Welcome, type WhyWithheld,
+  type Welcome,
 } from '../../../protocol/index.js';
 import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
 import * as limits from '../../../protocol/data/limits.js';
 import type { StoredRecords } from '../../../replica/disk/store-keys.js';
 import { Guest } from '../../../replica/links/guest.js';
 import { Peer, type PeerConfig } from '../../../replica/links/peer.js';
+import type { PeerStatus, WhyAlone } from '../../../replica/links/peer-status.js';
 import type { Session } from '../../../replica/links/session.js';
 import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
 import type { LinkId, Token } from '../../../replica/primitives/outputs.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { Addresses } from './addresses.js';
 import { Certificates, mayWrite, type Certified } from './space/certificates.js';
-import { HandingOver, type HandOverStage, type VouchRequest } from './hand-over.js';
+import { HandingOver } from './hand-over.js';
 import { Intake, unsigned } from './intake.js';
 import { Meetings } from './meetings.js';
 import type { PeerOutputs } from './outputs.js';
@@ -56,31 +57,6 @@ export interface PeerMachineConfig<A extends AppDefinition> {
   readonly random: () => number;
   /** Where others reach this replica without an introduction (fixed-address.ts). */
   readonly address?: string | undefined;
-}
-
-/**
- * Why a replica is connected with nobody, although it has lost the server and wants connections.
- *
- * - `no-introducer`: no other replica has a fixed address. Two people must connect their devices.
- * - `no-answer`: the replica at the fixed address does not answer.
- * - `revoked`: the operator has revoked the certificate of this replica, or the server has refused
- *   all of its spaces.
- */
-export type WhyAlone = 'no-introducer' | 'no-answer' | 'revoked';
-
-/** A replica that is connected with this one. */
-export interface PeerStatus {
-  readonly replica: ReplicaId;
-  /** As its certificate names the user. Undefined: we have checked none in a common space. */
-  readonly user: string | undefined;
-  /** The spaces that both have. */
-  readonly spaces: readonly SpaceId[];
-  /** Set if one of the two does not send the other one everything. */
-  readonly why?: WhyWithheld | undefined;
-  /** Set if that replica has no certificate, and wants to hand over its updates. See `vouch`. */
-  readonly asks?: VouchRequest | undefined;
-  /** Set after `handOver` was called for that replica. */
-  readonly handOver?: HandOverStage | undefined;
 }
 
 export class PeerMachine<A extends AppDefinition = AppDefinition> implements Extension {

@@ -10,7 +10,6 @@ import {
 import * as limits from '../../../../protocol/data/limits.js';
 import { forbiddenKey, keyProofsKey, type Records } from '../../../../replica/disk/store-keys.js';
 import type { LogEntry } from '../../../../replica/log/log.js';
-import { adopt } from '../../../../replica/identity/reissue.js';
 import type { OpenSpace } from '../../../../replica/space/open-space.js';
 import type { Certificates } from './certificates.js';
 import { LeftUpdates } from './left-updates.js';
@@ -160,7 +159,7 @@ export class SignedSpace {
       if (state.held(id)?.own !== false) continue;
       // Updates from a file may be among them. Only this replica can still send those.
       const orphans = settler.drop(id);
-      if (orphans.length > 0 && state.isKeeper) adopt(this.open.replica.insides, orphans);
+      if (orphans.length > 0 && state.isKeeper) this.open.replica.adopt(orphans);
     }
     for (const { removed, update: { id, at } } of before.reverse()) {
       if (removed && state.isKeeper) this.#dropped.set(id.replica, { id, at });

@@ -1,0 +1,119 @@
+/**
+ * Some methods of `Replica` and `Space` are carried out by features that few pages need. This file
+ * says what the API expects of them, and what it gives them. `openReplica` supplies the code, which
+ * is loaded on demand.
+ */
+import type { Clock } from '../drivers/clock.js';
+import type { Closing, PastOptions, Waiting } from '../host/closing.js';
+import type { Page } from '../host/page.js';
+import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../model/index.js';
+import type {
+  BundleHeader, OxbowError, SpaceId, Summary, UpdateId, Value,
+} from '../protocol/index.js';
+import type { SpaceReplica } from '../replica/space/space.js';
+import type { SpaceHealth } from './health.js';
+import type { LendingParts } from './lending.js';
+import type { Receipt } from './receipt.js';
+
+/** Each function loads a feature. Errors: `part-unavailable`. */
+export interface Features {
+  acrossSpaces(): Promise<AcrossSpaces>;
+  unsyncedFiles(): Promise<UnsyncedFiles>;
+  bundles(): Promise<Bundles>;
+}
+
+/** A space that is open for the time of one call. */
+export interface LentSpace<A extends AppDefinition> {
+  readonly replica: SpaceReplica<A>;
+  readonly space: {
+    readonly health: Pick<SpaceHealth, 'stalled' | 'storage' | 'subscribe'>;
+    receipt(id: UpdateId): Receipt | undefined;
+  };
+}
+
+/** What a method of `Replica` gives to the feature that carries it out. */
+export interface CallParts<A extends AppDefinition> extends LendingParts<LentSpace<A>> {
+  readonly app: A;
+  readonly user: string | null;
+  readonly page: Pick<Page<A>, 'present' | 'ask'>;
+  readonly clock: Clock;
+  readonly report: (error: OxbowError) => void;
+}
+
+export interface AcrossSpaces {
+  read<A extends AppDefinition, R>(
+    parts: CallParts<A>, names: readonly string[], fn: (tx: SpacesTx<ReadTx<A>>) => R,
+    options?: PastOptions,
+  ): Promise<R>;
+  transact<A extends AppDefinition, R>(
+    parts: CallParts<A>, names: readonly string[], options: TransactOptions,
+    fn: (tx: SpacesTx<Tx<A>>) => R,
+  ): Promise<Transacted<Exclude<R, Rejection>>>;
+}
+
+export interface TransactOptions extends Waiting {
+  /**
+   * A name for the work, for example with the number of an order: 1 to 100 characters. The work of
+   * an id is done once, however many backends ask for it, and however often.
+   */
+  readonly id: string;
+  /** Default: 10,000. */
+  readonly timeoutMs?: number;
+}
+
+/**
+ * What became of a call of `transact`. `applied`: done now. `repeated`: it was done before, under
+ * the same id. `rejected`: the function returned `reject(…)`, and nothing was written.
+ */
+export type Transacted<R> =
+  /** `timestamp`: see `Receipt.timestamp`. It is not enumerable. */
+  | { readonly kind: 'applied'; readonly result: R; readonly timestamp?: number | undefined }
+  | { readonly kind: 'repeated' }
+  | { readonly kind: 'rejected'; readonly code: string; readonly detail?: Value };
+
+export interface UnsyncedFiles {
+  exportUnsynced<A extends AppDefinition>(
+    parts: CallParts<A>, spaces: readonly SpaceId[],
+  ): Promise<Uint8Array<ArrayBuffer>>;
+  importUnsynced<A extends AppDefinition>(
+    parts: CallParts<A>, bytes: Uint8Array, options: ImportOptions,
+  ): Promise<Imported>;
+}
+
+export interface ImportOptions extends Waiting {
+  /** How long to wait for the data that the updates build on. Default: 30,000. */
+  readonly timeoutMs?: number;
+  /**
+   * Called for each space that could not be imported. The result contains the others. Without this
+   * function, the first such error is thrown after the others were imported.
+   */
+  readonly onFailed?: (space: string, error: unknown) => void;
+  /**
+   * Set it for the file of a colleague. Then only signed updates are imported, each in the name of
+   * its author. That needs `peers()`. Otherwise the file is trusted like your own. Default: false.
+   */
+  readonly signedOnly?: boolean;
+}
+
+/**
+ * A receipt for each imported update, by space. The updates were written by another replica. So
+ * their receipts go from `local` to `committed` in one step, the updates never appear in
+ * `conflicts`, and only that replica can undo them. Importing the same file again, also after a
+ * restart, gives receipts for the same updates.
+ */
+export type Imported = Readonly<Record<string, readonly Receipt[]>>;
+
+/** What a method of `Space` gives to the feature that carries it out. */
+export interface BundledSpace<A extends AppDefinition> {
+  readonly id: SpaceId;
+  readonly replica: SpaceReplica<A>;
+  readonly clock: Pick<Clock, 'now' | 'after'>;
+  readonly closing: Closing;
+}
+
+export interface Bundles {
+  exportBundle<A extends AppDefinition>(
+    space: BundledSpace<A>, base: Summary | undefined,
+  ): Promise<Uint8Array<ArrayBuffer>>;
+  importBundle<A extends AppDefinition>(space: BundledSpace<A>, bytes: Uint8Array): BundleHeader;
+}

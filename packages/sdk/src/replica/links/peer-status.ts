@@ -1,0 +1,46 @@
+/** What `replica.peers` shows. The machine of the feature `peers` fills it in. */
+import type { ReplicaId, SpaceId, WhyWithheld } from '../../protocol/index.js';
+
+/**
+ * Why a replica is connected with nobody, although it has lost the server and wants connections.
+ *
+ * - `no-introducer`: no other replica has a fixed address. Two people must connect their devices.
+ * - `no-answer`: the replica at the fixed address does not answer.
+ * - `revoked`: the operator has revoked the certificate of this replica, or the server has refused
+ *   all of its spaces.
+ */
+export type WhyAlone = 'no-introducer' | 'no-answer' | 'revoked';
+
+/** A replica that is connected with this one. */
+export interface PeerStatus {
+  readonly replica: ReplicaId;
+  /** As its certificate names the user. Undefined: we have checked none in a common space. */
+  readonly user: string | undefined;
+  /** The spaces that both have. */
+  readonly spaces: readonly SpaceId[];
+  /** Set if one of the two does not send the other one everything. */
+  readonly why?: WhyWithheld | undefined;
+  /** Set if that replica has no certificate, and wants to hand over its updates. See `vouch`. */
+  readonly asks?: VouchRequest | undefined;
+  /** Set after `handOver` was called for that replica. */
+  readonly handOver?: HandOverStage | undefined;
+}
+
+/**
+ * How far this replica has come with handing its updates to a peer.
+ *
+ * - `asked`: the app of the peer has not called `vouch` yet.
+ * - `sending`: the peer lacks some of the updates.
+ * - `done`: the peer has saved all of them.
+ * - `partly-done`: it has saved those of the common spaces, but cannot vouch in another space.
+ */
+export type HandOverStage = 'asked' | 'sending' | 'done' | 'partly-done';
+
+/** A peer without a certificate wants to hand over its updates. */
+export interface VouchRequest {
+  /** As the peer's app names its user. Only the person who holds that device can confirm it. */
+  readonly user: string;
+  readonly spaces: readonly SpaceId[];
+  /** False: `vouch` would fail, because the operator does not let our user vouch for others. */
+  readonly isAllowed: boolean;
+}
