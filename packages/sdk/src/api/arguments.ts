@@ -5,7 +5,7 @@
 import { OxbowError } from '../protocol/index.js';
 
 /** `usage` shows the call as it should be written. */
-export const badArgument = (wanted: string, usage: string): OxbowError =>
+const badArgument = (wanted: string, usage: string): OxbowError =>
   new OxbowError('bad-argument', `Expected ${wanted}. Write: ${usage}.`);
 
 /** Errors: `bad-argument`. */

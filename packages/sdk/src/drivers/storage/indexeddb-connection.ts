@@ -16,7 +16,7 @@ import { systemEntropy } from '../system-entropy.js';
  * Increase this when the object stores change. A database with a higher version was written by
  * newer code.
  */
-export const DATABASE_VERSION = 1;
+const DATABASE_VERSION = 1;
 
 /** The pauses before a job is tried again, in ms. After the last one the job has failed. */
 const RETRY_PAUSES_MS = [0, 100, 500] as const;

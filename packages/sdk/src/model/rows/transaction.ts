@@ -178,6 +178,7 @@ export class Transaction {
     );
   }
 
+  /** @internal */
   chance(): Chance {
     const { id, at, formerly } = this.callNow().update;
     return (this.#home.#chance ??= new Chance(formerly ?? id, at));

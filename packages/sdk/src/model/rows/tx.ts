@@ -66,7 +66,7 @@ export class TxCore {
     return tx.#transaction;
   }
 
-  /** Called by the getters that `txClass` defines. */
+  /** Called by the getters that `txClass` defines. @internal */
   static table(tx: TxCore, slot: number, shape: TableShape): TableAccess {
     return (tx.#tables[slot] ??= new TableAccess(tx.#transaction, shape));
   }
