@@ -515,7 +515,7 @@ export const errors: readonly CodeGroup[] = [
         'Nothing. Clients try again by themselves.',
       ],
       'not-leader': [
-        'This node of the cluster does not take updates. If it knows the leader, it names it.',
+        'This node of the cluster does not take updates. If it knows the leader, it names it. With partitions: the node reaches no leader for this space.',
         'Nothing. The SDK connects to the leader, or tries the next address.',
       ],
       'server-busy': [
@@ -965,6 +965,10 @@ export const errors: readonly CodeGroup[] = [
       'link-broken': [
         'Two nodes cannot reach each other, so a third one relays their messages. The cluster works, but depends on that node.',
         'Check firewalls and routes between the two nodes, in both directions.',
+      ],
+      'leader-unreachable': [
+        'Clients keep telling other nodes that they cannot reach the leader. If it has heard no client for 15 s, it hands over and logs this code.',
+        "Check that node's proxy and its `--client-url`.",
       ],
       'node-outside': [
         'A connected node is not a member of the cluster.',

@@ -32,6 +32,12 @@ const codes = (seen: ClusterStatus, disk: Checkup = DISK): string[] =>
   diagnose(seen, disk).map(({ level, code }) => `${level} ${code}`);
 
 describe('the command `oxbow cluster doctor`', () => {
+  test('names the address of a leader that clients cannot reach', () => {
+    expect(diagnose(status(three, { isLeaderUnreachable: true }), DISK)).toContainEqual({
+      level: 'warning', code: 'leader-unreachable', message: expect.stringContaining("'a' at ws://a/sync"),
+    });
+  });
+
   test('warns a month before a certificate expires, and reports an error when it has expired', () => {
     const day = 24 * 3_600_000;
     const found = (certificateEndsAtMs: number): string[] =>

@@ -65,6 +65,7 @@ export function diagnose(status: ClusterStatus, checkup: Checkup): readonly Find
     ...stuckOf(status),
     ...status.nodes.flatMap((node) => linkOf(node, status)),
     ...brokenLinksOf(status),
+    ...complaintsOf(status),
     ...status.nodes.flatMap(clockOf),
     ...timeOf(status),
     ...status.nodes.flatMap(loopOf),
@@ -262,6 +263,14 @@ function linkOf(
   const isNoMember = configuration !== undefined;
   const choice = ` It is not a member of the group: add it, or take it off this node's list.`;
   return [{ level: 'warning', code, message: isNoMember ? message + choice : message }];
+}
+
+function complaintsOf({ isLeaderUnreachable, leader, nodes }: ClusterStatus): Finding[] {
+  if (isLeaderUnreachable !== true) return [];
+  const url = nodes.find(({ name }) => name === leader)?.clientUrl ?? 'its address';
+  const message = `Some clients cannot reach the leader '${leader ?? ''}' at ${url}. Check its proxy and its --client-url. ` +
+    'If no client reaches it, it hands over by itself.';
+  return [{ level: 'warning', code: 'leader-unreachable', message }];
 }
 
 function brokenLinksOf({ brokenLinks = [], nodes }: ClusterStatus): Finding[] {

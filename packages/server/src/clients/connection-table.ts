@@ -4,7 +4,8 @@
  */
 import { invariant, type Hello } from '@oxbow/sdk/protocol';
 import {
-  ClientConnection, type Client, type ClientHandler, type ConnectionParts,
+  ClientConnection, type Client, type ClientHandler, type ConnectionParts, type Contact,
+  type TableParts,
 } from './connection.js';
 import type { Claims, LinkId, Refusal } from './outputs.js';
 import { SUPERSEDED, TOO_MANY_LINKS, type Refused } from './refused.js';
@@ -12,7 +13,8 @@ import { loggedRights, RightsMemory } from './rights-memory.js';
 import { Shares } from './shares.js';
 
 export class ConnectionTable<Handler extends ClientHandler> {
-  readonly #parts: ConnectionParts;
+  readonly contact: Contact = { heard: 0, complaints: 0 };
+  readonly #parts: TableParts;
   readonly #serve: (connection: ClientConnection, client: Client) => Handler;
   readonly #connections = new Map<LinkId, ClientConnection<Handler>>();
   /** The connections that have a place, by replica and user. */
@@ -24,7 +26,7 @@ export class ConnectionTable<Handler extends ClientHandler> {
   constructor(
     parts: ConnectionParts, serve: (connection: ClientConnection, client: Client) => Handler,
   ) {
-    this.#parts = parts;
+    this.#parts = { ...parts, contact: this.contact };
     this.#serve = serve;
     this.#rights = new RightsMemory(parts.limits.rememberedRightsMax);
   }

@@ -50,6 +50,16 @@ export interface ConnectionParts {
   readonly closedFor: () => Refused | undefined;
 }
 
+/** Counts what clients with a valid token have done. See cluster/complaints.ts. */
+export interface Contact {
+  /** Frames after the welcome. */
+  heard: number;
+  /** Clients that said they cannot reach the present leader. */
+  complaints: number;
+}
+
+export type TableParts = ConnectionParts & { readonly contact: Contact };
+
 type Phase<Handler> =
   | { readonly kind: 'greeting' }
   | { readonly kind: 'verifying'; readonly hello: Hello; readonly version: number }
@@ -66,7 +76,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   readonly isForwarded: boolean;
   /** In the time of `Turn.elapsedMs`. */
   readonly openedMs: number;
-  readonly #parts: ConnectionParts;
+  readonly #parts: TableParts;
   readonly #ended: (code: string) => void;
   #phase: Phase<Handler> = { kind: 'greeting' };
   #heardMs: number;
@@ -74,7 +84,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   #replica: ReplicaId | undefined;
 
   constructor(
-    id: LinkId, isForwarded: boolean, parts: ConnectionParts, ended: (code: string) => void,
+    id: LinkId, isForwarded: boolean, parts: TableParts, ended: (code: string) => void,
   ) {
     this.id = id;
     this.isForwarded = isForwarded;
@@ -120,7 +130,10 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
       if (phase.kind !== 'live') {
         const message = this.decode(frame, EARLY);
         if (message !== undefined) this.onMessage(message);
-      } else if (this.checkToken()) phase.handler.onFrame(frame);
+      } else if (this.checkToken()) {
+        this.#parts.contact.heard += 1;
+        phase.handler.onFrame(frame);
+      }
     } catch (error) {
       this.#fail(error);
     }
@@ -173,7 +186,10 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
 
   /** Returns true if `onVerified` is next, and false if the client was refused. */
   greet(hello: Hello): boolean {
-    const refused = this.#parts.closedFor() ?? refusalOfApp(hello, this.#parts.app);
+    const closed = this.#parts.closedFor();
+    const ofApp = refusalOfApp(hello, this.#parts.app);
+    // A complaint counts only with a valid token. So that client is refused after the check.
+    const refused = ofApp === undefined && isComplaint(hello, closed) ? undefined : closed ?? ofApp;
     try {
       if (refused !== undefined) this.refuse(refused);
       else this.#phase = { kind: 'verifying', hello, version: negotiateVersion(hello.versions) };
@@ -199,6 +215,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
       // The server may have lost its leadership, or begun to stop, while the token was checked.
       const closed = closedFor();
       if (closed === undefined) return { hello, version, claims: result };
+      if (isComplaint(hello, closed)) this.#parts.contact.complaints += 1;
       this.refuse(closed);
     }
     return undefined;
@@ -285,6 +302,9 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     this.#ended(code);
   }
 }
+
+const isComplaint = ({ unreachable }: Hello, closed: Refused | undefined): boolean =>
+  unreachable !== undefined && unreachable === closed?.redirect;
 
 function refusalOfApp(hello: Hello, app: AppDefinition): Refused | undefined {
   if (hello.app !== app.name) {

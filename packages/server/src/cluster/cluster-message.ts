@@ -97,6 +97,13 @@ export interface Position {
   readonly lacksState?: true | undefined;
   /** True if erased data may still be on the node's disk. Undefined: no. */
   readonly isPurging?: true | undefined;
+  /**
+   * How long ago a client said to this node that it cannot reach `leader`. Undefined: none has done
+   * so recently.
+   */
+  readonly complaintAgeMs?: number | undefined;
+  /** True if such complaints keep coming. Only the leader reports this. Undefined: no. */
+  readonly isComplainedOf?: true | undefined;
   /** Spaces that the node leads and that wait for another group. Undefined: none. */
   readonly stuck?: readonly StuckSpaceOfGroup[] | undefined;
   /** The links of the node that pass through a third one. Undefined: none. */
@@ -225,7 +232,9 @@ function positionOf(fields: Fields): ClusterMessage | undefined {
   const isPurging = fields['isPurging'] === true || undefined;
   return {
     kind: 'position', chosenSlot, appliedSlot, leader, fsyncMs, loopLagMs, wallMs, isDisputed, lacksState,
-    isPurging, stuck: stuckIn(fields['stuck']), detours: detoursIn(fields['detours']),
+    isPurging, stuck: stuckIn(fields['stuck']),
+    complaintAgeMs: isMeasure(fields['complaintAgeMs']) ? fields['complaintAgeMs'] : undefined,
+    isComplainedOf: fields['isComplainedOf'] === true || undefined, detours: detoursIn(fields['detours']),
   };
 }
 

@@ -69,14 +69,19 @@ export class Complaints {
     this.#series = { firstMs: goesOn ? series.firstMs : lastMs, lastMs, follower };
   }
 
+  /** True if complaints have come for a while, and may go on. */
+  areLasting(now: number): boolean {
+    const { firstMs = 0, lastMs = 0 } = this.#series ?? {};
+    return lastMs - firstMs >= COMPLAINING_MS && now - lastMs < VALID_MS;
+  }
+
   /**
    * Calls `handOver` if a follower should lead. It returns false if that follower cannot lead now.
    * Then complaints must come for a while again.
    */
   tick(now: number, handOver: (to: MemberId) => boolean): void {
-    if (this.#series === undefined) return;
-    const { firstMs, lastMs, follower } = this.#series;
-    if (lastMs - firstMs < COMPLAINING_MS || now - lastMs >= VALID_MS) return;
+    if (this.#series === undefined || !this.areLasting(now)) return;
+    const { lastMs, follower } = this.#series;
     // A client that was heard after the last complaint may be the one that had complained.
     if (now - this.#clientHeardMs < UNHEARD_MS || lastMs < this.#clientHeardMs) return;
     if (now - this.#handedOverMs < HAND_OVER_PAUSE_MS) return;

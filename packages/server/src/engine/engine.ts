@@ -6,6 +6,7 @@
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { WholePicture } from '../backup/cluster-data.js';
 import type { Lines, SpaceFigures, SpacePart } from '../backup/space-figures.js';
+import type { Contact } from '../clients/connection.js';
 import type { ClusterStatus, StatusView } from '../cluster/status/cluster-status.js';
 import type { PartitionsStatus } from '../cluster/status/partitions-status.js';
 import type {
@@ -56,6 +57,8 @@ export interface GroupServer {
   writeMap(change: MapChange): void;
   takeBackMap(done: () => void): void;
   readonly stuck: readonly StuckSpace[];
+  /** Undefined: the group serves no clients yet. */
+  readonly contact: Readonly<Contact> | undefined;
 }
 
 /** What an engine asks of its node. */

@@ -31,6 +31,34 @@ describe('a server that is not the leader', () => {
     expect(client.closedWith).toBe('not-leader');
   });
 
+  it('counts a complaint only with a valid token, and only if it is about the present leader', () => {
+    const server = new GroupMember().follow(LEADER);
+    const complain = (unreachable: string, token: string, appVersion = 1): unknown => {
+      const client = new TestClient(server, server.connect(), replicaOf('r1'));
+      const { replica } = client;
+      client.say({ kind: 'hello', versions: protocolVersions, app: 'test', appVersion, replica, token, unreachable });
+      server.settle();
+      const [{ code, redirect } = {}] = client.all('fail');
+      return [redirect ?? code, server.machine.contact.complaints];
+    };
+    server.tokens.set('good', { user: 'ann', spaces: {} });
+    server.tokens.set('old', { user: 'ann', spaces: {}, expiresAtMs: server.now });
+    expect(complain(LEADER, 'forged')).toEqual(['token-invalid', 0]);
+    expect(complain(LEADER, 'old')).toEqual(['token-expired', 0]);
+    expect(complain('wss://former.example/sync', 'good')).toEqual([LEADER, 0]);
+    expect(complain(LEADER, 'good', 99)).toEqual([LEADER, 0]);
+    expect(complain(LEADER, 'good')).toEqual([LEADER, 1]);
+    server.lead();
+    expect(complain(LEADER, 'good')).toEqual([undefined, 1]);
+  });
+
+  it('counts as leader only the frames of clients that it has welcomed', () => {
+    const server = new GroupMember().lead();
+    new TestClient(server, server.connect(), replicaOf('stranger')).say({ kind: 'ping' });
+    server.client('r1').say({ kind: 'ping' });
+    expect(server.machine.contact.heard).toBe(1);
+  });
+
   it('asks clients to wait for a moment while there is no leader', () => {
     const client = stranger(new GroupMember().follow());
     expect(client.all('fail')).toEqual([

@@ -19,6 +19,7 @@ import { emptied, Group } from './group.js';
 import { Introductions } from './peers/introductions.js';
 import { ServedClient, type ClientOwner } from './served-client.js';
 import type { MapChange } from './map-writer.js';
+import type { Contact } from '../clients/connection.js';
 import { ConnectionTable } from '../clients/connection-table.js';
 import { STOPPING, type Refused } from '../clients/refused.js';
 import type { Claims, LinkId, Refusal } from '../clients/outputs.js';
@@ -305,6 +306,10 @@ export class GroupMachine {
       case 'draining':
       case 'drained':
     }
+  }
+
+  get contact(): Readonly<Contact> {
+    return this.#connections.contact;
   }
 
   /** See `Participant.stuck`. */

@@ -233,6 +233,10 @@ export class GroupHost {
     else this.#input((machine, now) => machine.drain(now));
   }
 
+  get contact(): GroupMachine['contact'] | undefined {
+    return this.#machine?.contact;
+  }
+
   /** See `Participant.stuck`. */
   get stuck(): readonly StuckSpace[] {
     return this.#machine?.stuck ?? [];

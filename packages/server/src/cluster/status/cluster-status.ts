@@ -105,6 +105,8 @@ export interface ClusterStatus {
   readonly stuck?: readonly StuckSpaceOfGroup[];
   /** Undefined: the node is too old to say it. */
   readonly brokenLinks?: readonly BrokenLink[];
+  /** True if clients keep saying that they cannot reach the leader. */
+  readonly isLeaderUnreachable?: true | undefined;
   /** Undefined: the cluster has no partitions. Then everything above is about all spaces. */
   readonly partitions?: PartitionsStatus | undefined;
   /** How long writes to the log and commits have recently taken on this server, in milliseconds. */
@@ -165,6 +167,7 @@ export interface StatusView {
     readonly fsyncMs: number;
     readonly loopLagMs: number;
     readonly isDisputed?: true | undefined;
+    readonly isComplainedOf?: true | undefined;
     readonly lacksState?: true | undefined;
     readonly isPurging?: true | undefined;
     readonly stuck?: readonly StuckSpaceOfGroup[] | undefined;
@@ -192,7 +195,8 @@ export function clusterStatus(view: StatusView): ClusterStatus {
     cluster: machine?.belonging?.cluster,
     standing: machine?.standing ?? 'starting',
     advice: machine?.advice(),
-    disputed: isDisputed(view) ? statesDisputed : undefined,
+    disputed: saidByLeader(view)?.isDisputed && statesDisputed,
+    isLeaderUnreachable: saidByLeader(view)?.isComplainedOf,
     configuration: configuration?.number,
     leader: leader?.name,
     voters: configuration?.voters.length ?? 0,
@@ -251,13 +255,11 @@ export function furthestMember({ cluster, nodes }: ClusterStatus): NodeStatus | 
 }
 
 /**
- * Returns true if the present leader reports that servers have different data. Former leaders do
- * not count, because the difference that they found may no longer exist.
+ * The report of the present leader. Former leaders do not count, because the problems that they
+ * found may no longer exist.
  */
-function isDisputed({ isLeading, leader, own, positions }: StatusView): boolean {
-  const said = isLeading ? own : positions.get(leader?.name ?? '');
-  return said?.isDisputed === true;
-}
+const saidByLeader = ({ isLeading, leader, own, positions }: StatusView) =>
+  (isLeading ? own : positions.get(leader?.name ?? ''));
 
 const statesDisputed: Advice = {
   code: 'state-disputed',

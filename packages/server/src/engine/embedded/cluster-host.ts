@@ -6,15 +6,17 @@
  * of the log itself (Paxos) are passed on without being read.
  */
 import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import type { Contact } from '../../clients/connection.js';
 import {
   controlFrame, decodeClusterMessage, encodeClusterMessage, type ClusterMessage,
   type HeardPosition, type Position,
 } from '../../cluster/cluster-message.js';
+import { Complaints } from '../../cluster/complaints.js';
 import { ClusterMachine } from '../../cluster/machine.js';
 import { detoursOf, type NodeChannel, type NodeLinks } from '../../cluster/node-links.js';
 import type { NodeLabels } from '../../cluster/node-labels.js';
 import type { NodeList } from '../../cluster/node-list.js';
-import { makeMemberId } from '../../cluster/node-name.js';
+import { makeMemberId, nameOfMember } from '../../cluster/node-name.js';
 import type {
   Belonging, ClusterOutputs, Disk, Order, OrderResult, SpaceOrder,
 } from '../../cluster/outputs.js';
@@ -58,6 +60,8 @@ export interface ClusterHostParts {
   readonly time?: ClusterTime | undefined;
   /** Returns how far this server has come, for the regular report to the others. */
   readonly position: () => Omit<Position, 'kind' | 'loopLagMs' | 'wallMs'>;
+  /** Undefined: no clients are served yet. */
+  readonly contact?: () => Readonly<Contact> | undefined;
 }
 
 /**
@@ -111,6 +115,9 @@ const LAG_TICKS = 25;
 
 const ONLY_GROUP_ZERO = 'This is about group 0, which has the map and the spaces of --together. The partitions keep their leaders.';
 
+const HANDS_OVER = 'Clients cannot reach this leader, so another node takes over. Check its proxy and its --client-url.';
+const STAYS = 'Clients cannot reach this leader, and the node that they reach cannot take over.';
+
 const PAXOS = new Uint8Array([controlFrame.paxos]);
 const CLUSTER = new Uint8Array([controlFrame.cluster]);
 
@@ -128,6 +135,9 @@ export class ClusterHost {
   readonly #positions = new Map<string, HeardPosition>();
   readonly #orders: OpenQuestions<OrderResult>;
   readonly #barriers: OpenQuestions<number | undefined>;
+  readonly #complaints = new Complaints();
+  /** The leader and the counts at the last tick. */
+  #seen: Contact & { readonly leader?: MemberId | undefined } = { heard: 0, complaints: 0 };
   #ticks = 0;
   #tickDueMs = 0;
   #cancelTick = (): void => undefined;
@@ -173,6 +183,11 @@ export class ClusterHost {
   /** The longest delay of the event loop in the last few seconds, in milliseconds. */
   get loopLagMs(): number {
     return Math.max(0, ...this.#lags);
+  }
+
+  /** See `Position.isComplainedOf`. */
+  get isComplainedOf(): true | undefined {
+    return this.#complaints.areLasting(this.#parts.monotonicMs()) || undefined;
   }
 
   get links(): NodeLinks | undefined {
@@ -440,6 +455,11 @@ export class ClusterHost {
       .find((state) => state.name === name && state.channel === 'control');
     const clockOffsetMs = position.wallMs + (link?.roundTripMs ?? 0) / 2 - now;
     this.#positions.set(name, { ...position, heardAtMs: now, clockOffsetMs });
+    const { complaintAgeMs, leader } = position;
+    const follower = this.#memberByName.get(name);
+    const isOfUs = this.#machine?.isLeading === true && leader === this.#machine.id;
+    if (!isOfUs || follower === undefined || complaintAgeMs === undefined) return;
+    this.#complaints.reported(follower, complaintAgeMs, this.#parts.monotonicMs());
   }
 
   #memberLinked(id: MemberId, name: string, isUp: boolean): void {
@@ -492,6 +512,7 @@ export class ClusterHost {
     if (this.#lags.length > LAG_TICKS) this.#lags.shift();
     this.#ticks += 1;
     this.#govern();
+    this.#watchClients(monotonicMs());
     this.#tellUnsent();
     if (this.#ticks % POSITION_TICKS === 0) this.#tellPosition(clock.now());
     this.#maybeAdvise();
@@ -513,11 +534,29 @@ export class ClusterHost {
     this.#machine?.tick(this.#parts.position().chosenSlot, applied);
   }
 
+  #watchClients(now: number): void {
+    const complaints = this.#complaints;
+    const seen = this.#seen;
+    this.#seen = { ...seen, ...this.#parts.contact?.(), leader: this.#parts.position().leader };
+    if (this.#seen.heard !== seen.heard) complaints.clientHeard(now);
+    if (this.#seen.complaints !== seen.complaints) complaints.complained(now);
+    if (this.#seen.leader !== seen.leader) complaints.leaderChanged(now);
+    complaints.tick(now, (to) => {
+      let message = HANDS_OVER;
+      this.#ask((log) => log.transfer(to), (_code, why) => (message = `${STAYS} ${why}`));
+      const fields = { message, to: nameOfMember(to), clientUrl: this.#parts.clientUrl };
+      this.#parts.logger.log('warn', 'leader-unreachable', fields);
+      return message === HANDS_OVER;
+    });
+  }
+
   #tellPosition(wallMs: number): void {
     const detours = detoursOf(this.#parts.links?.states() ?? []);
     const message: Position = {
       ...this.#parts.position(), kind: 'position', loopLagMs: this.loopLagMs, wallMs,
       detours: detours.length > 0 ? detours : undefined,
+      complaintAgeMs: this.#complaints.ageMs(this.#parts.monotonicMs()),
+      isComplainedOf: this.isComplainedOf,
     };
     for (const name of this.#machine?.heard.keys() ?? []) this.#tell(name, message);
   }

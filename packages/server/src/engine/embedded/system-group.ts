@@ -69,6 +69,7 @@ export class SystemGroup {
     this.#parts = parts;
     const cluster = new ClusterHost({
       ...parts, lost: (error) => this.group.fail(error), position: () => this.#position(),
+      contact: () => this.group.server.contact,
     });
     this.#cluster = cluster;
     this.#purging = new Purging({
@@ -167,7 +168,7 @@ export class SystemGroup {
       leader: this.#leader(),
       isLeading: this.isLeading,
       links: links?.states() ?? [],
-      own: { ...this.#position(), loopLagMs },
+      own: { ...this.#position(), loopLagMs, isComplainedOf: this.#cluster.isComplainedOf },
       wallMs: clock.now(),
       time: time?.figures(),
       loneAheadMs: (loneTime?.aheadUs() ?? 0) / 1_000 || undefined,
