@@ -50,7 +50,8 @@ export class RouterHost {
     });
     this.#wake = new Wake(clock, () => this.#input((router, now) => router.tick(now)));
     const groupOf: ServingEngine['groupOf'] = (space) => engine.groupOf(space);
-    this.#router = new Front({ app, limits, certifier, groupOf }, {
+    const isCutOff = (): boolean => !engine.readiness().ready;
+    this.#router = new Front({ app, limits, certifier, groupOf, isCutOff }, {
       send: (link, frame) => this.#clients.get(link)?.send(frame),
       closeLink: (link, code) => {
         const client = this.#clients.get(link);

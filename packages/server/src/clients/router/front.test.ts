@@ -47,6 +47,21 @@ describe('the front of a node', () => {
     expect(ann.closedWith).toBeUndefined();
   });
 
+  it('sends old and new clients away while its node is cut off', () => {
+    const front = new TestFront();
+    const ann = front.client('r1').open('a/1');
+    front.isCutOff = true;
+    front.pass(2 * nodeLimits.tickMs);
+    const bob = front.client('r2');
+    for (const client of [ann, bob]) {
+      expect(client.closedWith).toBe('not-leader');
+      expect(client.all('fail')).toMatchObject([{ code: 'not-leader', retryMs: nodeLimits.noLeaderRetryMs }]);
+    }
+    expect([bob.all('welcome').length, front.machine.passedLinks]).toEqual([0, 0]);
+    front.isCutOff = false;
+    expect(front.client('r2').all('welcome')).toHaveLength(1);
+  });
+
   it('lets each leader certify the client, and settle what it brings for others', () => {
     const front = new TestFront({ certifier: testCertifier() });
     const member = (user: string) => {

@@ -20,6 +20,8 @@ import type { FrontOutputs, PassedId } from './outputs.js';
 export interface FrontConfig extends Pick<ConnectionParts, 'app' | 'limits' | 'certifier'> {
   /** The number of the group that has the space. */
   readonly groupOf: (space: SpaceId) => number;
+  /** True if none of this node's groups has a leader. Its clients are then sent to other nodes. */
+  readonly isCutOff: () => boolean;
 }
 
 export class Front {
@@ -27,9 +29,11 @@ export class Front {
   readonly #connections: ConnectionTable<RoutedClient>;
   readonly #forwarded = new Map<PassedId, { client: RoutedClient; group: number }>();
   #lastForwarded = 0;
-  #closedFor: Refused | undefined;
+  readonly #isCutOff: () => boolean;
+  #isStopping = false;
 
-  constructor({ app, limits, certifier, groupOf }: FrontConfig, outputs: FrontOutputs) {
+  constructor({ app, limits, certifier, groupOf, isCutOff }: FrontConfig, outputs: FrontOutputs) {
+    this.#isCutOff = isCutOff;
     const turn = new Turn(limits);
     this.#parts = {
       limits, outputs, turn, groupOf, isCertifying: certifier !== undefined,
@@ -107,14 +111,24 @@ export class Front {
 
   tick(now: number): void {
     this.#parts.turn.pass(now);
+    const refused = this.#closedFor;
+    if (refused !== undefined) this.#connections.refuseAll(refused);
     this.#connections.tick();
     this.#wake();
   }
 
   /** The node stops. Clients go to another one. */
   stop(): void {
-    this.#closedFor = STOPPING;
+    this.#isStopping = true;
     this.#connections.refuseAll(STOPPING);
+  }
+
+  get #closedFor(): Refused | undefined {
+    if (this.#isStopping) return STOPPING;
+    if (!this.#isCutOff()) return undefined;
+    const message = 'This server reaches no leader at present. Try another one, or try again.';
+    const { noLeaderRetryMs: retryMs } = this.#parts.limits;
+    return { code: 'not-leader', message, isPassing: true, retryMs };
   }
 
   #wake(): void {

@@ -20,6 +20,7 @@ import type {
 } from '../../cluster/order.js';
 import { isMap } from '../../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
+import { RelayedLinks } from '../../cluster/relayed-links.js';
 import type { PurgeNote } from '../../drivers/disk/purge-note.js';
 import type { ClusterGauges } from '../../drivers/process/metrics.js';
 import { isLoss } from '../../log/wal/log-errors.js';
@@ -84,8 +85,12 @@ export class EmbeddedEngine implements Engine {
   #isOver = false;
 
   constructor(parts: EmbeddedParts, host: EngineHost) {
-    const { node, links, partitions, clock, logger, limits } = parts;
-    this.#parts = parts;
+    const { node, partitions, clock, logger, limits } = parts;
+    const links = parts.links && new RelayedLinks({
+      node, clock, direct: parts.links,
+      relayed: (peer, via) => logger.log('warn', 'peer-relayed', { peer, via }),
+    });
+    this.#parts = { ...parts, links };
     this.#host = host;
     const files = partitions && {
       ...partitions,
@@ -197,8 +202,11 @@ export class EmbeddedEngine implements Engine {
 
   readiness(): ReturnType<Engine['readiness']> {
     const { hasLeader, obstacle } = this.system;
-    if (this.access !== 'none') return { ready: hasLeader, reason: obstacle };
-    return { ready: false, reason: obstacle ?? 'waiting-for-nodes' };
+    if (this.access === 'none') return { ready: false, reason: obstacle ?? 'waiting-for-nodes' };
+    // Partitions may work while the system group has lost its majority. If all nodes then said that
+    // they are not ready, a load balancer would take these partitions away, too.
+    const ready = hasLeader || (this.access === 'routed' && this.groups.reachesLeader);
+    return { ready, reason: ready ? undefined : obstacle };
   }
 
   groupOf(space: SpaceId): number {

@@ -73,6 +73,14 @@ export class GroupLeaders {
     return [...this.#followed].filter(([, leader]) => leader === node).map(([group]) => group);
   }
 
+  /** True if one of this node's members leads, or follows a leader that it can reach. */
+  isAnyReached(isLinked: (node: string) => boolean): boolean {
+    for (const leader of this.#followed.values()) {
+      if (isLinked(leader)) return true;
+    }
+    return false;
+  }
+
   membersOf(group: number): ToldMembers | undefined {
     return this.#told.get(group)?.members;
   }

@@ -15,7 +15,11 @@ test('a message about a transaction reaches the other node with its rows, unless
   const nodes = new Map<string, GroupPorts>();
   const add = (name: string, other: string): void => void nodes.set(name, new GroupPorts({
     send: (_to, ...parts) => hasRoom && nodes.get(other)?.frame(name, Buffer.concat(parts)) === true,
-    soon: (task) => tasks.push(task), after: (_ms, task) => tasks.push(task),
+    soon: (task) => tasks.push(task),
+    after: (_ms, task) => {
+      tasks.push(task);
+      return () => undefined;
+    },
     barrier: () => undefined, erasedSlot: () => undefined, quiet: () => true, rested: () => undefined, woke: () => undefined,
     news: () => undefined, joined: () => undefined,
     said: (to, message) => said.push([to, message]),

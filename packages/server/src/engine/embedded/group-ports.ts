@@ -28,6 +28,7 @@
 import { isSpaceId, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { controlFrame } from '../../cluster/cluster-message.js';
 import { isMemberId, nameOfMember } from '../../cluster/node-name.js';
+import type { HostClock } from '../../drivers/process/host-clock.js';
 import type { MemberPort, MemberPortEvents } from '../../log/member-port.js';
 import { groupOfMessage } from '../../paxos/codec/message-codec.js';
 import type { MemberId } from '../../paxos/data/ballot.js';
@@ -42,7 +43,7 @@ export interface GroupPortsParts {
   readonly send: (node: string, ...parts: readonly Uint8Array[]) => boolean;
   /** Runs a task at the end of the turn. */
   readonly soon: (task: () => void) => void;
-  readonly after: (delayMs: number, task: () => void) => void;
+  readonly after: HostClock['after'];
   /** See `CommitLog.barrier`. Undefined: this node does not lead the group. */
   readonly barrier: (group: number, done: (slot: number | undefined) => void) => void;
   /** See `PartitionedNode.erasedSlot`. */
@@ -112,12 +113,7 @@ export class GroupPorts {
 
   constructor(parts: GroupPortsParts) {
     this.#parts = parts;
-    this.#asked = new OpenQuestions({
-      after: (delayMs, task) => {
-        parts.after(delayMs, task);
-        return () => undefined;
-      },
-    });
+    this.#asked = new OpenQuestions(parts);
   }
 
   /** `selfOf` returns this node's id in the group. It is called when the port starts. */

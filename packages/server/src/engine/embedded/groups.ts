@@ -546,6 +546,10 @@ export class Groups {
     return isAtWork ? undefined : this.#groups.get(id)?.appliedSlot ?? Infinity;
   }
 
+  get reachesLeader(): boolean {
+    return this.#leaders.isAnyReached((node) => this.isLinked(node));
+  }
+
   // Events of the links between nodes. The system group gets its own (system-group.ts).
 
   isLinked(node: string): boolean {

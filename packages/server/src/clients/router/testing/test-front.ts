@@ -39,6 +39,7 @@ export class TestFront implements ClientSide {
   readonly tokens = new Map<string, Claims | Refusal>();
   readonly limits: NodeLimits;
   now = 1_000_000;
+  isCutOff = false;
   #links = 0;
   #wakeAtMs: number | undefined;
   #passed: Passed[] = [];
@@ -50,7 +51,8 @@ export class TestFront implements ClientSide {
     this.servers = new Map([1, 2].map((group) => [group, new TestServer({ certifier }).start()]));
     const groupOf = (space: string): number =>
       this.moved.get(space) ?? (space.startsWith('a') ? 1 : 2);
-    this.machine = new Front({ app: testApp, limits: this.limits, certifier, groupOf }, {
+    const isCutOff = (): boolean => this.isCutOff;
+    this.machine = new Front({ app: testApp, limits: this.limits, certifier, groupOf, isCutOff }, {
       send: (link, frame) => {
         if (isPeerFrame(frame)) this.certified.get(link)?.push(decodePeerMessage(frame));
         else this.heard.get(link)?.push(decodeMessage(frame));
