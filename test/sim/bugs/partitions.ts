@@ -252,7 +252,7 @@ const bugs: readonly ListedBug[] = [
     name: 'left-said-once',
     what: 'a front does not repeat that a client has left, if the link to the leader was full',
     faults: FULL_LINKS,
-    file: `${server}/host/partitions/passed-links.ts`,
+    file: `${server}/host/forwarded-connections.ts`,
     find: 'else if (!this.#parts.send(node, encodePassed(frame))) this.#owed.set(node, [frame]);',
     put: 'else this.#parts.send(node, encodePassed(frame));',
   },

@@ -9,7 +9,7 @@ import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/serve
 import type { ServingEngine } from '../engine/engine.js';
 import type { NodeLimits } from '../clients/limits.js';
 import type { GroupHost, GroupHostParts } from './group-host.js';
-import { PassedLinks } from './partitions/passed-links.js';
+import { PassedLinks } from './forwarded-connections.js';
 import { Wake } from './wake.js';
 
 export interface RouterHostParts extends

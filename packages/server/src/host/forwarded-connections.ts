@@ -4,13 +4,13 @@
  * the link ends at both sides, so that nobody waits for what was lost.
  */
 import type { Hello } from '@oxbow/sdk/protocol';
-import type { ServerLink, ServerLinkEvents } from '../../drivers/client-links/server-link.js';
-import type { PassedId } from '../../clients/router/outputs.js';
-import type { PassedClient } from '../group-host.js';
-import type { Claims } from '../../clients/outputs.js';
+import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
+import type { PassedId } from '../clients/router/outputs.js';
+import type { PassedClient } from './group-host.js';
+import type { Claims } from '../clients/outputs.js';
 import {
   decodePassed, encodePassed, type PassedFrame, type PassedKind, type PassedOpen,
-} from './passed-frame.js';
+} from './forwarded-frame.js';
 
 export interface PassedLinksParts {
   /** This node's name. */

@@ -4,7 +4,7 @@
  * one passed link for each client and group.
  */
 import type { Hello } from '@oxbow/sdk/protocol';
-import type { Claims } from '../../clients/outputs.js';
+import type { Claims } from '../clients/outputs.js';
 
 /**
  * - `open`, `said`, `left`: the front says that a client comes, sends a frame, or leaves
