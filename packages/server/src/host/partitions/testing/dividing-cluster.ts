@@ -13,7 +13,7 @@ import { movingInMemory } from '../../../drivers/testing/memory-moving.js';
 import { MemoryDisk, MemoryStore } from '../../../drivers/testing/memory-store.js';
 import { EmbeddedEngine } from '../../../engine/embedded/engine.js';
 import type { PartitionsStatus } from '../../../cluster/status/partitions-status.js';
-import { Node } from '../../node.js';
+import { Node, type NodeReadiness } from '../../node.js';
 import { LogShare } from '../../../log/wal/log-share.js';
 import { SegmentLog } from '../../../log/wal/segment-log.js';
 import { MemorySegments } from '../../../log/testing/memory-segments.js';
@@ -54,20 +54,33 @@ export class DividingCluster extends VirtualCluster {
   readonly logged: string[] = [];
   /** How much the time of day is behind the time that has passed. */
   setBackMs = 0;
-  readonly #machines = new Map(NAMES.map((name): [string, Machine] => [name, {
-    segments: new MemorySegments(), states: new Map(), note: undefined, purgesDue: new Set(),
-  }]));
+  readonly #names: readonly string[];
+  readonly #machines: ReadonlyMap<string, Machine>;
   readonly #runs = new Map<string, Run>();
-  constructor(seed = 1) {
+
+  constructor(seed = 1, { names = NAMES, isPartitioned = false } = {}) {
     super(seed);
-    for (const name of NAMES) this.start(name, false);
+    this.#names = names;
+    this.#machines = new Map(names.map((name) => [name, {
+      segments: new MemorySegments(), states: new Map(), note: undefined, purgesDue: new Set(),
+    }]));
+    for (const name of names) this.start(name, isPartitioned);
+  }
+
+  /** Cuts the direct link between two nodes. */
+  cut(a: string, b: string): void {
+    this.network.cut(a, b);
+  }
+
+  readinessOf(name: string): NodeReadiness | undefined {
+    return this.#runs.get(name)?.node.readiness();
   }
 
   /** The nodes that run. The one that leads group 0 comes first. */
   get upNodes(): readonly string[] {
     const isLeading = (name: string): boolean =>
       this.#runs.get(name)?.node.engine.system.isLeading === true;
-    return NAMES.filter((name) => this.#runs.has(name))
+    return this.#names.filter((name) => this.#runs.has(name))
       .toSorted((a, b) => Number(isLeading(b)) - Number(isLeading(a)));
   }
 
@@ -149,7 +162,7 @@ export class DividingCluster extends VirtualCluster {
   }
 
   /** `listed`: the nodes on the list with which the node is started. */
-  start(name: string, isPartitioned = true, listed: readonly string[] = NAMES): void {
+  start(name: string, isPartitioned = true, listed = this.#names): void {
     const machine = this.#machines.get(name);
     if (machine === undefined) throw new Error(`no node '${name}'`);
     const own = this.network.links(name, isPartitioned ? nodeChannels : oldChannels);
