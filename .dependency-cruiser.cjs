@@ -19,7 +19,7 @@ const serverRooms = (folder, names) => rooms(folder, names, undefined, 'packages
 
 const serverFolders = [
   'paxos', 'log', 'time', 'transactions', 'snapshots', 'space', 'cluster', 'clients', 'group',
-  'drivers', '(store|backup|resharding|engine|admin|host|cli)',
+  'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'cli',
 ];
 
 module.exports = {
@@ -32,6 +32,8 @@ module.exports = {
     ...serverRooms('group', ['peers', '.']),
     ...serverRooms('drivers', ['process', 'settings', 'disk', 'tokens', 'peers', 'client-links', 'node-links']),
     ...serverRooms('store', ['records', 'lmdb']),
+    ...serverRooms('engine', ['.', 'embedded']),
+    ...serverRooms('engine/embedded', ['member', 'groups', 'system', '.']),
     ...serverRooms('paxos', ['data', 'codec', 'slots', 'following', 'leading', '.']),
     { name: 'no-cycles', severity: 'error', from: { pathNot: test }, to: { circular: true } },
     {

@@ -41,7 +41,7 @@ const bugs: readonly ListedBug[] = [
     name: 'lost-log-taken-for-a-new-one',
     what: 'a server that lost its log goes on under its old id',
     faults: LOST_DISKS,
-    file: `${server}/engine/embedded/cluster-host.ts`,
+    file: `${server}/engine/embedded/system/cluster-host.ts`,
     find: 'return this.#isNoted({ kind: \'forgetful\', id, cluster });',
     put: `void [id, cluster];
     const former = this.#parts.notes.read();

@@ -6,7 +6,7 @@ import type { CeilingFile } from '../../../packages/server/src/drivers/disk/ceil
 import { errorInTracking } from '../../../packages/server/src/drivers/process/chrony.js';
 import { silentLogger } from '../../../packages/server/src/drivers/process/log.js';
 import { sleepWatch } from '../../../packages/server/src/drivers/process/sleep-watch.js';
-import { ClusterTime } from '../../../packages/server/src/engine/embedded/cluster-time.js';
+import { ClusterTime } from '../../../packages/server/src/engine/embedded/system/cluster-time.js';
 import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
 import type { Interval } from '../../../packages/server/src/time/interval.js';
 import { timeLimitsOf } from '../../../packages/server/src/time/limits.js';

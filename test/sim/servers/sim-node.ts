@@ -13,7 +13,7 @@ import { spaceKey } from '../../../packages/server/src/store/records/store-keys.
 import type { MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import type { MemoryDisk } from '../../../packages/server/src/drivers/testing/memory-store.js';
 import { EmbeddedEngine } from '../../../packages/server/src/engine/embedded/engine.js';
-import type { Refill } from '../../../packages/server/src/engine/embedded/system-group.js';
+import type { Refill } from '../../../packages/server/src/engine/embedded/system/system-group.js';
 import type { EngineHost } from '../../../packages/server/src/engine/engine.js';
 import { Node, type NodeParts, type NodeReadiness } from '../../../packages/server/src/host/node.js';
 import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';

@@ -9,11 +9,11 @@ import type { DiskUse } from '../drivers/process/disk-use.js';
 import { FILLING } from '../group/space-directory.js';
 import { groupsText, type PartitionsStatus } from '../cluster/status/partitions-status.js';
 import { paxosLimits } from '../paxos/data/limits.js';
-import { clusterDateWrong, loneDateWrong } from '../engine/embedded/wrong-date.js';
+import { clusterDateWrong, loneDateWrong } from '../engine/embedded/system/wrong-date.js';
 import {
   furthestMember, isLevel, votersThere, type ClusterStatus, type NodeStatus,
 } from '../cluster/status/cluster-status.js';
-import { clockUnbound } from '../engine/embedded/cluster-time.js';
+import { clockUnbound } from '../engine/embedded/system/cluster-time.js';
 
 export interface Finding {
   readonly level: 'ok' | 'warning' | 'error';

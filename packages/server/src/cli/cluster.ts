@@ -8,7 +8,7 @@ import type { Finding } from '../admin/cluster-doctor.js';
 import {
   votersThere, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
 } from '../cluster/status/cluster-status.js';
-import { spanText } from '../engine/embedded/wrong-date.js';
+import { spanText } from '../engine/embedded/system/wrong-date.js';
 import { groupsText, type PartitionsStatus } from '../cluster/status/partitions-status.js';
 import type { MovesStatus } from '../cluster/placement/moves.js';
 import { adminToken } from './admin-token.js';

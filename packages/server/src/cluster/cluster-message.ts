@@ -15,7 +15,7 @@ import type { Order, OrderResult, SpaceOrder } from './order.js';
 
 /**
  * The first byte of each message on the link that carries several sorts. `group`: for a group of a
- * partitioned cluster (engine/embedded/group-ports.ts).
+ * partitioned cluster (engine/embedded/groups/group-ports.ts).
  */
 export const controlFrame = { paxos: 0, cluster: 1, group: 2 } as const;
 

@@ -1,6 +1,6 @@
 /**
  * What `ClusterMachine` asks its host to do, and what it needs to know about the node's disk.
- * engine/embedded/cluster-host.ts does it.
+ * engine/embedded/system/cluster-host.ts does it.
  */
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { Configuration, Member, Membership } from '../paxos/data/configuration.js';

@@ -42,7 +42,7 @@ import {
   resolveCluster, type ClusterOptions, type ResolvedCluster,
 } from '../engine/embedded/cluster-options.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
-import { datedClock } from '../engine/embedded/machine-time.js';
+import { datedClock } from '../engine/embedded/system/machine-time.js';
 import { prepareEmbedded, setAsideIn, type PreparedEngine } from '../engine/embedded/open.js';
 import { SYSTEM_GROUP, type Engine, type ServerFigures } from '../engine/engine.js';
 import { EMPTY_GAUGES } from './group-host.js';

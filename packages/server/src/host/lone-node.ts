@@ -15,7 +15,7 @@ import { hasState } from '../store/lmdb/lmdb-environment.js';
 import { nodeLimits } from '../clients/limits.js';
 import { resolveCluster } from '../engine/embedded/cluster-options.js';
 import type { EmbeddedEngine } from '../engine/embedded/engine.js';
-import { datedClock } from '../engine/embedded/machine-time.js';
+import { datedClock } from '../engine/embedded/system/machine-time.js';
 import { prepareEmbedded } from '../engine/embedded/open.js';
 import { Node } from './node.js';
 import { SERVER_VERSION } from './version.js';

@@ -30,11 +30,11 @@ import type { StateExport } from '../../snapshots/state-transfer.js';
 import {
   SYSTEM_GROUP, type Engine, type EngineHost, type Repair, type ServerFigures,
 } from '../engine.js';
-import { GroupPurging } from './group-purging.js';
-import { Groups, type PartitionFiles } from './groups.js';
+import { GroupPurging } from './groups/group-purging.js';
+import { Groups, type PartitionFiles } from './groups/groups.js';
 import { MapFollower, type MapFollowerParts } from './map-follower.js';
-import type { GroupSurroundings } from './replicated-group.js';
-import { isStateLoss, SystemGroup, type Refill, type SystemGroupParts } from './system-group.js';
+import type { GroupSurroundings } from './member/replicated-group.js';
+import { isStateLoss, SystemGroup, type Refill, type SystemGroupParts } from './system/system-group.js';
 
 export interface EmbeddedParts extends
   Omit<GroupSurroundings, 'host' | 'time' | 'unreadableBy'>,

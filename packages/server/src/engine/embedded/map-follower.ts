@@ -20,10 +20,10 @@ import { Division, type MovingSpaces } from '../../resharding/division.js';
 import { COMMAND_TAG } from '../../snapshots/state-command.js';
 import { MOVED_FORMAT } from '../../space/moved-spaces.js';
 import type { SpaceEntries, StoredSpace } from '../../space/state-store.js';
-import type { GroupPurging } from './group-purging.js';
-import type { Groups } from './groups.js';
+import type { GroupPurging } from './groups/group-purging.js';
+import type { Groups } from './groups/groups.js';
 import { Placing, type PlacingView } from './placing.js';
-import type { SystemGroup } from './system-group.js';
+import type { SystemGroup } from './system/system-group.js';
 
 export interface MapFollowerParts {
   /** This node's name. */

@@ -23,10 +23,10 @@ import { movingSpaces } from '../../resharding/moving-states.js';
 import { openLmdbStore, partitionsIn, StateFile } from '../../store/lmdb/state-file.js';
 import { SYSTEM_GROUP, type EngineHost } from '../engine.js';
 import type { ResolvedCluster } from './cluster-options.js';
-import { ClusterTime } from './cluster-time.js';
+import { ClusterTime } from './system/cluster-time.js';
 import { EmbeddedEngine, type PartitionParts } from './engine.js';
-import { loneTime } from './machine-time.js';
-import type { Refill } from './system-group.js';
+import { loneTime } from './system/machine-time.js';
+import type { Refill } from './system/system-group.js';
 
 export interface EmbeddedOptions {
   readonly data: string;

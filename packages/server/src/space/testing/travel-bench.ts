@@ -4,7 +4,7 @@
  * messages, and what happens to b's database. Time is simulated.
  */
 import { MemoryDisk, MemoryStore } from '../../drivers/testing/memory-store.js';
-import { StateTravel } from '../../engine/embedded/state-travel.js';
+import { SnapshotTransfer } from '../../engine/embedded/member/snapshot-transfer.js';
 import type { StateStore } from '../state-store.js';
 import { transferLimits } from '../../snapshots/limits.js';
 import { decodeStateMessage, type StateMessage } from '../../snapshots/state-message.js';
@@ -22,7 +22,7 @@ interface Event {
 
 class Bench {
   readonly lines: string[] = [];
-  readonly #nodes = new Map<Name, { disk: MemoryDisk; travel: StateTravel; run: number }>();
+  readonly #nodes = new Map<Name, { disk: MemoryDisk; travel: SnapshotTransfer; run: number }>();
   #events: Event[] = [];
   #now = 0;
   #cuts = new Set<Name>();
@@ -67,7 +67,7 @@ class Bench {
       this.#events.push({ at: this.#now + delay, run: () => isThisRun() && task() });
     };
     const memory = new MemoryStore(disk, (task) => later(this.#storeMs, task));
-    const travel = new StateTravel({
+    const travel = new SnapshotTransfer({
       store: this.#told(name, memory, (task) => later(this.#checkMs, task)), cluster: CLUSTER, incarnation: `${name}${run}`, limits: LIMITS,
       now: () => this.#now,
       logger: { log: (level, event, fields) => this.#say(name, `${level} ${event} ${fieldsText(fields)}`.trimEnd()) },

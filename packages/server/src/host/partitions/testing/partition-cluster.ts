@@ -23,8 +23,8 @@ import {
 } from '../../../cluster/placement/partition-map.js';
 import { planTable } from '../../../cluster/placement/plan.js';
 import type { SpaceEntries } from '../../../space/state-store.js';
-import { GroupPurging } from '../../../engine/embedded/group-purging.js';
-import { Groups } from '../../../engine/embedded/groups.js';
+import { GroupPurging } from '../../../engine/embedded/groups/group-purging.js';
+import { Groups } from '../../../engine/embedded/groups/groups.js';
 import type { EngineHost, ServingEngine } from '../../../engine/engine.js';
 import { Node } from '../../node.js';
 import { VirtualCluster } from './virtual-cluster.js';

@@ -1,10 +1,10 @@
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { expect, test } from 'vitest';
-import type { NodeLinkEvents } from '../../cluster/node-links.js';
-import { parseNodeList } from '../../cluster/node-list.js';
-import type { MemberNote } from '../../drivers/disk/member-note.js';
-import { silentLogger } from '../../drivers/process/log.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
+import type { NodeLinkEvents } from '../../../cluster/node-links.js';
+import { parseNodeList } from '../../../cluster/node-list.js';
+import type { MemberNote } from '../../../drivers/disk/member-note.js';
+import { silentLogger } from '../../../drivers/process/log.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
 import { ClusterHost } from './cluster-host.js';
 
 test('the delay of the event loop is measured correctly even if the clock of the machine is changed', () => {

@@ -2,7 +2,7 @@
  * The questions that this node has asked and that have no answer yet. Each has a number, which its
  * answer repeats. Links lose frames, so a question to another node needs a timeout.
  */
-import type { HostClock } from '../../drivers/process/host-clock.js';
+import type { HostClock } from '../drivers/process/host-clock.js';
 
 export class OpenQuestions<Answer> {
   readonly #clock: Pick<HostClock, 'after'>;

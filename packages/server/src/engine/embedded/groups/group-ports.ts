@@ -26,17 +26,17 @@
  * | `said` | a space and a line break, and a message for the leader of the space's group |
  */
 import { isSpaceId, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import { controlFrame } from '../../cluster/cluster-message.js';
-import { isMemberId, nameOfMember } from '../../cluster/node-name.js';
-import type { HostClock } from '../../drivers/process/host-clock.js';
-import type { MemberPort, MemberPortEvents } from '../../log/member-port.js';
-import { groupOfMessage } from '../../paxos/codec/message-codec.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
+import { controlFrame } from '../../../cluster/cluster-message.js';
+import { isMemberId, nameOfMember } from '../../../cluster/node-name.js';
+import type { HostClock } from '../../../drivers/process/host-clock.js';
+import type { MemberPort, MemberPortEvents } from '../../../log/member-port.js';
+import { groupOfMessage } from '../../../paxos/codec/message-codec.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
 import {
   decodeTransactionMessage, encodeTransactionMessage, type TransactionMessage,
-} from '../../transactions/message.js';
+} from '../../../transactions/message.js';
 import type { LeaderNews } from './group-leaders.js';
-import { OpenQuestions } from './open-questions.js';
+import { OpenQuestions } from '../../../cluster/open-questions.js';
 
 export interface GroupPortsParts {
   /** Sends a frame to another node. Returns false if it is lost. */

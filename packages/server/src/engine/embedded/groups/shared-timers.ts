@@ -4,7 +4,7 @@
  * tasks of the same hundredth of a second run in one turn. So their frames to another node also
  * leave together.
  */
-import type { HostClock } from '../../drivers/process/host-clock.js';
+import type { HostClock } from '../../../drivers/process/host-clock.js';
 
 const STEP_MS = 10;
 

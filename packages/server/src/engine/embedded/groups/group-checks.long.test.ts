@@ -6,23 +6,23 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { adminTokenOf } from '../../admin/admin-http.js';
-import { readSpace } from '../../backup/space-figures.js';
-import { GroupPart, groupsIn } from '../../store/lmdb/group-part.js';
-import { StateFile, partitionsIn } from '../../store/lmdb/state-file.js';
-import { openDatabase, writeRecords } from '../../store/lmdb/lmdb-environment.js';
-import { spanOf } from '../../store/records/store-keys.js';
-import { openRecord, sealBytes } from '../../store/records/store-records.js';
-import { writeFirstRow } from '../../drivers/testing/any-leader.js';
-import { freeAddress } from '../../drivers/testing/free-address.js';
-import { RawClient } from '../../drivers/testing/raw-client.js';
-import { app } from '../../drivers/testing/test-app.js';
-import type { ClusterStatus } from '../../cluster/status/cluster-status.js';
-import { createServer, type OxbowServer } from '../../host/create-server.js';
-import { spaceOf } from '../../group/testing/test-server.js';
+import { adminTokenOf } from '../../../admin/admin-http.js';
+import { readSpace } from '../../../backup/space-figures.js';
+import { GroupPart, groupsIn } from '../../../store/lmdb/group-part.js';
+import { StateFile, partitionsIn } from '../../../store/lmdb/state-file.js';
+import { openDatabase, writeRecords } from '../../../store/lmdb/lmdb-environment.js';
+import { spanOf } from '../../../store/records/store-keys.js';
+import { openRecord, sealBytes } from '../../../store/records/store-records.js';
+import { writeFirstRow } from '../../../drivers/testing/any-leader.js';
+import { freeAddress } from '../../../drivers/testing/free-address.js';
+import { RawClient } from '../../../drivers/testing/raw-client.js';
+import { app } from '../../../drivers/testing/test-app.js';
+import type { ClusterStatus } from '../../../cluster/status/cluster-status.js';
+import { createServer, type OxbowServer } from '../../../host/create-server.js';
+import { spaceOf } from '../../../group/testing/test-server.js';
 
 // Compare the states soon after the start, and often. By default, this happens every ten minutes.
-vi.mock('../../snapshots/limits.js', async (original) => ({
+vi.mock('../../../snapshots/limits.js', async (original) => ({
   ...await original<object>(), checkLimits: { firstMs: 2_000, everyMs: 20_000, answerMs: 15_000 },
 }));
 

@@ -4,17 +4,17 @@
  * and the connections of one server, and passes each answer back to them.
  */
 import type { OxbowError } from '@oxbow/sdk/protocol';
-import type { Logger } from '../../drivers/process/log.js';
-import type { StateStore } from '../../space/state-store.js';
-import { transferLimits, type TransferLimits } from '../../snapshots/limits.js';
-import { StateFetch, type FetchEnd } from '../../snapshots/state-fetch.js';
+import type { Logger } from '../../../drivers/process/log.js';
+import type { StateStore } from '../../../space/state-store.js';
+import { transferLimits, type TransferLimits } from '../../../snapshots/limits.js';
+import { StateFetch, type FetchEnd } from '../../../snapshots/state-fetch.js';
 import {
   decodeStateMessage, encodeStateMessage, isBadMessage, type StateMessage,
-} from '../../snapshots/state-message.js';
-import { StateOffer } from '../../snapshots/state-offer.js';
-import type { StateExport, StateImport } from '../../snapshots/state-transfer.js';
+} from '../../../snapshots/state-message.js';
+import { StateOffer } from '../../../snapshots/state-offer.js';
+import type { StateExport, StateImport } from '../../../snapshots/state-transfer.js';
 
-export interface StateTravelParts {
+export interface SnapshotTransferParts {
   readonly store: StateStore;
   readonly cluster: string;
   /** A text that is different after each start of the server. */
@@ -41,7 +41,7 @@ export interface StateTravelParts {
   send(to: string, frame: Uint8Array): boolean;
 }
 
-export interface StateTravelEvents {
+export interface SnapshotTransferEvents {
   /**
    * Called when the copy is complete or has failed. `base` says where the log continues after the
    * new data. It is undefined if the old data is still in place; `why` is then the reason.
@@ -55,16 +55,16 @@ export interface StateTravelEvents {
   damaged(error: OxbowError): void;
 }
 
-export class StateTravel {
-  readonly #parts: StateTravelParts;
-  readonly #events: StateTravelEvents;
+export class SnapshotTransfer {
+  readonly #parts: SnapshotTransferParts;
+  readonly #events: SnapshotTransferEvents;
   readonly #offer: StateOffer;
   readonly #fetch: StateFetch;
   readonly #pictures = new Map<number, StateExport>();
   readonly #imports = new Map<number, StateImport>();
   #isStopped = false;
 
-  constructor(parts: StateTravelParts, events: StateTravelEvents) {
+  constructor(parts: SnapshotTransferParts, events: SnapshotTransferEvents) {
     this.#parts = parts;
     this.#events = events;
     const { store, cluster, incarnation, limits = transferLimits } = parts;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { encodeBatch, type OxbowError } from '@oxbow/sdk/protocol';
-import { MemoryDisk, MemoryStore } from '../../drivers/testing/memory-store.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
-import { entry, put, space } from '../../space/testing/store-calls.js';
-import { checkLimits } from '../../snapshots/limits.js';
+import { MemoryDisk, MemoryStore } from '../../../drivers/testing/memory-store.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
+import { entry, put, space } from '../../../space/testing/store-calls.js';
+import { checkLimits } from '../../../snapshots/limits.js';
 import { StateChecks } from './state-checks.js';
 
 const IDS = ['a.1', 'b.1', 'c.1'] as MemberId[];

@@ -1,10 +1,10 @@
 /** Connects the time that a server keeps without other nodes with the clocks of its machine. */
-import { systemClock, type HostClock } from '../../drivers/process/host-clock.js';
-import type { Logger } from '../../drivers/process/log.js';
-import { sleepMeter, sleepWatch } from '../../drivers/process/sleep-watch.js';
-import { timeLimits } from '../../time/limits.js';
-import { LoneTime, type LoneTimeParts } from '../../time/lone-time.js';
-import { SteadyDate } from '../../time/steady-date.js';
+import { systemClock, type HostClock } from '../../../drivers/process/host-clock.js';
+import type { Logger } from '../../../drivers/process/log.js';
+import { sleepMeter, sleepWatch } from '../../../drivers/process/sleep-watch.js';
+import { timeLimits } from '../../../time/limits.js';
+import { LoneTime, type LoneTimeParts } from '../../../time/lone-time.js';
+import { SteadyDate } from '../../../time/steady-date.js';
 import { loneDateWrong, wentBack } from './wrong-date.js';
 
 const US = 1_000;

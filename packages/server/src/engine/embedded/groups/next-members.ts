@@ -9,8 +9,8 @@
  * A node that has lost its disk comes back with a new id, because the promises of the old one are
  * forgotten. It replaces its old id in the same way.
  */
-import type { MemberId } from '../../paxos/data/ballot.js';
-import type { Configuration, Member, Membership } from '../../paxos/data/configuration.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
+import type { Configuration, Member, Membership } from '../../../paxos/data/configuration.js';
 
 export interface WishedGroup {
   readonly configuration: Configuration;

@@ -4,18 +4,18 @@
  * the majority, it is set aside, and the others send a copy, as after any other damage.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import type { Logger } from '../../drivers/process/log.js';
-import type { CommitLog } from '../../log/commit-log.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
-import type { Configuration } from '../../paxos/data/configuration.js';
-import type { StateStore } from '../../space/state-store.js';
-import { checkLimits, type CheckLimits } from '../../snapshots/limits.js';
+import type { Logger } from '../../../drivers/process/log.js';
+import type { CommitLog } from '../../../log/commit-log.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
+import type { Configuration } from '../../../paxos/data/configuration.js';
+import type { StateStore } from '../../../space/state-store.js';
+import { checkLimits, type CheckLimits } from '../../../snapshots/limits.js';
 import {
   decodeCheckMessage, encodeCheckMessage, isCheckFrame,
-} from '../../snapshots/state-check-message.js';
-import { StateCheck } from '../../snapshots/state-check.js';
-import { COMMAND_TAG, decodeCommand, encodeCommand, isCommand } from '../../snapshots/state-command.js';
-import { isBadMessage } from '../../snapshots/state-message.js';
+} from '../../../snapshots/state-check-message.js';
+import { StateCheck } from '../../../snapshots/state-check.js';
+import { COMMAND_TAG, decodeCommand, encodeCommand, isCommand } from '../../../snapshots/state-command.js';
+import { isBadMessage } from '../../../snapshots/state-message.js';
 
 export interface StateChecksParts {
   readonly self: MemberId;

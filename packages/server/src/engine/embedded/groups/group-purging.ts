@@ -3,9 +3,9 @@
  * one file, and share one log. So these files are rewritten for all groups together, when the state
  * of each group includes its deletions.
  */
-import type { PurgeNote } from '../../drivers/disk/purge-note.js';
-import { Purging, type PurgingParts } from './purging.js';
-import type { GroupPurge } from './replicated-group.js';
+import type { PurgeNote } from '../../../drivers/disk/purge-note.js';
+import { Purging, type PurgingParts } from '../member/purging.js';
+import type { GroupPurge } from '../member/replicated-group.js';
 
 /**
  * When this node has left a group, the group's data is still in unused parts of the files. So is

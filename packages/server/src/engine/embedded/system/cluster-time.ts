@@ -3,19 +3,19 @@
  * ask for the clocks of the timekeepers several times a second, and saves the ceiling of this
  * node's clock. The logs of all groups on this node take their timestamps from here.
  */
-import type { CeilingFile } from '../../drivers/disk/ceiling-file.js';
-import type { HostClock } from '../../drivers/process/host-clock.js';
-import type { Logger } from '../../drivers/process/log.js';
-import { RecentSamples } from '../../drivers/process/recent-samples.js';
-import type { TimeService } from '../../drivers/process/time-service.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
-import type { CivilFigures, TimeFigures } from '../../time/figures.js';
-import type { Interval } from '../../time/interval.js';
-import { timeLimits, type TimeLimits } from '../../time/limits.js';
-import { TimeMachine } from '../../time/machine.js';
-import type { TimekeeperList, TimeMessage } from '../../time/message.js';
-import type { NodeTime } from '../../time/timed-log.js';
-import { TimekeeperChange } from '../../time/timekeeper-change.js';
+import type { CeilingFile } from '../../../drivers/disk/ceiling-file.js';
+import type { HostClock } from '../../../drivers/process/host-clock.js';
+import type { Logger } from '../../../drivers/process/log.js';
+import { RecentSamples } from '../../../drivers/process/recent-samples.js';
+import type { TimeService } from '../../../drivers/process/time-service.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
+import type { CivilFigures, TimeFigures } from '../../../time/figures.js';
+import type { Interval } from '../../../time/interval.js';
+import { timeLimits, type TimeLimits } from '../../../time/limits.js';
+import { TimeMachine } from '../../../time/machine.js';
+import type { TimekeeperList, TimeMessage } from '../../../time/message.js';
+import type { NodeTime } from '../../../time/timed-log.js';
+import { TimekeeperChange } from '../../../time/timekeeper-change.js';
 import { clusterDateWrong, ownClockWrong, wentBack } from './wrong-date.js';
 
 export interface ClusterTimeParts {

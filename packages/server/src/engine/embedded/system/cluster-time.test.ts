@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { decodeClusterMessage, encodeClusterMessage } from '../../cluster/cluster-message.js';
-import { makeMemberId } from '../../cluster/node-name.js';
+import { decodeClusterMessage, encodeClusterMessage } from '../../../cluster/cluster-message.js';
+import { makeMemberId } from '../../../cluster/node-name.js';
 import { ClusterTime } from './cluster-time.js';
 
 const BEGIN_MS = 1_700_000_000_000;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MemberId } from '../../paxos/data/ballot.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
 import { GroupLeaders, type LeaderNews } from './group-leaders.js';
 
 /** What a node tells when it begins to lead group 1 with this round, and when it ceases to. */

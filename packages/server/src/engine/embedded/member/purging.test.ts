@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { silentLogger } from '../../drivers/process/log.js';
+import { silentLogger } from '../../../drivers/process/log.js';
 import { Purging } from './purging.js';
 
 test('while a server copies the data of another one, its note stays, although an earlier deletion is done', () => {

@@ -6,31 +6,31 @@
  * of the log itself (Paxos) are passed on without being read.
  */
 import { invariant, OxbowError } from '@oxbow/sdk/protocol';
-import type { Contact } from '../../clients/connection.js';
+import type { Contact } from '../../../clients/connection.js';
 import {
   controlFrame, decodeClusterMessage, encodeClusterMessage, type ClusterMessage,
   type HeardPosition, type Position,
-} from '../../cluster/cluster-message.js';
-import { Complaints } from '../../cluster/complaints.js';
-import { ClusterMachine } from '../../cluster/machine.js';
-import { detoursOf, type NodeChannel, type NodeLinks } from '../../cluster/node-links.js';
-import type { NodeLabels } from '../../cluster/node-labels.js';
-import type { NodeList } from '../../cluster/node-list.js';
-import { makeMemberId, nameOfMember } from '../../cluster/node-name.js';
+} from '../../../cluster/cluster-message.js';
+import { Complaints } from '../../../cluster/complaints.js';
+import { ClusterMachine } from '../../../cluster/machine.js';
+import { detoursOf, type NodeChannel, type NodeLinks } from '../../../cluster/node-links.js';
+import type { NodeLabels } from '../../../cluster/node-labels.js';
+import type { NodeList } from '../../../cluster/node-list.js';
+import { makeMemberId, nameOfMember } from '../../../cluster/node-name.js';
 import type {
   Belonging, ClusterOutputs, Disk, Order, OrderResult, SpaceOrder,
-} from '../../cluster/outputs.js';
-import type { MemberNote, MemberNotes } from '../../drivers/disk/member-note.js';
-import type { HostClock } from '../../drivers/process/host-clock.js';
-import type { Logger } from '../../drivers/process/log.js';
-import type { JoinedRecord } from '../../log/member-disk.js';
-import type { MemberPort, MemberPortEvents } from '../../log/member-port.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
+} from '../../../cluster/outputs.js';
+import type { MemberNote, MemberNotes } from '../../../drivers/disk/member-note.js';
+import type { HostClock } from '../../../drivers/process/host-clock.js';
+import type { Logger } from '../../../drivers/process/log.js';
+import type { JoinedRecord } from '../../../log/member-disk.js';
+import type { MemberPort, MemberPortEvents } from '../../../log/member-port.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
 import {
   quorumSize, type Configuration, type Member, type Membership,
-} from '../../paxos/data/configuration.js';
+} from '../../../paxos/data/configuration.js';
 import type { ClusterTime } from './cluster-time.js';
-import { OpenQuestions } from './open-questions.js';
+import { OpenQuestions } from '../../../cluster/open-questions.js';
 
 export interface ClusterHostParts {
   readonly node: string;

@@ -7,26 +7,26 @@
  * states, and removes erased data from the disk. `#handler` shows the order of these steps.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { nameOfMember } from '../../cluster/node-name.js';
-import type { HostClock } from '../../drivers/process/host-clock.js';
-import type { Logger } from '../../drivers/process/log.js';
-import type { AppliedState, CommitLogEvents, LogLeadership } from '../../log/commit-log.js';
-import type { MemberPort } from '../../log/member-port.js';
-import { PaxosLog, type LogClock, type PaxosLogParts } from '../../log/paxos-log.js';
-import type { WriteAheadLog } from '../../log/wal/write-ahead-log.js';
-import { baseFromText, baseToText, timestampIn } from '../../paxos/codec/base-text.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
-import type { Configuration, Member } from '../../paxos/data/configuration.js';
-import type { PaxosLimits } from '../../paxos/data/limits.js';
-import { checkLimits, type CheckLimits, type TransferLimits } from '../../snapshots/limits.js';
-import { isCheckFrame } from '../../snapshots/state-check-message.js';
-import { isErasure } from '../../space/erasure.js';
-import { decodeMoved } from '../../space/moved-spaces.js';
-import type { StateStore } from '../../space/state-store.js';
-import { TimedLog, type NodeTime } from '../../time/timed-log.js';
-import { SYSTEM_GROUP, type EngineHost, type GroupServer, type OpenGroup } from '../engine.js';
+import { nameOfMember } from '../../../cluster/node-name.js';
+import type { HostClock } from '../../../drivers/process/host-clock.js';
+import type { Logger } from '../../../drivers/process/log.js';
+import type { AppliedState, CommitLogEvents, LogLeadership } from '../../../log/commit-log.js';
+import type { MemberPort } from '../../../log/member-port.js';
+import { PaxosLog, type LogClock, type PaxosLogParts } from '../../../log/paxos-log.js';
+import type { WriteAheadLog } from '../../../log/wal/write-ahead-log.js';
+import { baseFromText, baseToText, timestampIn } from '../../../paxos/codec/base-text.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
+import type { Configuration, Member } from '../../../paxos/data/configuration.js';
+import type { PaxosLimits } from '../../../paxos/data/limits.js';
+import { checkLimits, type CheckLimits, type TransferLimits } from '../../../snapshots/limits.js';
+import { isCheckFrame } from '../../../snapshots/state-check-message.js';
+import { isErasure } from '../../../space/erasure.js';
+import { decodeMoved } from '../../../space/moved-spaces.js';
+import type { StateStore } from '../../../space/state-store.js';
+import { TimedLog, type NodeTime } from '../../../time/timed-log.js';
+import { SYSTEM_GROUP, type EngineHost, type GroupServer, type OpenGroup } from '../../engine.js';
 import { StateChecks } from './state-checks.js';
-import { StateTravel } from './state-travel.js';
+import { SnapshotTransfer } from './snapshot-transfer.js';
 
 /** What all groups of a node share. */
 export interface GroupSurroundings {
@@ -112,7 +112,7 @@ export class ReplicatedGroup extends TimedLog {
   readonly #events: ReplicatedGroupEvents;
   #told: CommitLogEvents | undefined;
   /** Both are undefined until the log has joined its group. */
-  #snapshots: StateTravel | undefined;
+  #snapshots: SnapshotTransfer | undefined;
   #checks: StateChecks | undefined;
   #isClosing = false;
 
@@ -146,7 +146,7 @@ export class ReplicatedGroup extends TimedLog {
   }
 
   /** Set while this member fetches a snapshot. */
-  get transfer(): StateTravel['progress'] {
+  get transfer(): SnapshotTransfer['progress'] {
     return this.#snapshots?.progress;
   }
 
@@ -259,7 +259,7 @@ export class ReplicatedGroup extends TimedLog {
       diverged: (error) => this.fail(error),
     });
     if (this.#isClosing) return;
-    this.#snapshots = new StateTravel({
+    this.#snapshots = new SnapshotTransfer({
       store, cluster, logger, now, send: sendBulk, ...(transfer && { limits: transfer }),
       incarnation: randomText(),
       baseAt: (slot) => {

@@ -6,19 +6,19 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { adminTokenOf } from '../../admin/admin-http.js';
-import { silentLogger } from '../../drivers/process/log.js';
-import { openDatabase, writeRecords } from '../../store/lmdb/lmdb-environment.js';
-import { spanOf } from '../../store/records/store-keys.js';
-import { openRecord, sealBytes } from '../../store/records/store-records.js';
-import { freeAddress } from '../../drivers/testing/free-address.js';
-import { RawClient } from '../../drivers/testing/raw-client.js';
-import { app } from '../../drivers/testing/test-app.js';
-import { createServer, type OxbowServer } from '../../host/create-server.js';
-import type { ClusterStatus, NodeStatus } from '../../cluster/status/cluster-status.js';
+import { adminTokenOf } from '../../../admin/admin-http.js';
+import { silentLogger } from '../../../drivers/process/log.js';
+import { openDatabase, writeRecords } from '../../../store/lmdb/lmdb-environment.js';
+import { spanOf } from '../../../store/records/store-keys.js';
+import { openRecord, sealBytes } from '../../../store/records/store-records.js';
+import { freeAddress } from '../../../drivers/testing/free-address.js';
+import { RawClient } from '../../../drivers/testing/raw-client.js';
+import { app } from '../../../drivers/testing/test-app.js';
+import { createServer, type OxbowServer } from '../../../host/create-server.js';
+import type { ClusterStatus, NodeStatus } from '../../../cluster/status/cluster-status.js';
 
 // Compare the data soon after the start. By default, this happens after a minute.
-vi.mock('../../snapshots/limits.js', async (original) => ({
+vi.mock('../../../snapshots/limits.js', async (original) => ({
   ...await original<object>(), checkLimits: { firstMs: 200, everyMs: 1_000, answerMs: 900 },
 }));
 

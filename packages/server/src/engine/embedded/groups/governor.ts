@@ -3,11 +3,11 @@
  * leader. Only a few groups change at a time, because each change pauses its group.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { joinOf, nameOfMember } from '../../cluster/node-name.js';
-import type { PartitionRow } from '../../cluster/placement/partition-map.js';
-import type { PaxosLog } from '../../log/paxos-log.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
-import { findMember, type Configuration } from '../../paxos/data/configuration.js';
+import { joinOf, nameOfMember } from '../../../cluster/node-name.js';
+import type { PartitionRow } from '../../../cluster/placement/partition-map.js';
+import type { PaxosLog } from '../../../log/paxos-log.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
+import { findMember, type Configuration } from '../../../paxos/data/configuration.js';
 import { nextMembers } from './next-members.js';
 
 const CHANGED_AT_ONCE = 8;

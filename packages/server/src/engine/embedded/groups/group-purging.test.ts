@@ -2,11 +2,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { purgeNote } from '../../drivers/disk/purge-note.js';
-import type { HostClock } from '../../drivers/process/host-clock.js';
-import { silentLogger } from '../../drivers/process/log.js';
-import { StateFile, partitionsIn } from '../../store/lmdb/state-file.js';
-import { apply, close, entry, mustLoad, put, space } from '../../space/testing/store-calls.js';
+import { purgeNote } from '../../../drivers/disk/purge-note.js';
+import type { HostClock } from '../../../drivers/process/host-clock.js';
+import { silentLogger } from '../../../drivers/process/log.js';
+import { StateFile, partitionsIn } from '../../../store/lmdb/state-file.js';
+import { apply, close, entry, mustLoad, put, space } from '../../../space/testing/store-calls.js';
 import { GroupPurging } from './group-purging.js';
 
 const MINUTE = 60_000;

@@ -7,25 +7,25 @@
  * heartbeats, because those of hundreds of groups would cost much.
  */
 import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import type { GroupView } from '../../cluster/status/partitions-status.js';
-import { QuietTimes } from '../../backup/quiet-times.js';
-import { READS, RemoteReads, type ReadQuestion, type ReadSource } from '../../backup/remote-reads.js';
-import { controlFrame, type StuckSpaceOfGroup } from '../../cluster/cluster-message.js';
-import { groupHead, groupOfBulk } from '../../cluster/group-frame.js';
-import type { NodeChannel, NodeLinks } from '../../cluster/node-links.js';
-import { nameOfMember } from '../../cluster/node-name.js';
-import type { OrderResult, SpaceOrder } from '../../cluster/order.js';
-import type { GroupReport } from '../../cluster/placement/group-report.js';
-import { joinedId, type PartitionMap, type PartitionRow } from '../../cluster/placement/partition-map.js';
-import type { Logger } from '../../drivers/process/log.js';
-import type { LogLeadership } from '../../log/commit-log.js';
-import type { LogShare } from '../../log/wal/log-share.js';
-import type { PaxosLog } from '../../log/paxos-log.js';
-import type { MemberId } from '../../paxos/data/ballot.js';
-import type { PaxosLimits } from '../../paxos/data/limits.js';
-import type { StateStore } from '../../space/state-store.js';
-import type { TransactionMessage } from '../../transactions/message.js';
-import { SYSTEM_GROUP } from '../engine.js';
+import type { GroupView } from '../../../cluster/status/partitions-status.js';
+import { QuietTimes } from '../../../backup/quiet-times.js';
+import { READS, RemoteReads, type ReadQuestion, type ReadSource } from '../../../backup/remote-reads.js';
+import { controlFrame, type StuckSpaceOfGroup } from '../../../cluster/cluster-message.js';
+import { groupHead, groupOfBulk } from '../../../cluster/group-frame.js';
+import type { NodeChannel, NodeLinks } from '../../../cluster/node-links.js';
+import { nameOfMember } from '../../../cluster/node-name.js';
+import type { OrderResult, SpaceOrder } from '../../../cluster/order.js';
+import type { GroupReport } from '../../../cluster/placement/group-report.js';
+import { joinedId, type PartitionMap, type PartitionRow } from '../../../cluster/placement/partition-map.js';
+import type { Logger } from '../../../drivers/process/log.js';
+import type { LogLeadership } from '../../../log/commit-log.js';
+import type { LogShare } from '../../../log/wal/log-share.js';
+import type { PaxosLog } from '../../../log/paxos-log.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
+import type { PaxosLimits } from '../../../paxos/data/limits.js';
+import type { StateStore } from '../../../space/state-store.js';
+import type { TransactionMessage } from '../../../transactions/message.js';
+import { SYSTEM_GROUP } from '../../engine.js';
 import { Governor, isTaken } from './governor.js';
 import { GroupEvents } from './group-events.js';
 import { GroupLeaders, type LeaderNews } from './group-leaders.js';
@@ -33,7 +33,7 @@ import { GroupPorts } from './group-ports.js';
 import type { GroupPurging } from './group-purging.js';
 import {
   ReplicatedGroup, type GroupPlace, type GroupSurroundings, type ReplicatedGroupEvents,
-} from './replicated-group.js';
+} from '../member/replicated-group.js';
 import { SharedTimers } from './shared-timers.js';
 
 export interface GroupsParts extends GroupSurroundings {

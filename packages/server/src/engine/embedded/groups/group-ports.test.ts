@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { ReplicaId } from '@oxbow/sdk/protocol';
-import { controlFrame } from '../../cluster/cluster-message.js';
-import { space } from '../../space/testing/store-calls.js';
-import type { TransactionMessage } from '../../transactions/message.js';
+import { controlFrame } from '../../../cluster/cluster-message.js';
+import { space } from '../../../space/testing/store-calls.js';
+import type { TransactionMessage } from '../../../transactions/message.js';
 import { GroupPorts } from './group-ports.js';
 
 test('a message about a transaction reaches the other node with its rows, unless it is too large or the link has no room', () => {

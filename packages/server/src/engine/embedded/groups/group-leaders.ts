@@ -7,11 +7,11 @@
  * how far partitions have moved. And a node that was down learns from it that a group has removed
  * it.
  */
-import { nameOfMember } from '../../cluster/node-name.js';
-import { compareBallots, isSameBallot, type Ballot, type MemberId } from '../../paxos/data/ballot.js';
-import type { Configuration, Member } from '../../paxos/data/configuration.js';
-import type { GroupReport } from '../../cluster/placement/group-report.js';
-import type { PartitionRow } from '../../cluster/placement/partition-map.js';
+import { nameOfMember } from '../../../cluster/node-name.js';
+import { compareBallots, isSameBallot, type Ballot, type MemberId } from '../../../paxos/data/ballot.js';
+import type { Configuration, Member } from '../../../paxos/data/configuration.js';
+import type { GroupReport } from '../../../cluster/placement/group-report.js';
+import type { PartitionRow } from '../../../cluster/placement/partition-map.js';
 
 /** The members of a group, as its leader tells them. */
 export interface ToldMembers {

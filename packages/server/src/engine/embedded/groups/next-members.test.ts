@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { MemberId } from '../../paxos/data/ballot.js';
-import type { Configuration, Member } from '../../paxos/data/configuration.js';
+import type { MemberId } from '../../../paxos/data/ballot.js';
+import type { Configuration, Member } from '../../../paxos/data/configuration.js';
 import { nextMembers } from './next-members.js';
 
 // reason: any text can be an id in a test.

@@ -5,25 +5,25 @@
  * and whether other nodes can replace its data. A single server uses the same code without links.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { clusterStatus, type ClusterStatus } from '../../cluster/status/cluster-status.js';
-import type { BackupPicture } from '../../backup/backup-source.js';
-import { STUCK_TOLD_MAX } from '../../cluster/cluster-message.js';
-import type { NodeLabels } from '../../cluster/node-labels.js';
-import { nameOfMember } from '../../cluster/node-name.js';
-import type { Belonging, Order, OrderResult, SpaceOrder } from '../../cluster/outputs.js';
-import type { PurgeNote } from '../../drivers/disk/purge-note.js';
-import type { ClusterGauges } from '../../drivers/process/metrics.js';
-import type { LogLeadership } from '../../log/commit-log.js';
-import { isLoss } from '../../log/wal/log-errors.js';
-import type { Configuration, Member } from '../../paxos/data/configuration.js';
-import type { StateExport } from '../../snapshots/state-transfer.js';
-import type { LoneTime } from '../../time/lone-time.js';
-import { SYSTEM_GROUP, type ServerFigures } from '../engine.js';
+import { clusterStatus, type ClusterStatus } from '../../../cluster/status/cluster-status.js';
+import type { BackupPicture } from '../../../backup/backup-source.js';
+import { STUCK_TOLD_MAX } from '../../../cluster/cluster-message.js';
+import type { NodeLabels } from '../../../cluster/node-labels.js';
+import { nameOfMember } from '../../../cluster/node-name.js';
+import type { Belonging, Order, OrderResult, SpaceOrder } from '../../../cluster/outputs.js';
+import type { PurgeNote } from '../../../drivers/disk/purge-note.js';
+import type { ClusterGauges } from '../../../drivers/process/metrics.js';
+import type { LogLeadership } from '../../../log/commit-log.js';
+import { isLoss } from '../../../log/wal/log-errors.js';
+import type { Configuration, Member } from '../../../paxos/data/configuration.js';
+import type { StateExport } from '../../../snapshots/state-transfer.js';
+import type { LoneTime } from '../../../time/lone-time.js';
+import { SYSTEM_GROUP, type ServerFigures } from '../../engine.js';
 import { ClusterHost, type ClusterHostParts, type OtherVoters } from './cluster-host.js';
-import type { Groups } from './groups.js';
+import type { Groups } from '../groups/groups.js';
 import { LeaderWatch } from './leader-watch.js';
-import { Purging } from './purging.js';
-import type { GroupPlace, ReplicatedGroup } from './replicated-group.js';
+import { Purging } from '../member/purging.js';
+import type { GroupPlace, ReplicatedGroup } from '../member/replicated-group.js';
 
 export interface SystemGroupParts extends
   Omit<ClusterHostParts, 'lost' | 'position'>,

@@ -7,10 +7,10 @@
  * Before the rows are deleted from the tables, a small file is written that says that this work
  * must be done. So if the server crashes meanwhile, it does the work after its next start.
  */
-import type { PurgeNote } from '../../drivers/disk/purge-note.js';
-import type { HostClock } from '../../drivers/process/host-clock.js';
-import type { Logger } from '../../drivers/process/log.js';
-import type { StateStore } from '../../space/state-store.js';
+import type { PurgeNote } from '../../../drivers/disk/purge-note.js';
+import type { HostClock } from '../../../drivers/process/host-clock.js';
+import type { Logger } from '../../../drivers/process/log.js';
+import type { StateStore } from '../../../space/state-store.js';
 
 export interface PurgingParts {
   readonly note: PurgeNote;

@@ -2,8 +2,8 @@
  * Logs what the members of groups report. If a node fails, a hundred groups report the same at
  * once. Then the first report is logged immediately, and one more line counts the others.
  */
-import type { HostClock } from '../../drivers/process/host-clock.js';
-import type { Logger } from '../../drivers/process/log.js';
+import type { HostClock } from '../../../drivers/process/host-clock.js';
+import type { Logger } from '../../../drivers/process/log.js';
 
 const GATHERED_MS = 1_000;
 
