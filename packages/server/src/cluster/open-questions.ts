@@ -2,14 +2,18 @@
  * The questions that this node has asked and that have no answer yet. Each has a number, which its
  * answer repeats. Links lose frames, so a question to another node needs a timeout.
  */
-import type { HostClock } from '../drivers/process/host-clock.js';
+
+interface Timer {
+  /** Returns a function that cancels the task. */
+  after(delayMs: number, task: () => void): () => void;
+}
 
 export class OpenQuestions<Answer> {
-  readonly #clock: Pick<HostClock, 'after'>;
+  readonly #clock: Timer;
   readonly #open = new Map<number, (answer: Answer) => void>();
   #last = 0;
 
-  constructor(clock: Pick<HostClock, 'after'>) {
+  constructor(clock: Timer) {
     this.#clock = clock;
   }
 
