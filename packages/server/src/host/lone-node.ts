@@ -3,6 +3,7 @@
  * code runs for a moment without accepting connections. The deletion is written to the log like any
  * other change, so a crash leaves nothing half done.
  */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defineApp } from '@oxbow/sdk/model';
@@ -12,6 +13,7 @@ import { lockData } from '../drivers/disk/data-lock.js';
 import { memberNotes } from '../drivers/disk/member-note.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { hasState } from '../store/lmdb/lmdb-environment.js';
+import { partitionsIn } from '../store/lmdb/state-file.js';
 import { nodeLimits } from '../clients/limits.js';
 import { resolveCluster } from '../engine/embedded/cluster-options.js';
 import type { EmbeddedEngine } from '../engine/embedded/engine.js';
@@ -24,12 +26,16 @@ const POLL_MS = 20;
 
 /**
  * Deletes a space or its history. Resolves when the deleted data is completely gone from the data
- * directory. Errors: `config-invalid` (the folder contains no data, or its server belongs to a
- * cluster with others), `data-in-use`, and those of `listen`.
+ * directory. Errors: `config-invalid` (the folder contains no data or partitions, or its server
+ * belongs to a cluster with others), `data-in-use`, and those of `listen`.
  */
 export async function eraseOffline(data: string, order: SpaceOrder): Promise<void> {
   if (!hasState(join(data, 'state'))) {
     throw new OxbowError('config-invalid', `There is no state in '${data}'.`);
+  }
+  if (existsSync(partitionsIn(data))) {
+    throw new OxbowError('config-invalid', `Nothing was erased: the spaces in '${data}' are divided into partitions, ` +
+      'which only a running server can change. Start it, and give --url in place of --data.');
   }
   const lock = await lockData(data);
   try {
