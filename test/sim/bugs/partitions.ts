@@ -183,7 +183,7 @@ const bugs: readonly ListedBug[] = [
   },
   {
     name: 'lost-leader-of-another-group',
-    what: 'a front forgets all leaders of a client when one group loses its leader',
+    what: 'a router forgets all leaders of a client when one group loses its leader',
     file: `${server}/clients/router/routed-client.ts`,
     find: '    this.#forget(route);\n    route.retryMs =',
     put: '    for (const other of this.#routes.values()) this.#forget(other);\n    route.retryMs =',
@@ -239,26 +239,26 @@ const bugs: readonly ListedBug[] = [
   },
   {
     name: 'acks-for-the-last-leader',
-    what: 'a front passes all acks of a client to the leader that has sent last',
+    what: 'a router passes all acks of a client to the leader that has sent last',
     faults: LONG,
-    file: `${server}/clients/router/passed-flow.ts`,
-    find: '    if (last?.passed === passed) last.chars += chars;',
+    file: `${server}/clients/router/forwarded-flow.ts`,
+    find: '    if (last?.forwarded === forwarded) last.chars += chars;',
     put: `    if (last !== undefined) {
       last.chars += chars;
-      last.passed = passed;
+      last.forwarded = forwarded;
     }`,
   },
   {
     name: 'left-said-once',
-    what: 'a front does not repeat that a client has left, if the link to the leader was full',
+    what: 'a router does not repeat that a client has left, if the link to the leader was full',
     faults: FULL_LINKS,
     file: `${server}/host/forwarded-connections.ts`,
-    find: 'else if (!this.#parts.send(node, encodePassed(frame))) this.#owed.set(node, [frame]);',
-    put: 'else this.#parts.send(node, encodePassed(frame));',
+    find: 'else if (!this.#parts.send(node, encodeForwarded(frame))) this.#owed.set(node, [frame]);',
+    put: 'else this.#parts.send(node, encodeForwarded(frame));',
   },
   {
     name: 'passed-link-outlives-its-token',
-    what: 'a front passes frames on after the token of the client has expired',
+    what: 'a router passes frames on after the token of the client has expired',
     faults: SHORT_TOKENS,
     file: `${server}/clients/rights.ts`,
     find: 'expiresAtMs !== undefined && expiresAtMs <= now;',

@@ -3,7 +3,7 @@
  * client between the front of a node and the leader of a group. If only one end has closed it, the
  * client waits for a leader that has forgotten it, or the leader keeps a client that is gone.
  */
-import { decodePassed } from '../../../packages/server/src/host/forwarded-frame.js';
+import { decodeForwarded } from '../../../packages/server/src/host/forwarded-frame.js';
 import type { World } from '../world/world.js';
 import { Violation } from './checkers.js';
 
@@ -39,7 +39,7 @@ export class PassedEnds {
   }
 
   #note(from: string, to: string, frame: Uint8Array, who: readonly string[]): void {
-    const { kind, id } = decodePassed(frame) ?? {};
+    const { kind, id } = decodeForwarded(frame) ?? {};
     if (kind !== 'left' && kind !== 'ended') return;
     const key = kind === 'left' ? `${from} ${to} ${id}` : `${to} ${from} ${id}`;
     const known = this.#known.get(key);

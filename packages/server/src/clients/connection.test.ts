@@ -2,17 +2,17 @@ import { describe, expect, it } from 'vitest';
 import { encodePeerMessage, signableKey } from '@oxbow/sdk/protocol';
 import { keyNamed, replicaWith, testCertifier } from '../group/testing/test-certifier.js';
 import { replicaOf, spaceOf, TestClient, TestServer } from '../group/testing/test-server.js';
-import { TestFront } from './router/testing/test-front.js';
+import { TestRouter } from './router/testing/test-router.js';
 
-type Server = TestServer | TestFront;
-type Options = ConstructorParameters<typeof TestFront>[0];
+type Server = TestServer | TestRouter;
+type Options = ConstructorParameters<typeof TestRouter>[0];
 
 const HELLO = { kind: 'hello', versions: [1, 1], app: 'test', appVersion: 1, replica: replicaOf('r1') } as const;
 const add = { id: 'c', by: 1 };
 
 describe.each<[string, (options?: Options) => Server]>([
   ['a group', (options) => new TestServer(options).start()],
-  ['the router', (options) => new TestFront(options)],
+  ['the router', (options) => new TestRouter(options)],
 ])('a client that connects to %s', (_, start) => {
   const connect = (server: Server) => new TestClient(server, server.connect(), replicaOf('r1'));
   const logged = (server: Server, name: string) =>

@@ -509,7 +509,7 @@ export class Group {
     if (clientUrl === undefined) {
       return { ...refused, message: 'No server leads at present. Try again.' };
     }
-    // Members of partitions have no addresses, because clients reach them through a front.
+    // Members of partitions have no addresses, because clients reach them through a router.
     if (clientUrl === '') return { ...refused, message: 'Another server leads.' };
     if (isLinkUrl(clientUrl)) {
       return { ...refused, message: 'Another server leads.', redirect: clientUrl };

@@ -1,64 +1,64 @@
 /**
- * A passed link carries the frames of one client between the front of a node and the leader of a
- * group, on the same node or on another one. Its frames arrive in order. If a frame cannot be sent,
- * the link ends at both sides, so that nobody waits for what was lost.
+ * A forwarded connection carries the frames of one client between the router of a node and the
+ * leader of a group, on the same node or on another one. Its frames arrive in order. If a frame
+ * cannot be sent, the link ends at both sides, so that nobody waits for what was lost.
  */
 import type { Hello } from '@oxbow/sdk/protocol';
 import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
-import type { PassedId } from '../clients/router/outputs.js';
-import type { PassedClient } from './group-host.js';
+import type { ForwardedId } from '../clients/router/outputs.js';
+import type { ForwardedClient } from './group-host.js';
 import type { Claims } from '../clients/outputs.js';
 import {
-  decodePassed, encodePassed, type PassedFrame, type PassedKind, type PassedOpen,
+  decodeForwarded, encodeForwarded, type ForwardedFrame, type ForwardedKind, type ForwardedOpen,
 } from './forwarded-frame.js';
 
-export interface PassedLinksParts {
+export interface ForwardedConnectionsParts {
   /** This node's name. */
   readonly node: string;
   /** The node that leads the group, as far as this one knows. */
   readonly leaderOf: (group: number) => string | undefined;
   /** Passes a client to the group on this node. Undefined: the group is not here. */
   readonly accept: (
-    group: number, link: ServerLink, client: PassedClient,
+    group: number, link: ServerLink, client: ForwardedClient,
   ) => ServerLinkEvents | undefined;
   /** Sends a frame on the channel `passed`. Returns false if that is not possible. */
   readonly send: (node: string, bytes: Uint8Array) => boolean;
   /** Runs a task in a later turn. */
   readonly soon: (task: () => void) => void;
   /**
-   * Called with each frame that a leader sends to the front of this node. This may happen while the
-   * front is running, and for links that the front has left.
+   * Called with each frame that a leader sends to the router of this node. This may happen while
+   * the router is running, and for links that the router has left.
    */
-  readonly told: (id: PassedId, frame: string) => void;
-  /** The leader has ended a passed link of this node's front. */
-  readonly ended: (id: PassedId) => void;
+  readonly told: (id: ForwardedId, frame: string) => void;
+  /** The leader has ended a forwarded connection of this node's router. */
+  readonly ended: (id: ForwardedId) => void;
 }
 
-export class PassedLinks {
-  readonly #parts: PassedLinksParts;
-  /** Passed links of this node's front: to a group here, or to another node. */
-  readonly #ours = new Map<PassedId, ServerLinkEvents | string>();
-  /** Passed links of other nodes' fronts to groups here: node → number → link. */
+export class ForwardedConnections {
+  readonly #parts: ForwardedConnectionsParts;
+  /** Forwarded links of this node's router: to a group here, or to another node. */
+  readonly #ours = new Map<ForwardedId, ServerLinkEvents | string>();
+  /** Forwarded links of other nodes' routers to groups here: node → number → link. */
   readonly #theirs = new Map<string, Map<number, ServerLinkEvents>>();
   /**
    * `left` and `ended` frames that could not be sent yet. Without them, the other node would keep
    * the link for ever.
    */
-  readonly #owed = new Map<string, PassedFrame[]>();
+  readonly #owed = new Map<string, ForwardedFrame[]>();
 
-  constructor(parts: PassedLinksParts) {
+  constructor(parts: ForwardedConnectionsParts) {
     this.#parts = parts;
   }
 
-  // For the front of this node.
+  // For the router of this node.
 
-  open(id: PassedId, group: number, hello: Hello, claims: Claims): void {
+  open(id: ForwardedId, group: number, hello: Hello, claims: Claims): void {
     const { node, leaderOf, accept } = this.#parts;
     const leader = leaderOf(group);
     if (leader === undefined) return this.#endLater(id);
     if (leader !== node) {
       this.#ours.set(id, leader);
-      const open: PassedOpen = { group, hello, claims };
+      const open: ForwardedOpen = { group, hello, claims };
       return this.#send(leader, id, 'open', JSON.stringify(open));
     }
     const events = accept(group, {
@@ -69,13 +69,13 @@ export class PassedLinks {
     else this.#ours.set(id, events);
   }
 
-  say(id: PassedId, frame: string): void {
+  say(id: ForwardedId, frame: string): void {
     const way = this.#ours.get(id);
     if (typeof way === 'string') this.#send(way, id, 'said', frame);
     else way?.received(frame);
   }
 
-  leave(id: PassedId): void {
+  leave(id: ForwardedId): void {
     const way = this.#ours.get(id);
     this.#ours.delete(id);
     if (typeof way === 'string') this.#bid(way, 'left', id);
@@ -86,7 +86,7 @@ export class PassedLinks {
   tick(): void {
     for (const [node, frames] of this.#owed) {
       for (let [first] = frames; first !== undefined; [first] = frames) {
-        if (!this.#parts.send(node, encodePassed(first))) break;
+        if (!this.#parts.send(node, encodeForwarded(first))) break;
         frames.shift();
       }
       if (frames.length === 0) this.#owed.delete(node);
@@ -97,7 +97,7 @@ export class PassedLinks {
 
   /** Returns false if the frame cannot be read. */
   frame(node: string, bytes: Uint8Array): boolean {
-    const frame = decodePassed(bytes);
+    const frame = decodeForwarded(bytes);
     if (frame === undefined) return false;
     const { kind, id, text } = frame;
     const theirs = this.#theirs.get(node);
@@ -129,7 +129,7 @@ export class PassedLinks {
 
   #openTheirs(node: string, id: number, text: string): void {
     // reason: the node has proven that it belongs to the cluster.
-    const { group, hello, claims } = JSON.parse(text) as PassedOpen;
+    const { group, hello, claims } = JSON.parse(text) as ForwardedOpen;
     const events = this.#parts.accept(group, {
       send: (frame) => this.#answer(node, id, frame),
       close: () => {
@@ -144,7 +144,7 @@ export class PassedLinks {
 
   /** A frame that cannot be sent ends the link. */
   #answer(node: string, id: number, text: string): void {
-    if (this.#parts.send(node, encodePassed({ kind: 'told', id, text }))) return;
+    if (this.#parts.send(node, encodeForwarded({ kind: 'told', id, text }))) return;
     this.#parts.soon(() => this.#endTheirs(node, id));
     this.#bid(node, 'ended', id);
   }
@@ -157,7 +157,7 @@ export class PassedLinks {
     const frame = { kind, id, text: '' };
     const owed = this.#owed.get(node);
     if (owed !== undefined) owed.push(frame);
-    else if (!this.#parts.send(node, encodePassed(frame))) this.#owed.set(node, [frame]);
+    else if (!this.#parts.send(node, encodeForwarded(frame))) this.#owed.set(node, [frame]);
   }
 
   #endTheirs(node: string, id: number): void {
@@ -167,17 +167,17 @@ export class PassedLinks {
     events?.closed('link-closed');
   }
 
-  #send(node: string, id: PassedId, kind: PassedKind, text: string): void {
-    if (this.#parts.send(node, encodePassed({ kind, id, text }))) return;
+  #send(node: string, id: ForwardedId, kind: ForwardedKind, text: string): void {
+    if (this.#parts.send(node, encodeForwarded({ kind, id, text }))) return;
     this.#bid(node, 'left', id);
     this.#endLater(id);
   }
 
-  #endLater(id: PassedId): void {
+  #endLater(id: ForwardedId): void {
     this.#parts.soon(() => this.#end(id));
   }
 
-  #end(id: PassedId): void {
+  #end(id: ForwardedId): void {
     this.#ours.delete(id);
     this.#parts.ended(id);
   }

@@ -1,27 +1,27 @@
 /**
- * Frames on the channel `passed`, which carries clients' frames between the front of one node and
- * the leaders on another. A frame has a kind, the number of the passed link, and a text. There is
- * one passed link for each client and group.
+ * Frames on the channel `passed`, which carries clients' frames between the router of one node and
+ * the leaders on another. A frame has a kind, the number of the forwarded connection, and a text.
+ * There is one forwarded connection for each client and group.
  */
 import type { Hello } from '@oxbow/sdk/protocol';
 import type { Claims } from '../clients/outputs.js';
 
 /**
- * - `open`, `said`, `left`: the front says that a client comes, sends a frame, or leaves
+ * - `open`, `said`, `left`: the router says that a client comes, sends a frame, or leaves
  * - `told`, `ended`: the leader sends a frame to the client, or has ended the link
  */
 const KINDS = ['open', 'said', 'left', 'told', 'ended'] as const;
-export type PassedKind = (typeof KINDS)[number];
+export type ForwardedKind = (typeof KINDS)[number];
 
-export interface PassedFrame {
-  readonly kind: PassedKind;
-  /** Chosen by the front. */
+export interface ForwardedFrame {
+  readonly kind: ForwardedKind;
+  /** Chosen by the router. */
   readonly id: number;
   readonly text: string;
 }
 
 /** The text of `open`. */
-export interface PassedOpen {
+export interface ForwardedOpen {
   readonly group: number;
   readonly hello: Hello;
   readonly claims: Claims;
@@ -29,7 +29,7 @@ export interface PassedOpen {
 
 const HEAD_BYTES = 9;
 
-export function encodePassed({ kind, id, text }: PassedFrame): Uint8Array {
+export function encodeForwarded({ kind, id, text }: ForwardedFrame): Uint8Array {
   const frame = Buffer.allocUnsafe(HEAD_BYTES + Buffer.byteLength(text));
   frame[0] = KINDS.indexOf(kind);
   frame.writeDoubleLE(id, 1);
@@ -38,7 +38,7 @@ export function encodePassed({ kind, id, text }: PassedFrame): Uint8Array {
 }
 
 /** Undefined: another version of this program has written the frame. */
-export function decodePassed(bytes: Uint8Array): PassedFrame | undefined {
+export function decodeForwarded(bytes: Uint8Array): ForwardedFrame | undefined {
   const frame = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const kind = KINDS[frame[0] ?? KINDS.length];
   if (kind === undefined || frame.length < HEAD_BYTES) return undefined;

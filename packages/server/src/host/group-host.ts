@@ -67,8 +67,8 @@ export interface GroupHostParts {
   readonly sayToSpace?: NodeOutputs['sayToSpace'];
 }
 
-/** A client that the front of a node has greeted and verified. */
-export interface PassedClient {
+/** A client that the router of a node has greeted and verified. */
+export interface ForwardedClient {
   readonly hello: Hello;
   readonly claims: Claims;
 }
@@ -154,9 +154,9 @@ export class GroupHost {
   }
 
   /**
-   * Call this when a client has connected. `passed`: the client comes through the front of a node.
+   * Call this when a client has connected. `passed`: the client comes through the router of a node.
    */
-  accept(link: ServerLink, passed?: PassedClient): ServerLinkEvents {
+  accept(link: ServerLink, passed?: ForwardedClient): ServerLinkEvents {
     if (this.#machine === undefined || this.#isOver()) {
       link.close(this.#state === 'starting' ? 'server-starting' : 'server-stopping');
       return DEAF;

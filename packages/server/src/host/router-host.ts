@@ -4,12 +4,12 @@
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { LinkId } from '../clients/outputs.js';
-import { Front } from '../clients/router/front.js';
+import { Router } from '../clients/router/router.js';
 import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
 import type { ServingEngine } from '../engine/engine.js';
 import type { NodeLimits } from '../clients/limits.js';
 import type { GroupHost, GroupHostParts } from './group-host.js';
-import { PassedLinks } from './forwarded-connections.js';
+import { ForwardedConnections } from './forwarded-connections.js';
 import { Wake } from './wake.js';
 
 export interface RouterHostParts extends
@@ -25,33 +25,33 @@ export interface RouterHostParts extends
 const TICK_MS = 500;
 
 export class RouterHost {
-  readonly forwarded: PassedLinks;
+  readonly forwarded: ForwardedConnections;
   readonly #parts: RouterHostParts;
-  readonly #router: Front;
+  readonly #router: Router;
   readonly #wake: Wake;
   readonly #clients = new Map<LinkId, ServerLink>();
   #lastClient = 0;
   /** Inputs that came while the router was running. */
-  readonly #queued: ((router: Front, now: number) => void)[] = [];
+  readonly #queued: ((router: Router, now: number) => void)[] = [];
   #isInside = false;
   #cancelTick: (() => void) | undefined;
 
   constructor(parts: RouterHostParts) {
     const { app, limits, certifier, engine, clock, logger, meter } = parts;
     this.#parts = parts;
-    this.forwarded = new PassedLinks({
+    this.forwarded = new ForwardedConnections({
       node: parts.name,
       leaderOf: (group) => engine.leaderOf(group),
       accept: (group, link, client) => parts.hostOf(group)?.accept(link, client),
       send: (to, bytes) => engine.forward(to, bytes),
       soon: (task) => clock.soon(task),
-      told: (id, frame) => this.#input((router, now) => router.passedFrame(id, frame, now)),
-      ended: (id) => this.#input((router, now) => router.passedEnded(id, now)),
+      told: (id, frame) => this.#input((router, now) => router.forwardedFrame(id, frame, now)),
+      ended: (id) => this.#input((router, now) => router.forwardedEnded(id, now)),
     });
     this.#wake = new Wake(clock, () => this.#input((router, now) => router.tick(now)));
     const groupOf: ServingEngine['groupOf'] = (space) => engine.groupOf(space);
     const isCutOff = (): boolean => !engine.readiness().ready;
-    this.#router = new Front({ app, limits, certifier, groupOf, isCutOff }, {
+    this.#router = new Router({ app, limits, certifier, groupOf, isCutOff }, {
       send: (link, frame) => this.#clients.get(link)?.send(frame),
       closeLink: (link, code) => {
         const client = this.#clients.get(link);
@@ -64,9 +64,9 @@ export class RouterHost {
         else if (result.cause !== undefined) logger.log('error', result.code, { error: result.cause });
         this.#input((router, now) => router.verified(link, result, now));
       }),
-      pass: (id, group, hello, claims) => this.forwarded.open(id, group, hello, claims),
-      sendPassed: (id, frame) => this.forwarded.say(id, frame),
-      endPassed: (id) => this.forwarded.leave(id),
+      forward: (id, group, hello, claims) => this.forwarded.open(id, group, hello, claims),
+      sendForwarded: (id, frame) => this.forwarded.say(id, frame),
+      endForwarded: (id) => this.forwarded.leave(id),
       wakeAt: (atMs) => this.#wake.at(atMs),
       log: (level, event, fields) => logger.log(level, event, this.#withAddress(fields)),
       count: (counter, by) => meter?.count(counter, by),
@@ -121,7 +121,7 @@ export class RouterHost {
   }
 
   /** Runs one step of the router. An exception is a bug, and stops the node. */
-  #input(input: (router: Front, now: number) => void): void {
+  #input(input: (router: Router, now: number) => void): void {
     this.#queued.push(input);
     if (this.#isInside) return;
     this.#isInside = true;

@@ -3,8 +3,8 @@
  * newest commits of a space, and each commit contains the result of its update: applied, changed or
  * rejected. An author that is offline for long would find its commits deleted. So before a commit
  * is deleted, its result is written into a table of the space, unless the update was simply applied
- * (model/outcome-row.ts). The server does this with commits of its own. The row is deleted when a
- * later update of the same author shows that the author has seen the result.
+ * (model/rows/outcome-row.ts). The server does this with commits of its own. The row is deleted
+ * when a later update of the same author shows that the author has seen the result.
  *
  * Peers may carry an update for months. Meanwhile its author may send it under a new id. So the
  * result of such an update also gets a row under its first id, which nobody deletes while that id

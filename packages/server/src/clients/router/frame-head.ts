@@ -42,8 +42,8 @@ export function peerHeadOf(frame: string): FrameHead | undefined {
 export function headOf(frame: string): FrameHead {
   const [, kind, space] = HEAD.exec(frame) ?? [];
   if (kind !== undefined && OF_LINK.has(kind)) return { kind, space: undefined };
-  const isPassed = kind !== undefined && OF_SPACE.has(kind);
-  if (isPassed && space !== undefined && space.length <= limits.spaceCharsMax) {
+  const isForwarded = kind !== undefined && OF_SPACE.has(kind);
+  if (isForwarded && space !== undefined && space.length <= limits.spaceCharsMax) {
     // reason: the group that gets the frame checks the name.
     return { kind, space: space as SpaceId };
   }

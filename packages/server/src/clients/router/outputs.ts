@@ -1,25 +1,25 @@
-/** What the front of a node asks its host to do. */
+/** What the router of a node asks its host to do. */
 import type { Hello } from '@oxbow/sdk/protocol';
 import type { Claims, ConnectionOutputs, Counter } from '../outputs.js';
 
 /**
- * The number of a passed link, which carries the frames of one client between the front and the
- * leader of one group. No number is used twice in one run of a node.
+ * The number of a forwarded connection, which carries the frames of one client between the router
+ * and the leader of one group. No number is used twice in one run of a node.
  */
-export type PassedId = number;
+export type ForwardedId = number;
 
-export interface FrontOutputs extends ConnectionOutputs {
+export interface RouterOutputs extends ConnectionOutputs {
   /**
-   * Open a passed link to the leader of the group. There, call `GroupHost.accept`. Give
-   * everything that the leader sends to `Front.passedFrame`. If there is no leader, or the
-   * connection to it is cut, call `Front.passedEnded`. Do all of this in later inputs, not during
-   * this call.
+   * Open a forwarded connection to the leader of the group. There, call `GroupHost.accept`. Give
+   * everything that the leader sends to `Router.forwardedFrame`. If there is no leader, or the
+   * connection to it is cut, call `Router.forwardedEnded`. Do all of this in later inputs, not
+   * during this call.
    */
-  pass(id: PassedId, group: number, hello: Hello, claims: Claims): void;
-  /** Frames of a passed link arrive in order, or the link ends. */
-  sendPassed(id: PassedId, frame: string): void;
-  /** The front no longer needs this passed link. No answer is expected. */
-  endPassed(id: PassedId): void;
+  forward(id: ForwardedId, group: number, hello: Hello, claims: Claims): void;
+  /** Frames of a forwarded connection arrive in order, or the link ends. */
+  sendForwarded(id: ForwardedId, frame: string): void;
+  /** The router no longer needs this forwarded connection. No answer is expected. */
+  endForwarded(id: ForwardedId): void;
   /** Call `tick` at this time. Undefined: it is not needed. */
   wakeAt(atMs: number | undefined): void;
   count(counter: Counter, by: number): void;

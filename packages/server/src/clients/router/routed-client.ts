@@ -1,6 +1,6 @@
 /**
- * What the router (front.ts) does for one client after its welcome: it forwards the client's frames
- * without reading their content. For each group in which the client has spaces, it opens a
+ * What the router (router.ts) does for one client after its welcome: it forwards the client's
+ * frames without reading their content. For each group in which the client has spaces, it opens a
  * forwarded connection to the leader. To the leader, this looks like a direct connection.
  *
  * If a group loses its leader, the client's connection stays. The router waits for the next leader.
@@ -17,27 +17,27 @@ import type { NodeLimits } from '../limits.js';
 import { SPACE_MOVED } from '../refused.js';
 import type { Turn } from '../turn.js';
 import { headOf, peerHeadOf, type FrameHead } from './frame-head.js';
-import type { FrontOutputs, PassedId } from './outputs.js';
-import { PassedFlow, type PassedTotals } from './passed-flow.js';
+import type { RouterOutputs, ForwardedId } from './outputs.js';
+import { ForwardedFlow, type ForwardedTotals } from './forwarded-flow.js';
 
 /** What a client needs of the router. */
 export interface RouterParts {
   readonly limits: NodeLimits;
-  readonly outputs: FrontOutputs;
+  readonly outputs: RouterOutputs;
   readonly turn: Turn;
   /** True if clients are told that they can ask for certificates. */
   readonly isCertifying: boolean;
   readonly groupOf: (space: SpaceId) => number;
   /** Returns the number of a new forwarded connection. The router gives its frames to `client`. */
-  readonly newForwarded: (client: RoutedClient, group: number) => PassedId;
-  readonly forgetForwarded: (id: PassedId) => void;
+  readonly newForwarded: (client: RoutedClient, group: number) => ForwardedId;
+  readonly forgetForwarded: (id: ForwardedId) => void;
 }
 
 /** A group in which the client has spaces. */
 interface Route {
   readonly group: number;
   /** Undefined: the group has no leader that this node can reach. */
-  forwarded: PassedTotals | undefined;
+  forwarded: ForwardedTotals | undefined;
   /** This leader has said that it certifies replicas, so it understands the messages for that. */
   isCertifying: boolean;
   /** Spaces that the client has opened at this leader. */
@@ -73,7 +73,7 @@ export class RoutedClient implements ClientHandler {
   readonly #client: Client;
   readonly #parts: RouterParts;
   readonly #routes = new Map<number, Route>();
-  readonly #flow = new PassedFlow();
+  readonly #flow = new ForwardedFlow();
   #toldTaken = 0;
   /** The client's proofs that it holds its keys (`certify`). Each leader needs them. */
   readonly #proofs: string[] = [];
@@ -115,12 +115,12 @@ export class RoutedClient implements ClientHandler {
 
   #askToCertify({ forwarded, isCertifying }: Route, proofs: readonly string[]): void {
     if (forwarded === undefined || !isCertifying) return;
-    for (const proof of proofs) this.#parts.outputs.sendPassed(forwarded.id, proof);
+    for (const proof of proofs) this.#parts.outputs.sendForwarded(forwarded.id, proof);
   }
 
   #onAck(received: number): void {
     for (const { id, acked } of this.#flow.acked(received)) {
-      this.#parts.outputs.sendPassed(id, encodeMessage({ kind: 'ack', received: acked }));
+      this.#parts.outputs.sendForwarded(id, encodeMessage({ kind: 'ack', received: acked }));
     }
   }
 
@@ -145,13 +145,13 @@ export class RoutedClient implements ClientHandler {
   }
 
   /** `forwarded`: undefined if no leader can take the frame. The frame is lost then. */
-  #forward(kind: string, frame: string, forwarded: PassedTotals | undefined): void {
+  #forward(kind: string, frame: string, forwarded: ForwardedTotals | undefined): void {
     if (forwarded === undefined) {
       if (isCountedKind(kind)) this.#flow.dropped(frame.length);
       this.#tellTaken();
     } else {
       if (isCountedKind(kind)) forwarded.given += frame.length;
-      this.#parts.outputs.sendPassed(forwarded.id, frame);
+      this.#parts.outputs.sendForwarded(forwarded.id, frame);
     }
   }
 
@@ -184,7 +184,7 @@ export class RoutedClient implements ClientHandler {
     if (route.spaces.size + route.lost.size > 0) return;
     this.#routes.delete(route.group);
     if (route.forwarded === undefined) return;
-    this.#parts.outputs.endPassed(route.forwarded.id);
+    this.#parts.outputs.endForwarded(route.forwarded.id);
     this.#forget(route);
     this.#tellTaken();
   }
@@ -210,7 +210,7 @@ export class RoutedClient implements ClientHandler {
     // The token stays here, because this node has checked it.
     const { kind, versions, app, appVersion, replica } = hello;
     const bare = { kind, versions, app, appVersion, replica };
-    this.#parts.outputs.pass(id, route.group, bare, claims);
+    this.#parts.outputs.forward(id, route.group, bare, claims);
   }
 
   /** A frame of the group's leader. */
@@ -315,7 +315,7 @@ export class RoutedClient implements ClientHandler {
         const group = this.#parts.groupOf(space);
         if (group === route.group) continue;
         if (route.forwarded !== undefined) {
-          this.#parts.outputs.sendPassed(route.forwarded.id, encodeMessage({ kind: 'leave', space }));
+          this.#parts.outputs.sendForwarded(route.forwarded.id, encodeMessage({ kind: 'leave', space }));
         }
         this.#left(route, space);
         const next = this.#routeOf(group);
@@ -344,7 +344,7 @@ export class RoutedClient implements ClientHandler {
   end(): void {
     for (const { forwarded } of this.#routes.values()) {
       if (forwarded === undefined) continue;
-      this.#parts.outputs.endPassed(forwarded.id);
+      this.#parts.outputs.endForwarded(forwarded.id);
       this.#parts.forgetForwarded(forwarded.id);
     }
     this.#routes.clear();

@@ -1,14 +1,15 @@
 /**
  * Flow control between a client and the groups that serve it. Each receiver acknowledges how many
  * chars it has got. But the client counts all chars of its one link, and each group counts only
- * those of its passed link. So the front adds up what the groups acknowledge, and tells the client
- * the sum. What the client acknowledges is divided among the groups whose frames it has received.
+ * those of its forwarded connection. So the router adds up what the groups acknowledge, and tells
+ * the client the sum. What the client acknowledges is divided among the groups whose frames it has
+ * received.
  */
-import type { PassedId } from './outputs.js';
+import type { ForwardedId } from './outputs.js';
 
-/** Chars of counted frames (`isCounted`) since the passed link began. */
-export interface PassedTotals {
-  readonly id: PassedId;
+/** Chars of counted frames (`isCounted`) since the forwarded connection began. */
+export interface ForwardedTotals {
+  readonly id: ForwardedId;
   /** What the client has sent to the group. */
   given: number;
   /** How much of that the group has acknowledged. */
@@ -17,13 +18,13 @@ export interface PassedTotals {
   acked: number;
 }
 
-/** Frames of one passed link that were sent to the client one after the other. */
+/** Frames of one forwarded connection that were sent to the client one after the other. */
 interface Told {
-  readonly passed: PassedTotals;
+  readonly forwarded: ForwardedTotals;
   chars: number;
 }
 
-export class PassedFlow {
+export class ForwardedFlow {
   /** The client's chars that the groups have acknowledged, or can no longer acknowledge. */
   #taken = 0;
   /** The groups' chars that the client has acknowledged. */
@@ -45,36 +46,41 @@ export class PassedFlow {
   }
 
   /** The group has acknowledged `received` chars. */
-  tookUpTo(passed: PassedTotals, received: number): void {
-    const taken = Math.min(Math.max(received, passed.taken), passed.given);
-    this.#taken += taken - passed.taken;
-    passed.taken = taken;
+  tookUpTo(forwarded: ForwardedTotals, received: number): void {
+    const taken = Math.min(Math.max(received, forwarded.taken), forwarded.given);
+    this.#taken += taken - forwarded.taken;
+    forwarded.taken = taken;
   }
 
-  /** The passed link has ended. What was on its way to the group counts as acknowledged. */
-  ended(passed: PassedTotals): void {
-    this.tookUpTo(passed, passed.given);
+  /**
+   * The forwarded connection has ended. What was on its way to the group counts as acknowledged.
+   */
+  ended(forwarded: ForwardedTotals): void {
+    this.tookUpTo(forwarded, forwarded.given);
   }
 
-  told(passed: PassedTotals, chars: number): void {
+  told(forwarded: ForwardedTotals, chars: number): void {
     const last = this.#told.at(-1);
-    if (last?.passed === passed) last.chars += chars;
-    else this.#told.push({ passed, chars });
+    if (last?.forwarded === forwarded) last.chars += chars;
+    else this.#told.push({ forwarded, chars });
   }
 
-  /** The client has acknowledged `received` chars. Returns the passed links that this concerns. */
-  acked(received: number): ReadonlySet<PassedTotals> {
-    const changed = new Set<PassedTotals>();
+  /**
+   * The client has acknowledged `received` chars. Returns the forwarded connections that this
+   * concerns.
+   */
+  acked(received: number): ReadonlySet<ForwardedTotals> {
+    const changed = new Set<ForwardedTotals>();
     let left = received - this.#acked;
     let done = 0;
     for (const told of this.#told) {
       if (left <= 0) break;
       const chars = Math.min(left, told.chars);
       told.chars -= chars;
-      told.passed.acked += chars;
+      told.forwarded.acked += chars;
       this.#acked += chars;
       left -= chars;
-      changed.add(told.passed);
+      changed.add(told.forwarded);
       if (told.chars === 0) done += 1;
     }
     this.#told.splice(0, done);

@@ -7,212 +7,212 @@ import type { CertificateMessage, PeerMessage } from '@oxbow/sdk/protocol';
 import { nodeLimits } from '../limits.js';
 import { keyNamed, replicaWith, testCertifier } from '../../group/testing/test-certifier.js';
 import { spaceOf, TestServer } from '../../group/testing/test-server.js';
-import { PassedFlow } from './passed-flow.js';
-import { TestFront } from './testing/test-front.js';
+import { ForwardedFlow } from './forwarded-flow.js';
+import { TestRouter } from './testing/test-router.js';
 
 const add = (id: string) => ({ id, by: 1 });
 
-describe('the front of a node', () => {
+describe('the router of a node', () => {
   it('serves spaces of several groups over one link', () => {
-    const front = new TestFront();
-    const ann = front.client('r1').open('a/1').open('b/1').open('a/2');
-    const bob = front.client('r2').open('b/1');
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1').open('b/1').open('a/2');
+    const bob = router.client('r2').open('b/1');
     const first = { ...ann.update('add', add('x')), id: { replica: ann.replica, seq: 1 } };
     for (const space of ['a/1', 'b/1', 'a/2']) ann.bring(space, first);
-    front.settle();
+    router.settle();
     expect(ann.all('welcome')).toHaveLength(1);
     expect(['a/1', 'a/2', 'b/1'].map((space) => ann.entries(space).length)).toEqual([1, 1, 1]);
     expect(bob.entries('b/1')).toHaveLength(1);
-    expect(front.servers.get(1)?.store.stored(spaceOf('b/1'))).toBeUndefined();
-    expect(front.machine.passedLinks).toBe(3);
+    expect(router.servers.get(1)?.store.stored(spaceOf('b/1'))).toBeUndefined();
+    expect(router.machine.forwardedConnections).toBe(3);
   });
 
   it('keeps the link when a group gets a new leader, and lets the client open its spaces again', () => {
-    const front = new TestFront();
-    const ann = front.client('r1').open('a/1').open('b/1');
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1').open('b/1');
     const update = ann.update('add', add('x'));
     ann.bring('a/1', update);
-    front.settle();
-    const former = front.loseLeader(1);
+    router.settle();
+    const former = router.loseLeader(1);
     ann.bring('b/1', { ...ann.update('add', add('y')), id: { replica: ann.replica, seq: 1 } });
-    front.settle();
+    router.settle();
     expect(ann.entries('b/1')).toHaveLength(1);
     expect(ann.fails).toEqual([]);
-    front.lead(1, former.restarted());
+    router.lead(1, former.restarted());
     expect(ann.all('fail')).toMatchObject([{ code: 'not-leader', space: 'a/1', retryMs: 0 }]);
     ann.open('a/1');
     ann.bring('a/1', update);
-    front.settle();
-    expect(front.servers.get(1)?.store.stored(spaceOf('a/1'))?.head.csn).toBe(1);
+    router.settle();
+    expect(router.servers.get(1)?.store.stored(spaceOf('a/1'))?.head.csn).toBe(1);
     expect(ann.closedWith).toBeUndefined();
   });
 
   it('sends old and new clients away while its node is cut off', () => {
-    const front = new TestFront();
-    const ann = front.client('r1').open('a/1');
-    front.isCutOff = true;
-    front.pass(2 * nodeLimits.tickMs);
-    const bob = front.client('r2');
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1');
+    router.isCutOff = true;
+    router.pass(2 * nodeLimits.tickMs);
+    const bob = router.client('r2');
     for (const client of [ann, bob]) {
       expect(client.closedWith).toBe('not-leader');
       expect(client.all('fail')).toMatchObject([{ code: 'not-leader', retryMs: nodeLimits.noLeaderRetryMs }]);
     }
-    expect([bob.all('welcome').length, front.machine.passedLinks]).toEqual([0, 0]);
-    front.isCutOff = false;
-    expect(front.client('r2').all('welcome')).toHaveLength(1);
+    expect([bob.all('welcome').length, router.machine.forwardedConnections]).toEqual([0, 0]);
+    router.isCutOff = false;
+    expect(router.client('r2').all('welcome')).toHaveLength(1);
   });
 
   it('lets each leader certify the client, and settle what it brings for others', () => {
-    const front = new TestFront({ certifier: testCertifier() });
+    const router = new TestRouter({ certifier: testCertifier() });
     const member = (user: string) => {
       const key = keyNamed(user);
       const replica = replicaWith(key);
-      const client = front.client(replica, user);
+      const client = router.client(replica, user);
       const signature = key.sign(signableKey({ app: 'test', replica, user }));
       const say = (message: PeerMessage): void => {
         client.sayText(encodePeerMessage(message));
-        front.settle();
+        router.settle();
       };
       say({ kind: 'certify', key: key.publicKey, signature });
       client.open('a/1').open('b/1');
       const certificates = (): readonly CertificateMessage[] =>
-        (front.certified.get(client.link) ?? []).filter((one) => one.kind === 'certificate');
+        (router.certified.get(client.link) ?? []).filter((one) => one.kind === 'certificate');
       return { key, client, say, certificates };
     };
     const [ann, bob] = [member('ann'), member('bob')];
     expect(ann.client.all('welcome')[0]?.keys).toEqual(testCertifier().publicKeys);
     expect(ann.certificates()).toHaveLength(2);
 
-    const former = front.loseLeader(1);
-    front.lead(1, former.restarted());
+    const former = router.loseLeader(1);
+    router.lead(1, former.restarted());
     ann.client.open('a/1');
-    front.settle();
+    router.settle();
     expect(ann.certificates()).toHaveLength(3);
     const space = spaceOf('a/1');
     const text = encodeUpdate(bob.client.update('add', add('x')));
     const signature = bob.key.sign(signableUpdate({ app: 'test', space, history: '' }, 'bob', text));
     for (const certificate of bob.certificates()) ann.say(certificate);
     ann.say({ kind: 'signed-updates', space, updates: [{ text, signature, history: '' }] });
-    const { entries } = front.servers.get(1)?.store.stored(space) ?? {};
+    const { entries } = router.servers.get(1)?.store.stored(space) ?? {};
     expect(entries).toMatchObject([{ user: 'bob' }]);
     expect([ann.client.closedWith, bob.client.closedWith]).toEqual([undefined, undefined]);
   });
 
   it('makes the client open a space again that has moved to another group, as soon as this group has a leader', () => {
-    const front = new TestFront();
-    const ann = front.client('r1').open('a/1').open('a/2').open('b/1');
-    front.move('a/2', 3);
-    front.pass(500);
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1').open('a/2').open('b/1');
+    router.move('a/2', 3);
+    router.pass(500);
     expect(ann.fails).toEqual([]);
-    front.lead(3, new TestServer().start());
+    router.lead(3, new TestServer().start());
     expect(ann.all('fail')).toMatchObject([{ code: 'not-leader', space: 'a/2', retryMs: 0 }]);
     ann.open('a/2');
     ann.bring('a/2', ann.update('add', add('x')));
-    front.settle();
-    expect(front.servers.get(3)?.store.stored(spaceOf('a/2'))?.head.csn).toBe(1);
+    router.settle();
+    expect(router.servers.get(3)?.store.stored(spaceOf('a/2'))?.head.csn).toBe(1);
 
     // The client has a link to that group already.
-    front.move('a/1', 3);
+    router.move('a/1', 3);
     expect(ann.all('fail').at(-1)).toMatchObject({ code: 'not-leader', space: 'a/1', retryMs: 0 });
-    expect(front.machine.passedLinks).toBe(2);
+    expect(router.machine.forwardedConnections).toBe(2);
     expect(ann.closedWith).toBeUndefined();
   });
 
   it('tells the client that a space has moved only when it knows the new group', () => {
-    const front = new TestFront();
+    const router = new TestRouter();
     const server = new TestServer({ isOfGroup: true }).start();
-    front.servers.set(1, server);
-    const ann = front.client('r1').open('a/1').open('a/2');
+    router.servers.set(1, server);
+    const ann = router.client('r1').open('a/1').open('a/2');
     server.foreign.add('a/1');
     server.machine.writeMap({ name: 'handOut', args: { rows: [] }, givesSpaces: true }, server.now);
-    front.pass(500);
+    router.pass(500);
     expect(ann.fails).toEqual([]);
-    front.move('a/1', 2);
+    router.move('a/1', 2);
     expect(ann.all('fail')).toMatchObject([{ code: 'not-leader', space: 'a/1', retryMs: 0 }]);
     ann.open('a/1');
     expect(ann.all('fail')).toHaveLength(1);
   });
 
   it('tells the client after two seconds that a group has no leader', () => {
-    const front = new TestFront();
-    const ann = front.client('r1').open('a/1');
-    front.loseLeader(1);
-    front.pass(1_500);
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1');
+    router.loseLeader(1);
+    router.pass(1_500);
     expect(ann.fails).toEqual([]);
-    front.pass(1_000);
+    router.pass(1_000);
     expect(ann.all('fail')).toMatchObject([{ code: 'not-leader', space: 'a/1' }]);
     expect(ann.all('fail')[0]?.retryMs).toBeGreaterThan(0);
   });
 
   it('says that a barrier has failed if the leader is lost before its answer, or if there is no leader', () => {
-    const front = new TestFront();
-    const ann = front.client('r1').open('a/1');
-    const server = front.servers.get(1);
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1');
+    const server = router.servers.get(1);
     if (server !== undefined) server.holdsBarriers = true;
     ann.say({ kind: 'barrier', space: spaceOf('a/1'), id: 1 });
-    front.settle();
+    router.settle();
     expect(ann.all('barrier-failed')).toEqual([]);
-    front.loseLeader(1);
+    router.loseLeader(1);
     ann.say({ kind: 'barrier', space: spaceOf('a/1'), id: 2 });
     expect(ann.all('barrier-failed').map(({ id }) => id)).toEqual([1, 2]);
   });
 
   it('acknowledges frames for a group without a leader, so that the client keeps its link', () => {
-    const front = new TestFront();
-    const ann = front.client('r1').open('a/1').open('b/1');
-    front.loseLeader(1);
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1').open('b/1');
+    router.loseLeader(1);
     const message = { kind: 'updates', space: spaceOf('a/1'), updates: [ann.update('add', add('x'))] } as const;
     ann.say(message);
-    front.settle();
+    router.settle();
     expect(ann.all('ack').at(-1)).toEqual({ kind: 'ack', received: encodeMessage(message).length });
   });
 
   it('ends the link of a client whose message a group refuses as invalid', () => {
-    const front = new TestFront();
-    const ann = front.client('r1').open('a/1');
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1');
     ann.sayText('{"kind":"updates","space":"a/1","updates":7}');
-    front.settle();
+    router.settle();
     expect(ann.closedWith).toBe('bad-message');
-    expect(front.machine.passedLinks).toBe(0);
+    expect(router.machine.forwardedConnections).toBe(0);
   });
 
   it('ends the link to a group when the client has left all spaces of the group', () => {
-    const front = new TestFront();
-    const ann = front.client('r1').open('a/1').open('b/1');
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1').open('b/1');
     ann.say({ kind: 'leave', space: spaceOf('a/1') });
-    front.settle();
-    expect(front.machine.passedLinks).toBe(1);
+    router.settle();
+    expect(router.machine.forwardedConnections).toBe(1);
     ann.open('a/1');
-    expect(front.machine.passedLinks).toBe(2);
+    expect(router.machine.forwardedConnections).toBe(2);
   });
 
   it('keeps a client that pings, although the leader of a group hears nothing of it', () => {
-    const front = new TestFront();
-    const ann = front.client('r1', 'ann', { spaces: {} }).open('a/1');
+    const router = new TestRouter();
+    const ann = router.client('r1', 'ann', { spaces: {} }).open('a/1');
     for (let half = 0; half < 3; half++) {
-      front.pass(nodeLimits.silentMs / 2);
+      router.pass(nodeLimits.silentMs / 2);
       ann.say({ kind: 'ping' });
     }
     expect(ann.fails).toEqual(['forbidden']);
   });
 
   it('ends only the link for which a leader has sent a frame that cannot be read', () => {
-    const front = new TestFront();
-    const [ann, bob] = [front.client('r1').open('a/1'), front.client('r2').open('a/1')];
-    front.machine.passedFrame(1, '{', front.now);
+    const router = new TestRouter();
+    const [ann, bob] = [router.client('r1').open('a/1'), router.client('r2').open('a/1')];
+    router.machine.forwardedFrame(1, '{', router.now);
     expect([ann.closedWith, bob.closedWith]).toEqual(['internal-error', undefined]);
-    expect(front.logged.filter(({ event }) => event === 'internal-error')).toHaveLength(1);
+    expect(router.logged.filter(({ event }) => event === 'internal-error')).toHaveLength(1);
   });
 });
 
 it('divides the acknowledged chars among the groups that have sent them', () => {
   const frame = fc.record({ group: fc.nat(3), chars: fc.integer({ min: 1, max: 1_000 }) });
   fc.assert(fc.property(fc.array(frame, { minLength: 1 }), fc.array(fc.nat(100)), (frames, acks) => {
-    const flow = new PassedFlow();
+    const flow = new ForwardedFlow();
     const groups = [0, 1, 2, 3].map((id) => ({ id, given: 0, taken: 0, acked: 0 }));
     for (const { group, chars } of frames) {
-      const passed = groups[group];
-      if (passed !== undefined) flow.told(passed, chars);
+      const forwarded = groups[group];
+      if (forwarded !== undefined) flow.told(forwarded, chars);
     }
     const sum = frames.reduce((all, { chars }) => all + chars, 0);
     for (const part of [...acks.toSorted((a, b) => a - b), 100]) {

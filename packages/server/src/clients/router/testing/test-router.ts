@@ -1,6 +1,6 @@
 /**
- * A front with groups behind it. Each group is a real node with one member. The spaces `a/…` belong
- * to group 1, and `b/…` to group 2.
+ * A router with groups behind it. Each group is a real node with one member. The spaces `a/…`
+ * belong to group 1, and `b/…` to group 2.
  */
 import { decodeMessage, decodePeerMessage, isPeerFrame } from '@oxbow/sdk/protocol';
 import type { Message, PeerMessage } from '@oxbow/sdk/protocol';
@@ -10,21 +10,21 @@ import type { Claims, LinkId, Refusal } from '../../outputs.js';
 import { testApp } from '../../../group/testing/test-app.js';
 import { replicaOf, TestClient, TestServer, verdictOn } from '../../../group/testing/test-server.js';
 import type { ClientSide } from '../../../group/testing/test-server.js';
-import { Front } from '../front.js';
-import type { PassedId } from '../outputs.js';
+import { Router } from '../router.js';
+import type { ForwardedId } from '../outputs.js';
 
-/** A passed link, as its group sees it. */
-interface Passed {
-  readonly id: PassedId;
+/** A forwarded connection, as its group sees it. */
+interface Forwarded {
+  readonly id: ForwardedId;
   readonly group: number;
   readonly server: TestServer;
   readonly link: LinkId;
-  /** How many frames of the group have gone to the front. */
+  /** How many frames of the group have gone to the router. */
   seen: number;
 }
 
-export class TestFront implements ClientSide {
-  readonly machine: Front;
+export class TestRouter implements ClientSide {
+  readonly machine: Router;
   /** The leaders, by group. */
   readonly servers: Map<number, TestServer>;
   readonly heard = new Map<LinkId, Message[]>();
@@ -42,7 +42,7 @@ export class TestFront implements ClientSide {
   isCutOff = false;
   #links = 0;
   #wakeAtMs: number | undefined;
-  #passed: Passed[] = [];
+  #forwarded: Forwarded[] = [];
   #inputs: (() => void)[] = [];
   #nextLink = 1_000;
 
@@ -52,7 +52,7 @@ export class TestFront implements ClientSide {
     const groupOf = (space: string): number =>
       this.moved.get(space) ?? (space.startsWith('a') ? 1 : 2);
     const isCutOff = (): boolean => this.isCutOff;
-    this.machine = new Front({ app: testApp, limits: this.limits, certifier, groupOf, isCutOff }, {
+    this.machine = new Router({ app: testApp, limits: this.limits, certifier, groupOf, isCutOff }, {
       send: (link, frame) => {
         if (isPeerFrame(frame)) this.certified.get(link)?.push(decodePeerMessage(frame));
         else this.heard.get(link)?.push(decodeMessage(frame));
@@ -60,23 +60,23 @@ export class TestFront implements ClientSide {
       closeLink: (link, code) => this.closed.set(link, code),
       verify: (link, token) =>
         this.#inputs.push(() => this.machine.verified(link, verdictOn(token, this.tokens), this.now)),
-      pass: (id, group, hello, claims) => this.#inputs.push(() => {
+      forward: (id, group, hello, claims) => this.#inputs.push(() => {
         const server = this.servers.get(group);
-        if (server === undefined) return this.machine.passedEnded(id, this.now);
+        if (server === undefined) return this.machine.forwardedEnded(id, this.now);
         const link = this.#nextLink++;
         server.heard.set(link, []);
         server.frames.set(link, []);
-        this.#passed.push({ id, group, server, link, seen: 0 });
+        this.#forwarded.push({ id, group, server, link, seen: 0 });
         server.machine.linkForwarded(link, hello, claims, this.now);
       }),
-      sendPassed: (id, frame) => this.#inputs.push(() => {
-        const passed = this.#passed.find((one) => one.id === id);
-        passed?.server.machine.frame(passed.link, frame, this.now);
+      sendForwarded: (id, frame) => this.#inputs.push(() => {
+        const forwarded = this.#forwarded.find((one) => one.id === id);
+        forwarded?.server.machine.frame(forwarded.link, frame, this.now);
       }),
-      endPassed: (id) => this.#inputs.push(() => {
-        const passed = this.#passed.find((one) => one.id === id);
-        this.#passed = this.#passed.filter((one) => one !== passed);
-        passed?.server.machine.linkClosed(passed.link, this.now);
+      endForwarded: (id) => this.#inputs.push(() => {
+        const forwarded = this.#forwarded.find((one) => one.id === id);
+        this.#forwarded = this.#forwarded.filter((one) => one !== forwarded);
+        forwarded?.server.machine.linkClosed(forwarded.link, this.now);
       }),
       wakeAt: (atMs) => (this.#wakeAtMs = atMs),
       log: (_level, event, fields) => this.logged.push({ event, fields }),
@@ -94,7 +94,7 @@ export class TestFront implements ClientSide {
   }
 
   /** Connects a client whose token was accepted. */
-  client(replica: string, user = 'ann', claims: Partial<Claims> = {}): TestClient<TestFront> {
+  client(replica: string, user = 'ann', claims: Partial<Claims> = {}): TestClient<TestRouter> {
     const token = `token-${this.tokens.size}`;
     this.tokens.set(token, { user, spaces: { '*': 'rw' }, ...claims });
     const client = new TestClient(this, this.connect(), replicaOf(replica));
@@ -108,9 +108,9 @@ export class TestFront implements ClientSide {
     const server = this.servers.get(group);
     if (server === undefined) throw new Error('no leader');
     this.servers.delete(group);
-    const cut = this.#passed.filter((passed) => passed.server === server);
-    this.#passed = this.#passed.filter((passed) => passed.server !== server);
-    for (const { id } of cut) this.machine.passedEnded(id, this.now);
+    const cut = this.#forwarded.filter((forwarded) => forwarded.server === server);
+    this.#forwarded = this.#forwarded.filter((forwarded) => forwarded.server !== server);
+    for (const { id } of cut) this.machine.forwardedEnded(id, this.now);
     this.settle();
     return server;
   }
@@ -121,7 +121,7 @@ export class TestFront implements ClientSide {
     this.settle();
   }
 
-  /** The front hears that the space belongs to another group now. */
+  /** The router hears that the space belongs to another group now. */
   move(space: string, group: number): void {
     this.moved.set(space, group);
     this.machine.spacesMoved(this.now);
@@ -133,7 +133,7 @@ export class TestFront implements ClientSide {
       moved = this.#inputs.length > 0;
       for (const input of this.#inputs.splice(0)) input();
       for (const server of this.servers.values()) server.settle();
-      for (const passed of [...this.#passed]) moved = this.#bring(passed) || moved;
+      for (const forwarded of [...this.#forwarded]) moved = this.#bring(forwarded) || moved;
     }
   }
 
@@ -145,16 +145,16 @@ export class TestFront implements ClientSide {
     }
   }
 
-  /** Gives the front all frames that the group has sent since the last call. */
-  #bring(passed: Passed): boolean {
-    const { id, server, link } = passed;
-    const frames = (server.frames.get(link) ?? []).slice(passed.seen);
-    passed.seen += frames.length;
-    for (const frame of frames) this.machine.passedFrame(id, frame, this.now);
+  /** Gives the router all frames that the group has sent since the last call. */
+  #bring(forwarded: Forwarded): boolean {
+    const { id, server, link } = forwarded;
+    const frames = (server.frames.get(link) ?? []).slice(forwarded.seen);
+    forwarded.seen += frames.length;
+    for (const frame of frames) this.machine.forwardedFrame(id, frame, this.now);
     const isClosed = server.closed.has(link);
     if (isClosed) {
-      this.#passed = this.#passed.filter((one) => one !== passed);
-      this.machine.passedEnded(id, this.now);
+      this.#forwarded = this.#forwarded.filter((one) => one !== forwarded);
+      this.machine.forwardedEnded(id, this.now);
     }
     return frames.length > 0 || isClosed;
   }

@@ -15,24 +15,24 @@ import type { Claims, LinkId, Refusal } from '../outputs.js';
 import { STOPPING, type Refused } from '../refused.js';
 import { Turn } from '../turn.js';
 import { RoutedClient, type RouterParts } from './routed-client.js';
-import type { FrontOutputs, PassedId } from './outputs.js';
+import type { RouterOutputs, ForwardedId } from './outputs.js';
 
-export interface FrontConfig extends Pick<ConnectionParts, 'app' | 'limits' | 'certifier'> {
+export interface RouterConfig extends Pick<ConnectionParts, 'app' | 'limits' | 'certifier'> {
   /** The number of the group that has the space. */
   readonly groupOf: (space: SpaceId) => number;
   /** True if none of this node's groups has a leader. Its clients are then sent to other nodes. */
   readonly isCutOff: () => boolean;
 }
 
-export class Front {
+export class Router {
   readonly #parts: RouterParts;
   readonly #connections: ConnectionTable<RoutedClient>;
-  readonly #forwarded = new Map<PassedId, { client: RoutedClient; group: number }>();
+  readonly #forwarded = new Map<ForwardedId, { client: RoutedClient; group: number }>();
   #lastForwarded = 0;
   readonly #isCutOff: () => boolean;
   #isStopping = false;
 
-  constructor({ app, limits, certifier, groupOf, isCutOff }: FrontConfig, outputs: FrontOutputs) {
+  constructor({ app, limits, certifier, groupOf, isCutOff }: RouterConfig, outputs: RouterOutputs) {
     this.#isCutOff = isCutOff;
     const turn = new Turn(limits);
     this.#parts = {
@@ -55,7 +55,7 @@ export class Front {
     return this.#connections.size;
   }
 
-  get passedLinks(): number {
+  get forwardedConnections(): number {
     return this.#forwarded.size;
   }
 
@@ -83,14 +83,14 @@ export class Front {
 
   // Inputs from the leaders of groups.
 
-  passedFrame(id: PassedId, text: string, now: number): void {
+  forwardedFrame(id: ForwardedId, text: string, now: number): void {
     this.#parts.turn.pass(now);
     const to = this.#forwarded.get(id);
     to?.client.connection.guarded(() => to.client.onLeaderFrame(to.group, text));
   }
 
   /** The group has no leader, or the connection to the leader is cut. */
-  passedEnded(id: PassedId, now: number): void {
+  forwardedEnded(id: ForwardedId, now: number): void {
     this.#parts.turn.pass(now);
     const to = this.#forwarded.get(id);
     to?.client.connection.guarded(() => to.client.onForwardingEnded(to.group));
