@@ -59,7 +59,6 @@ export class ConnectionTable<Handler extends ClientHandler> {
 
   /** Never throws, whatever the text is. */
   frame(id: LinkId, text: string): void {
-    this.#parts.count('frames_received');
     this.#connections.get(id)?.onFrame(text);
   }
 
@@ -88,7 +87,7 @@ export class ConnectionTable<Handler extends ClientHandler> {
     const connection: ClientConnection<Handler> = new ClientConnection(
       id, isForwarded, this.#parts, (code) => this.#ended(connection, code));
     this.#connections.set(id, connection);
-    this.#parts.count('links_opened');
+    connection.count('links_opened');
     return connection;
   }
 
@@ -100,7 +99,7 @@ export class ConnectionTable<Handler extends ClientHandler> {
   #letIn(connection: ClientConnection): boolean {
     const key = keyOf(connection);
     this.#byClient.get(key)?.refuse(SUPERSEDED);
-    if (this.#byClient.size >= this.#parts.limits.linksMax) {
+    if (!connection.isForwarded && this.#byClient.size >= this.#parts.limits.linksMax) {
       const [oldest] = this.#shares.ofMost;
       if (oldest === undefined) return false;
       if (!this.#shares.canSpare(oldest.user, connection.user)) return false;
@@ -120,10 +119,10 @@ export class ConnectionTable<Handler extends ClientHandler> {
   }
 
   #ended(connection: ClientConnection, code: string): void {
-    const { outputs, count } = this.#parts;
+    const { outputs } = this.#parts;
     const key = keyOf(connection);
     this.#connections.delete(connection.id);
-    if (connection.replica === undefined) count('links_refused');
+    if (connection.replica === undefined) connection.count('links_refused');
     else if (this.#byClient.get(key) === connection) {
       this.#byClient.delete(key);
       this.#shares.delete(connection.user, connection);

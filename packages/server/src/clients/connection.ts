@@ -72,7 +72,10 @@ const PONG = encodeMessage({ kind: 'pong' });
 
 export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   readonly id: LinkId;
-  /** True: a router has verified the token. It also logs the client, and notices its silence. */
+  /**
+   * True: a router has verified the token. It also logs and counts the client, notices its silence,
+   * and limits the number of clients.
+   */
   readonly isForwarded: boolean;
   /** In the time of `Turn.elapsedMs`. */
   readonly openedMs: number;
@@ -124,6 +127,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   onFrame(frame: string): void {
     const phase = this.#phase;
     if (phase.kind === 'ended') return;
+    this.count('frames_received');
     this.#heardMs = this.#parts.turn.elapsedMs;
     try {
       if (isTooDeep(frame)) return this.refuse(TOO_DEEP);
@@ -167,8 +171,12 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
 
   send(frame: string): void {
     if (this.#phase.kind === 'ended') return;
-    this.#parts.count('frames_sent');
+    this.count('frames_sent');
     this.#parts.outputs.send(this.id, frame);
+  }
+
+  count(counter: Counter): void {
+    if (!this.isForwarded) this.#parts.count(counter);
   }
 
   // The greeting.

@@ -1,13 +1,13 @@
 /**
- * The main loop of a server. It passes each event from outside (a message, a timer, a completed
- * write) to the server's state machine, and does what the state machine asks for. The network, the
- * disk and the clock are passed in, so that tests run the same code with simulated ones.
+ * The loop of one group on this node. It passes each event from outside (a message, a timer, a
+ * completed write) to the `GroupMachine`, and does what the machine asks for. It knows the engine
+ * only as a `CommitLog` and a `GroupStore`, so the simulation runs the same code.
  *
  * Messages that arrive together are handled in one turn: `soon` ends the turn after all of them,
- * and their updates share one slot, that is, one entry of the replicated log.
+ * and their updates share one entry of the log.
  */
 import type { AppDefinition } from '@oxbow/sdk/model';
-import { OxbowError, type Hello, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type Hello, type SpaceId } from '@oxbow/sdk/protocol';
 import type { OrderResult, SpaceOrder } from '../cluster/outputs.js';
 import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
@@ -19,9 +19,8 @@ import type { NodeConfig } from '../group/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
 import { GroupMachine } from '../group/machine.js';
 import type { MapChange } from '../group/map-writer.js';
-import type { Claims, Counter, LinkId, LogLevel } from '../clients/outputs.js';
-import type { Histogram, NodeOutputs } from '../group/outputs.js';
-import type { MemberId } from '../paxos/data/ballot.js';
+import type { Claims } from '../clients/outputs.js';
+import type { NodeOutputs } from '../group/outputs.js';
 import type { AsApp } from '../space/actor.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
 import {
@@ -29,6 +28,7 @@ import {
 } from '../space/state-store.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
+import { ClientSockets } from './client-sockets.js';
 import { Wake } from './wake.js';
 
 export interface GroupHostParts {
@@ -77,11 +77,6 @@ export interface GroupHostEvents {
   /** Called when the log was read. From now on, clients are served or sent to the leader. */
   ready(): void;
   /**
-   * Called if all servers have deleted log entries that this one lacks. Copy the data of the server
-   * `from`.
-   */
-  stateNeeded?(from: MemberId): void;
-  /**
    * Called once, if the server has failed. It then acknowledges nothing more, and has disconnected
    * all clients.
    */
@@ -98,13 +93,12 @@ export const EMPTY_GAUGES = {
 };
 const IN_DOUBT = 'The last run did not end cleanly, so the whole state is checked before it is used. ' +
   'Until then this node votes, but does not lead.';
-const DEAF: ServerLinkEvents = { received: () => undefined, closed: () => undefined };
 
 export class GroupHost {
   readonly #parts: GroupHostParts;
   readonly #events: GroupHostEvents;
   readonly #wake: Wake;
-  readonly #links = new Map<LinkId, ServerLink>();
+  readonly #sockets: ClientSockets<GroupMachine>;
   #state: HostState = 'new';
   #machine: GroupMachine | undefined;
   /** The timestamp of the log entry that the state machine handles now. 0: it has none. */
@@ -112,7 +106,6 @@ export class GroupHost {
   #isLogStarted = false;
   /** True when all entries of the log were passed on to the database. */
   #isLogRead = false;
-  #lastLink = 0;
   /**
    * True while the state machine is running. Events that arrive meanwhile must wait in `#queued`.
    */
@@ -133,6 +126,7 @@ export class GroupHost {
   constructor(parts: GroupHostParts, events: GroupHostEvents) {
     this.#parts = parts;
     this.#events = events;
+    this.#sockets = new ClientSockets(parts, (input) => this.#input(input));
     this.#wake = new Wake(parts.clock, () => this.#input((machine, now) => machine.tick(now)));
   }
 
@@ -153,34 +147,16 @@ export class GroupHost {
     );
   }
 
-  /**
-   * Call this when a client has connected. `passed`: the client comes through the router of a node.
-   */
-  accept(link: ServerLink, passed?: ForwardedClient): ServerLinkEvents {
+  /** Call this when a client has connected. `client`: a router forwards it. */
+  accept(link: ServerLink, client?: ForwardedClient): ServerLinkEvents {
     if (this.#machine === undefined || this.#isOver()) {
       link.close(this.#state === 'starting' ? 'server-starting' : 'server-stopping');
-      return DEAF;
+      return { received: () => undefined, closed: () => undefined };
     }
-    const id = ++this.#lastLink;
-    this.#links.set(id, link);
-    this.#input((machine, now) => {
-      if (passed === undefined) machine.linkOpened(id, now);
-      else machine.linkForwarded(id, passed.hello, passed.claims, now);
-    });
-    return {
-      received: (frame) => {
-        if (!this.#links.has(id)) return;
-        this.#input((machine, now) => machine.frame(id, frame, now));
-      },
-      closed: (code) => {
-        if (!this.#links.has(id)) return;
-        this.#parts.meter?.linkClosed(code);
-        this.#input((machine, now) => {
-          machine.linkClosed(id, now);
-          this.#links.delete(id);
-        });
-      },
-    };
+    return this.#sockets.accept(link, (machine, id, now) => {
+      if (client === undefined) machine.linkOpened(id, now);
+      else machine.linkForwarded(id, client.hello, client.claims, now);
+    }, client !== undefined);
   }
 
   /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */
@@ -302,8 +278,8 @@ export class GroupHost {
         this.#events.ready();
       },
       onConfigured: () => undefined,
-      // The present database must be open before a copy can replace it.
-      onStateNeeded: (from) => this.#parts.store.opened(() => this.#events.stateNeeded?.(from)),
+      // The engine fetches the state.
+      onStateNeeded: () => undefined,
       onStateReplaced: (slot) => {
         this.#input((machine, now) => machine.stateReplaced(slot, now));
         this.#parts.saved?.(undefined);
@@ -366,11 +342,9 @@ export class GroupHost {
   }
 
   #outputs(): NodeOutputs {
-    const { clock, log, logger, meter } = this.#parts;
+    const { clock, log, meter } = this.#parts;
     return {
-      send: (link, frame) => this.#links.get(link)?.send(frame),
-      closeLink: (link, code) => this.#closeLink(link, code),
-      verify: (link, token, replica) => this.#verify(link, token, replica),
+      ...this.#sockets.outputs,
       loadSpace: (space, bytesMax) => this.#loadSpace(space, bytesMax),
       loadUnsettled: (leadership) => this.#loadUnsettled(leadership),
       readPast: (tag, ask) => this.#readPast(tag, ask),
@@ -384,17 +358,9 @@ export class GroupHost {
       wakeAt: (atMs) => this.#wake.at(atMs),
       endTurnSoon: () => clock.soon(() => this.#input((machine, now) => machine.endTurn(now))),
       drained: () => this.#drained?.(),
-      log: (level: LogLevel, event, fields) => logger.log(level, event, this.#withAddress(fields)),
-      count: (counter: Counter, by) => meter?.count(counter, by),
-      observe: (histogram: Histogram, value) => meter?.observe(histogram, value),
+      count: (counter, by) => meter?.count(counter, by),
+      observe: (histogram, value) => meter?.observe(histogram, value),
     };
-  }
-
-  /** Adds the client's address to a log line about its connection. */
-  #withAddress(fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-    const { link } = fields;
-    const address = typeof link === 'number' ? this.#links.get(link)?.address : undefined;
-    return address === undefined ? fields : { ...fields, address };
   }
 
   #erased(tag: number, slot: number | undefined): void {
@@ -433,24 +399,6 @@ export class GroupHost {
       if (!this.#isTaken(first.payload, first.tag)) return;
       this.#unproposed.shift();
     }
-  }
-
-  #closeLink(id: LinkId, code: string): void {
-    const link = this.#links.get(id);
-    if (link === undefined) return;
-    this.#links.delete(id);
-    this.#parts.meter?.linkClosed(code);
-    link.close(code);
-  }
-
-  #verify(link: LinkId, token: string | undefined, replica: ReplicaId): void {
-    this.#parts.verifier.verify(token, replica, (result) => {
-      if (!('code' in result)) this.#links.get(link)?.letIn?.();
-      else if (result.cause !== undefined) {
-        this.#parts.logger.log('error', result.code, { error: result.cause });
-      }
-      this.#input((machine, now) => machine.verified(link, result, now));
-    });
   }
 
   /** Reads a space from the database, after all earlier commits were written to it. */
@@ -516,8 +464,7 @@ export class GroupHost {
     this.#wake.at(undefined);
     this.#queued.length = 0;
     for (const tag of [...this.#erasures.keys()]) this.#erased(tag, undefined);
-    for (const link of this.#links.values()) link.close(state === 'failed' ? 'server-failed' : 'server-stopping');
-    this.#links.clear();
+    this.#sockets.closeAll(state === 'failed' ? 'server-failed' : 'server-stopping');
   }
 
   #isOver(): boolean {

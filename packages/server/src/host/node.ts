@@ -18,7 +18,6 @@ import {
 import { NodeBudgets } from '../group/budgets.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
-import { groupMeter } from './partitions/group-meter.js';
 import { RouterHost } from './router-host.js';
 
 export interface NodeParts extends Pick<
@@ -87,20 +86,14 @@ export class Node<E extends ServingEngine = Engine> {
 
   #serve(group: OpenGroup): GroupHost {
     const { id, log, store, logger, hasOthers, among, chosen, saved } = group;
-    const { limits, meter, committed } = this.#parts;
+    const { committed } = this.#parts;
     this.#hasSeveralGroups ||= among !== undefined;
     const host = new GroupHost({
-      ...this.#parts, log, store, logger, hasOthers, saved, budgets: this.budgets,
+      ...this.#parts, ...among, log, store, logger, hasOthers, saved, budgets: this.budgets,
       committed: (batches) => {
         chosen?.(batches);
         committed?.(batches, id);
       },
-      // Clients come through a router, which counts them and ends the silent ones.
-      ...(among && {
-        ...among,
-        limits: { ...limits, silentMs: Infinity, linksMax: Infinity },
-        ...(meter && { meter: groupMeter(meter) }),
-      }),
     }, {
       failed: group.failed,
       ready: () => {

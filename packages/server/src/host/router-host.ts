@@ -3,11 +3,11 @@
  * frames of each space to the leader of the space's group, on this node or on another one.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import type { LinkId } from '../clients/outputs.js';
 import { Router } from '../clients/router/router.js';
 import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
 import type { ServingEngine } from '../engine/engine.js';
 import type { NodeLimits } from '../clients/limits.js';
+import { ClientSockets } from './client-sockets.js';
 import type { GroupHost, GroupHostParts } from './group-host.js';
 import { ForwardedConnections } from './forwarded-connections.js';
 import { Wake } from './wake.js';
@@ -29,16 +29,16 @@ export class RouterHost {
   readonly #parts: RouterHostParts;
   readonly #router: Router;
   readonly #wake: Wake;
-  readonly #clients = new Map<LinkId, ServerLink>();
-  #lastClient = 0;
+  readonly #sockets: ClientSockets<Router>;
   /** Inputs that came while the router was running. */
   readonly #queued: ((router: Router, now: number) => void)[] = [];
   #isInside = false;
   #cancelTick: (() => void) | undefined;
 
   constructor(parts: RouterHostParts) {
-    const { app, limits, certifier, engine, clock, logger, meter } = parts;
+    const { app, limits, certifier, engine, clock, meter } = parts;
     this.#parts = parts;
+    this.#sockets = new ClientSockets(parts, (input) => this.#input(input));
     this.forwarded = new ForwardedConnections({
       node: parts.name,
       leaderOf: (group) => engine.leaderOf(group),
@@ -52,23 +52,11 @@ export class RouterHost {
     const groupOf: ServingEngine['groupOf'] = (space) => engine.groupOf(space);
     const isCutOff = (): boolean => !engine.readiness().ready;
     this.#router = new Router({ app, limits, certifier, groupOf, isCutOff }, {
-      send: (link, frame) => this.#clients.get(link)?.send(frame),
-      closeLink: (link, code) => {
-        const client = this.#clients.get(link);
-        this.#clients.delete(link);
-        meter?.linkClosed(code);
-        client?.close(code);
-      },
-      verify: (link, token, replica) => parts.verifier.verify(token, replica, (result) => {
-        if (!('code' in result)) this.#clients.get(link)?.letIn?.();
-        else if (result.cause !== undefined) logger.log('error', result.code, { error: result.cause });
-        this.#input((router, now) => router.verified(link, result, now));
-      }),
+      ...this.#sockets.outputs,
       forward: (id, group, hello, claims) => this.forwarded.open(id, group, hello, claims),
       sendForwarded: (id, frame) => this.forwarded.say(id, frame),
       endForwarded: (id) => this.forwarded.leave(id),
       wakeAt: (atMs) => this.#wake.at(atMs),
-      log: (level, event, fields) => logger.log(level, event, this.#withAddress(fields)),
       count: (counter, by) => meter?.count(counter, by),
     });
   }
@@ -78,18 +66,7 @@ export class RouterHost {
   }
 
   accept(link: ServerLink): ServerLinkEvents {
-    const id = ++this.#lastClient;
-    this.#clients.set(id, link);
-    this.#input((router, now) => router.linkOpened(id, now));
-    return {
-      received: (frame) => this.#input((router, now) => router.frame(id, frame, now)),
-      closed: (code) => {
-        if (!this.#clients.has(id)) return;
-        this.#parts.meter?.linkClosed(code);
-        this.#input((router) => router.linkClosed(id));
-        this.#clients.delete(id);
-      },
-    };
+    return this.#sockets.accept(link, (router, id, now) => router.linkOpened(id, now));
   }
 
   /** The server of a local group hears of its leader only after this call. So wait a turn. */
@@ -111,13 +88,6 @@ export class RouterHost {
   #tick(): void {
     this.forwarded.tick();
     this.#cancelTick = this.#parts.clock.after(TICK_MS, () => this.#tick());
-  }
-
-  /** Adds the client's address to log events about a link. */
-  #withAddress(fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-    const { link } = fields;
-    const address = typeof link === 'number' ? this.#clients.get(link)?.address : undefined;
-    return address === undefined ? fields : { ...fields, address };
   }
 
   /** Runs one step of the router. An exception is a bug, and stops the node. */

@@ -196,6 +196,16 @@ describe('the router of a node', () => {
     expect(ann.fails).toEqual(['forbidden']);
   });
 
+  it('counts and limits its clients alone: a leader serves the clients of all routers', () => {
+    const router = new TestRouter();
+    const leader = new TestServer({ limits: { linksMax: 1 } }).start();
+    router.servers.set(1, leader);
+    const clients = ['r1', 'r2'].map((replica) => router.client(replica).open('a/1'));
+    expect(clients.map((client) => client.all('open').length)).toEqual([1, 1]);
+    expect(router.counts.get('links_opened')).toBe(2);
+    expect([...leader.counts.keys()].filter((name) => /^(links|frames)_/.test(name))).toEqual([]);
+  });
+
   it('ends only the link for which a leader has sent a frame that cannot be read', () => {
     const router = new TestRouter();
     const [ann, bob] = [router.client('r1').open('a/1'), router.client('r2').open('a/1')];
