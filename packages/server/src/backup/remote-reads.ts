@@ -4,7 +4,7 @@
  * to be stored here. The other node keeps the data open until the reader closes it, or until their
  * link is cut.
  *
- * | bytes | of a message on a bulk link, after the head that `group-travel.ts` describes |
+ * | bytes | of a message on a bulk link, after the head of cluster/group-frame.ts |
  * | --- | --- |
  * | 4 | the length of the text |
  * | n | a `ReadMessage` as JSON |

@@ -14,10 +14,9 @@
  *    for longer.
  * 4. **Begin.** When the copy is complete, the node starts its member of the new group. So when the
  *    group has a leader, a majority of its members has the copy on disk.
- * 5. **Let clients in.** Clients reach the groups through the router of a node
- * (clients/router/router.ts). The
- *    fronts follow the map, and make the clients open these spaces again. The clients then wait for
- *    the leader of the new group.
+ * 5. **Let clients in.** Clients reach the groups through the router of a node (clients/router/).
+ *    The routers follow the map, and make the clients open these spaces again. The clients then
+ *    wait for the leader of the new group.
  * 6. **Delete.** When all partitions have left group 0, its leader orders all nodes to delete the
  *    old copies. The order is an entry of the log, because the nodes compare their states.
  *
