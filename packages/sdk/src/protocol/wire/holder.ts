@@ -165,18 +165,7 @@ export interface Told {
   /** The newest of our own updates that the other side knows. */
   readonly newest?: Mark | undefined;
 }
-export interface ReceivedBase {
-  readonly history: string;
-  readonly csn: number;
-  readonly at: number;
-  readonly lamport: number;
-  /** The csn at which the space was last deleted, if it ever was. */
-  readonly deletedCsn?: number | undefined;
-  readonly ledger: readonly LedgerLine[];
-  /**
-   * The rows include the outcomes of updates that were committed after this csn; see `Transfer`.
-   */
-  readonly outcomesSince?: number | undefined;
+export interface ReceivedBase extends Omit<BaseSnapshot, 'pages'> {
   readonly pages: readonly SnapshotPage[];
 }
 

@@ -65,7 +65,8 @@ export class SendOrder implements AuthorOrder {
     this.overtaking = new Overtaking(machine, {
       predecessorsOf: (entry) => predecessors.of(entry), find: (one) => this.#find(one),
       isForbidden: (space) => this.#refusalOf(space)?.code === 'forbidden',
-      isStuckBehind: (earlier, later) => this.#isStuckBehind(earlier, later),
+      isStuckBehind: (earlier, later) =>
+        this.#hasWaited(later.entry, MISSING_MS) && this.#isStuckBehind(earlier, later),
     });
   }
 
@@ -147,9 +148,15 @@ export class SendOrder implements AuthorOrder {
     if (!placed.entry.isAwaited || !before.entry.isAwaited) {
       return this.#hasGivenUp(placed, before.home);
     }
-    if (this.#isCircular(placed.home) && this.#hasWaited(placed.entry, MISSING_MS)) {
-      this.#outOfCircle.add(placed.entry);
-    }
+    // `overtaking` deals with a circle through a space that the server refuses.
+    const chain = this.#chainOf(placed.home);
+    const [first] = chain;
+    const isCircle = first?.unsent !== undefined &&
+      chain.every(({ by }) => this.#refusalOf(by) === undefined) &&
+      this.#isStuckBehind(
+        { home: first.by, entry: first.unsent }, { home: placed.home, entry: first.entry },
+      );
+    if (isCircle && this.#hasWaited(placed.entry, MISSING_MS)) this.#outOfCircle.add(placed.entry);
     return this.#outOfCircle.has(placed.entry) || this.#mayOvertake(placed, before);
   }
 
@@ -255,18 +262,12 @@ export class SendOrder implements AuthorOrder {
     return [...chain];
   }
 
-  /** Records can wait for each other if imported updates have got new ids behind newer ones. */
-  #isCircular(home: SpaceId): boolean {
-    const chain = this.#chainOf(home);
-    // Spaces whose updates alternate wait for each other, too, but only for updates that can go.
-    return chain.at(-1)?.by === home && chain.every(({ by, unsent }) =>
-      unsent !== undefined && this.#refusalOf(by) === undefined &&
-      (this.#blocked.get(by)?.entry.rank ?? Infinity) <= unsent.rank);
-  }
-
-  /** The same for a circle that leads through a space which the user may no longer use. */
+  /**
+   * True if an update cannot be sent before `later`, although `later` follows it. Such a circle
+   * arises if imported updates have got new ids behind newer ones. Spaces whose updates alternate
+   * wait for each other, too, but only for updates that can go.
+   */
   #isStuckBehind({ home, entry }: Placed, later: Placed): boolean {
-    if (!this.#hasWaited(later.entry, MISSING_MS)) return false;
     if (home === later.home) return entry.rank >= later.entry.rank;
     const chain = this.#chainOf(home);
     const way = chain.slice(0, chain.findIndex(({ by }) => by === later.home) + 1);
