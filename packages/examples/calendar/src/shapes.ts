@@ -150,6 +150,9 @@ export interface Slot {
 export const isSameSlot = (a: Slot, b: Slot): boolean =>
   a.room === b.room && a.start === b.start && a.end === b.end;
 
+export const guestsOf = ({ by, people = [] }: Pick<Booking, 'by' | 'people'>): string[] =>
+  people.filter((person) => person !== by);
+
 /**
  * An alternative, in case the first choice is taken. A part that it does not name is the same as in
  * the first choice.

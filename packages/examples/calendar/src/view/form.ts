@@ -61,9 +61,6 @@ export interface BookingForm {
 export const participants = (by: string, invited: readonly string[] = []): string[] | undefined =>
   invited.length === 0 ? undefined : [by, ...invited];
 
-export const guestsOf = ({ by, people = [] }: Pick<Booking, 'by' | 'people'>): string[] =>
-  people.filter((person) => person !== by);
-
 /** The values with which the dialog opens. */
 export interface Draft {
   /** Set if the user changes an existing booking. */

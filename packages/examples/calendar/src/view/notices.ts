@@ -6,11 +6,10 @@ import type {
   BlockedBy, Booking, BookSeriesInput, Busy, Cancelled, ChangedSince, Moved, Room, Slot,
   StillBooked,
 } from '../shapes.js';
-import { PEOPLE_MAX } from '../shapes.js';
+import { guestsOf, PEOPLE_MAX } from '../shapes.js';
 import { quoted } from '../quote.js';
 import type { Wanted } from '../slots.js';
 import { plural, type Clock } from '../time/clock.js';
-import { guestsOf } from './form.js';
 
 /** The parts of the SDK's `Conflict` that are used here. */
 export interface ConflictFacts {

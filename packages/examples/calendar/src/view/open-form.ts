@@ -4,10 +4,10 @@
  * whole form were saved, correcting a title would also move the booking back to where it was when
  * the form was opened.
  */
-import type { Booking } from '../shapes.js';
+import { guestsOf, type Booking } from '../shapes.js';
 import { cancelledId } from '../session/reading.js';
 import type { Clock } from '../time/clock.js';
-import { formOf, guestsOf, retold, type BookingForm, type Draft, type SlotText } from './form.js';
+import { formOf, retold, type BookingForm, type Draft, type SlotText } from './form.js';
 
 export interface OpenForm {
   /** For an existing booking: the values that it had when the user last typed. */

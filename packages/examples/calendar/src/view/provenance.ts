@@ -3,11 +3,10 @@
  * whether the server has confirmed it.
  */
 import type { Session } from '../session/session.js';
-import type { Booking } from '../shapes.js';
+import { guestsOf, type Booking } from '../shapes.js';
 import { Clock } from '../time/clock.js';
 import { placeOf } from '../time/shown-zone.js';
 import { isSameZone, isZone } from '../time/zone.js';
-import { guestsOf } from './form.js';
 import { listed } from './notices.js';
 
 /**

@@ -5,12 +5,12 @@
 import { useEffect, useRef, useState } from 'react';
 import { useBooking } from '../session/hooks.js';
 import type { Outlook, Session } from '../session/session.js';
-import { isSameSlot, type Booking, type Room, type Slot } from '../shapes.js';
+import { guestsOf, isSameSlot, type Booking, type Room, type Slot } from '../shapes.js';
 import { asBooking } from '../session/reading.js';
 import { inTheWay, suggestions } from '../slots.js';
 import type { Clock } from '../time/clock.js';
 import { forgetUnfinished, keepUnfinished, keptUnfinished } from '../installed/unfinished.js';
-import { formOf, guestsOf, participants, type BookingForm, type Draft } from './form.js';
+import { formOf, participants, type BookingForm, type Draft } from './form.js';
 import type { ListedNotice } from './gathered.js';
 import { followed, type OpenForm } from './open-form.js';
 import { saveForm, type Saving } from './save-form.js';
