@@ -3,7 +3,7 @@
  * nine when the clocks change. A booking on the 31st skips the months that have no such day.
  */
 import type { Slot } from './shapes.js';
-import { asIfUtc, instantOf, spanAt, wallAt, wallOfUtc } from './time/zone.js';
+import { asIfUtc, instantOf, spanAt, wallAt, wallOfUtc } from './zone.js';
 
 /** Says whether a booking that begins on the day `first` also takes place on `day`. */
 const RULES = {

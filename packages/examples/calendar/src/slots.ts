@@ -4,7 +4,7 @@
  * hour.
  */
 import type { Booking, Room, Slot } from './shapes.js';
-import { spanAt } from './time/zone.js';
+import { spanAt } from './zone.js';
 
 export interface Wanted extends Slot {
   /** The id of a booking that moves. It does not block itself. */

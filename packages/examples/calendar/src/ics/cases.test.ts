@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Booking } from '../shapes.js';
-import { offsetAt } from '../time/zone.js';
+import { offsetAt } from '../zone.js';
 import { importingOf } from './importing.js';
 import { readCalendar, type CalendarEvent, type ReadResult } from './read.js';
 

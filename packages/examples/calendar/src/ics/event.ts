@@ -4,7 +4,7 @@
  * hour is worse than none.
  */
 import ICAL from 'ical.js';
-import { isZone, type Wall } from '../time/zone.js';
+import { isZone, type Wall } from '../zone.js';
 import { unquoted } from './encoding.js';
 import {
   headOf, nameOf, NAMELESS, propertyOf, unescaped, valueOf,

@@ -8,7 +8,7 @@ import {
 } from '../shapes.js';
 import type { CalendarEvent } from './read.js';
 import { idOfUid, seriesOfUid } from './uid.js';
-import { instantOf, wallAt, type Wall } from '../time/zone.js';
+import { instantOf, wallAt, type Wall } from '../zone.js';
 
 export interface PlanOptions {
   readonly rooms: readonly Room[];

@@ -4,7 +4,7 @@
  * imported.
  */
 import { TIME_MAX } from '../shapes.js';
-import { asIfUtc, wallOfUtc, type Wall } from '../time/zone.js';
+import { asIfUtc, wallOfUtc, type Wall } from '../zone.js';
 import { decodeFile } from './encoding.js';
 import {
   instantOf, noEnd, parseEvent, type Inherited, type Moment, type ParsedEvent, type UnknownZone,

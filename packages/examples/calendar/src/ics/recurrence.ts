@@ -3,7 +3,7 @@
  * without the exceptions.
  */
 import { SERIES_MAX } from '../shapes.js';
-import { wallOfUtc, type Wall } from '../time/zone.js';
+import { wallOfUtc, type Wall } from '../zone.js';
 import { instantOf, type Moment, type ParsedEvent } from './event.js';
 import { datesOfRule, dayOfUtc, dayOfWall, type Rule, type Window } from './rrule.js';
 import type { Length } from './times.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { asIfUtc, instantOf, type Wall } from '../time/zone.js';
+import { asIfUtc, instantOf, type Wall } from '../zone.js';
 import { datesOfRule, ruleOf } from './rrule.js';
 
 const rule = (text: string) => ruleOf(text, 1) ?? expect.fail('The rule is empty.');

@@ -5,7 +5,7 @@
  * this file only from code that reads calendar files.
  */
 import { RRuleTemporal } from 'rrule-temporal';
-import { asIfUtc, wallOfUtc, type Wall } from '../time/zone.js';
+import { asIfUtc, wallOfUtc, type Wall } from '../zone.js';
 import { DAY_MS, writtenTimeOf } from './times.js';
 
 export interface Rule {

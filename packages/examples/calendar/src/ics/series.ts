@@ -4,7 +4,7 @@
  */
 import ICAL from 'ical.js';
 import { SERIES_MAX } from '../shapes.js';
-import { asIfUtc, fillsDay, instantsOf, wallAt, wallOfUtc, type Wall } from '../time/zone.js';
+import { asIfUtc, fillsDay, instantsOf, wallAt, wallOfUtc, type Wall } from '../zone.js';
 import { ruled } from './rule.js';
 import { IDS, listOfIds, uidOf, uidOfSeries } from './uid.js';
 import {

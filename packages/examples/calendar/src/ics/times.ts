@@ -3,7 +3,7 @@
  * programs write other forms of ISO 8601, and we accept those that have only one meaning. The
  * library is not used here, because it turns what it does not expect into a wrong number.
  */
-import { asIfUtc, wallOfUtc, type Wall } from '../time/zone.js';
+import { asIfUtc, wallOfUtc, type Wall } from '../zone.js';
 
 export const DAY_MS = 86_400_000;
 

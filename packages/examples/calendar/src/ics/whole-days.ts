@@ -2,7 +2,7 @@
  * Recognises whole days that a file writes as times. They must become dates, because a whole day is
  * the same day for every viewer, while midnight in New York is six o'clock in Berlin.
  */
-import { asIfUtc, wallOfUtc, type Wall } from '../time/zone.js';
+import { asIfUtc, wallOfUtc, type Wall } from '../zone.js';
 import { DAY_MS, type Length, type WrittenTime } from './times.js';
 
 /** The lines with which Outlook, Outlook.com and phones mark an event as whole days. */

@@ -6,7 +6,7 @@
  */
 import ICAL from 'ical.js';
 import { TIME_MAX } from '../shapes.js';
-import { fillsDay, instantsOf, isZone, wallAt, type Wall } from '../time/zone.js';
+import { fillsDay, instantsOf, isZone, wallAt, type Wall } from '../zone.js';
 
 export interface Exported {
   readonly id: string;

@@ -4,7 +4,7 @@
  * not provide them, and they become wrong whenever a country changes its law.
  */
 import ICAL from 'ical.js';
-import { changesIn, offsetAt, wallOfUtc, type Change } from '../time/zone.js';
+import { changesIn, offsetAt, wallOfUtc, type Change } from '../zone.js';
 
 /** The offset from UTC as text, such as "+0530". */
 function offsetText(ms: number): string {

@@ -4,7 +4,7 @@
  * file (VTIMEZONE) is often incomplete or out of date. For other names we use that definition. If
  * there is none and the platform does not know the name, we ask the user who imports the file.
  */
-import { asIfUtc, instantBy, instantOf, isZone, offsetAt, type Wall } from '../time/zone.js';
+import { asIfUtc, instantBy, instantOf, isZone, offsetAt, type Wall } from '../zone.js';
 import {
   nameOf, propertyOf, unescaped, valueOf, type Block, type Calendar, type ContentLine,
 } from './lines.js';

@@ -3,7 +3,7 @@
  * fixed address in the manifest, which names no calendar. So we remember the address of the last
  * visit.
  */
-import { withStorage } from './browser-storage.js';
+import { withStorage } from '../stores/browser-storage.js';
 
 const KEY = 'oxbow-calendar.address';
 /** The parameter in the manifest's `start_url`. It shows that the page was opened from the icon. */

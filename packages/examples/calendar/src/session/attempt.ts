@@ -5,10 +5,10 @@
 import { OxbowError } from '@oxbow/sdk';
 import type { Receipt, Replica } from '@oxbow/sdk';
 import type { Clock } from '../time/clock.js';
-import { noticeOf } from '../view/notices.js';
+import { noticeOf } from './notices.js';
 import { namesOf, type Calendar, type Team } from './reading.js';
 import type { Outlook } from './session.js';
-import type { Store } from './store.js';
+import type { Store } from '../stores/store.js';
 import type { Steps } from './steps.js';
 
 /** What the functions of an open calendar need. */

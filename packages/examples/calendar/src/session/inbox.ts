@@ -6,7 +6,7 @@
 import type { Conflict } from '@oxbow/sdk';
 import { quoted } from '../quote.js';
 import { bookable, bookArgs, type Cancelled } from '../shapes.js';
-import { noticeOf, type MovedBooking } from '../view/notices.js';
+import { noticeOf, type MovedBooking } from './notices.js';
 import { attempt, type Opened } from './attempt.js';
 import {
   cancelledId, cancelledOf, movedId, movedOf, namesOf, noticeId, withPeople,

@@ -4,9 +4,9 @@
  */
 import type { Replica } from '@oxbow/sdk';
 import type { HandOverStage, WhyAlone, WhyWithheld } from '@oxbow/sdk/peers';
-import { rememberStaysTogether, staysTogether } from '../remembered.js';
+import { rememberStaysTogether, staysTogether } from '../stores/remembered.js';
 import type { Calendar } from './reading.js';
-import type { Store } from './store.js';
+import type { Store } from '../stores/store.js';
 
 export interface Nearby {
   /** The names of the people whose devices are connected. */

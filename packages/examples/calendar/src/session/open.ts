@@ -8,7 +8,7 @@ import { peers } from '@oxbow/sdk/peers';
 import { calendar } from '../app.js';
 import { calendarOf } from '../calendar-of.js';
 import { newId } from '../new-id.js';
-import { rememberOffline, worksOffline } from '../remembered.js';
+import { rememberOffline, worksOffline } from '../stores/remembered.js';
 import type { Booking } from '../shapes.js';
 import { personOf } from '../starter.js';
 import type { Clock } from '../time/clock.js';
@@ -23,7 +23,7 @@ import {
 import { newIn } from './relocation.js';
 import { outlookOfAll, type Outlook, type Session, type Turning } from './session.js';
 import { Steps, type Turned } from './steps.js';
-import type { Store } from './store.js';
+import type { Store } from '../stores/store.js';
 
 export interface OpenSession {
   readonly space: string;

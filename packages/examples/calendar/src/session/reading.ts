@@ -6,7 +6,7 @@ import type { Booking, Cancelled, Engagement, Moved, Person, Room } from '../sha
 import { inTheWay } from '../slots.js';
 import { isSameName } from '../starter.js';
 import type { Clock } from '../time/clock.js';
-import type { MissedDate, MovedBooking, Names } from '../view/notices.js';
+import type { MissedDate, MovedBooking, Names } from './notices.js';
 
 export type Calendar = typeof calendar;
 export type Team = Space<Calendar>;

@@ -7,7 +7,7 @@
  * which the clocks change has 23 or 25 rows instead, one for each hour that passes.
  */
 import { HOUR_MS, type Clock } from './clock.js';
-import { changesIn, instantOf, offsetAt, wallOfUtc } from './zone.js';
+import { changesIn, instantOf, offsetAt, wallOfUtc } from '../zone.js';
 
 /** A coloured area behind an hour that the clocks skip on that day, or show twice. */
 export interface Mark {

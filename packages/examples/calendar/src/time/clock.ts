@@ -6,7 +6,7 @@
 import { TIME_MAX, type Slot } from '../shapes.js';
 import {
   asIfUtc, fillsDay, instantOf, instantsOf, offsetAt, wallAt, wallOfUtc, type Wall,
-} from './zone.js';
+} from '../zone.js';
 
 export const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

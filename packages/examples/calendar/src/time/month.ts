@@ -4,7 +4,7 @@
  * has skipped a day, it has no length.
  */
 import { dateTextOf, type Clock } from './clock.js';
-import { asIfUtc, instantOf, wallOfUtc } from './zone.js';
+import { asIfUtc, instantOf, wallOfUtc } from '../zone.js';
 
 const DAYS = 6 * 7;
 const DAY_MS = 24 * 3_600_000;

@@ -1,6 +1,6 @@
 /** The middle of the screen: the board, or a page that says why there is none. */
 import type { ReactNode } from 'react';
-import { useRooms, useSync } from '../session/hooks.js';
+import { useRooms, useSync } from './hooks.js';
 import type { Session } from '../session/session.js';
 import type { Booking, Slot } from '../shapes.js';
 import { inTheWay } from '../slots.js';

@@ -15,7 +15,7 @@ import { useEffect, useMemo, useRef, type CSSProperties, type KeyboardEvent } fr
 import type { Room, Slot } from '../shapes.js';
 import type { BoardTime } from '../time/board-time.js';
 import type { Clock } from '../time/clock.js';
-import { dayOf, fillsDay } from '../time/zone.js';
+import { dayOf, fillsDay } from '../zone.js';
 import { distanceOf, dropped, fitsADay, resized } from './board-drag.js';
 import { movedByKey, nextByKey } from './board-keys.js';
 import { nameBoard } from './board-names.js';

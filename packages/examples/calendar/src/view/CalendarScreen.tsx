@@ -4,10 +4,10 @@
  */
 import { useEffect, useState, type MouseEvent } from 'react';
 import type { PageUpdate } from '../installed/update.js';
-import { useMeetings, useNearby, usePeople, useRooms, useSync } from '../session/hooks.js';
+import { useMeetings, useNearby, usePeople, useRooms, useSync } from './hooks.js';
 import type { Session } from '../session/session.js';
 import { HOUR_MS } from '../time/clock.js';
-import type { ShownZone } from '../time/shown-zone.js';
+import type { ShownZone } from '../stores/shown-zone.js';
 import { BoardArea, STRETCHES } from './BoardArea.js';
 import { exportAll } from './exportAll.js';
 import { Icon } from './icons.js';

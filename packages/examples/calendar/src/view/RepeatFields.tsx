@@ -4,7 +4,7 @@ import { datesOf, DATES_MAX, type Every, type Repeat } from '../repeat.js';
 import { inTheWay } from '../slots.js';
 import { plural } from '../time/clock.js';
 import type { Known } from './fields.js';
-import { datesText } from './notices.js';
+import { datesText } from '../session/notices.js';
 import { useClock } from './useClock.js';
 
 const CHOICES: Readonly<Record<Every, string>> = {

@@ -3,10 +3,10 @@
  * why.
  */
 import { useCallback, useEffect, useState } from 'react';
-import { forgetName, rememberedName, rememberName } from '../remembered.js';
+import { forgetName, rememberedName, rememberName } from '../stores/remembered.js';
 import type { PageUpdate } from '../installed/update.js';
 import type { Session } from '../session/session.js';
-import type { ShownZone } from '../time/shown-zone.js';
+import type { ShownZone } from '../stores/shown-zone.js';
 import { CalendarScreen, type CalendarScreenProps } from './CalendarScreen.js';
 import { FailedPage, LoadingPage, WelcomePage } from './pages.js';
 import { ClockContext } from './useClock.js';

@@ -1,6 +1,6 @@
 /** The dialogs over the calendar. At most one of them is open at a time. */
 import { useState } from 'react';
-import { useAllBookings, usePeople, useRooms, useSync } from '../session/hooks.js';
+import { useAllBookings, usePeople, useRooms, useSync } from './hooks.js';
 import type { Outlook, Session } from '../session/session.js';
 import type { Person, Room } from '../shapes.js';
 import { plural } from '../time/clock.js';
@@ -11,7 +11,7 @@ import { ImportDialog } from './ImportDialog.js';
 import { KeysDialog } from './KeysDialog.js';
 import { LeaveDialog } from './LeaveDialog.js';
 import { NearbyDialog } from './NearbyDialog.js';
-import { stillBookedText } from './notices.js';
+import { stillBookedText } from '../session/notices.js';
 import { provenanceOf } from './provenance.js';
 import { RoomDialog } from './RoomDialog.js';
 import { SearchDialog } from './SearchDialog.js';

@@ -4,8 +4,8 @@
  */
 import { useRef } from 'react';
 import type { Room } from '../shapes.js';
-import { placeOf } from '../time/shown-zone.js';
-import { isSameZone } from '../time/zone.js';
+import { placeOf } from '../stores/shown-zone.js';
+import { isSameZone } from '../zone.js';
 import { RoomSelect } from './fields.js';
 import { beginningAt, oddityOf, slotOfText, type Fold, type SlotText } from './form.js';
 import { useClock } from './useClock.js';

@@ -3,7 +3,7 @@
  */
 import { WISHES_MAX, type Slot } from '../shapes.js';
 import { HOUR_MS } from '../time/clock.js';
-import { fillsDay, type Span } from '../time/zone.js';
+import { fillsDay, type Span } from '../zone.js';
 import { Availability, RoomSelect, type Known } from './fields.js';
 import { moved, oddityOf, slotOfWish, wishText, type WishText } from './form.js';
 import { Icon } from './icons.js';

@@ -1,5 +1,5 @@
 /** Lets the user choose the time zone of the calendar. The default is the zone of the device. */
-import { deviceZone, placeOf, zoneNames, type ShownZone } from '../time/shown-zone.js';
+import { deviceZone, placeOf, zoneNames, type ShownZone } from '../stores/shown-zone.js';
 import { useClock } from './useClock.js';
 
 /** Groups the zones by region, such as "Europe". */

@@ -1,7 +1,7 @@
 /** Asks the user for the time zone of imported events, if the calendar file does not explain it. */
 import type { UnknownZone } from '../ics/event.js';
 import { Clock, plural } from '../time/clock.js';
-import { asIfUtc } from '../time/zone.js';
+import { asIfUtc } from '../zone.js';
 import type { ImportFile } from './import-file.js';
 import { ZoneOptions } from './ZonePicker.js';
 

@@ -7,7 +7,7 @@ import type { Calendar } from '@event-calendar/core';
 import type { Booking, Slot } from '../shapes.js';
 import type { BoardTime } from '../time/board-time.js';
 import type { Clock } from '../time/clock.js';
-import { dayOf, fillsDay, wallAt, type Span } from '../time/zone.js';
+import { dayOf, fillsDay, wallAt, type Span } from '../zone.js';
 import { zoneOf } from './form.js';
 
 const DAY_MS = 86_400_000;

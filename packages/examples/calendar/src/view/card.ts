@@ -6,7 +6,7 @@ import type { Calendar } from '@event-calendar/core';
 import type { Slot } from '../shapes.js';
 import type { BoardTime, Mark } from '../time/board-time.js';
 import type { Clock } from '../time/clock.js';
-import { fillsDay } from '../time/zone.js';
+import { fillsDay } from '../zone.js';
 import type { BoardBooking } from './board.js';
 
 type Span = Pick<Slot, 'start' | 'end'>;

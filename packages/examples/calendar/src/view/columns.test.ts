@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { boardTime } from '../time/board-time.js';
 import { Clock, HOUR_MS } from '../time/clock.js';
-import type { Span } from '../time/zone.js';
+import type { Span } from '../zone.js';
 import type { BoardBooking } from './board.js';
 import { eventOf } from './card.js';
 import { columnsOf, mostAtOnce } from './columns.js';

@@ -5,7 +5,7 @@
 import type { Room, Slot } from '../shapes.js';
 import type { BoardTime } from '../time/board-time.js';
 import type { Clock } from '../time/clock.js';
-import { fillsDay } from '../time/zone.js';
+import { fillsDay } from '../zone.js';
 import type { BoardBooking } from './board.js';
 
 type Span = Omit<Slot, 'room'>;

@@ -7,7 +7,7 @@ import { quoted } from '../quote.js';
 import { HOUR_MS, type Clock } from '../time/clock.js';
 import { sharedBy } from '../slots.js';
 import { availability } from './form.js';
-import { busyText } from './notices.js';
+import { busyText } from '../session/notices.js';
 import { useClock } from './useClock.js';
 
 /** What the form knows about the rest of the calendar. */

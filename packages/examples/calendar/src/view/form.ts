@@ -6,7 +6,7 @@ import { timesProblem, type Booking, type Slot } from '../shapes.js';
 import { datesOf, type Repeat } from '../repeat.js';
 import { inTheWay, type Wanted } from '../slots.js';
 import { Clock, dateTextOf, wallOfInputs } from '../time/clock.js';
-import { dayOf, fillsDay, isZone, wallAt, type Span } from '../time/zone.js';
+import { dayOf, fillsDay, isZone, wallAt, type Span } from '../zone.js';
 
 /** When the clocks go back, they show some times twice. Says which of the two is meant. */
 export type Fold = 'first' | 'second';

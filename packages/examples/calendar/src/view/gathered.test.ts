@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Clock } from '../time/clock.js';
 import { gathered, type ListedNotice } from './gathered.js';
-import type { Notice } from './notices.js';
+import type { Notice } from '../session/notices.js';
 
 const [start, DAY] = [Date.parse('2026-05-04T07:00Z'), 86_400_000];
 const today = { clock: new Clock('Europe/Berlin', 'en-GB'), now: start };

@@ -4,7 +4,7 @@
  * booking that the user has just moved.
  */
 import { plural } from '../time/clock.js';
-import { datesText, type Notice, type Today } from './notices.js';
+import { datesText, type Notice, type Today } from '../session/notices.js';
 
 export interface ListedNotice {
   readonly id: string;

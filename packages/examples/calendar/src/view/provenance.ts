@@ -5,9 +5,9 @@
 import type { Session } from '../session/session.js';
 import { guestsOf, type Booking } from '../shapes.js';
 import { Clock } from '../time/clock.js';
-import { placeOf } from '../time/shown-zone.js';
-import { isSameZone, isZone } from '../time/zone.js';
-import { listed } from './notices.js';
+import { placeOf } from '../stores/shown-zone.js';
+import { isSameZone, isZone } from '../zone.js';
+import { listed } from '../session/notices.js';
 
 /**
  * Such as " (9:00 – 10:00 in New York)", if the booking was made in another time zone than the

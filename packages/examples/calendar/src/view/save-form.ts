@@ -6,7 +6,7 @@ import { shifted } from '../repeat.js';
 import { outlookOfAll, type Outlook, type Session } from '../session/session.js';
 import type { Booking, BookInput, BookSeriesInput, Slot } from '../shapes.js';
 import { Clock } from '../time/clock.js';
-import { spanAt } from '../time/zone.js';
+import { spanAt } from '../zone.js';
 import {
   blockerOf, formOf, participants, zoneOf, type Asked, type Submission,
 } from './form.js';

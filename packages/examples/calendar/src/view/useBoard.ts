@@ -1,7 +1,7 @@
 /** What the board shows: which days, which rooms, and the bookings in them. */
 import { useMemo, useState } from 'react';
-import { rememberedHidden, rememberHidden } from '../remembered.js';
-import { useBookings, usePeople, useRooms, useWishes } from '../session/hooks.js';
+import { rememberedHidden, rememberHidden } from '../stores/remembered.js';
+import { useBookings, usePeople, useRooms, useWishes } from './hooks.js';
 import type { Session } from '../session/session.js';
 import type { Room, Slot } from '../shapes.js';
 import type { Clock } from '../time/clock.js';

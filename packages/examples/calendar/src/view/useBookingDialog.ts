@@ -3,13 +3,13 @@
  * Then saves or cancels the booking.
  */
 import { useEffect, useRef, useState } from 'react';
-import { useBooking } from '../session/hooks.js';
+import { useBooking } from './hooks.js';
 import type { Outlook, Session } from '../session/session.js';
 import { guestsOf, isSameSlot, type Booking, type Room, type Slot } from '../shapes.js';
 import { asBooking } from '../session/reading.js';
 import { inTheWay, suggestions } from '../slots.js';
 import type { Clock } from '../time/clock.js';
-import { forgetUnfinished, keepUnfinished, keptUnfinished } from '../installed/unfinished.js';
+import { forgetUnfinished, keepUnfinished, keptUnfinished } from './unfinished.js';
 import { formOf, participants, type BookingForm, type Draft } from './form.js';
 import type { ListedNotice } from './gathered.js';
 import { followed, type OpenForm } from './open-form.js';

@@ -1,6 +1,6 @@
 /** The list of notices about the user's bookings: whether it is open, and what its buttons do. */
 import { useEffect, useState } from 'react';
-import { useNotices } from '../session/hooks.js';
+import { useNotices } from './hooks.js';
 import type { Repeated, Session } from '../session/session.js';
 import { goToBooking } from './focus.js';
 import type { ListedNotice } from './gathered.js';

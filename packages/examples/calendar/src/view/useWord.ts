@@ -4,7 +4,7 @@
  * points at it or has the focus there.
  */
 import { useEffect, useState } from 'react';
-import { useNotices } from '../session/hooks.js';
+import { useNotices } from './hooks.js';
 import type { Outlook, Repeated, Session, Turning } from '../session/session.js';
 import { plural } from '../time/clock.js';
 import type { Board } from './useBoard.js';

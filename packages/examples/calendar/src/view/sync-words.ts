@@ -5,7 +5,7 @@
 import type { LinkHealth, StorageHealth } from '@oxbow/sdk';
 import { quoted } from '../quote.js';
 import { plural } from '../time/clock.js';
-import type { SyncState } from '../view/SyncStatus.js';
+import type { SyncState } from './SyncStatus.js';
 
 export function linkOf(links: readonly LinkHealth[]): SyncState['link'] {
   const states = new Set(links.filter(({ leaderless }) => !leaderless).map(({ state }) => state));

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { OpenForm } from '../view/open-form.js';
+import type { OpenForm } from './open-form.js';
 import { keptInSession } from '../testing/kept-in-session.js';
 import { forgetUnfinished, keepUnfinished, keptUnfinished } from './unfinished.js';
 

@@ -6,20 +6,20 @@ import type { PendingUpdate } from '@oxbow/sdk';
 import { useConflicts, useHealth, useLive, usePending } from '@oxbow/sdk/react';
 import { useMemo, useState } from 'react';
 import type { Booking, Engagement, Person, Room } from '../shapes.js';
-import { gathered, type ListedNotice } from '../view/gathered.js';
+import { gathered, type ListedNotice } from './gathered.js';
 import {
   cancelledNotice, missedNotice, movedNotice, noticeOf, type MissedDate, type Names,
-} from '../view/notices.js';
-import type { ListedMeeting } from '../view/MyMeetings.js';
-import type { SyncState, WaitingItem } from '../view/SyncStatus.js';
-import { useClock } from '../view/useClock.js';
-import { useStore } from '../view/useStore.js';
+} from '../session/notices.js';
+import type { ListedMeeting } from './MyMeetings.js';
+import type { SyncState, WaitingItem } from './SyncStatus.js';
+import { useClock } from './useClock.js';
+import { useStore } from './useStore.js';
 import {
   allPeople, allRooms, bookingsWithin, cancelledId, cancelledOf, knownAs, meetingsWithin, missedOf,
   movedId, movedOf, namesOf, noticeId, type Team,
-} from './reading.js';
-import type { Session, View } from './session.js';
-import type { Store } from './store.js';
+} from '../session/reading.js';
+import type { Session, View } from '../session/session.js';
+import type { Store } from '../stores/store.js';
 import { daysOf, linkAfter, linkOf, refusalOf, waitingText, warningOf } from './sync-words.js';
 
 export const useRooms = ({ team }: Session): readonly Room[] => useLive(team, allRooms, []);

@@ -4,7 +4,7 @@
  * offline, it would then send changes that the user wants to hold back. In browsers that store
  * nothing, the calendar works all the same and asks again next time.
  */
-import { withStorage } from './installed/browser-storage.js';
+import { withStorage } from './browser-storage.js';
 
 const NAME = 'oxbow-calendar.me';
 const OFFLINE = 'oxbow-calendar.offline';

@@ -3,9 +3,9 @@
  * browser may discard a tab at any moment, and a new version of the page reloads it.
  */
 import * as z from 'zod';
-import { isZone } from '../time/zone.js';
-import type { OpenForm } from '../view/open-form.js';
-import { withStorage } from './browser-storage.js';
+import { isZone } from '../zone.js';
+import type { OpenForm } from './open-form.js';
+import { withStorage } from '../stores/browser-storage.js';
 
 const Slot = z.object({ room: z.string(), start: z.number(), end: z.number() });
 const Kept = z.object({

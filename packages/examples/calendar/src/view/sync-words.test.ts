@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { SyncState } from '../view/SyncStatus.js';
+import type { SyncState } from './SyncStatus.js';
 import { daysOf, linkAfter, linkOf, refusalOf, waitingText, warningOf } from './sync-words.js';
 
 const wire = { transport: 'ws://x' } as const;

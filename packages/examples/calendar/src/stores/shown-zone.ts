@@ -2,10 +2,10 @@
  * The time zone in which the calendar shows its times. If the user has chosen one, it is kept for
  * the next visit. Otherwise it is the zone of the device, which may change on a journey.
  */
-import { withStorage } from '../installed/browser-storage.js';
-import type { Store } from '../session/store.js';
-import { Clock } from './clock.js';
-import { isZone } from './zone.js';
+import { withStorage } from './browser-storage.js';
+import type { Store } from './store.js';
+import { Clock } from '../time/clock.js';
+import { isZone } from '../zone.js';
 
 const KEY = 'oxbow-calendar.zone';
 

@@ -6,15 +6,15 @@
  */
 import '@event-calendar/core/index.css';
 import { createRoot } from 'react-dom/client';
-import { addressOf } from './installed/address.js';
-import { keepPage } from './installed/update.js';
-import { openSession } from './session/open.js';
-import { serverUrls } from './session/server-urls.js';
-import './styles.css';
-import { shownZone } from './time/shown-zone.js';
-import { Boundary } from './view/Boundary.js';
-import { Root } from './view/Root.js';
-import { watchPresses } from './view/second-click.js';
+import { addressOf } from '../installed/address.js';
+import { keepPage } from '../installed/update.js';
+import { openSession } from '../session/open.js';
+import { serverUrls } from '../session/server-urls.js';
+import '../styles.css';
+import { shownZone } from '../stores/shown-zone.js';
+import { Boundary } from './Boundary.js';
+import { Root } from './Root.js';
+import { watchPresses } from './second-click.js';
 
 const address = addressOf(new URL(location.href), () => localStorage);
 const setting = (name: string): string | undefined =>
