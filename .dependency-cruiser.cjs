@@ -17,6 +17,10 @@ const rooms = (folder, names, ground = '^$', source = 'packages/sdk/src') => nam
 
 const serverRooms = (folder, names) => rooms(folder, names, undefined, 'packages/server/src');
 
+const sdkFolders = [
+  'protocol', 'model', 'replica', 'drivers', 'host', 'api', 'features', '.', '(react|tanstack|inspector)',
+];
+
 const serverFolders = [
   'paxos', 'log', 'time', 'transactions', 'snapshots', 'space', 'cluster', 'clients', 'group',
   'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'cli',
@@ -24,6 +28,11 @@ const serverFolders = [
 
 module.exports = {
   forbidden: [
+    // The core is everything below `features`. Only the entries, in `.`, put the two together.
+    ...rooms('src', sdkFolders, undefined, 'packages/sdk'),
+    ...rooms('protocol', ['data', 'wire', 'exchange', '.']),
+    ...rooms('model', ['values', 'rows', 'define', 'run', '.']),
+    ...rooms('features', ['multi-space', 'tabs', 'peers', 'export', 'page-cache']),
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
     ...rooms('src', serverFolders, undefined, 'packages/server'),
     ...serverRooms('log', ['wal', '.']),
@@ -42,29 +51,14 @@ module.exports = {
       to: { pathNot: '^(packages/sdk/src/protocol/|node_modules/superjson/)' },
     },
     {
-      name: 'model-knows-only-the-protocol-words', severity: 'error',
-      from: { path: '^packages/sdk/src/model/', pathNot: test },
-      to: { path: '^packages/', pathNot: '^packages/sdk/src/(model|protocol)/' },
-    },
-    {
-      name: 'replica-knows-model-and-protocol', severity: 'error',
-      from: { path: '^packages/sdk/src/replica/', pathNot: test },
-      to: { path: '^packages/', pathNot: '^packages/sdk/src/(replica|model|protocol|features/multi-space/machine)/' },
-    },
-    {
-      name: 'peers-extend-the-replica', severity: 'error',
-      from: { path: '^packages/sdk/src/features/peers/machine/', pathNot: test },
-      to: { path: '^packages/', pathNot: '^packages/sdk/src/(features/peers/machine|replica|model|protocol)/' },
+      name: 'feature-machines-extend-the-replica', severity: 'error',
+      from: { path: '^packages/sdk/src/features/([^/]+)/machine/', pathNot: test },
+      to: { path: '^packages/', pathNot: '^packages/sdk/src/(features/$1/machine|replica|model|protocol)/' },
     },
     {
       name: 'drivers-decide-nothing', severity: 'error',
-      from: { path: '^packages/sdk/src/drivers/', pathNot: test },
-      to: { path: '^packages/', pathNot: '^packages/sdk/src/(drivers|protocol)/' },
-    },
-    {
-      name: 'bindings-are-leaves', severity: 'error',
-      from: { path: '^packages/sdk/src/', pathNot: `^packages/sdk/src/(react|tanstack|inspector)/|${test}` },
-      to: { path: '^packages/sdk/src/(react|tanstack|inspector)/' },
+      from: { path: '^packages/sdk/src/(drivers|features/[^/]+/drivers)/', pathNot: test },
+      to: { path: '^packages/', pathNot: '^packages/sdk/src/(drivers|features/[^/]+/drivers|protocol)/' },
     },
     {
       name: 'bindings-stand-on-the-public-side', severity: 'error',
