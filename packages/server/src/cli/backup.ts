@@ -7,7 +7,7 @@ import {
 } from '../backup/backup-file.js';
 import type { ProofFlags } from './admin-token.js';
 import { readNode, URL_FLAG } from './ask-node.js';
-import { complain, say } from './terminal.js';
+import { complain, say } from './program/terminal.js';
 
 interface BackupFlags {
   readonly to: string;

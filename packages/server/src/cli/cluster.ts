@@ -15,7 +15,7 @@ import { adminToken } from './admin-token.js';
 import type { Answer } from './answer.js';
 import { askNode, URL_FLAG, type NodeFlags } from './ask-node.js';
 import { table } from './table.js';
-import { say } from './terminal.js';
+import { say } from './program/terminal.js';
 
 interface AdminFlags extends NodeFlags {
   readonly json?: boolean;

@@ -10,7 +10,7 @@ import { backupCommand, restoreCommand } from './backup.js';
 import { clusterCommand } from './cluster.js';
 import { serve, type ServeFlags } from './serve.js';
 import { spaceCommand } from './space.js';
-import { complain, say } from './terminal.js';
+import { complain, say } from './program/terminal.js';
 import { mintToken, type TokenFlags } from './token.js';
 
 export const oxbowCommand = (): Command => new Command('oxbow')

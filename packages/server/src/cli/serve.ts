@@ -10,8 +10,8 @@ import { createServer, type OxbowServer } from '../host/create-server.js';
 import type { NodeLimits } from '../clients/limits.js';
 import { paxosLimits } from '../paxos/data/limits.js';
 import { clusterOf, togetherOf, type ClusterFlags } from './cluster-flags.js';
-import { surviveApp } from './left-behind.js';
-import { loadApp } from './load-app.js';
+import { surviveApp } from './program/left-behind.js';
+import { loadApp } from './program/load-app.js';
 import type { CommonOptions } from './processes/messages.js';
 import { ProcessTeam } from './processes/team.js';
 

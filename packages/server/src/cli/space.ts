@@ -20,7 +20,7 @@ import { setAsideIn } from '../engine/embedded/open.js';
 import { eraseOffline } from '../host/lone-node.js';
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
 import { table } from './table.js';
-import { complain, say } from './terminal.js';
+import { complain, say } from './program/terminal.js';
 
 interface SpaceFlags {
   readonly data?: string;

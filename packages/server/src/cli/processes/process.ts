@@ -10,9 +10,9 @@ import type { Order } from '../../cluster/order.js';
 import { systemClock } from '../../drivers/process/host-clock.js';
 import { createLogger, logWritten, type Logger } from '../../drivers/process/log.js';
 import { createNode, type NodeServer } from '../../host/create-server.js';
-import { surviveApp } from '../left-behind.js';
-import { loadApp } from '../load-app.js';
-import { complain } from '../terminal.js';
+import { surviveApp } from '../program/left-behind.js';
+import { loadApp } from '../program/load-app.js';
+import { complain } from '../program/terminal.js';
 import type { MetricsText, FromProcess, Task, ToProcess } from './messages.js';
 
 /** How often the process looks whether it can serve clients. */

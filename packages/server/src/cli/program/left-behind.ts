@@ -8,11 +8,11 @@ import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
-import { isAppWork } from '../drivers/process/app-work.js';
-import type { Logger } from '../drivers/process/log.js';
+import { isAppWork } from '../../drivers/process/app-work.js';
+import type { Logger } from '../../drivers/process/log.js';
 import { complain } from './terminal.js';
 
-const OURS = new URL('../..', import.meta.url).href;
+const OURS = new URL('../../..', import.meta.url).href;
 
 const CURE = 'The app\'s code failed after its mutation had ended. The server goes on. Catch it there: ' +
   '`.catch(…)` behind a promise, `try` in a callback, `on(\'error\', …)` on a connection.';

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
-import { createLogger } from '../drivers/process/log.js';
-import { app } from '../drivers/testing/test-app.js';
-import { table } from './table.js';
-import { runCommand, startServer } from './testing/server-process.js';
+import { createLogger } from '../../drivers/process/log.js';
+import { app } from '../../drivers/testing/test-app.js';
+import { table } from '../table.js';
+import { runCommand, startServer } from '../testing/server-process.js';
 
 const TEXT = 'ann\u009b2J\u202egnp\u2066\u2028\u007f ü 👩‍🔬';
 const RAW = /[\u007f-\u009f\u2028\u202e\u2066]/;
