@@ -1,15 +1,14 @@
 /**
- * Decides what a replica sends, receives and writes to disk. A *replica* is the copy of an app's
- * data in one browser or program. It has several *spaces*, parts of the data that are synchronised
- * independently. This class is a state machine, without I/O and without a clock: every input is a
- * method that takes `now` (ms since the replica started, never decreasing). What must be done comes
- * out through `ReplicaOutputs`.
+ * Decides what a replica sends, receives and writes to disk. This class is a state machine, without
+ * I/O and without a clock: every input is a method that takes `now` (ms since the replica started,
+ * never decreasing). What must be done comes out through `ReplicaOutputs`.
  *
  * An input only changes memory. Each turn ends with `endTurn`, which asks every part what is new,
- * tells the listeners, writes and sends. An *update* is one call of a mutation. The way of an own
- * update is: `SpaceReplica.mutate` → `endTurn` tells the listeners and writes → `persisted` →
- * `endTurn` sends. The way of a commit, with which the server answers, is: `frame` →
- * `SpaceReplica.receiveCommits` → `endTurn` tells the listeners and writes.
+ * tells the listeners, writes and sends.
+ *
+ * - An own update: `SpaceReplica.mutate` → `endTurn` tells the listeners and writes → `persisted` →
+ *   `endTurn` sends.
+ * - A commit: `frame` → `SpaceReplica.receiveCommits` → `endTurn` tells the listeners and writes.
  */
 import type { AppDefinition, Guard, NewGuard } from '../model/index.js';
 import {
@@ -109,8 +108,7 @@ export type JoinSpaces = (machine: ReplicaMachine) => JointSpaces;
 
 /**
  * An extension of this state machine, which calls these methods when something happens. It has
- * connections of its own: to other tabs (tabs/tab-machine.ts), or to other replicas
- * (features/peers/machine/peer-machine.ts).
+ * connections of its own: to other tabs (tab-machine.ts), or to other replicas (peer-machine.ts).
  */
 export interface Extension {
   readonly deadlineMs: number;

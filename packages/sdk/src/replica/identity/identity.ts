@@ -1,10 +1,9 @@
 /**
  * The replica id under which this browser or program sends its updates to the server. Normally it
- * stays the same for ever. A space (a part of the data that is synchronised as a whole) gets a new
- * id if its updates can no longer be sent under the old one: the store was copied or set back, the
- * server was restored from a backup, or the id belongs to someone else. Only that space changes its
- * id. Updates of other spaces may already be known under the old id, and would be done twice under
- * a new one.
+ * stays the same for ever. A space gets a new id if its updates can no longer be sent under the old
+ * one: the store was copied or set back, the server was restored from a backup, or the id belongs
+ * to someone else. Only that space changes its id. Updates of other spaces may already be known
+ * under the old id, and would be done twice under a new one.
  */
 import type { OxbowError, ReplicaId } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';

@@ -2,7 +2,7 @@
  * All connections of a replica to servers. A *session* (session.ts) keeps up one connection over
  * one transport, such as a WebSocket, and signs in with one replica id. Usually there is one
  * session for each transport. There are more if some spaces had to change their replica id
- * (disk/identity.ts).
+ * (replica/identity/identity.ts).
  */
 import type { ReplicaId } from '../../protocol/index.js';
 import type { LinkId, ReplicaOutputs } from '../primitives/outputs.js';

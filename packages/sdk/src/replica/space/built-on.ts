@@ -1,8 +1,7 @@
 /**
- * Finds out on which other updates an update depends: those that wrote rows which it has read or
- * overwritten. All of them are *tentative*, which means that the server has not committed them yet.
- * This is worked out only when somebody asks, from what each run has recorded anyway, because the
- * answer is rarely needed.
+ * Finds out on which tentative updates an update depends: those that wrote rows which it has read
+ * or overwritten. This is worked out only when somebody asks, from what each run has recorded
+ * anyway, because the answer is rarely needed.
  */
 import { neededBy } from '../../model/index.js';
 import type { ReadSet } from '../../model/index.js';

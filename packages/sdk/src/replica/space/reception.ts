@@ -1,9 +1,6 @@
 /**
- * Decides which updates and commits a space accepts from others, before anything is changed. An
- * *update* is one call of a mutation. Each replica (a browser or program with a copy of the data)
- * numbers its updates from 1. The server *commits* the updates, and numbers the commits (`csn`).
- *
- * A message is accepted as a whole, or up to the first part that depends on something missing.
+ * Decides which updates and commits a space accepts from others, before anything is changed. A
+ * message is accepted as a whole, or up to the first part that depends on something missing.
  * Nothing that a stranger sends may break an invariant.
  */
 import { sameValue } from '../../model/index.js';

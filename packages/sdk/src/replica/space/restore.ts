@@ -1,8 +1,7 @@
 /**
- * Updates (calls of mutations) that the server has not committed yet stand in a log, which is
- * stored on disk. This file restores the log when the app opens a space, a part of the data. All
- * updates in it are saved, so they may be sent. Each is sent after those that its author had seen.
- * Useless and damaged updates are left out.
+ * Restores the log from the disk when a space is opened. All updates in it are saved, so they may
+ * be sent. Each is sent after those that its author had seen. Useless and damaged updates are left
+ * out.
  */
 import type { AppDefinition } from '../../model/index.js';
 import type { ReplicaId, UpdateId } from '../../protocol/index.js';

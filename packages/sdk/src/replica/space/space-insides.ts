@@ -1,6 +1,6 @@
 /**
- * The inner parts of an open space (space.ts), for features that not every program loads, such as
- * the support for several tabs. A space is a part of the data that is synchronised as a whole.
+ * The inner parts of an open space, for features. Their steps are functions of their own and not
+ * methods of `SpaceReplica`, so that a page without the feature does not load them.
  */
 import type { AppDefinition } from '../../model/index.js';
 import type { SpaceOwner } from '../disk/changes.js';

@@ -1,7 +1,6 @@
 /**
- * An update can write to several spaces, parts of the data that are otherwise synchronised
- * independently. This file connects the open spaces of a replica for that (log/joint-space.ts).
- * Only pages with an app that has such updates load this file and those that it imports.
+ * Connects the open spaces of a replica, so that an update can write to several of them
+ * (joint-space.ts). Only pages with an app that has such updates load this file and its imports.
  */
 import type { SpaceId } from '../../../protocol/index.js';
 import { CommitsTogether } from './commits-together.js';

@@ -1,12 +1,6 @@
 /**
- * Several tabs of one browser can have the same space open (a part of the data that is synchronised
- * as a whole). Only one tab, the *keeper*, writes to the disk and talks to the server. The others
- * send it what they write, and it tells them what is on disk. Another tab can become the keeper.
- * The functions here are the steps of that change, and none of them loses an update.
- *
- * The server knows the updates of this browser, its *profile*, by a replica id. Each tab has a
- * number, its *seat*, and makes its own updates under an id that consists of both. If the replica
- * id must change, all tabs have to follow, and waiting updates get new ids.
+ * The steps by which a space changes between the leader tab (`keeper`) and a follower, and by which
+ * all tabs follow when the profile gets a new replica id. None of them loses an update.
  */
 import type { AppDefinition } from '../../../model/index.js';
 import {

@@ -111,7 +111,7 @@ export type TabWord =
        */
       readonly pageEnds?: readonly PageEnd[];
     }
-  /** Later updates have gone before these (order/overtaking.ts). */
+  /** Later updates have gone before these (features/multi-space/machine/overtaking.ts). */
   | { readonly kind: 'overtaken'; readonly space: SpaceId; readonly ids: readonly UpdateId[] }
   | ({ readonly kind: 'status' } & KeeperStatus)
   /**
