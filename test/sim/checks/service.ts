@@ -10,6 +10,7 @@
  * - A client that cannot be served in a space does not say `online` there.
  * - If two linked peers cannot be served in a space, each gets the other's updates.
  * - A node is ready if it reaches the majorities, and not ready if it reaches none.
+ * - A node with a damaged row sets its state aside, and is filled again.
  */
 import { updateKey } from '@oxbow/sdk/protocol';
 import { SpaceHealth } from '../../../packages/sdk/src/api/health.js';
@@ -40,10 +41,12 @@ export interface Service {
   end(): void;
   ofClient(client: string, space: string): Expectation;
   readonly ofNodes: readonly {
-    readonly node: { readonly name: string };
+    readonly node: { readonly name: string; readonly readiness: { readonly ready: boolean } | undefined };
     readonly expected: Expectation;
   }[];
   readonly hasAllMajorities: boolean;
+  /** False while a node has a damaged row, or has not got its state back. */
+  readonly isRepaired: boolean;
 }
 
 /** A program or a tab. */
@@ -98,8 +101,11 @@ export class ServiceCheck {
       world.run(world.now + this.#random.exponential(20));
     }
     service.begin(outage);
-    const truths = this.#truths();
-    this.#await([...this.#write(), ...truths], [], outage === 'proxy' ? HANDED_OVER_MS : SERVED_MS);
+    const truths = [...this.#truthsOfClients(), ...this.#truthsOfNodes()];
+    const repair: Duty = {
+      promise: 'a damaged state is replaced', failure: 'the node has no whole state', isMet: () => service.isRepaired,
+    };
+    this.#await([...this.#write(), repair, ...truths], [], outage === 'proxy' ? HANDED_OVER_MS : SERVED_MS);
     // A client that connects now must find its way, too.
     const moved = new Set(this.#parts.customers.filter(() => this.#random.chance(0.5)).map(({ name }) => name));
     network.cutWhere((client) => moved.has(client), 'moved');
@@ -157,8 +163,16 @@ export class ServiceCheck {
     }];
   }
 
-  /** What clients and nodes must say about themselves. */
-  #truths(): Duty[] {
+  #truthsOfNodes(): Duty[] {
+    return this.#parts.service.ofNodes.filter(({ expected }) => expected !== 'either').map(({ node, expected }) => ({
+      promise: 'the readiness of a node tells the truth',
+      failure: `${node.name} is ${expected === 'served' ? 'not ' : ''}ready`,
+      isMet: () => (node.readiness?.ready === true) === (expected === 'served'),
+      isLasting: expected === 'unserved',
+    }));
+  }
+
+  #truthsOfClients(): Duty[] {
     const { service, customers } = this.#parts;
     return customers.flatMap((customer) => customer.openSpaces.flatMap((space): Duty[] => {
       const expected = service.ofClient(customer.name, space);

@@ -27,6 +27,8 @@ export class ClusterOutage implements Service {
   readonly #random: Random;
   /** The nodes that the outage has ended. */
   readonly #down = new Set<SimNode>();
+  /** The copy of a group that the outage has damaged, and the last slot that it had then. */
+  #damaged: { readonly node: SimNode; readonly group: number; readonly slot: number } | undefined;
 
   constructor(parts: OutageParts) {
     this.#parts = parts;
@@ -58,7 +60,7 @@ export class ClusterOutage implements Service {
       case 'proxy':
         return this.#part(clients, [victim]);
       case 'damage':
-        return undefined;
+        return this.#damage(victim, group);
     }
   }
 
@@ -99,6 +101,22 @@ export class ClusterOutage implements Service {
 
   get hasAllMajorities(): boolean {
     return [...this.#parts.configurations.keys()].every((group) => this.#hasClique(group, this.#running));
+  }
+
+  get isRepaired(): boolean {
+    if (this.#damaged === undefined) return true;
+    const { node, group, slot } = this.#damaged;
+    const store = node.storeOf(group);
+    return store !== undefined && !store.isDamaged && store.disk.appliedSlot >= slot;
+  }
+
+  #damage(node: SimNode, group: number): void {
+    this.#damaged = { node, group, slot: node.storeOf(group)?.disk.appliedSlot ?? 0 };
+    node.damageRow(group);
+    if (this.#random.chance(0.5)) return;
+    // Only a node that starts again must load the rows that it had in memory.
+    node.crash(false);
+    node.start();
   }
 
   /** Ends or cuts off just so many voters that the others are no majority. */

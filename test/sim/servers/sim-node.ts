@@ -123,6 +123,8 @@ export class SimNode {
    */
   #rottenAs: string | undefined;
   #isLogHit = false;
+  /** True if the simulation has changed a row, so that the node's state may differ. */
+  #wasDamaged = false;
   #backup: SimBackup | undefined;
   #restores = 0;
   /** True if an operator has removed this node from the group. Then it stays out. */
@@ -302,6 +304,17 @@ export class SimNode {
     this.isStateless = true;
   }
 
+  /** The state of a group on this node. Undefined if the node has none. */
+  storeOf(group: number): SimStateStore | undefined {
+    return group === 0 ? this.store : this.groupStores.get(group);
+  }
+
+  damageRow(group: number): void {
+    this.#trace(`has a damaged row in group ${group}`);
+    this.#wasDamaged = true;
+    this.storeOf(group)?.damageRow();
+  }
+
   /** Changes one bit on the disk that has the node's log. Call this only while the node is down. */
   rot(): void {
     // Spare a node that does not belong to a group yet: no other node could replace its data.
@@ -444,8 +457,14 @@ export class SimNode {
       keptChars: keptCharsMaxOf(swarm),
       historyMs: swarm.servers.historyMs,
       isTimed: swarm.servers.hasClocks,
+      onDamaged: (error) => {
+        if (store === this.store) this.#engine?.damaged(error, 'state');
+        // The store of a partition may have been set aside.
+        else if ([...this.groupStores.values()].includes(store)) this.#engine?.damaged(error, 'partitions');
+      },
     };
-    return new SimStateStore(world, process, disk === undefined ? options : { ...options, disk });
+    const store = new SimStateStore(world, process, disk === undefined ? options : { ...options, disk });
+    return store;
   }
 
   #maybeCrashInSync(): void {
@@ -622,7 +641,7 @@ export class SimNode {
     this.#trace(`failed: ${error.code} ${error.message}`);
     // A server that is alone must survive all faults of its disk without such an error.
     if (error.code === 'invariant' || links === undefined) throw error;
-    if (error.code === 'state-diverged') {
+    if (error.code === 'state-diverged' && !this.#wasDamaged) {
       throw new Violation('replicas that applied the same slots are equal', error.message);
     }
     if (error.code === 'removed') {

@@ -15,7 +15,9 @@ import type { MemoryRecords } from '../../../packages/server/src/drivers/testing
 import {
   MemoryDisk, MemoryStore,
 } from '../../../packages/server/src/drivers/testing/memory-store.js';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import { startOf, WORDS } from '../../../packages/server/src/store/records/store-keys.js';
+import { damaged, isSound } from '../../../packages/server/src/store/records/store-records.js';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';
 import type { Process, World } from '../world/world.js';
@@ -35,9 +37,13 @@ export interface SimStateStoreOptions {
   readonly isTimed?: boolean;
   /** A disk with data. Default: an empty one. */
   readonly disk?: MemoryDisk;
+  /** See `StoreOptions.onDamaged`. */
+  readonly onDamaged?: (error: OxbowError) => void;
 }
 
 const READ_MS = 400;
+/** A real store scrubs its file every few hours. */
+const SCRUB_EVERY_MS = 2_000;
 
 export class SimStateStore implements StateStore {
   faults: DiskFaults;
@@ -50,11 +56,15 @@ export class SimStateStore implements StateStore {
   #lastDoneAt = 0;
   #crashes = 0;
   #isKnown = false;
+  readonly #onDamaged: SimStateStoreOptions['onDamaged'];
+  /** The key of the row that `damageRow` has changed. */
+  #damagedKey: Buffer | undefined;
 
   constructor(world: World, process: Process, options: SimStateStoreOptions) {
     this.#world = world;
     this.#process = process;
     this.#random = options.random;
+    this.#onDamaged = options.onDamaged;
     this.faults = options.faults;
     this.lostWrites = options.lostWrites ?? 0;
     this.disk = options.disk ?? new MemoryDisk({
@@ -69,6 +79,32 @@ export class SimStateStore implements StateStore {
     this.#crashes += 1;
     this.#store.die(this.#random.chance(0.5));
     this.#store = this.#opened();
+  }
+
+  /**
+   * Changes one bit of a row, if there is any. The store finds that out when it loads the row's
+   * space, or by a scrub.
+   */
+  damageRow(): void {
+    const { records } = this.disk;
+    const rows = [...records.range(startOf('row'), WORDS.start)];
+    if (rows.length === 0) return;
+    const { key, value } = this.#random.pick(rows);
+    const flipped = String.fromCharCode(value.charCodeAt(value.length - 1) ^ 1);
+    records.write([[key.toString('latin1'), value.slice(0, -1) + flipped]]);
+    this.#damagedKey = key;
+    const scrub = (): void => {
+      if (!this.isDamaged) return;
+      this.#onDamaged?.(damaged('a record does not match its checksum'));
+      this.#world.after(SCRUB_EVERY_MS, scrub);
+    };
+    this.#world.after(this.#random.int(0, SCRUB_EVERY_MS), scrub);
+  }
+
+  get isDamaged(): boolean {
+    const key = this.#damagedKey;
+    const value = key && this.disk.records.get(key);
+    return key !== undefined && value !== undefined && !isSound(key, Buffer.from(value));
   }
 
   /** Fills the store with records. Call this only while no server uses the store. */
@@ -112,7 +148,10 @@ export class SimStateStore implements StateStore {
     space: SpaceId, done: (stored: StoredSpace | undefined, error?: Error) => void,
     bytesMax?: number,
   ): void {
-    this.#store.load(space, done, bytesMax);
+    this.#store.load(space, (stored, error) => {
+      if (error instanceof OxbowError && error.code === 'store-damaged') this.#onDamaged?.(error);
+      done(stored, error);
+    }, bytesMax);
   }
 
   unsettled(done: (words: readonly TransactionWord[] | undefined, error?: Error) => void): void {
