@@ -4,7 +4,7 @@
  * npm run sim -- --seeds A..B    runs seeds until one breaks a guarantee, and says how to replay it
  * npm run sim -- --bugs          checks that the simulation finds each planted bug, and notes the
  *                                seeds that do
- * npm run sim -- --bug NAME      does the same for one planted bug
+ * npm run sim -- --bug NAME      does the same for one planted bug, or for several: A,B
  *
  * --servers N, --partitions N, --programs N, --browsers N, --tabs N: fixes how many there are.
  * --clocks 1: the commits of several servers have timestamps. --clocks 2: also, `chronyc` lies, and
@@ -136,18 +136,20 @@ function failed({ seed, violation }: RunResult): never {
 }
 
 async function huntAll(): Promise<boolean> {
-  const bugs = ALL_BUGS.filter(({ name }) => values.bug === undefined || values.bug === name);
+  const bugs = ALL_BUGS.filter(({ name }) => values.bug === undefined || values.bug.split(',').includes(name));
   if (bugs.length === 0) misused(`There is no planted bug ${values.bug}.`);
   const known = seedsByBug();
   let areAllCaught = true;
   for (const bug of bugs) {
+    const since = performance.now();
     const found = await hunt(bug, known[bug.name]);
+    const seconds = ((performance.now() - since) / 1_000).toFixed(1);
     areAllCaught &&= found !== undefined;
     if (found !== undefined) noteSeeds({ [bug.name]: found.seed });
     const verdict = found === undefined
       ? `NOT caught by ${SEEDS_TO_CATCH} seeds`
       : `seed ${found.seed}: ${found.violation.split('\n')[0]?.slice(0, 140)}`;
-    console.log(`${bug.name.padEnd(36)} ${verdict}`);
+    console.log(`${bug.name.padEnd(36)} ${seconds.padStart(5)} s  ${verdict}`);
   }
   await endHunts();
   return areAllCaught;

@@ -16,7 +16,7 @@ export const OUTAGES = ['node', 'link', 'direction', 'majority', 'proxy', 'damag
 export type Outage = (typeof OUTAGES)[number];
 
 /** Probability that a run with several servers has an outage. */
-const CHANCE = 0;
+const CHANCE = 0.5;
 
 export function drawOutage(random: Random, hasPeers: boolean): Outage | undefined {
   // Few runs have both a cluster and peers, so these use their chance.

@@ -4,8 +4,8 @@ import { runSeed } from './run.js';
 import { mustHold } from './sweep.js';
 
 describe('a simulation of servers and clients with faults', () => {
-  test.each([1, 11, 21, 31, 41, 51])('keeps every guarantee with the ten random seeds from %i on', (from) => {
-    mustHold(from, from + 9);
+  test.each([1, 11, 21, 31, 41, 51])('keeps every guarantee with the ten random seeds from %i on', async (from) => {
+    await mustHold(from, from + 9);
   });
 
   test('shows the same past to everybody, while servers crash and partitions move', () => {
@@ -28,8 +28,8 @@ describe('a simulation of servers and clients with faults', () => {
     expect(others[0]?.traceHash).toBe(first?.traceHash);
   });
 
-  test('keeps every guarantee while spaces are closed or deleted, rights end and files travel', () => {
-    mustHold(1, 6, { servers: 1, browsers: 0, sharing: 1, rights: 2, erasure: 1, files: 1, closing: 1 });
+  test('keeps every guarantee while spaces are closed or deleted, rights end and files travel', async () => {
+    await mustHold(1, 6, { servers: 1, browsers: 0, sharing: 1, rights: 2, erasure: 1, files: 1, closing: 1 });
   });
 
   test('has the same trace when a seed runs twice', () => {

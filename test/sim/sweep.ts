@@ -1,15 +1,17 @@
 /** Runs the simulation with a range of random seeds, for the tests. */
-import { expect } from 'vitest';
-import { runSeed } from './run.js';
+import { afterAll, expect } from 'vitest';
+import { endHunts, searchUnchanged } from './bugs/planted.js';
 import type { Scene } from './swarm.js';
+
+afterAll(endHunts);
 
 /**
  * Runs the simulation with each seed from `from` to `to`. Fails at the first seed that shows a
- * broken guarantee.
+ * broken guarantee. It runs the bundled program, because Vitest's modules reach every imported name
+ * through a getter, which is slower.
  */
-export function mustHold(from: number, to: number, scene: Scene = {}): void {
+export async function mustHold(from: number, to: number, scene: Scene = {}): Promise<void> {
   const flags = Object.entries(scene).map(([name, count]) => ` --${name} ${count}`).join('');
-  for (let seed = from; seed <= to; seed++) {
-    expect(runSeed(seed, { scene }).violation, `replay: npm run sim -- --seed ${seed}${flags}`).toBeUndefined();
-  }
+  const found = await searchUnchanged(scene, Array.from({ length: to - from + 1 }, (_, index) => from + index));
+  expect(found?.violation, `replay: npm run sim -- --seed ${found?.seed}${flags}`).toBeUndefined();
 }

@@ -23,7 +23,7 @@ const STEADY: PartitionSwarm = {
  * Servers with these faults and no others, apart from those of their disks and networks. Then most
  * seeds show a bug that needs one kind of fault.
  */
-const only = (
+export const only = (
   partitions: Partial<PartitionSwarm>, servers: ServerFaults = {},
 ): ServerFaults => ({
   spares: 0, crashEveryMs: 0, crashInSync: 0, pauseEveryMs: 0, stallEveryMs: 0, cutEveryMs: 0,

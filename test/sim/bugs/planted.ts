@@ -2,6 +2,7 @@
  * Tests whether the simulation finds planted bugs. It builds our code with one planted bug, and
  * runs it with up to `SEEDS_TO_CATCH` random seeds. One of them must show a broken guarantee.
  */
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,6 +20,8 @@ const HUNTERS = {
   paxos: 'group-hunter.ts', time: 'time-hunter.ts', transactions: 'transactions-hunter.ts',
 } as const;
 
+type Home = PlantedBug['home'];
+
 export const patchesOf = (bug: PlantedBug): readonly Patch[] =>
   (bug.without === undefined ? [bug] : [bug, bug.without]);
 
@@ -34,35 +37,44 @@ export const placesOf = ({ file, find }: Patch): number => {
  * saves most of the work.
  */
 export async function hunt(bug: PlantedBug, known?: number): Promise<Catch | undefined> {
-  const all = Array.from({ length: SEEDS_TO_CATCH }, (_, index) => index + 1);
-  const found = await search(bug, patchesOf(bug), known === undefined ? all : [known, ...all]);
-  const other = found && await search(bug, [], [found.seed]);
+  const others = Array.from({ length: SEEDS_TO_CATCH }, (_, index) => index + 1).filter((seed) => seed !== known);
+  const hunter = await start(entryOf(bug.home), patchesOf(bug));
+  const found = await ask(hunter, bug.home, known === undefined ? others : [known, ...others])
+    .finally(() => hunter.terminate());
+  const other = found && await searchUnchanged(bug.home, [found.seed]);
   if (other === undefined) return found;
   throw new Error(`Seed ${other.seed} says nothing about ${bug.name}. Without the bug: ${other.violation}`);
 }
 
 /**
- * Builds the program with these changes, and runs it with these seeds in a new thread. Returns the
- * first seed that shows a broken guarantee, or undefined.
+ * Runs the program without a planted bug. Returns the first seed that shows a broken guarantee, or
+ * undefined. All calls share one thread, because a new one would have to compile everything again.
  */
-async function search(
-  { name, home }: PlantedBug, changes: readonly Patch[], seeds: readonly number[],
-): Promise<Catch | undefined> {
-  const isScene = typeof home === 'object';
-  const program = await build(isScene ? 'hunter.ts' : HUNTERS[home], changes);
-  const quarry: Quarry = { scene: isScene ? home : undefined, seeds };
-  const hunter = new Worker(program, { workerData: quarry });
-  return new Promise((resolve, reject) => {
-    hunter.once('message', resolve);
-    hunter.once('error', reject);
-    hunter.once('exit', () => reject(new Error(`The hunt for ${name} ended without a result.`)));
-  });
+export async function searchUnchanged(home: Home, seeds: readonly number[]): Promise<Catch | undefined> {
+  const entry = entryOf(home);
+  const hunter = unchanged.get(entry) ?? await start(entry, []);
+  unchanged.set(entry, hunter);
+  return ask(hunter, home, seeds);
 }
 
-/** Call this after the last search. Otherwise esbuild keeps the process alive. */
+const entryOf = (home: Home): string => (typeof home === 'object' ? 'hunter.ts' : HUNTERS[home]);
+
+/** A run makes much garbage that dies young, so a large young generation saves collections. */
+const start = async (entry: string, changes: readonly Patch[]): Promise<Worker> =>
+  new Worker(await build(entry, changes), { resourceLimits: { maxYoungGenerationSizeMb: 192 } });
+
+async function ask(hunter: Worker, home: Home, seeds: readonly number[]): Promise<Catch | undefined> {
+  hunter.postMessage({ scene: typeof home === 'object' ? home : undefined, seeds } satisfies Quarry);
+  // reason: this is what `huntWith` answers.
+  const [found] = await once(hunter, 'message') as [Catch | undefined];
+  return found;
+}
+
+/** Call this after the last search. Otherwise esbuild and the threads keep the process alive. */
 export async function endHunts(): Promise<void> {
   for (const builder of contexts.values()) await (await builder).dispose();
   contexts.clear();
+  for (const hunter of unchanged.values()) await hunter.terminate();
   unchanged.clear();
   rmSync(folder, { recursive: true, force: true });
 }
@@ -71,14 +83,12 @@ export async function endHunts(): Promise<void> {
 let patches = new Map<string, Patch>();
 const planted = new Set<Patch>();
 const contexts = new Map<string, Promise<BuildContext>>();
-/** The files with the programs that have no planted bug, by their entry. */
-const unchanged = new Map<string, string>();
+/** The threads with the programs that have no planted bug, by their entry. */
+const unchanged = new Map<string, Worker>();
 let builds = 0;
 
 /** Writes the changed program to a file, and returns its path. */
 async function build(entry: string, changes: readonly Patch[]): Promise<string> {
-  const known = changes.length === 0 ? unchanged.get(entry) : undefined;
-  if (known !== undefined) return known;
   mkdirSync(folder, { recursive: true });
   const outfile = join(folder, `${++builds}.mjs`);
   patches = new Map(changes.map((patch) => [join(root, patch.file), patch]));
@@ -87,7 +97,6 @@ async function build(entry: string, changes: readonly Patch[]): Promise<string> 
   const missing = changes.find((patch) => !planted.has(patch));
   if (missing !== undefined) throw new Error(`${missing.file} is not part of the simulation.`);
   writeFileSync(outfile, outputFiles[0]?.contents ?? '');
-  if (changes.length === 0) unchanged.set(entry, outfile);
   return outfile;
 }
 

@@ -1,5 +1,5 @@
 /** The input and the result of a worker thread that looks for a planted bug. */
-import { parentPort, workerData } from 'node:worker_threads';
+import { parentPort } from 'node:worker_threads';
 import type { Scene } from '../swarm.js';
 
 export interface Quarry {
@@ -15,16 +15,16 @@ export interface Catch {
 }
 
 /**
- * Runs the seeds until one of them shows a broken guarantee, and reports that seed to planted.ts.
+ * For each message of planted.ts, runs its seeds until one of them shows a broken guarantee, and
+ * reports that seed.
  */
 export function huntWith(run: (seed: number, scene: Scene | undefined) => string | undefined): void {
-  // reason: only planted.ts starts these threads.
-  const { scene, seeds } = workerData as Quarry;
-  for (const seed of seeds) {
-    const violation = run(seed, scene);
-    if (violation === undefined) continue;
-    parentPort?.postMessage({ seed, violation } satisfies Catch);
-    return;
-  }
-  parentPort?.postMessage(undefined);
+  const firstCatch = ({ scene, seeds }: Quarry): Catch | undefined => {
+    for (const seed of seeds) {
+      const violation = run(seed, scene);
+      if (violation !== undefined) return { seed, violation };
+    }
+    return undefined;
+  };
+  parentPort?.on('message', (quarry: Quarry) => parentPort?.postMessage(firstCatch(quarry)));
 }

@@ -180,10 +180,7 @@ export class Servers implements Part {
     this.#loseOne();
     for (const node of this.#nodes) {
       node.process.resume();
-      for (const store of [node.store, ...node.groupStores.values()]) {
-        store.faults = this.#swarm.disk;
-        store.lostWrites = 0;
-      }
+      node.healStores();
       const isOld = node.version === 1 && world.now >= swarm.app.upgradeAtMs;
       if ((isOld || node.lacksPartitions) && node.process.isAlive) node.crash(false);
       if (!node.process.isAlive && node !== this.#away) node.start();

@@ -123,6 +123,7 @@ export class SimNode {
    */
   #rottenAs: string | undefined;
   #isLogHit = false;
+  #areStoresHealed = false;
   /** True if the simulation has changed a row, so that the node's state may differ. */
   #wasDamaged = false;
   #backup: SimBackup | undefined;
@@ -304,6 +305,15 @@ export class SimNode {
     this.isStateless = true;
   }
 
+  /** Ends the faults of the stores, also for those that the node makes later. */
+  healStores(): void {
+    this.#areStoresHealed = true;
+    for (const store of [this.store, ...this.groupStores.values()]) {
+      store.faults = this.#parts.setting.swarm.servers.disk;
+      store.lostWrites = 0;
+    }
+  }
+
   /** The state of a group on this node. Undefined if the node has none. */
   storeOf(group: number): SimStateStore | undefined {
     return group === 0 ? this.store : this.groupStores.get(group);
@@ -451,8 +461,9 @@ export class SimNode {
     // keep different numbers: their states must count as equal all the same.
     const more = links === undefined ? 0 : this.#random.fork('kept').pick([0, 0, 7]);
     const options: SimStateStoreOptions = {
-      random: this.#random.fork(history), faults: swarm.servers.store, history,
-      lostWrites: swarm.servers.lostWrites,
+      random: this.#random.fork(history), history,
+      faults: this.#areStoresHealed ? swarm.servers.disk : swarm.servers.store,
+      lostWrites: this.#areStoresHealed ? 0 : swarm.servers.lostWrites,
       keptEntries: swarm.keptEntries + more,
       keptChars: keptCharsMaxOf(swarm),
       historyMs: swarm.servers.historyMs,
