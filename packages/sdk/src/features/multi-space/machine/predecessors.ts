@@ -179,9 +179,13 @@ function dropFollowed(
   all: ReadonlyMap<SpaceId, Heads>, placed: Placed, follows: readonly Predecessor[],
 ): void {
   if (follows.length === 0) return;
+  // Other tabs do not name an update that is not saved, so it cannot stand for their own updates.
+  const { own, stage, update: { id } } = placed.entry;
+  const replaced = own && stage === 'local'
+    ? follows.filter(({ replica }) => tabOf(replica) === tabOf(id.replica)) : follows;
   for (const space of spacesOf(placed)) {
     const heads = all.get(space);
-    for (const { space: home, replica, seq } of follows) {
+    for (const { space: home, replica, seq } of replaced) {
       const lane = laneOf(home, replica);
       if ((heads?.get(lane)?.entry.firstId.seq ?? Infinity) <= seq) heads?.delete(lane);
     }
