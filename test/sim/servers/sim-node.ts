@@ -89,7 +89,7 @@ const STEPS_PER_TURN_MAX = 8;
 const TOLD_CHARS_PER_TURN_MAX = 1_000;
 /** For copies of a state. Runs are short, so a server that is gone must be noticed soon. */
 const TRANSFER: TransferLimits = {
-  ...transferLimits, retryMs: 100, aliveMs: 300, silentMs: 1_500, resumeMs: 1_500, chunkBytes: 1_024,
+  ...transferLimits, retryMs: 100, aliveMs: 300, silentMs: 1_500, resumeMs: 1_500, holdMs: 3_000, chunkBytes: 1_024,
 };
 
 interface Run {
