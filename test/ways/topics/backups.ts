@@ -1,4 +1,4 @@
-import { renameSync, rmSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { nameOf } from '../../cluster/nodes.js';
@@ -54,6 +54,16 @@ export function backups(site: Site): void {
     const file = await backUp('early');
     expect(await readBackup(file, (device) => Promise.all(spaces.map((space) => titlesIn(device, space)))))
       .toEqual(spaces.map(() => ['last']));
+  });
+
+  if (site.way.nodes > 1) it('a backup that is asked for during an election is whole', async () => {
+    const { nodes, way } = site;
+    const title = site.own('before the election');
+    await put(await site.device('ann'), site.own('team'), title);
+    const leader = await nodes.mustLeader();
+    await nodes.signal(leader, 'SIGKILL');
+    nodes.spawn(leader);
+    expect(readFileSync(await backUp('election', (leader + 1) % way.nodes)).includes(title)).toBe(true);
   });
 
   it('after all disks are lost, clients go on with the restored backup and learn which updates it lacks', async () => {

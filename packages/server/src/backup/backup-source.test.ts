@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { seen } from '../host/testing/seen-status.js';
 import { backupSource, type BackupNode } from './backup-source.js';
@@ -72,4 +72,21 @@ test('a server without data refuses a backup, even if there is no leader', async
   const node = nodeOf(seen({ a: 0 }, 'nobody'));
   expect(await backupSource(node, 0)).toMatchObject({ kind: 'refused', why: { code: 'backup-incomplete' } });
   expect(node.open()).toBe(0);
+});
+
+test.each([
+  ['while all nodes are up, a backup waits for a slow election', { a: 5, b: 5, c: 5 }, false],
+  ['while a node is down, a backup does not wait long for a leader', { a: 5, b: 5 }, true],
+])('%s', async (_, up, hasCaution) => {
+  let seconds = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => seconds * 1_000);
+  onTestFinished(() => clock.mockRestore());
+  const [electing, led] = [nodeOf(seen(up, 'nobody')), nodeOf(seen(up, 'b'))];
+  const node = () => (seconds < 20 ? electing : led);
+  const source = await backupSource({
+    status: () => node().status(),
+    exportState: () => node().exportState().finally(() => (seconds += 2)),
+  });
+  expect(source.kind === 'given' && source.caution !== undefined).toBe(hasCaution);
+  expect(source.kind).toBe('given');
 });

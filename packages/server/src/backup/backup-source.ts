@@ -5,12 +5,14 @@
  * refused.
  *
  * There is one exception. If the cluster has no leader, no server knows what was committed, and a
- * backup is needed most. Then the backup is given, with a warning about what may be missing.
+ * backup is needed most. Then the backup is given, with a warning about what may be missing
+ * (patience.ts says when).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Advice } from '../cluster/outputs.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { furthestMember, type ClusterStatus } from '../cluster/status/cluster-status.js';
+import { patience, PATIENCE_MS } from './patience.js';
 
 export interface BackupPicture {
   readonly picture: StateExport;
@@ -31,28 +33,26 @@ export type BackupSource =
   | { readonly kind: 'refused'; readonly why: Advice };
 
 const POLL_MS = 50;
-/**
- * How long to wait for a better answer. In this time an election ends, and a server that lacks only
- * a few commits gets them.
- */
-const PATIENCE_MS = 5_000;
 
 export async function backupSource(
   node: BackupNode, patienceMs = PATIENCE_MS,
 ): Promise<BackupSource> {
-  const lastAt = performance.now() + patienceMs;
+  const givesUp = patience(patienceMs);
   // The last log entry that was committed when the leader first answered. Later entries need not be
   // in the backup.
   let committed: number | undefined;
+  // Once a leader has answered, another node is the better source if this one stays behind.
+  let levelAt = Infinity;
   for (;;) {
-    const isLast = performance.now() >= lastAt;
     const status = node.status();
+    const isLast = committed === undefined ? givesUp(status) : performance.now() >= levelAt;
     const { standing } = status;
     if (standing === 'fresh' || standing === 'forgetful') {
       return refused(status, 'has no data: it waits to be added, or to get the state of another node');
     }
     if (standing === 'member') {
       const { picture, committedSlot } = await node.exportState();
+      if (committed === undefined) levelAt = performance.now() + patienceMs;
       committed ??= committedSlot;
       const { slot } = picture.head;
       const lack = lackOf(slot, committed);

@@ -3,6 +3,7 @@ import { readChunk } from './backup-file.js';
 import { decodeRecords } from '../store/records/state-chunks.js';
 import { isSpaceKey, spaceOf } from '../store/records/store-keys.js';
 import { MemoryDisk, MemoryStore } from '../drivers/testing/memory-store.js';
+import { seen } from '../host/testing/seen-status.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { entry, put, space } from '../space/testing/store-calls.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
@@ -37,7 +38,9 @@ test('a backup waits until a node that was just started knows the partitions', a
     },
   });
   setTimeout(() => (allGroups = [1]), 100);
-  const whole = await data.backup(async () => ({ picture: await pictureOf(zero), committedSlot: 1 }));
+  const whole = await data.backup({
+    status: () => seen({ a: 1, b: 1, c: 1 }), exportState: async () => ({ picture: await pictureOf(zero), committedSlot: 1 }),
+  });
   if (whole.kind === 'refused') throw new Error(whole.why.message);
   const names: string[] = [];
   let cursor: Uint8Array | undefined;

@@ -5,8 +5,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import type { Advice } from '../cluster/outputs.js';
 import { readChunk } from './backup-file.js';
+import { backupSource, type BackupNode, type BackupSource } from './backup-source.js';
 import { mergeStates } from './merged-state.js';
 import {
   listSpaces, readPart, type Lines, type SpaceFigures, type SpacePart,
@@ -16,6 +16,7 @@ import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { StateStore, StoredSpace } from '../space/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { picturePartitions, type GroupCopy, type PicturedNode } from './partitions-backup.js';
+import { patience, PATIENCE_MS } from './patience.js';
 import {
   textSource, type ReadQuestion, type ReadSource, type RemoteReads, type WantedState,
 } from './remote-reads.js';
@@ -43,13 +44,9 @@ export interface ClusterDataParts {
 }
 
 /** A snapshot of the states of all groups as one state, or the reason why there is none. */
-export type WholePicture =
-  | { readonly kind: 'given'; readonly picture: StateExport; readonly caution: string | undefined }
-  | { readonly kind: 'refused'; readonly why: Advice };
+export type WholePicture = BackupSource;
 
 const POLL_MS = 50;
-/** Another node may ask for commits that the state here lacks. Wait for them for this long. */
-const PATIENCE_MS = 5_000;
 
 export class ClusterData {
   readonly #parts: ClusterDataParts;
@@ -59,15 +56,21 @@ export class ClusterData {
   }
 
   /**
-   * Takes a snapshot of the whole cluster for a backup. `zero` takes one of group 0, which has the
-   * map of the partitions, and all spaces that are in no partition. The map is left out, because it
-   * names groups that a restored cluster does not have.
+   * Takes a snapshot of the whole cluster for a backup. Group 0 has the map of the partitions, and
+   * all spaces that are in no partition. The map is left out, because it names groups that a
+   * restored cluster does not have.
    */
-  async backup(zero: PicturedNode['zero']): Promise<WholePicture> {
+  async backup(system: BackupNode): Promise<WholePicture> {
     const { name, node } = this.#parts;
-    await this.#mapFollowed();
+    const source = await backupSource(system);
+    if (source.kind === 'refused') return source;
+    // It only shows that this node has the map. The snapshots of all groups must be taken together.
+    source.picture.close();
+    const status = () => system.status();
+    const givesUp = patience(PATIENCE_MS);
+    await this.#mapFollowed(() => givesUp(status()));
     const found = await picturePartitions({
-      node: name, zero,
+      node: name, status, zero: () => system.exportState(),
       quiet: (number, isBegin, done) => node.quiet(number, isBegin, done),
       wanted: () => node.allGroups,
       groups: () => node.groups,
@@ -78,7 +81,8 @@ export class ClusterData {
     });
     if (found.kind === 'refused') return found;
     const picture = await mergeStates(found.pictures, MAP_SPACE);
-    return { kind: 'given', picture, caution: found.caution };
+    const cautions = [source.caution, found.caution].filter((text) => text !== undefined);
+    return { kind: 'given', picture, caution: cautions.length === 0 ? undefined : cautions.join(' ') };
   }
 
   /**
@@ -144,7 +148,7 @@ export class ClusterData {
    * Waits until this node follows the map that group 0 has on its disk. Right after a start it does
    * not, and would take all partitions for missing. Errors: `server-starting`, `store-damaged`.
    */
-  async #mapFollowed(): Promise<void> {
+  async #mapFollowed(givesUp = after(PATIENCE_MS)): Promise<void> {
     const { node, storeOf } = this.#parts;
     const stored = await new Promise<StoredSpace | undefined>((resolve, reject) => {
       const zero = storeOf(0);
@@ -154,11 +158,10 @@ export class ClusterData {
     const rows = new MapRows();
     rows.take(stored?.rows ?? []);
     const groups = rows.map?.rows.map(({ group }) => group) ?? [];
-    const lastAt = performance.now() + PATIENCE_MS;
     for (;;) {
       const known = new Set(node.allGroups);
       if (groups.every((group) => known.has(group))) return;
-      if (performance.now() >= lastAt) throw starting();
+      if (givesUp()) throw starting();
       await sleep(POLL_MS, undefined, { ref: false });
     }
   }
@@ -178,13 +181,13 @@ export class ClusterData {
   /** Opens states of this node as soon as they include the wanted log entries. */
   async #open(groups: readonly WantedState[]): Promise<readonly StateExport[]> {
     const { node, states } = this.#parts;
-    const lastAt = performance.now() + PATIENCE_MS;
+    const givesUp = after(PATIENCE_MS);
     for (;;) {
       const applied = new Map(node.groups.map(({ group, appliedSlot }) => [group, appliedSlot]));
       if (groups.every(({ group, slot }) => (applied.get(group) ?? -1) >= slot)) {
         return states.exportAll(groups.map(({ group }) => group));
       }
-      if (performance.now() >= lastAt) throw moved();
+      if (givesUp()) throw moved();
       await sleep(POLL_MS, undefined, { ref: false });
     }
   }
@@ -199,6 +202,11 @@ export class ClusterData {
       for (const picture of pictures) picture.close();
     }
   }
+}
+
+function after(delayMs: number): () => boolean {
+  const lastAt = performance.now() + delayMs;
+  return () => performance.now() >= lastAt;
 }
 
 /** Reads a source to its end, and closes it. */

@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { seen } from '../host/testing/seen-status.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { picturePartitions, type PicturedNode } from './partitions-backup.js';
@@ -22,7 +23,7 @@ function nodeWith(applied: readonly number[], more: Partial<PicturedNode> = {}) 
   // reason: nobody reads this picture.
   const zero = { head: { slot: 9 }, close: () => opened.push('closed') } as unknown as StateExport;
   const node: PicturedNode = {
-    node: 'a', zero: () => Promise.resolve({ picture: zero, committedSlot: 9 }),
+    node: 'a', status: () => seen({ a: 9, b: 9, c: 9 }), zero: () => Promise.resolve({ picture: zero, committedSlot: 9 }),
     quiet: (_number, isBegin, done) => {
       opened.push(isBegin ? 'quiet' : 'loud');
       done(true);
@@ -101,4 +102,34 @@ test('a backup is taken again if a node was not quiet all the time, and at last 
   expect(await picturePartitions({ ...node, quiet: (_number, _isBegin, done) => done(false) }, 0)).toMatchObject({
     kind: 'given', caution: expect.stringMatching(/^Not all partitions/) as string,
   });
+});
+
+/** The leader of group 2 first answers after `electedAtS`. Each question to it takes a second. */
+async function backupWhileElecting(electedAtS: number, up: Readonly<Record<string, number>>) {
+  let seconds = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => seconds * 1_000);
+  onTestFinished(() => clock.mockRestore());
+  const { node, opened } = nodeWith([9, 9, 9], {
+    status: () => seen(up),
+    barrier: (group, done) => {
+      if (group === 2 && seconds < electedAtS) seconds += 1;
+      done(group === 2 && seconds < electedAtS ? undefined : 9);
+    },
+  });
+  return { backup: await picturePartitions(node), seconds, opened };
+}
+
+test('while all nodes are up, a backup waits for a slow election, and pauses updates only once', async () => {
+  expect(await backupWhileElecting(20, { a: 9, b: 9, c: 9 })).toMatchObject({
+    backup: { kind: 'given', caution: undefined }, opened: ['quiet', 'a: 1 at 9,2 at 9,3 at 9', 'loud'],
+  });
+});
+
+test.each([
+  ['a node is down', 5, { a: 9, b: 9 }], ['all nodes are up', 60, { a: 9, b: 9, c: 9 }],
+])('if %s and no leader comes, a backup is given with a warning after %i seconds', async (_, limit, up) => {
+  const { backup, seconds } = await backupWhileElecting(Infinity, up);
+  expect(backup).toMatchObject({ kind: 'given', caution: expect.stringMatching(/^No leader answered for 1 /) as string });
+  // The leader is asked once more in the quiet time.
+  expect(seconds).toBe(limit + 1);
 });

@@ -13,7 +13,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Advice } from '../cluster/outputs.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
+import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import type { GroupView } from '../cluster/status/partitions-status.js';
+import { patience, PATIENCE_MS } from './patience.js';
 import type { WantedState } from './remote-reads.js';
 
 /** How far this node's copy of a group has come. */
@@ -21,6 +23,7 @@ export type GroupCopy = Pick<GroupView, 'group' | 'appliedSlot' | 'lacksState'>;
 
 export interface PicturedNode {
   readonly node: string;
+  readonly status: () => ClusterStatus;
   /**
    * Takes a snapshot of group 0. `committedSlot`: the last log entry that was committed before.
    * Undefined: no leader has answered.
@@ -53,30 +56,33 @@ export type PartitionPictures =
   | { readonly kind: 'refused'; readonly why: Advice };
 
 const POLL_MS = 50;
-/**
- * How long to wait for a better answer. In this time, an election ends, and a node that lacks only
- * a few commits gets them.
- */
-const PATIENCE_MS = 5_000;
 /** In a quiet time, wait only this long until the states here have the newest commits. */
 const LEVEL_MS = 1_000;
 
 export async function picturePartitions(
   node: PicturedNode, patienceMs = PATIENCE_MS,
 ): Promise<PartitionPictures> {
-  const lastAt = performance.now() + patienceMs;
-  /** The slot that each group had committed when its leader first answered. */
+  const givesUp = patience(patienceMs);
+  /** Until then, this node's own copies may catch up. Later, the leaders' copies are read. */
+  const levelAt = performance.now() + patienceMs;
+  /** The slot that each group had committed when its leader last answered. */
   const committed = new Map<number, number>();
+  /** The same, since the last quiet time. None begins before all leaders have answered again. */
+  const answered = new Map<number, number>();
   for (;;) {
-    await askAll(node, committed);
-    const isLast = performance.now() >= lastAt;
+    await askAll(node, answered);
+    for (const [group, slot] of answered) committed.set(group, slot);
+    const isLast = givesUp(node.status());
     const { late, lost } = placesOf(node, committed);
-    const silent = node.wanted().filter((group) => !committed.has(group)).length;
-    if (isLast || late + silent === 0) {
+    const isLed = lost.length === 0 && node.wanted().every((group) => answered.has(group));
+    let pauseMs = POLL_MS;
+    if (isLast || (isLed && (late === 0 || performance.now() >= levelAt))) {
       if (lost.length > 0) return refused(`No leader answers for ${lost.length} of the partitions, and '${node.node}' has no whole copy of them. `
         + '`oxbow cluster doctor` says which nodes are missing: start them, and take the backup then.');
+      const beganAt = performance.now();
       try {
         const { pictures, isSure } = await takeTogether(node, committed);
+        const silent = isSure ? 0 : node.wanted().filter((group) => !committed.has(group)).length;
         if (isSure || isLast) return { kind: 'given', pictures, caution: cautionOf(silent, isSure) };
         for (const picture of pictures) picture.close();
       } catch (error) {
@@ -85,9 +91,12 @@ export async function picturePartitions(
         if (!isPassing) throw error;
         if (isLast) return refused(`${error.message} Nothing was written.`);
       }
+      answered.clear();
+      // Updates over several groups have waited for this long. They get as much time to go on.
+      pauseMs += performance.now() - beganAt;
     }
     // `ref: false`, so that this wait does not keep a closed server's process alive.
-    await sleep(POLL_MS, undefined, { ref: false });
+    await sleep(pauseMs, undefined, { ref: false });
   }
 }
 

@@ -557,6 +557,8 @@ export class NodeServer implements OxbowServer {
 
   async #backup(response: ServerResponse): Promise<Advice | undefined> {
     const takenAt = new Date(systemClock.now()).toISOString();
+    // The port opens before the files. If they cannot be opened, `listen` reports it.
+    await Promise.allSettled([this.#opening]);
     const whole = await this.#engine.backup(this.#figures());
     if (whole.kind === 'refused') return whole.why;
     await answerBackup(response, whole.picture, { takenAt, caution: whole.caution });

@@ -331,16 +331,10 @@ export class EmbeddedEngine implements Engine {
     return this.system.gauges();
   }
 
-  async backup(figures: ServerFigures): Promise<WholePicture> {
-    const exportState = () => this.system.exportState();
-    const source = await backupSource({ exportState, status: () => this.system.status(figures) });
-    if (source.kind === 'refused' || this.map === undefined) return source;
-    // The snapshots of all groups must be taken together.
-    source.picture.close();
-    const whole = await this.#data.backup(exportState);
-    if (whole.kind === 'refused') return whole;
-    const cautions = new Set([source.caution, whole.caution].filter((text) => text !== undefined));
-    return { ...whole, caution: cautions.size === 0 ? undefined : [...cautions].join(' ') };
+  backup(figures: ServerFigures): Promise<WholePicture> {
+    const { system } = this;
+    const node = { exportState: () => system.exportState(), status: () => system.status(figures) };
+    return this.map === undefined ? backupSource(node) : this.#data.backup(node);
   }
 
   async listSpaces(): Promise<readonly SpaceFigures[]> {
