@@ -41,7 +41,8 @@ export function metrics(site: Site): void {
     ann.goOnline();
     expect(await endsOf([late])).toEqual(['no-card']);
 
-    const exactly = { entries_committed_total: SPACES + 2, entries_rejected_total: 1, links: 2 };
+    // Each node counts the commits that it stores.
+    const exactly = { entries_committed_total: site.way.copies * (SPACES + 2), entries_rejected_total: 1, links: 2 };
     const atLeast = {
       updates_received_total: SPACES + 2, frames_received_total: SPACES, frames_sent_total: SPACES,
       links_opened_total: 3, links_closed_total: 1, barriers_answered_total: 1, spaces_loaded_total: SPACES,

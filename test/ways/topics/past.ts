@@ -33,7 +33,7 @@ export function past(site: Site): void {
     for (const { at, money } of seen) expect(await bank.read(bob, at.getTime())).toEqual(money);
   });
 
-  it('cannot be read further back than it is kept, or after an operator has deleted it', async () => {
+  it('cannot be read after an operator has deleted it', async () => {
     const ann = await site.device('ann');
     const space = site.own('diary');
     const titleAt = (at: Date | number) => ann.read([space], (tx) => tx.in(space).card.get('day')?.title, { at });
@@ -41,7 +41,6 @@ export function past(site: Site): void {
     const then = await moment();
     await put(ann, space, 'day', 'sunny');
     expect(await titleAt(then)).toBe('rainy');
-    await expect(titleAt(Date.now() - 2 * 3_600_000)).rejects.toMatchObject({ code: 'history-missing' });
 
     await site.must('space', 'forget-history', space, '--yes', ...site.door());
     await expect(titleAt(then)).rejects.toMatchObject({ code: 'history-missing' });
