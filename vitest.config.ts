@@ -6,16 +6,28 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 const withLong = process.env.OXBOW_TESTS === 'all' || process.argv.some((arg) => arg.includes('.long'));
 const exclude = ['**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts'])];
 const inBrowsers = ['test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts'];
+const simulated = ['test/sim/**/*.test.ts'];
+/** Code without timers and I/O. Its tests must leave the globals as they found them. */
+const pure = [
+  'packages/sdk/src/{protocol,model/{define,rows,values},replica,features/*/machine}/**/*.test.ts',
+  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group}/**/*.test.ts',
+  'packages/examples/calendar/src/{ics,time}/**/*.test.ts',
+  'test/checkers/*.test.ts',
+];
+/** By default there is one worker fewer than there are cores. */
+const inParallel = { maxWorkers: availableParallelism(), sequence: { groupOrder: 0 } };
+/** `npm test` gives these tests only the processor time that the others leave (scripts/test.mjs). */
+const computing = { ...inParallel, testTimeout: 3_600_000 };
 
 /**
- * Starts the long runs of the simulation first, because they take minutes. Vitest begins with the
- * largest files, so they would run alone at the end.
+ * Starts the files first that take minutes. Vitest begins with the largest files, so these small
+ * ones would run alone at the end.
  */
-class SimulationFirst extends BaseSequencer {
+class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const isFirst = ({ moduleId }: TestSpecification): boolean => /\/test\/sim\/.*\.long\./u.test(moduleId);
-    return [...sorted.filter(isFirst), ...sorted.filter((file) => !isFirst(file))];
+    const isSlow = ({ moduleId }: TestSpecification): boolean => /\/test\/(sim|ways|cluster)\/|\.long\./u.test(moduleId);
+    return [...sorted.filter(isSlow), ...sorted.filter((file) => !isSlow(file))];
   }
 }
 
@@ -29,17 +41,21 @@ export default defineConfig({
     hookTimeout: 120_000,
     // `expect.poll` would give up after one second, which is too short for a page on a busy machine.
     expect: { poll: { timeout: 30_000 } },
-    sequence: { sequencer: SimulationFirst },
+    sequence: { sequencer: SlowFirst },
     projects: [
+      { extends: true, test: { name: 'simulation', include: simulated, exclude, ...computing } },
+      {
+        extends: true,
+        // These files share their processes: loading the modules would take longer than the tests.
+        test: { name: 'pure', include: pure, exclude, isolate: false, restoreMocks: true, ...computing },
+      },
       {
         extends: true,
         test: {
           name: 'node',
           include: ['packages/*/src/**/*.test.ts', 'packages/examples/*/src/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: [...exclude, ...inBrowsers],
-          // By default one worker fewer than there are cores.
-          maxWorkers: availableParallelism(),
-          sequence: { groupOrder: 0 },
+          exclude: [...exclude, ...simulated, ...pure, ...inBrowsers],
+          ...inParallel,
         },
       },
       {

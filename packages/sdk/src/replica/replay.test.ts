@@ -133,4 +133,4 @@ test('after every step, views, outcomes and live queries are the same as if all 
     { numRuns: HISTORIES, endOnFailure: false },
   );
   expect(steps).toBeGreaterThan(HISTORIES * 10);
-}, 600_000);
+});
