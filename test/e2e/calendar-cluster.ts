@@ -54,8 +54,7 @@ export function calendarCluster(
     await Promise.all([...nodes.values()].map((node) => node.start()));
     pages = await PageServer.start(outDir);
     browser = await launchBrowser(chromium ?? '');
-  // Building the page and starting three processes from the sources takes long.
-  }, 120_000);
+  });
 
   afterAll(async () => {
     await browser?.close();

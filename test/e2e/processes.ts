@@ -62,7 +62,7 @@ async function ended(child: ChildProcess, signal: NodeJS.Signals): Promise<void>
   await exit;
 }
 
-/** Runs `oxbow serve` with the calendar's app, from the sources and in development mode. */
+/** Runs `oxbow serve` with the calendar's app, in development mode. Needs `npm run build`. */
 export class SyncServer {
   readonly #port: number;
   readonly #data: string;
@@ -92,13 +92,10 @@ export class SyncServer {
 
   async start(): Promise<void> {
     this.#child = node([
-      '--conditions=oxbow-source',
-      '--import',
-      'tsx',
-      'test/e2e/oxbow.ts',
+      'packages/server/bin/oxbow.js',
       'serve',
       '--app',
-      'packages/examples/calendar/src/app.ts',
+      'packages/examples/calendar/dist-app/app.js',
       '--data',
       this.#data,
       '--port',
