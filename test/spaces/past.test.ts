@@ -1,4 +1,4 @@
-/** `replica.read` with `at`, with a real server. */
+/** `replica.read` with `at`, when the server is started again with other options or another app. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,25 +34,6 @@ const moneyAt = (replica: Replica, at: Date | number) =>
   replica.read(HOMES, (tx) => HOMES.map((home) => balanceOf(tx.in(home))), { at });
 
 describe('the past of several spaces', () => {
-  it('shows each gift in both spaces, also after the server was started again', async () => {
-    const replica = await serve(DAY_MS);
-    const home = await replica.open('home/ann');
-    const seen: { readonly at: Date; readonly money: readonly number[] }[] = [];
-    for (let round = 0; round < 5; round++) {
-      await home.mutate.give({ to: 'home/bob', amount: 1 }).until('committed');
-      const money = await replica.read(HOMES, (tx) => HOMES.map((name) => balanceOf(tx.in(name))));
-      seen.push({ at: new Date(), money });
-      // The next gift must not be in the same millisecond.
-      await sleep(5);
-    }
-    expect(new Set(seen.map(({ money }) => money.join())).size).toBe(5);
-    for (const { at, money } of seen) expect(await moneyAt(replica, at)).toEqual(money);
-    await replica.close();
-    const again = await serve(DAY_MS);
-    for (const { at, money } of seen) expect(await moneyAt(again, at.getTime())).toEqual(money);
-    await again.close();
-  });
-
   it('cannot be read if the server does not keep it, or before it was kept', async () => {
     const first = await serve(0);
     await (await first.open('home/ann')).mutate.give({ to: 'home/bob', amount: 1 }).until('committed');
