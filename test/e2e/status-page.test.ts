@@ -9,7 +9,8 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { app } from '../../packages/server/src/drivers/testing/test-app.js';
 import { silentLogger } from '../../packages/server/src/drivers/process/log.js';
-import { createServer, type OxbowServer } from '../../packages/server/src/host/create-server.js';
+import { createServer } from '../../packages/server/src/host/create-server.js';
+import type { OxbowServer } from '../../packages/server/src/host/server-options.js';
 import { freePorts } from '../bench/free-ports.js';
 import { chromiumFor, launchBrowser } from './browser.js';
 

@@ -3,7 +3,7 @@
  * `oxbow serve` does the same from a shell.
  */
 export { createServer } from './host/create-server.js';
-export type { OxbowServer, ServerOptions } from './host/create-server.js';
+export type { OxbowServer, ServerOptions } from './host/server-options.js';
 export type { AuthOptions, KeyOptions, TokenRules } from './drivers/tokens/auth.js';
 export type { Authorize, Authorized } from './drivers/tokens/authorize.js';
 export { createLogger, silentLogger } from './drivers/process/log.js';

@@ -14,7 +14,8 @@ import { freeAddress } from '../drivers/testing/free-address.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
-import { createServer, type OxbowServer } from '../host/create-server.js';
+import { createServer } from '../host/create-server.js';
+import type { OxbowServer } from '../host/server-options.js';
 
 const SECRET = 'a secret that the four nodes of this test share';
 const WAIT = { timeout: 60_000, interval: 200 };

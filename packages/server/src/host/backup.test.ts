@@ -11,7 +11,8 @@ import { server } from '@oxbow/sdk/node';
 import { backupCommand, restoreCommand } from '../cli/backup.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { app } from '../drivers/testing/test-app.js';
-import { createServer, type OxbowServer } from './create-server.js';
+import { createServer } from './create-server.js';
+import type { OxbowServer } from './server-options.js';
 
 const TOKEN = 't'.repeat(40);
 let folder = '';

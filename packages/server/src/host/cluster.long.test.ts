@@ -16,7 +16,8 @@ import { app } from '../drivers/testing/test-app.js';
 import { TestAuthority } from '../drivers/testing/test-certificates.js';
 import type { Finding } from '../admin/cluster-doctor.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
-import { createServer, type OxbowServer, type ServerOptions } from './create-server.js';
+import { createServer } from './create-server.js';
+import type { OxbowServer, ServerOptions } from './server-options.js';
 
 const SECRET = 'a secret that the three nodes of this test share';
 const WAIT = { timeout: 20_000, interval: 20 };

@@ -12,7 +12,8 @@ import { backupData, restoreData } from '../backup/backup-data.js';
 import { silentLogger, type Logger } from '../drivers/process/log.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';
-import { createServer, type OxbowServer, type ServerOptions } from './create-server.js';
+import { createServer } from './create-server.js';
+import type { OxbowServer, ServerOptions } from './server-options.js';
 
 const SECRET = 'a secret of more than thirty-two bytes, for tests';
 const SPACE = 'team';

@@ -5,156 +5,42 @@
 import { existsSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { mustBeApp } from '@oxbow/sdk/model';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { limits, OxbowError } from '@oxbow/sdk/protocol';
-import { splitAddress } from '../cluster/node-list.js';
+import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
-import { clientAddress } from '../drivers/client-links/client-address.js';
-import { clientLinks } from '../drivers/client-links/client-links.js';
 import { mustBeOrigin } from '../drivers/client-links/origins.js';
 import { mustBelongTo } from '../drivers/disk/app-note.js';
 import { closeToOthers } from '../drivers/disk/data-access.js';
 import { lockData, type DataLock } from '../drivers/disk/data-lock.js';
 import { memberNotes } from '../drivers/disk/member-note.js';
 import { testSync } from '../drivers/disk/sync-test.js';
-import { answerAdmin, resolveAdminToken, type AdminOptions } from '../admin/admin-http.js';
+import { resolveAdminToken, type AdminOptions } from '../admin/admin-http.js';
 import { answerBackup } from '../admin/backup-http.js';
-import { listenHttp, type HttpServer, type Readiness, type SharedPort } from '../admin/http.js';
-import type { Problem } from '../drivers/node-links/greeting.js';
-import { RefusalLog } from '../drivers/node-links/refusal-log.js';
+import type { HttpServer, Readiness, SharedPort } from '../admin/http.js';
 import { asApp } from '../drivers/process/app-work.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
 import { DiskWatch } from '../drivers/process/disk-watch.js';
 import { systemClock } from '../drivers/process/host-clock.js';
 import { createLogger, type Logger } from '../drivers/process/log.js';
 import { createMetrics, type Gauges, type Metrics } from '../drivers/process/metrics.js';
-import { socketBounds, type SocketBounds } from '../drivers/process/open-files.js';
 import { processBytes } from '../drivers/process/process-memory.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { certifierOf } from '../drivers/peers/peers-file.js';
 import { partitionsIn } from '../store/lmdb/state-file.js';
-import { createVerifier, type AuthOptions, type Verifier } from '../drivers/tokens/auth.js';
+import { createVerifier, type Verifier } from '../drivers/tokens/auth.js';
 import type { Certifier } from '../clients/certifier.js';
 import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/limits.js';
 import type { UserQuotas } from '../clients/user-quotas.js';
 import { diagnose } from '../admin/cluster-doctor.js';
-import {
-  resolveCluster, type ClusterOptions, type ResolvedCluster,
-} from '../engine/embedded/cluster-options.js';
+import { resolveCluster, type ResolvedCluster } from '../engine/embedded/cluster-options.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { datedClock } from '../engine/embedded/system/machine-time.js';
 import { prepareEmbedded, setAsideIn, type PreparedEngine } from '../engine/embedded/open.js';
 import { SYSTEM_GROUP, type Engine, type ServerFigures } from '../engine/engine.js';
+import { clientUrlOf, openPort, urlOf } from './client-port.js';
 import { EMPTY_GAUGES } from './group-host.js';
 import { Node, notYet } from './node.js';
+import type { OxbowServer, ServerOptions } from './server-options.js';
 import { SERVER_VERSION } from './version.js';
-
-export interface ServerOptions {
-  /** The app, as returned by `defineApp`. Import it from the same module that the clients load. */
-  readonly app: AppDefinition;
-  /**
-   * The folder for the server's data, on a local disk. It is created if it is missing. Only one
-   * process can use it at a time, and it belongs to one app.
-   */
-  readonly data: string;
-  /** The port on which the server listens. Default: 8787. 0 means any free port. */
-  readonly port?: number;
-  /**
-   * The network interface to listen on. Default: 127.0.0.1, which only this machine can reach. Use
-   * `0.0.0.0` or `::` for all interfaces.
-   */
-  readonly host?: string;
-  /** How users prove who they are. */
-  readonly auth: AuthOptions;
-  /**
-   * Receives the lines of the log. By default, they are written to standard output as JSON, from
-   * level `info` on.
-   */
-  readonly logger?: Logger;
-  /**
-   * The origins of web pages that may connect. Default: any, because every client needs a token.
-   * With `devAuth`, anybody can make a token. Then the default is only pages from this machine, and
-   * pages from the same IP address under which they reach the server.
-   */
-  readonly origins?: readonly string[];
-  /**
-   * Turns on slow checks: rows are frozen, and mutations that throw or are not deterministic are
-   * logged. Default: true unless NODE_ENV is `production`.
-   */
-  readonly dev?: boolean;
-  /**
-   * Lets the timestamps go back to the wall clock, if a wrong date has set them ahead. Give it for
-   * one start. In a cluster, stop all nodes first, and give it to all. Default: false.
-   */
-  readonly resetTime?: boolean;
-  /**
-   * The cluster to which this server belongs. Default: a cluster with only this server, to which
-   * others can be added later.
-   */
-  readonly cluster?: ClusterOptions;
-  /**
-   * The token that operators need for requests to `/cluster`, at least 32 characters. Default:
-   * calculated from the cluster's secret. Without a secret, all these requests are refused.
-   */
-  readonly adminToken?: string;
-  /**
-   * A file in which the server records connections, refusals, changed rights, commits and
-   * operators' requests, as one JSON object per line. Default: none.
-   */
-  readonly auditLog?: string;
-  /**
-   * Set this to true if a proxy in front of the server adds the client's address to the header
-   * `X-Forwarded-For`. The logs then contain that address. Default: false, because without a proxy
-   * any client could write a false address there.
-   */
-  readonly behindProxy?: boolean;
-  /**
-   * Lets replicas sync with each other while the server is away. `file`: the server's keys, made by
-   * `oxbow peers-key`. `rightOf`: returns the present right of a user whose updates another replica
-   * brings. Without this function, the user keeps the right that he had when his replica last met
-   * the server. Default: replicas sync only through the server.
-   */
-  readonly peers?: {
-    readonly file: string;
-    readonly rightOf?: (user: string, space: string) => 'none' | 'r' | 'w' | 'rw';
-  };
-  /**
-   * Replaces some of the default limits (clients/limits.ts). Limits that contradict each other are
-   * refused.
-   */
-  readonly limits?: Partial<NodeLimits>;
-  /**
-   * Called when the server has stopped because of a failing disk or a bug. End the process then.
-   */
-  readonly onFailure?: (error: OxbowError) => void;
-}
-
-export interface OxbowServer {
-  /**
-   * Opens the data, reads the log and starts to listen. Resolves when clients are served, or are
-   * sent to the leader of the cluster. Errors: `data-in-use`, `data-other-app`, `data-unavailable`,
-   * `store-newer`, `store-damaged`, `log-damaged`, `port-in-use`, `listen-failed`,
-   * `config-invalid`; `server-stopping` if `close` was called before it was ready.
-   */
-  listen(): Promise<{ readonly url: string }>;
-  /** The address on which the server listens. Undefined before `listen` and after `close`. */
-  readonly address: { readonly host: string; readonly port: number } | undefined;
-  /**
-   * Reads the certificates of the cluster again at once. The server also notices by itself when the
-   * files have changed.
-   */
-  reloadCertificates(): void;
-  /**
-   * Opens the file of the audit log again. Call this after the old file was renamed; the log then
-   * continues in a new one.
-   */
-  reopenAuditLog(): void;
-  /**
-   * Completes accepted updates, tells clients to connect again later, and closes all files. You may
-   * call this more than once.
-   */
-  close(): Promise<void>;
-}
 
 /**
  * Creates a server, alone or as a part of a cluster. It does nothing until `listen` is called.
@@ -206,12 +92,6 @@ function mustBePlace({ data, port = 0 }: ServerOptions): void {
 const STARTING: OrderResult = { code: 'not-leader', message: 'This node is starting. Try again in a moment.' };
 const NO_ADMIN = 'This node has certificates and no admin token: it refuses `oxbow cluster …` and backups. ' +
   'Start it with --admin-token-file, the same file on all nodes.';
-
-/**
- * If a web page from a forbidden origin connects, the log contains this many characters of the
- * origin.
- */
-const ORIGIN_CHARS_MAX = 200;
 
 /**
  * How often a server may copy its data from others because its own are damaged. After that, its
@@ -408,50 +288,17 @@ export class NodeServer implements OxbowServer {
   }
 
   async #listenHttp(): Promise<HttpServer> {
-    const { auth, behindProxy = false, shared } = this.#options;
-    const bounds = socketBounds();
-    if (bounds.linksMax < FEW_LINKS) {
-      this.#logger.log('warn', 'open-files-low', { ...bounds, message: FEW_FILES });
-    }
-    const refusals = new RefusalLog(this.#logger, 'origin-refused');
-    const fullness = new RefusalLog(this.#logger, 'too-many-links');
-    const strangers = new RefusalLog(this.#logger, 'operator-refused');
-    const links = clientLinks({
-      accept: (link) => this.#node?.accept(link) ?? notYet(link),
-      greetingBytesMax: socketLimits.greetingBytesMax,
-      frameBytesMax: limits.frameBytesMax,
-      bufferedBytesMax: socketLimits.unreadBytesMax,
-      bufferedBytesInAllMax: socketLimits.unreadBytesInAllMax,
-      linksMax: bounds.linksMax,
-      isProxied: behindProxy,
+    const { auth, behindProxy = false, shared, host = '127.0.0.1', port = 8787 } = this.#options;
+    const { http, endLinks } = await openPort({
+      host, port, behindProxy, shared: shared?.port, logger: this.#logger,
       origins: this.#origins ?? ('devAuth' in auth && auth.devAuth ? 'near' : undefined),
-      originRefused: (origin, address) =>
-        refusals.refused(originRefused(origin), performance.now(), address),
-      full: (address) => fullness.refused(tooManyLinks(bounds), performance.now(), address),
-    });
-    this.#endLinks = (code) => links.closeAll(code);
-    return listenHttp({
-      host: this.#options.host ?? '127.0.0.1',
-      port: this.#options.port ?? 8787,
-      shared: shared?.port,
-      connectionsMax: bounds.connectionsMax,
+      accept: (link) => this.#node?.accept(link) ?? notYet(link),
       readiness: () => this.#readiness(),
       metrics: () => shared?.metrics() ?? this.metrics(),
-      upgrade: (request, socket, head) => links.upgrade(request, socket, head),
-      failedToAccept: (error) => this.#logger.log('error', 'http-accept-failed', { error }),
-      admin: (request, response) => {
-        const address = clientAddress(request, behindProxy);
-        response.on('finish', () => {
-          const { method, url } = request;
-          const { statusCode: status } = response;
-          if (status === 401) strangers.refused(NO_OPERATOR, performance.now(), address);
-          else if (method === 'POST' || url?.startsWith('/cluster/backup') === true) {
-            this.#logger.log('info', 'operator-request', { address, method, url, status });
-          }
-        });
-        answerAdmin(request, response, this.#adminOptions());
-      },
+      admin: this.#adminOptions(),
     });
+    this.#endLinks = endLinks;
+    return http;
   }
 
   #adminOptions(): AdminOptions {
@@ -595,28 +442,6 @@ export class NodeServer implements OxbowServer {
   }
 }
 
-/**
- * The server logs a warning at its start if the operating system allows it fewer connections than
- * this.
- */
-const FEW_LINKS = 4_000;
-const FEW_FILES = 'This process may open few files, and each client takes one. Raise the limit ' +
-  '(`LimitNOFILE=` of systemd, `ulimit -n` of a shell) to serve more.';
-const NO_OPERATOR: Problem = {
-  code: 'admin-unauthorized', message: 'Somebody asked for an operator\'s page without the admin token.',
-};
-
-function tooManyLinks({ linksMax, openFilesMax }: SocketBounds): Problem {
-  const cure = openFilesMax === undefined ? 'Start more servers.' : FEW_FILES;
-  return { code: 'too-many-links', message: `All ${linksMax} links are taken: a client was sent away. ${cure}` };
-}
-
-function originRefused(origin: string): Problem {
-  const page = origin.slice(0, ORIGIN_CHARS_MAX);
-  const message = `A page of '${page}' may not connect. If it is yours, name it in \`origins\` (\`--origin\`).`;
-  return { code: 'origin-refused', message };
-}
-
 const inPartitions = (data: string): OxbowError => new OxbowError(
   'config-invalid',
   `Cannot serve '${data}' as a single process, because its spaces are divided into partitions. Give --processes, as before; ` +
@@ -638,21 +463,4 @@ function within(waitMs: number, task: (done: () => void) => void): Promise<boole
       resolve(true);
     });
   });
-}
-
-/**
- * Returns the URL for clients: the one in the options, or else the address on which the server
- * listens. If it listens on all interfaces, the URL contains the host name under which other
- * servers reach it.
- */
-function clientUrlOf({ clientUrl, door, peerAddress }: ResolvedCluster, http: HttpServer): string {
-  if (clientUrl !== undefined) return clientUrl;
-  const isAny = http.address.address === '0.0.0.0' || http.address.address === '::';
-  return urlOf(http, isAny && door !== undefined ? splitAddress(peerAddress).host : undefined);
-}
-
-function urlOf({ address }: HttpServer, name?: string): string {
-  const isAny = address.address === '0.0.0.0' || address.address === '::';
-  const host = name ?? (isAny ? 'localhost' : address.address);
-  return `ws://${host.includes(':') ? `[${host}]` : host}:${address.port}/sync`;
 }

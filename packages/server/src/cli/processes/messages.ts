@@ -5,7 +5,7 @@
 import type { AddressInfo } from 'node:net';
 import type { Order } from '../../cluster/order.js';
 import type { ClusterOptions } from '../../engine/embedded/cluster-options.js';
-import type { ServerOptions } from '../../host/create-server.js';
+import type { ServerOptions } from '../../host/server-options.js';
 import type { Spent } from '../../clients/user-quotas.js';
 import type { LoggerOptions } from '../../drivers/process/log.js';
 

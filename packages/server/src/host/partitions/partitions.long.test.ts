@@ -12,7 +12,8 @@ import { RawClient } from '../../drivers/testing/raw-client.js';
 import { app } from '../../drivers/testing/test-app.js';
 import type { ClusterOptions } from '../../engine/embedded/cluster-options.js';
 import type { ClusterStatus } from '../../cluster/status/cluster-status.js';
-import { createServer, type OxbowServer } from '../create-server.js';
+import { createServer } from '../create-server.js';
+import type { OxbowServer } from '../server-options.js';
 
 const SECRET = 'a secret that the three nodes of this test share';
 const WAIT = { timeout: 60_000, interval: 200 };

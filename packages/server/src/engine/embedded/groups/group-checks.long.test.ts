@@ -18,7 +18,8 @@ import { freeAddress } from '../../../drivers/testing/free-address.js';
 import { RawClient } from '../../../drivers/testing/raw-client.js';
 import { app } from '../../../drivers/testing/test-app.js';
 import type { ClusterStatus } from '../../../cluster/status/cluster-status.js';
-import { createServer, type OxbowServer } from '../../../host/create-server.js';
+import { createServer } from '../../../host/create-server.js';
+import type { OxbowServer } from '../../../host/server-options.js';
 import { spaceOf } from '../../../group/testing/test-server.js';
 
 // Compare the states soon after the start, and often. By default, this happens every ten minutes.

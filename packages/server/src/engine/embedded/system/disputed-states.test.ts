@@ -14,7 +14,8 @@ import { openRecord, sealBytes } from '../../../store/records/store-records.js';
 import { freeAddress } from '../../../drivers/testing/free-address.js';
 import { RawClient } from '../../../drivers/testing/raw-client.js';
 import { app } from '../../../drivers/testing/test-app.js';
-import { createServer, type OxbowServer } from '../../../host/create-server.js';
+import { createServer } from '../../../host/create-server.js';
+import type { OxbowServer } from '../../../host/server-options.js';
 import type { ClusterStatus, NodeStatus } from '../../../cluster/status/cluster-status.js';
 
 // Compare the data soon after the start. By default, this happens after a minute.

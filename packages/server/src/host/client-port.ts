@@ -1,0 +1,121 @@
+/**
+ * The one port of a server for clients, health checks and operators. This file sets its bounds, and
+ * logs whom it refuses.
+ */
+import { limits } from '@oxbow/sdk/protocol';
+import { answerAdmin, type AdminOptions } from '../admin/admin-http.js';
+import { listenHttp, type HttpOptions, type HttpServer } from '../admin/http.js';
+import { socketLimits } from '../clients/limits.js';
+import { splitAddress } from '../cluster/node-list.js';
+import { clientAddress } from '../drivers/client-links/client-address.js';
+import { clientLinks } from '../drivers/client-links/client-links.js';
+import type { Accept } from '../drivers/client-links/server-link.js';
+import type { Problem } from '../drivers/node-links/greeting.js';
+import { RefusalLog } from '../drivers/node-links/refusal-log.js';
+import type { Logger } from '../drivers/process/log.js';
+import { socketBounds, type SocketBounds } from '../drivers/process/open-files.js';
+import type { ResolvedCluster } from '../engine/embedded/cluster-options.js';
+
+export interface PortOptions extends
+  Pick<HttpOptions, 'host' | 'port' | 'shared' | 'readiness' | 'metrics'> {
+  /** `near`: only pages from this machine. Undefined: any page. */
+  readonly origins: readonly string[] | 'near' | undefined;
+  readonly behindProxy: boolean;
+  readonly accept: Accept;
+  readonly admin: AdminOptions;
+  readonly logger: Logger;
+}
+
+export interface OpenPort {
+  readonly http: HttpServer;
+  /** Closes the connections of all clients with this code. */
+  readonly endLinks: (code: string) => void;
+}
+
+/** Errors: `port-in-use`, `listen-failed`. */
+export async function openPort(options: PortOptions): Promise<OpenPort> {
+  const { accept, origins, behindProxy, logger } = options;
+  const bounds = socketBounds();
+  if (bounds.linksMax < FEW_LINKS) {
+    logger.log('warn', 'open-files-low', { ...bounds, message: FEW_FILES });
+  }
+  const refusals = new RefusalLog(logger, 'origin-refused');
+  const fullness = new RefusalLog(logger, 'too-many-links');
+  const strangers = new RefusalLog(logger, 'operator-refused');
+  const links = clientLinks({
+    accept, origins,
+    greetingBytesMax: socketLimits.greetingBytesMax,
+    frameBytesMax: limits.frameBytesMax,
+    bufferedBytesMax: socketLimits.unreadBytesMax,
+    bufferedBytesInAllMax: socketLimits.unreadBytesInAllMax,
+    linksMax: bounds.linksMax,
+    isProxied: behindProxy,
+    originRefused: (origin, address) =>
+      refusals.refused(originRefused(origin), performance.now(), address),
+    full: (address) => fullness.refused(tooManyLinks(bounds), performance.now(), address),
+  });
+  const http = await listenHttp({
+    ...options,
+    connectionsMax: bounds.connectionsMax,
+    upgrade: (request, socket, head) => links.upgrade(request, socket, head),
+    failedToAccept: (error) => logger.log('error', 'http-accept-failed', { error }),
+    admin: (request, response) => {
+      const address = clientAddress(request, behindProxy);
+      response.on('finish', () => {
+        const { method, url } = request;
+        const { statusCode: status } = response;
+        if (status === 401) strangers.refused(NO_OPERATOR, performance.now(), address);
+        else if (method === 'POST' || url?.startsWith('/cluster/backup') === true) {
+          logger.log('info', 'operator-request', { address, method, url, status });
+        }
+      });
+      answerAdmin(request, response, options.admin);
+    },
+  });
+  return { http, endLinks: (code) => links.closeAll(code) };
+}
+
+/**
+ * If a web page from a forbidden origin connects, the log contains this many characters of the
+ * origin.
+ */
+const ORIGIN_CHARS_MAX = 200;
+
+/**
+ * The server logs a warning at its start if the operating system allows it fewer connections than
+ * this.
+ */
+const FEW_LINKS = 4_000;
+const FEW_FILES = 'This process may open few files, and each client takes one. Raise the limit ' +
+  '(`LimitNOFILE=` of systemd, `ulimit -n` of a shell) to serve more.';
+const NO_OPERATOR: Problem = {
+  code: 'admin-unauthorized', message: 'Somebody asked for an operator\'s page without the admin token.',
+};
+
+function tooManyLinks({ linksMax, openFilesMax }: SocketBounds): Problem {
+  const cure = openFilesMax === undefined ? 'Start more servers.' : FEW_FILES;
+  return { code: 'too-many-links', message: `All ${linksMax} links are taken: a client was sent away. ${cure}` };
+}
+
+function originRefused(origin: string): Problem {
+  const page = origin.slice(0, ORIGIN_CHARS_MAX);
+  const message = `A page of '${page}' may not connect. If it is yours, name it in \`origins\` (\`--origin\`).`;
+  return { code: 'origin-refused', message };
+}
+
+/**
+ * Returns the URL for clients: the one in the options, or else the address on which the server
+ * listens. If it listens on all interfaces, the URL contains the host name under which other
+ * servers reach it.
+ */
+export function clientUrlOf({ clientUrl, door, peerAddress }: ResolvedCluster, http: HttpServer): string {
+  if (clientUrl !== undefined) return clientUrl;
+  const isAny = http.address.address === '0.0.0.0' || http.address.address === '::';
+  return urlOf(http, isAny && door !== undefined ? splitAddress(peerAddress).host : undefined);
+}
+
+export function urlOf({ address }: HttpServer, name?: string): string {
+  const isAny = address.address === '0.0.0.0' || address.address === '::';
+  const host = name ?? (isAny ? 'localhost' : address.address);
+  return `ws://${host.includes(':') ? `[${host}]` : host}:${address.port}/sync`;
+}

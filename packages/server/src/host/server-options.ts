@@ -1,0 +1,114 @@
+/** What programs give to `createServer`, and what they get back. */
+import type { AppDefinition } from '@oxbow/sdk/model';
+import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { NodeLimits } from '../clients/limits.js';
+import type { Logger } from '../drivers/process/log.js';
+import type { AuthOptions } from '../drivers/tokens/auth.js';
+import type { ClusterOptions } from '../engine/embedded/cluster-options.js';
+
+export interface ServerOptions {
+  /** The app, as returned by `defineApp`. Import it from the same module that the clients load. */
+  readonly app: AppDefinition;
+  /**
+   * The folder for the server's data, on a local disk. It is created if it is missing. Only one
+   * process can use it at a time, and it belongs to one app.
+   */
+  readonly data: string;
+  /** The port on which the server listens. Default: 8787. 0 means any free port. */
+  readonly port?: number;
+  /**
+   * The network interface to listen on. Default: 127.0.0.1, which only this machine can reach. Use
+   * `0.0.0.0` or `::` for all interfaces.
+   */
+  readonly host?: string;
+  /** How users prove who they are. */
+  readonly auth: AuthOptions;
+  /**
+   * Receives the lines of the log. By default, they are written to standard output as JSON, from
+   * level `info` on.
+   */
+  readonly logger?: Logger;
+  /**
+   * The origins of web pages that may connect. Default: any, because every client needs a token.
+   * With `devAuth`, anybody can make a token. Then the default is only pages from this machine, and
+   * pages from the same IP address under which they reach the server.
+   */
+  readonly origins?: readonly string[];
+  /**
+   * Turns on slow checks: rows are frozen, and mutations that throw or are not deterministic are
+   * logged. Default: true unless NODE_ENV is `production`.
+   */
+  readonly dev?: boolean;
+  /**
+   * Lets the timestamps go back to the wall clock, if a wrong date has set them ahead. Give it for
+   * one start. In a cluster, stop all nodes first, and give it to all. Default: false.
+   */
+  readonly resetTime?: boolean;
+  /**
+   * The cluster to which this server belongs. Default: a cluster with only this server, to which
+   * others can be added later.
+   */
+  readonly cluster?: ClusterOptions;
+  /**
+   * The token that operators need for requests to `/cluster`, at least 32 characters. Default:
+   * calculated from the cluster's secret. Without a secret, all these requests are refused.
+   */
+  readonly adminToken?: string;
+  /**
+   * A file in which the server records connections, refusals, changed rights, commits and
+   * operators' requests, as one JSON object per line. Default: none.
+   */
+  readonly auditLog?: string;
+  /**
+   * Set this to true if a proxy in front of the server adds the client's address to the header
+   * `X-Forwarded-For`. The logs then contain that address. Default: false, because without a proxy
+   * any client could write a false address there.
+   */
+  readonly behindProxy?: boolean;
+  /**
+   * Lets replicas sync with each other while the server is away. `file`: the server's keys, made by
+   * `oxbow peers-key`. `rightOf`: returns the present right of a user whose updates another replica
+   * brings. Without this function, the user keeps the right that he had when his replica last met
+   * the server. Default: replicas sync only through the server.
+   */
+  readonly peers?: {
+    readonly file: string;
+    readonly rightOf?: (user: string, space: string) => 'none' | 'r' | 'w' | 'rw';
+  };
+  /**
+   * Replaces some of the default limits (clients/limits.ts). Limits that contradict each other are
+   * refused.
+   */
+  readonly limits?: Partial<NodeLimits>;
+  /**
+   * Called when the server has stopped because of a failing disk or a bug. End the process then.
+   */
+  readonly onFailure?: (error: OxbowError) => void;
+}
+
+export interface OxbowServer {
+  /**
+   * Opens the data, reads the log and starts to listen. Resolves when clients are served, or are
+   * sent to the leader of the cluster. Errors: `data-in-use`, `data-other-app`, `data-unavailable`,
+   * `store-newer`, `store-damaged`, `log-damaged`, `port-in-use`, `listen-failed`,
+   * `config-invalid`; `server-stopping` if `close` was called before it was ready.
+   */
+  listen(): Promise<{ readonly url: string }>;
+  /** The address on which the server listens. Undefined before `listen` and after `close`. */
+  readonly address: { readonly host: string; readonly port: number } | undefined;
+  /**
+   * Reads the certificates of the cluster again at once. The server also notices by itself when the
+   * files have changed.
+   */
+  reloadCertificates(): void;
+  /**
+   * Opens the file of the audit log again. Call this after the old file was renamed; the log then
+   * continues in a new one.
+   */
+  reopenAuditLog(): void;
+  /**
+   * Completes accepted updates, tells clients to connect again later, and closes all files. You may
+   * call this more than once.
+   */
+  close(): Promise<void>;
+}
