@@ -1,5 +1,5 @@
 /** Tests the command `oxbow space` on the data of a stopped server. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -39,6 +39,12 @@ test('an operator lists, exports and deletes a space, and no later backup has a 
     expect(await space('delete', 'home/nobody', '--yes')).toMatchObject({
       code: 1, err: expect.stringContaining('space-unknown') as string,
     });
+    // By this folder, a node knows that it has partitions.
+    mkdirSync(join(data, 'partitions'));
+    expect(await space('delete', 'home/ann', '--yes')).toMatchObject({
+      code: 1, err: expect.stringContaining('give --url in place of --data') as string,
+    });
+    rmSync(join(data, 'partitions'), { recursive: true });
     expect(holds(data, 'home/ann wrote')).toBe(true);
     expect(await space('delete', 'home/ann', '--yes')).toMatchObject({ code: 0 });
     expect(holds(data, 'home/ann wrote')).toBe(false);

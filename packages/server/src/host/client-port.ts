@@ -108,7 +108,9 @@ function originRefused(origin: string): Problem {
  * listens. If it listens on all interfaces, the URL contains the host name under which other
  * servers reach it.
  */
-export function clientUrlOf({ clientUrl, door, peerAddress }: ResolvedCluster, http: HttpServer): string {
+export function clientUrlOf(
+  { clientUrl, door, peerAddress }: ResolvedCluster, http: HttpServer,
+): string {
   if (clientUrl !== undefined) return clientUrl;
   const isAny = http.address.address === '0.0.0.0' || http.address.address === '::';
   return urlOf(http, isAny && door !== undefined ? splitAddress(peerAddress).host : undefined);

@@ -32,7 +32,7 @@ export interface NodeParts extends Pick<
 export interface NodeEvents {
   /** The system group has read its log. */
   ready(): void;
-  /** Call `Engine.repair` if the node may start again, and stop it in any case. */
+  /** Called once. Call `Engine.repair` if the node may start again, and stop it in any case. */
   failed(error: OxbowError): void;
 }
 
@@ -56,7 +56,12 @@ export class Node<E extends ServingEngine = Engine> {
   #hasSeveralGroups = false;
 
   constructor(parts: NodeParts, openEngine: (host: EngineHost) => E, events: NodeEvents) {
-    const failed = (error: OxbowError): void => events.failed(error);
+    let hasFailed = false;
+    const failed = (error: OxbowError): void => {
+      if (hasFailed) return;
+      hasFailed = true;
+      events.failed(error);
+    };
     this.#parts = parts;
     this.#events = events;
     this.budgets = new NodeBudgets(parts.limits);
