@@ -1,7 +1,8 @@
 /** The pages of the docs that are made from the source, each with the function that makes it. */
+import { apiPage } from './api-page.js';
 import { errorsPage } from './errors-page.js';
 import { flagsPage } from './flags-page.js';
 
 export const generatedPages: readonly (readonly [page: string, text: () => string])[] = [
-  ['docs/errors.md', errorsPage], ['docs/flags.md', flagsPage],
+  ['docs/api.md', apiPage], ['docs/errors.md', errorsPage], ['docs/flags.md', flagsPage],
 ];

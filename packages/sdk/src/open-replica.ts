@@ -24,6 +24,7 @@ import type { OpenedPeers, Peers } from './features/peers/peers.js';
 import { ReplicaHost } from './host/replica-host.js';
 import type { Tabs } from './features/tabs/tabs.js';
 
+/** Options of `openReplica`. */
 export interface OpenOptions<A extends AppDefinition> extends Waiting {
   readonly app: A;
   /**

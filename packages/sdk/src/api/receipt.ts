@@ -75,6 +75,8 @@ export class Receipt {
   }
 
   /**
+   * How far the update has come.
+   *
    * - `local`: in memory on this device.
    * - `saved`: on the disk of this device.
    * - `shared`: another replica or the server has it.

@@ -46,6 +46,7 @@ const CLOSED: SpaceFacts = {
   unsynced: 0, unsaved: 0, oldestPendingAt: undefined, stalled: undefined, damage: undefined,
 };
 
+/** The copy of the data on this device, as `openReplica` returns it. */
 export class Replica<A extends AppDefinition> {
   readonly #parts: ReplicaParts<A>;
   readonly #closing = new Closing();

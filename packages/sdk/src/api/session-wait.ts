@@ -32,7 +32,7 @@ export interface SessionParts extends LendingParts<{ readonly replica: Covering 
 }
 
 /**
- * What must hold at the other replica:
+ * A session guarantee. It says what must hold at the other replica:
  *
  * - `read-your-writes`: it shows everything that the session wrote.
  * - `monotonic-reads`: it shows everything that the session saw.

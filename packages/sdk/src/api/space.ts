@@ -176,7 +176,7 @@ export class Space<A extends AppDefinition> {
 
   /**
    * All updates that are not committed yet, own ones and those of others, in the order of their
-   * stamps. Returns the same array as long as nothing has changed.
+   * Lamport timestamps. Returns the same array as long as nothing has changed.
    */
   pending(): readonly PendingUpdate[] {
     const of = this.#parts.replica.pending();

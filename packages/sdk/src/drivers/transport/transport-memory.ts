@@ -18,6 +18,7 @@ export interface MemoryTransportOptions {
   readonly token?: string;
 }
 
+/** A transport between two ends in one process. */
 export function memoryTransport(options: MemoryTransportOptions): Transport {
   const { clock, token } = options;
   const transport: Transport = {

@@ -251,7 +251,7 @@ export interface MutationOptions<T, S> {
  */
 export type MutationOf<T, S> = () => MutationOptions<T, S>;
 
-/** `T`: the tables. `M`: the schemas of the mutations' arguments, by mutation. */
+/** What `defineApp` returns. `T`: the tables. `M`: the schemas of the arguments, by mutation. */
 export interface App<T = unknown, M = unknown> extends AppDefinition {
   readonly tables: T;
   readonly schemas: M;

@@ -13,6 +13,7 @@ import type { Value } from '../../protocol/index.js';
  */
 export const MARK: unique symbol = Symbol.for('oxbow.rejection');
 
+/** What `reject` returns. */
 export class Rejection {
   readonly [MARK] = true;
   readonly code: string;

@@ -9,6 +9,7 @@
  */
 const MARK: unique symbol = Symbol.for('oxbow.error');
 
+/** An error with a stable `code`, which docs/errors.md explains. */
 export class OxbowError extends Error {
   readonly [MARK] = true;
   readonly code: string;

@@ -9,8 +9,8 @@ export type ReplicaId = string & { readonly [brand]: 'ReplicaId' };
 export type SpaceId = string & { readonly [brand]: 'SpaceId' };
 
 /**
- * `seq` counts the updates of a replica in a space from 1, without gaps. The id does not contain
- * the space, because that is always clear from where the id is used.
+ * Names an update by its replica and its number. `seq` counts the updates of a replica in a space
+ * from 1, without gaps. The space is always clear from where the id is used.
  */
 export interface UpdateId {
   readonly replica: ReplicaId;

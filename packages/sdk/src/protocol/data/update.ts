@@ -108,6 +108,7 @@ export interface Update {
   readonly order?: Order | undefined;
 }
 
+/** What became of an update. */
 export type Outcome =
   | { readonly kind: 'applied' }
   /** `index` counts from 0 in the list that `alternatives` returned. */

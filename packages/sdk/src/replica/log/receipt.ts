@@ -15,6 +15,8 @@ import type { Listeners } from '../primitives/listeners.js';
 export type Stage = 'local' | 'saved' | 'shared' | 'committed';
 
 /**
+ * The outcome of a settled update, which has two more kinds than `Outcome`.
+ *
  * `unknown`: the server has decided about the update while this replica was offline, and the record
  * of the decision was deleted before we could read it. Only the rows show the result.
  * `rolled-back`: the update was applied, but then the server was restored to an older state.

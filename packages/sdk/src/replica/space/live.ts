@@ -24,11 +24,12 @@ import { COMMITTED, TENTATIVE } from '../log/touch.js';
 const PROMPT_RUNS = 3;
 
 /**
- * `committed`: only the rows that the server has committed. `tentative`: also the changes that
- * still wait for the server.
+ * Which rows a query sees. `committed`: only those that the server has committed. `tentative`: also
+ * the changes that still wait for the server.
  */
 export type View = 'tentative' | 'committed';
 
+/** What `space.live` returns. */
 export interface LiveQuery<R> {
   /**
    * The current result. It is the same reference while the result is structurally equal. Do not

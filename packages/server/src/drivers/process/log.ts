@@ -22,6 +22,7 @@ export interface LoggerOptions {
   readonly write?: (line: string) => void;
 }
 
+/** Makes a logger that writes one line of JSON for each event. */
 export function createLogger(options: LoggerOptions): Logger {
   const { write } = options;
   const paths = SECRETS.flatMap((name) => [name, `*.${name}`]);
