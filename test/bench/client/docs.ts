@@ -89,7 +89,7 @@ const NOTES = `- **Durable** means what each library does by default: its Indexe
 - **Yjs** has no queries. Its live figure is a callback that looks only at the changed map.
 - **Rebase.** Replicache and Oxbow run 1,000 pending edits again on top of what arrives. RxDB and PouchDB resolve
   conflicts between revisions, and Yjs merges a CRDT. These cannot reject an edit.
-- **Weight** includes sync for RxDB, Oxbow and Replicache.
+- **Weight** includes sync for RxDB, Oxbow and Replicache. About a quarter of Oxbow is loaded only on demand.
 - **Memory.** Libraries that read from disk keep nothing in memory. Those that answer at once keep the rows.
 - **Noise.** Three runs resolve differences of about 30 % and more.`;
 

@@ -11,7 +11,7 @@ y-indexeddb. They take turns on two cores. Each figure is the median of five run
 | One update, until the other page sees it, ms | 5.3 | **1.7** |
 | 5,000 updates of 200 characters, s | **1.3** | 2.9 |
 | The same: processor time of both browsers, s | **2.2** | 5.8 |
-| Weight, KiB gzip | 114 | **58** |
+| Weight, KiB gzip | 123 | **58** |
 | 20 members: how often each sends an update | **4.4** | 19 |
 
 - **Signatures** limit the speed. The author signs each update, and each receiver checks it, which is half of its work.
@@ -21,6 +21,7 @@ y-indexeddb. They take turns on two cores. Each figure is the median of five run
 - **Storage** takes about half of the time of y-webrtc.
 - **One update** is on disk before it leaves, and then its signature, too.
 - **First connection.** Oxbow first tries whether the browser offers an address at all.
-- **Weight.** Both sync the tabs of one browser, too. 25 KiB are \`peers()\`, which only pages load that use it.
+- **Weight.** Both sync the tabs of one browser, too. 30 KiB are \`peers()\`, which only pages load that use it.
+  Code that is loaded on demand is not counted here.
 - **20 members.** y-webrtc connects each member with all others. Oxbow connects each with about five.
 `;
