@@ -1,6 +1,6 @@
 /**
  * The seam between a node and the place where its data lives. An engine decides which groups the
- * node has, and gives each of them a `CommitLog` and a `StateStore`. The node runs the app on top
+ * node has, and gives each of them a `CommitLog` and a `GroupStore`. The node runs the app on top
  * of these and serves the clients (host/node.ts). It knows nothing of Paxos, files or LMDB.
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
@@ -16,7 +16,7 @@ import type { Logger } from '../drivers/process/log.js';
 import type { ClusterGauges } from '../drivers/process/metrics.js';
 import type { MapChange } from '../group/map-writer.js';
 import type { CommitLog } from '../log/commit-log.js';
-import type { SpaceEntries, StateStore } from '../space/state-store.js';
+import type { GroupStore, SpaceEntries } from '../space/state-store.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 
@@ -27,7 +27,7 @@ export const SYSTEM_GROUP = 0;
 export interface OpenGroup {
   readonly id: number;
   readonly log: CommitLog;
-  readonly store: StateStore;
+  readonly store: GroupStore;
   readonly logger: Logger;
   /** Other nodes may be waiting for the vote of this one. */
   readonly hasOthers: boolean;

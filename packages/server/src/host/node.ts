@@ -2,8 +2,8 @@
  * One running server: a `GroupHost` for each group that its engine opens, and the way from clients
  * to these groups. A single server is a node with one group.
  *
- *   clients ─┬───── one group: directly ─────┬─ GroupHost ── CommitLog, StateStore ─┐
- *            └─ RouterHost ── forwarded ─────┼─ GroupHost ── CommitLog, StateStore ─┴─ Engine
+ *   clients ─┬───── one group: directly ─────┬─ GroupHost ── CommitLog, GroupStore ─┐
+ *            └─ RouterHost ── forwarded ─────┼─ GroupHost ── CommitLog, GroupStore ─┴─ Engine
  *                             connections    └─ the groups of other nodes
  *
  * It touches neither network nor disk nor clock by itself, so the simulation runs it unchanged.
