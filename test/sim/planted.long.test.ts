@@ -6,17 +6,11 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { ALL_BUGS, QUICK_BUGS, seedsByBug } from './bugs/all.js';
 import { endHunts, hunt, SEEDS_TO_CATCH } from './bugs/planted.js';
 
-/**
- * The time limit for one bug. It is long enough to try all seeds. That is necessary if the bug no
- * longer shows with the seed that found it last time.
- */
-const HUNT_MS_MAX = 900_000;
-
 afterAll(endHunts);
 
 describe('the simulation catches a program in which', () => {
   test.each(ALL_BUGS.filter((bug) => !QUICK_BUGS.includes(bug)))('$what ($name)', async (bug) => {
     const found = await hunt(bug, seedsByBug()[bug.name]);
     expect(found, `not caught by seeds 1..${SEEDS_TO_CATCH}`).toBeDefined();
-  }, HUNT_MS_MAX);
+  });
 });

@@ -14,6 +14,9 @@ import type { Catch, Quarry } from './quarry.js';
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const folder = join(root, '.tmp', 'planted', `${process.pid}`);
 
+// esbuild is a Go program. With Go's default, it spends a third of a build collecting garbage.
+process.env['GOGC'] ??= '400';
+
 export const SEEDS_TO_CATCH = 500;
 /** The programs that run a part of a server without the rest. */
 const HUNTERS = {

@@ -1,0 +1,24 @@
+/** Runs the simulation in scenes that a seed rarely draws by itself. */
+import { describe, test } from 'vitest';
+import { OUTAGES } from './outage.js';
+import { mustHold } from './sweep.js';
+
+describe('a simulation of servers and clients with faults', () => {
+  test.each(OUTAGES)("serves its clients during the outage '%s', with and without partitions", async (outage) => {
+    const scene = { servers: 3, programs: 3, browsers: 0, peers: Number(outage === 'majority'), outage };
+    for (const partitions of [0, 4]) await mustHold(1, 2, { ...scene, partitions });
+  });
+
+  test.each([1, 11, 21, 31, 41, 51])('keeps every guarantee in a mesh of peers with the ten seeds from %i on', async (from) => {
+    await mustHold(from, from + 9, { servers: 1, browsers: 0, peers: 1 });
+  });
+
+  test.each([
+    ['one server', 40, { servers: 1, browsers: 0 }],
+    ['tabs', 20, { servers: 1, programs: 0 }],
+    ['partitions', 10, { servers: 3, browsers: 0, partitions: 4 }],
+    ['peers', 10, { servers: 1, programs: 4, browsers: 0, peers: 1 }],
+  ])('keeps every guarantee across shared spaces with %s, for %i seeds', async (_, seeds, scene) => {
+    await mustHold(1, seeds, { ...scene, sharing: 1 });
+  });
+});
