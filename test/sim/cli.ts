@@ -3,7 +3,7 @@
  *                                (--trace: always)
  * npm run sim -- --seeds A..B    runs seeds until one breaks a guarantee, and says how to replay it
  * npm run sim -- --bugs          checks that the simulation finds each planted bug, and notes the
- *                                seeds that do
+ *                                seeds that do. --part 1/2: only every second bug, for two cores
  * npm run sim -- --bug NAME      does the same for one planted bug, or for several: A,B
  *
  * --servers N, --partitions N, --programs N, --browsers N, --tabs N: fixes how many there are.
@@ -29,7 +29,7 @@ import { OUTAGES } from './outage.js';
 import { runSeed, type RunResult } from './run.js';
 import type { Scene } from './swarm.js';
 
-const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs | --bug NAME ' +
+const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
   '[--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
@@ -78,6 +78,7 @@ function parsed() {
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
         bugs: { type: 'boolean', default: false },
+        part: { type: 'string', default: '1/1' },
         bug: { type: 'string' },
       },
     }).values;
@@ -138,9 +139,13 @@ function failed({ seed, violation }: RunResult): never {
 async function huntAll(): Promise<boolean> {
   const bugs = ALL_BUGS.filter(({ name }) => values.bug === undefined || values.bug.split(',').includes(name));
   if (bugs.length === 0) misused(`There is no planted bug ${values.bug}.`);
+  const [part = 0, parts = 0] = values.part.split('/').map(Number);
+  if (!Number.isInteger(part) || !Number.isInteger(parts) || part < 1 || part > parts) {
+    misused(`A part is I/N, with I from 1 to N, not '${values.part}'.`);
+  }
   const known = seedsByBug();
   let areAllCaught = true;
-  for (const bug of bugs) {
+  for (const bug of bugs.filter((_, index) => index % parts === part - 1)) {
     const since = performance.now();
     const found = await hunt(bug, known[bug.name]);
     const seconds = ((performance.now() - since) / 1_000).toFixed(1);
