@@ -113,7 +113,7 @@ await build({
   stdin: { contents: program, resolveDir: root, sourcefile: 'way.ts', loader: 'ts' }, outfile,
   bundle: true, platform: 'node', format: 'esm', packages: 'bundle', external: ['lmdb'],
   conditions: ['oxbow-source'], plugins: [instrument], logLevel: 'error',
-  banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
+  banner: { js: "import { createRequire as requireAt } from 'node:module'; const require = requireAt(import.meta.url);" },
 });
 
 const entered = new Map();
