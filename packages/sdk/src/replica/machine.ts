@@ -23,7 +23,7 @@ import { stallOf, type SpaceFacts } from './health.js';
 import { Identity } from './identity/identity.js';
 import { readSpace, type SpaceReading } from './disk/layout-reading.js';
 import { newListeners } from './primitives/listeners.js';
-import { Peer, type NewTogether, type PeerConfig, type PeerOwner } from './links/peer.js';
+import { SyncLink, type NewTogether, type SyncLinkConfig, type SyncLinkOwner } from './links/sync-link.js';
 import type { Profile } from './disk/profile.js';
 import type { Neighbours } from './log/ground.js';
 import { Reads, type OnCurrent } from './links/reads.js';
@@ -141,7 +141,7 @@ export interface Extension {
    */
   onWelcome?(
     session: Session, link: LinkId, welcome: Welcome,
-  ): Pick<PeerConfig, 'role' | 'encode'> | undefined;
+  ): Pick<SyncLinkConfig, 'role' | 'encode'> | undefined;
 }
 
 /** The extension that connects the tabs of one browser (tab-machine.ts). */
@@ -166,7 +166,7 @@ export interface Companion extends Extension {
 }
 
 export class ReplicaMachine<A extends AppDefinition = AppDefinition>
-implements SessionOwner, PeerOwner {
+implements SessionOwner, SyncLinkOwner {
   readonly app: A;
   readonly dev: boolean;
   readonly out: ReplicaOutputs;
@@ -176,7 +176,7 @@ implements SessionOwner, PeerOwner {
   /** The open spaces, also those that the app has closed and that still have work. */
   readonly spaces = new Map<SpaceId, OpenSpace<A>>();
   /** The servers to which we are connected, or the tab that is connected to them. */
-  readonly peers = new Map<LinkId, Peer>();
+  readonly peers = new Map<LinkId, SyncLink>();
   readonly reads = new Reads(this.peers, (peer, { space }) => {
     const open = this.spaces.get(space);
     return open !== undefined && peer.replica === this.#wayId(open);
@@ -511,9 +511,9 @@ implements SessionOwner, PeerOwner {
   onLive(session: Session, link: LinkId, welcome: Welcome): void {
     const now = this.#nowMs;
     const send = (frame: string): void => this.out.send(link, frame);
-    let how: Pick<PeerConfig, 'role' | 'encode'> | undefined;
+    let how: Pick<SyncLinkConfig, 'role' | 'encode'> | undefined;
     for (const extension of this.extensions) how ??= extension.onWelcome?.(session, link, welcome);
-    const peer = new Peer({
+    const peer = new SyncLink({
       session, now, send, owner: this, ...how,
       newTogether: this.joint?.newTogether, Commits: this.#companion?.Commits,
     });
@@ -618,7 +618,7 @@ implements SessionOwner, PeerOwner {
    * Handles a message about a space. If too much already waits for the disk, ends the connection
    * for a while instead.
    */
-  toPeer(peer: Peer | undefined, message: SpaceMessage | Ack, chars: number): void {
+  toPeer(peer: SyncLink | undefined, message: SpaceMessage | Ack, chars: number): void {
     const isToSave = message.kind === 'commits' || message.kind === 'updates';
     if (isToSave && !this.saving.mayTake(chars)) {
       peer?.session.rest('the disk has to catch up first', this.#nowMs);
@@ -652,7 +652,7 @@ implements SessionOwner, PeerOwner {
     this.onHealth();
   }
 
-  #peersOf(replica: ReplicaId): Peer[] {
+  #peersOf(replica: ReplicaId): SyncLink[] {
     return [...this.peers.values()].filter((peer) => peer.replica === replica);
   }
 

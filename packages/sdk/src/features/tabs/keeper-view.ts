@@ -8,7 +8,7 @@ import type { ReplicaId, SpaceId } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { FlowTotals } from '../../protocol/exchange/link-flow.js';
 import type { Stall } from '../../replica/primitives/stall.js';
-import type { Peer } from '../../replica/links/peer.js';
+import type { SyncLink } from '../../replica/links/sync-link.js';
 import type { LinkHealth, Session } from '../../replica/links/session.js';
 import type { Inspection } from '../../api/inspection.js';
 
@@ -93,7 +93,7 @@ function linkOf({ host, wallNow }: Looked, session: Session): ConnectionView {
   };
 }
 
-function flowOf({ flow }: Peer): ConnectionView['flow'] {
+function flowOf({ flow }: SyncLink): ConnectionView['flow'] {
   return { ...flow, inFlight: flow.sent - flow.acked, window: limits.windowChars };
 }
 

@@ -10,7 +10,7 @@ import {
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { LinkId, ReplicaOutputs } from '../primitives/outputs.js';
-import type { PeerLink } from './peer.js';
+import type { Connection } from './sync-link.js';
 
 export interface GuestOwner {
   /** The greetings are exchanged. From now on the other tab can send and receive data. */
@@ -30,7 +30,7 @@ export interface GuestConfig {
   readonly owner: GuestOwner;
 }
 
-export class Guest implements PeerLink {
+export class Guest implements Connection {
   readonly link: LinkId;
   readonly #config: GuestConfig;
   #hello: Hello | undefined;

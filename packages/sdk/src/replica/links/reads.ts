@@ -13,7 +13,7 @@ import {
 import * as limits from '../../protocol/data/limits.js';
 import type { LinkId } from '../primitives/outputs.js';
 import type { OpenSpace } from '../space/open-space.js';
-import type { Peer } from './peer.js';
+import type { SyncLink } from './sync-link.js';
 
 interface Read {
   readonly space: OpenSpace;
@@ -45,8 +45,8 @@ interface Goal {
 }
 
 export class Reads {
-  readonly #peers: ReadonlyMap<LinkId, Peer>;
-  readonly #isAbout: (peer: Peer, space: OpenSpace) => boolean;
+  readonly #peers: ReadonlyMap<LinkId, SyncLink>;
+  readonly #isAbout: (peer: SyncLink, space: OpenSpace) => boolean;
   /** Reads whose question must still be sent. */
   #new: Read[] = [];
   readonly #questions = new Map<number, Question>();
@@ -61,7 +61,7 @@ export class Reads {
    * that server.
    */
   constructor(
-    peers: ReadonlyMap<LinkId, Peer>, isAbout: (peer: Peer, space: OpenSpace) => boolean,
+    peers: ReadonlyMap<LinkId, SyncLink>, isAbout: (peer: SyncLink, space: OpenSpace) => boolean,
   ) {
     this.#peers = peers;
     this.#isAbout = isAbout;
@@ -157,7 +157,7 @@ export class Reads {
     return bySpace;
   }
 
-  #canAsk(link: LinkId, peer: Peer, of: OpenSpace): boolean {
+  #canAsk(link: LinkId, peer: SyncLink, of: OpenSpace): boolean {
     if (!this.#isAbout(peer, of) || peer.historyOf(of.space) === undefined) return false;
     if ((peer.session.version ?? 0) < BARRIERS_SINCE) return false;
     let open = 0;

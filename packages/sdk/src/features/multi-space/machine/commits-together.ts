@@ -6,7 +6,7 @@
  * `csn` is the number of a commit in its space.
  */
 import type { CommitEntry, SpaceId, SpaceMessage } from '../../../protocol/index.js';
-import type { Arrived, Together } from '../../../replica/links/peer.js';
+import type { Arrived, Together } from '../../../replica/links/sync-link.js';
 
 /** How long a commit waits for the commits of the same update in other open spaces, ms. */
 export const partsWaitMs = 2_000;

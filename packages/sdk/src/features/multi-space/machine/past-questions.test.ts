@@ -6,7 +6,7 @@ import {
 import type { LinkId } from '../../../replica/primitives/outputs.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { askPast, type PastAnswer } from './past-questions.js';
-import type { Peer } from '../../../replica/links/peer.js';
+import type { SyncLink } from '../../../replica/links/sync-link.js';
 import { Reads } from '../../../replica/links/reads.js';
 
 // reason: any text can be the name of a space in a test.
@@ -17,14 +17,14 @@ const HEAD = { kind: 'barrier-at', space: TEAM, id: 1, csn: 0 } as const;
 class Bench {
   readonly sent: Message[] = [];
   readonly answers: PastAnswer[] = [];
-  readonly #peers = new Map<LinkId, Peer>();
+  readonly #peers = new Map<LinkId, SyncLink>();
   readonly #reads = new Reads(this.#peers, () => true);
 
   connect(link: LinkId, hasOpened = true): this {
     const session = { version: BARRIERS_SINCE, send: (message: Message) => void this.sent.push(message) };
     const historyOf = (): string | undefined => (hasOpened ? 'one' : undefined);
     // reason: questions use only these two parts of a peer.
-    this.#peers.set(link, { session, historyOf } as unknown as Peer);
+    this.#peers.set(link, { session, historyOf } as unknown as SyncLink);
     return this;
   }
 

@@ -8,7 +8,7 @@ import type {
 import { encodePeerMessage, profileOf, SignalBudget, spaceTag } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
 import type { Guest } from '../../../replica/links/guest.js';
-import type { Peer } from '../../../replica/links/peer.js';
+import type { SyncLink } from '../../../replica/links/sync-link.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
 import { rankOf, type Certified } from './space/certificates.js';
 
@@ -16,7 +16,7 @@ export class PeerEnd {
   readonly guest: Guest;
   readonly binding: LinkBinding;
   /** Set once the other side has proved that it holds the key. */
-  peer: Peer | undefined;
+  peer: SyncLink | undefined;
   key: string | undefined;
   /** Our own proof was sent. */
   hasProved = false;

@@ -29,7 +29,7 @@ import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
 import * as limits from '../../../protocol/data/limits.js';
 import type { StoredRecords } from '../../../replica/disk/store-keys.js';
 import { Guest } from '../../../replica/links/guest.js';
-import { Peer, type PeerConfig } from '../../../replica/links/peer.js';
+import { SyncLink, type SyncLinkConfig } from '../../../replica/links/sync-link.js';
 import type { PeerStatus, WhyAlone } from '../../../replica/links/peer-status.js';
 import type { Session } from '../../../replica/links/session.js';
 import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
@@ -458,7 +458,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   onWelcome(
     session: Session, link: LinkId, welcome: Welcome,
-  ): Pick<PeerConfig, 'role' | 'encode'> | undefined {
+  ): Pick<SyncLinkConfig, 'role' | 'encode'> | undefined {
     return this.#servers.onWelcome(session, link, welcome);
   }
 
@@ -561,7 +561,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     this.#check(end, { others: [check] }, () => {
       const { now } = this.#machine;
       end.key = key;
-      end.peer = new Peer({
+      end.peer = new SyncLink({
         session: guest, now, send: (frame) => this.#out.send(guest.link, frame),
         Commits: CommitSender, newTogether: this.#machine.joint?.newTogether,
         role: {

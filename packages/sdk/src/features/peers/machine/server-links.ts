@@ -12,7 +12,7 @@ import {
   type Welcome,
 } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
-import type { PeerConfig } from '../../../replica/links/peer.js';
+import type { SyncLinkConfig } from '../../../replica/links/sync-link.js';
 import type { Session } from '../../../replica/links/session.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
@@ -107,7 +107,7 @@ export class ServerLinks<A extends AppDefinition> {
   /** Returns how to treat the connection, if the server certifies replicas. */
   onWelcome(
     session: Session, link: LinkId, { keys, user }: Welcome,
-  ): Pick<PeerConfig, 'role' | 'encode'> | undefined {
+  ): Pick<SyncLinkConfig, 'role' | 'encode'> | undefined {
     const { machine, out, spaces, certificates, signatures } = this.#config;
     if (keys === undefined) return undefined;
     certificates.serverKeys = keys;

@@ -10,7 +10,7 @@ import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
 import type { Guest } from '../../../replica/links/guest.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
-import type { Peer } from '../../../replica/links/peer.js';
+import type { SyncLink } from '../../../replica/links/sync-link.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { appliedAfter } from '../../../replica/space/settled-by-base.js';
 import { isBeingRenamed, issuedAnew, keptOf } from './tab-side.js';
@@ -40,7 +40,7 @@ export interface ServedConfig<A extends AppDefinition> {
 export class ServedTab<A extends AppDefinition> {
   readonly guest: Guest;
   readonly seat: number;
-  peer: Peer | undefined;
+  peer: SyncLink | undefined;
   /** The spaces that the other tab has asked for. */
   readonly wanted = new Set<SpaceId>();
   /**

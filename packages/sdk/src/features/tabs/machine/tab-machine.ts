@@ -25,7 +25,7 @@ import { Guest } from '../../../replica/links/guest.js';
 import type { SpaceFacts } from '../../../replica/health.js';
 import type { SpaceReading } from '../../../replica/disk/layout-reading.js';
 import type { Companion, ReplicaMachine } from '../../../replica/machine.js';
-import { Peer } from '../../../replica/links/peer.js';
+import { SyncLink } from '../../../replica/links/sync-link.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
 import type { Profile } from '../../../replica/disk/profile.js';
 import type { LinkHealth } from '../../../replica/links/session.js';
@@ -372,7 +372,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     const { now, out } = this.#machine;
     const served = this.#served.get(guest.link);
     if (served === undefined) return;
-    served.peer = new Peer({
+    served.peer = new SyncLink({
       session: guest, now, owner: this.#machine,
       send: (frame) => out.send(guest.link, frame),
       wanted: (space) => this.#onWanted(served, space),
@@ -486,7 +486,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
 
   // ---- only in the other tabs
 
-  get #upstream(): { readonly link: LinkId; readonly peer: Peer } | undefined {
+  get #upstream(): { readonly link: LinkId; readonly peer: SyncLink } | undefined {
     if (this.#isKeeper) return undefined;
     for (const [link, peer] of this.#machine.peers) return { link, peer };
     return undefined;
@@ -565,7 +565,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     this.#config.out.ready(open.space);
   }
 
-  #holdsAll({ space, replica }: OpenSpace<A>, peer: Peer): boolean {
+  #holdsAll({ space, replica }: OpenSpace<A>, peer: SyncLink): boolean {
     const told = peer.toldOf(space);
     const profile = this.#servedAs.get(space)?.profile ?? replica.profile;
     return told !== undefined && holdsAll(replica, told, seatId(profile, this.#config.seat));

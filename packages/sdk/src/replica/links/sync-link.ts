@@ -1,8 +1,8 @@
 /**
- * The other side of a connection (a *peer*): a server, or another tab of this browser. This class
- * knows which spaces are exchanged with the peer, what it has refused, and how many commits it is
- * ahead. A space is a part of the data that is synchronised as a whole. A refusal concerns one
- * space and is tried again after a while. Other spaces go on.
+ * The sync of all spaces over one connection. The other side, the `peer`, is a server, another tab
+ * or another device. This class knows which spaces are exchanged with it, what it has refused, and
+ * how many commits it is ahead. A refusal concerns one space and is tried again after a while.
+ * Other spaces go on.
  */
 import {
   OxbowError, type Ack, type Holder, type LinkExchangesConfig, type Message, type Opened,
@@ -51,7 +51,7 @@ interface Talk {
   remindedMs: number;
 }
 
-export interface PeerOwner {
+export interface SyncLinkOwner {
   endTurnSoon(): void;
   onHealth(): void;
   report(error: OxbowError): void;
@@ -60,7 +60,7 @@ export interface PeerOwner {
 }
 
 /** The connection to the peer. We have opened it (session.ts), or another tab has (guest.ts). */
-export interface PeerLink {
+export interface Connection {
   readonly replica: ReplicaId;
   /** The version of the protocol, as soon as both sides have agreed on one. */
   readonly version: number | undefined;
@@ -100,10 +100,10 @@ export type NewTogether = (
   csnOf: (space: SpaceId) => number | undefined, isTransferring: (space: SpaceId) => boolean,
 ) => Together;
 
-export interface PeerConfig {
-  readonly session: PeerLink;
+export interface SyncLinkConfig {
+  readonly session: Connection;
   readonly send: (frame: string) => void;
-  readonly owner: PeerOwner;
+  readonly owner: SyncLinkOwner;
   readonly now: number;
   /** Set if the app has mutations that write to several spaces. */
   readonly newTogether?: NewTogether | undefined;
@@ -142,11 +142,11 @@ const AUTHORITY: Role = {
   isAuthority: true, idIn: () => undefined, view: ({ replica }) => replica,
 };
 
-export class Peer {
-  readonly session: PeerLink;
+export class SyncLink {
+  readonly session: Connection;
   /** When the connection was ready for use, in ms since the replica started. */
   readonly sinceMs: number;
-  readonly #owner: PeerOwner;
+  readonly #owner: SyncLinkOwner;
   readonly #exchanges: LinkExchanges;
   readonly #talks = new Map<SpaceId, Talk>();
   #beatAtMs: number;
@@ -158,7 +158,7 @@ export class Peer {
 
   constructor({
     session, send, owner, now, wanted, left, newTogether, Commits, role = AUTHORITY, encode,
-  }: PeerConfig) {
+  }: SyncLinkConfig) {
     this.#together = newTogether?.((space) => {
       const talk = this.#talks.get(space);
       const isSilent = talk?.isSilent === true && (talk.retryAtMs ?? 0) > this.#nowMs;
