@@ -373,7 +373,7 @@ function isCertifying(frame: string): boolean {
 /** Updates and commits count, with signatures or without. */
 const isCountedKind = (kind: string): boolean =>
   // reason: `isCounted` returns false for all texts that are no kind of message, too.
-  isCounted(kind.replace(/^signed-/, '') as Message['kind']);
+  isCounted(kind as Message['kind']) || kind === 'signed-updates' || kind === 'signed-commits';
 
 const NO_LEADER = { code: 'not-leader', message: 'The group of this space has a new leader, or none. Try again.' };
 const TOO_MANY_SPACES = {
