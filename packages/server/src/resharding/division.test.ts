@@ -207,7 +207,7 @@ class StuckDivision {
 
   constructor() {
     this.#division = new Division({
-      zero: () => ({
+      zero: {
         host: {
           writeMap: () => this.seals.push(this.has('home/1')),
           takeBackMap: (done) => {
@@ -226,7 +226,7 @@ class StuckDivision {
           stored: (done) => done(),
           measure: (done) => done(new Map([[0, 1_000]])),
         },
-      }),
+      },
       clock: {
         after: (_, task) => {
           this.#tasks.push(task);

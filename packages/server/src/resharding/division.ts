@@ -100,8 +100,7 @@ export interface DividedGroup {
 }
 
 export interface DivisionParts {
-  /** Undefined until the node has started. */
-  readonly zero: () => DividedGroup | undefined;
+  readonly zero: DividedGroup;
   readonly clock: Pick<HostClock, 'after'>;
   /** The time of day would not do: somebody may set it back. */
   readonly monotonicMs: () => number;
@@ -276,7 +275,7 @@ export class Division {
     if (this.#copying.size > 0 || this.#waiting.size === 0) return;
     const copying = this.#waiting;
     this.#copying = copying;
-    this.#parts.zero()?.moving.copy(copying, (ready) => {
+    this.#parts.zero.moving.copy(copying, (ready) => {
       this.#copying = new Set();
       for (const group of ready ?? []) this.#ready.add(group);
       this.#waiting = new Set([...this.#waiting].filter((group) => !this.#ready.has(group)));
@@ -304,10 +303,9 @@ export class Division {
   }
 
   #step(): void {
-    const { reports, monotonicMs } = this.#parts;
+    const { zero, reports, monotonicMs } = this.#parts;
     const { map } = this.#rows;
-    const zero = this.#parts.zero();
-    if (zero === undefined || map === undefined) return;
+    if (map === undefined) return;
     if (!zero.isLeading()) {
       // When a node stops leading, its server forgets all changes that are not in the log. So no
       // partition is about to leave any more.

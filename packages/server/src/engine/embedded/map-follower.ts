@@ -75,10 +75,10 @@ export class MapFollower {
     this.#groups = groups;
     this.#division = new Division({
       ...parts,
-      zero: () => ({
+      zero: {
         moving, isLeading, host: group.server,
         propose: (order) => group.propose(order, COMMAND_TAG),
-      }),
+      },
       reports: () => groups.reports(),
       rowsOf: (numbers) => this.#rowsOf(numbers),
       copied: () => this.#follow(),
