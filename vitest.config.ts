@@ -7,10 +7,13 @@ const withLong = process.env.OXBOW_TESTS === 'all' || process.argv.some((arg) =>
 const exclude = ['**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts'])];
 const inBrowsers = ['test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts'];
 const simulated = ['test/sim/**/*.test.ts'];
-/** Code without timers and I/O. Its tests must leave the globals as they found them. */
+/**
+ * Code without timers and I/O. Its tests must leave the globals as they found them. Fuzzers do not:
+ * once an array has got a property `constructor`, V8 is slow with all arrays of the process.
+ */
 const pure = [
-  'packages/sdk/src/{protocol,model/{define,rows,values},replica,features/*/machine}/**/*.test.ts',
-  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group}/**/*.test.ts',
+  'packages/sdk/src/{protocol,model/{define,rows,values},replica,features/*/machine}/**/!(*fuzz).test.ts',
+  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group}/**/!(*fuzz).test.ts',
   'packages/examples/calendar/src/{ics,time}/**/*.test.ts',
   'test/checkers/*.test.ts',
 ];
