@@ -22,6 +22,7 @@ import type { LogLeadership } from '../../../log/commit-log.js';
 import type { LogShare } from '../../../log/wal/log-share.js';
 import type { PaxosLog } from '../../../log/paxos-log.js';
 import type { MemberId } from '../../../paxos/data/ballot.js';
+import { quorumSize } from '../../../paxos/data/configuration.js';
 import type { PaxosLimits } from '../../../paxos/data/limits.js';
 import type { StateStore } from '../../../space/state-store.js';
 import type { TransactionMessage } from '../../../transactions/message.js';
@@ -312,7 +313,7 @@ export class Groups {
       group.tick();
       this.#tellNews(id);
       const { paxos } = group;
-      if (paxos.isUnused(unusedMs) && !this.#isTeaching(id, paxos)) this.#letRest(id, paxos);
+      if (paxos.isUnused(unusedMs) && this.#mayRest(id, paxos)) this.#letRest(id, paxos);
     }
     this.#cancelTick = clock.after(TICK_MS, () => this.#tick());
   }
@@ -334,10 +335,17 @@ export class Groups {
 
   // Quiescing.
 
-  /** A leader with a linked learner stays awake, or it would not hear when the learner is ready. */
-  #isTeaching(id: number, { member }: PaxosLog): boolean {
+  /**
+   * A leader with a linked learner stays awake, or it would not hear when the learner is ready. A
+   * leader without links to a majority stays awake, or it would never step down.
+   */
+  #mayRest(id: number, { member, self }: PaxosLog): boolean {
+    if (member === undefined) return false;
+    const { configuration } = member;
     const linked = this.#ports.linkedIn(id);
-    return member?.configuration.learners.some((learner) => linked.has(learner.id)) === true;
+    const near = configuration.voters.filter((voter) => voter.id === self || linked.has(voter.id));
+    return near.length >= quorumSize(configuration) &&
+      !configuration.learners.some((learner) => linked.has(learner.id));
   }
 
   /** Members that are down do not matter: the group wakes when they are linked again. */
