@@ -439,7 +439,9 @@ function drawCounts(random: Random, { faults: _, outage = 'none', ...scene }: Sc
   const isFree = Object.keys(scene).length === 0;
   const peers = scene.peers ?? Number(isFree && clients !== 'browsers' && random.fork('peers').chance(0.25));
   const programs = peers > 0
-    ? random.fork('programs').pick([3, 3, 4, 4, 5, 6, 8, 12, 20]) : random.fork('programs').int(1, 5);
+    // A large mesh around a cluster costs as much as twenty other runs.
+    ? Math.min(random.fork('programs').pick([3, 3, 4, 4, 5, 6, 8, 12, 20]), servers > 1 ? 4 : Infinity)
+    : random.fork('programs').int(1, 5);
   const drawn = {
     servers, peers,
     partitions: servers === 1 ? 0 : random.fork('partitions').pick([0, 0, 0, 2, 4]),
