@@ -161,7 +161,8 @@ test('a partitioned cluster of build 4166b556 is updated node by node, and old a
   };
   try {
     await writeThroughEachNode();
-    // An erasure makes all nodes delete their old log entries, so that these cannot replace a state.
+    // An erasure makes all nodes delete their old log entries, so that these cannot replace a
+    // state.
     expect(await runCommand([
       'space', 'forget-history', 'home/0', '--yes', '--url', nodes.url(0), '--cluster-secret-file', nodes.secretFile,
     ])).toMatchObject({ code: 0 });
