@@ -170,8 +170,8 @@ const bugs: readonly ListedBug[] = [
     what: 'a server answers a linearizable read from its own state',
     faults: CUT_OFF,
     file: `${server}/host/group-host.ts`,
-    find: 'barrier: (tag) => log.barrier((slot) =>',
-    put: 'barrier: (tag) => ((done: (slot: number) => void) => clock.soon(() => done(0)))((slot) =>',
+    find: 'barrier: (tag, byQuorum) => log.barrier((slot) =>',
+    put: 'barrier: (tag, byQuorum) => ((done: (slot: number) => void) => clock.soon(() => done(0)))((slot) =>',
   },
   {
     name: 'read-during-a-hold',

@@ -55,7 +55,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
     name: 'read-without-a-quorum',
     what: 'a server answers reads because it believes that it leads',
     file: `${paxos}/leading/leadership.ts`,
-    find: 'if (this.#isServing && this.#rounds.holdsLease(now)) {',
+    find: 'if (this.#isServing && !byQuorum && this.#rounds.holdsLease(now)) {',
     put: 'if (this.#isServing) {',
   },
   {

@@ -36,7 +36,7 @@ export const recordedLog = (
     log.propose(payload, tag);
     proposed(payload);
   },
-  barrier: (done) => log.barrier(done),
+  barrier: (done, byQuorum) => log.barrier(done, byQuorum),
   flushed: (done) => log.flushed(done),
   trim: (slot) => log.trim(slot),
   unreadableBy: (format) => log.unreadableBy(format),

@@ -26,9 +26,9 @@ export interface ClientAsk {
 
 /**
  * The server itself can ask, too. It calls `then` when it has handled all earlier commits, if it
- * still leads.
+ * still leads. `byQuorum`: see `CommitLog.barrier`.
  */
-export type BarrierAsk = ClientAsk | { readonly then: () => void };
+export type BarrierAsk = ClientAsk | { readonly then: () => void; readonly byQuorum?: true };
 
 interface Round {
   readonly slot: number;
@@ -73,8 +73,9 @@ export class Barriers {
     if (this.#gathered.length === 0 || this.#asked.size >= this.#roundsMax) return;
     const tag = this.#nextTag++;
     this.#asked.set(tag, this.#gathered);
+    const byQuorum = this.#gathered.some((ask) => 'byQuorum' in ask);
     this.#gathered = [];
-    this.#outputs.barrier(tag);
+    this.#outputs.barrier(tag, byQuorum);
   }
 
   /**

@@ -332,7 +332,7 @@ describe('an update over spaces of several groups', () => {
     const server = groups.of('home/ann');
     server.holdsBarriers = true;
     groups.deliver();
-    expect([groups.arrived.at(-1), server.barriers]).toEqual(['vote', [1]]);
+    expect([groups.arrived.at(-1), server.barriers, server.quorumBarriers]).toEqual(['vote', [1], [1]]);
     server.machine.drain(server.now);
     server.settle();
     server.holdsBarriers = false;

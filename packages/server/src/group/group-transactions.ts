@@ -136,6 +136,8 @@ export class GroupTransactions {
         pipeline.addTogether([], turn.now, word);
       },
       prove: (then) => barriers.ask({
+        // A lease relies on clocks, and a wrong clock must not tear a transaction.
+        byQuorum: true,
         // The log may answer after this server has begun to stop.
         then: () => {
           if (this.#leadership === leadership) then();

@@ -44,8 +44,9 @@ export interface NodeOutputs extends ConnectionOutputs {
   /**
    * Asks the log up to which entry a server must have applied it, so that a read there includes
    * everything that was acknowledged until now. The answer is `barrierDone` with the same tag.
+   * `byQuorum`: see `CommitLog.barrier`.
    */
-  barrier(tag: number): void;
+  barrier(tag: number, byQuorum: boolean): void;
   /**
    * Sends a message to the leader of the group that has the space `to`. That leader gets it through
    * `heardOf`. It may get lost; then this server sends it again.

@@ -349,8 +349,8 @@ export class GroupHost {
       loadUnsettled: (leadership) => this.#loadUnsettled(leadership),
       readPast: (tag, ask) => this.#readPast(tag, ask),
       propose: (payload, tag) => this.#propose(payload, tag),
-      barrier: (tag) => log.barrier((slot) =>
-        this.#input((machine, now) => machine.barrierDone(tag, slot, now))),
+      barrier: (tag, byQuorum) => log.barrier((slot) =>
+        this.#input((machine, now) => machine.barrierDone(tag, slot, now)), byQuorum),
       sayToSpace: (to, message) => this.#parts.sayToSpace?.(to, message),
       erased: (tag, slot) => this.#erased(tag, slot),
       apply: (slot, batches) => this.#apply(slot, batches),

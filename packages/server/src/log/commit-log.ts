@@ -103,9 +103,10 @@ export interface CommitLog {
   /**
    * Tells how new a state must be for a linearizable read. `done` gets a slot. A state that
    * contains this slot has everything that any node had acknowledged before this call. Undefined:
-   * this node does not lead, or has stopped leading meanwhile.
+   * this node does not lead, or has stopped leading meanwhile. `byQuorum`: the answer must not
+   * come from a lease, which relies on clocks.
    */
-  barrier(done: (slot: number | undefined) => void): void;
+  barrier(done: (slot: number | undefined) => void, byQuorum?: boolean): void;
   /**
    * Call this before you write chosen slots to the state on disk. `done` is called when these slots
    * are also in the log on this node's own disk, at once if they are there already. A majority can

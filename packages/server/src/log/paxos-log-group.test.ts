@@ -51,6 +51,17 @@ describe('a PaxosLog group with three members', () => {
     }
   });
 
+  it('answers `barrier` from its lease, but `byQuorum` only after a majority has answered', () => {
+    const { trio, leader } = running();
+    trio.pass(100);
+    const answered: string[] = [];
+    trio.logs[leader]?.barrier((slot) => answered.push(`quorum ${typeof slot}`), true);
+    trio.logs[leader]?.barrier((slot) => answered.push(`lease ${typeof slot}`));
+    expect(answered).toEqual(['lease number']);
+    trio.pass(100);
+    expect(answered).toEqual(['lease number', 'quorum number']);
+  });
+
   it('answers `barrier` with a slot at the leader, and with undefined at the followers', () => {
     const { trio, leader, followers } = running();
     propose(trio, leader, 'a');

@@ -190,7 +190,7 @@ export class PaxosLog implements CommitLog {
     run.request((member, now) => member.propose(payload, tag, now));
   }
 
-  barrier(done: (slot: number | undefined) => void): void {
+  barrier(done: (slot: number | undefined) => void, byQuorum?: boolean): void {
     if (this.#run === undefined || this.#phase === 'stopping' || this.#phase === 'over') {
       return done(undefined);
     }
@@ -199,7 +199,7 @@ export class PaxosLog implements CommitLog {
     const tag = ++this.#lastBarrier;
     this.#barriers.set(tag, done);
     try {
-      this.#run.request((member, now) => member.read(tag, now));
+      this.#run.request((member, now) => member.read(tag, now, byQuorum));
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
       // This node does not lead, or has too many open reads. The caller asks again.

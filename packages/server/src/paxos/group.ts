@@ -227,8 +227,8 @@ export class GroupMember implements PaxosMember {
     this.#mustLead('propose').propose(payload, tag, now);
   }
 
-  read(tag: number, now: number): void {
-    this.#mustLead('answer a read').read(tag, now);
+  read(tag: number, now: number, byQuorum = false): void {
+    this.#mustLead('answer a read').read(tag, now, byQuorum);
   }
 
   change(next: Membership, now: number): void {

@@ -69,9 +69,10 @@ export interface PaxosMember {
   propose(payload: Uint8Array, tag: number, now: number): void;
   /**
    * Asks for permission to answer a read that must see all earlier commits. The member later
-   * reports `readable` or `unreadable` with this tag. Errors: `not-leader`, `log-full`.
+   * reports `readable` or `unreadable` with this tag. `byQuorum`: ask a majority, even if the
+   * lease holds. Errors: `not-leader`, `log-full`.
    */
-  read(tag: number, now: number): void;
+  read(tag: number, now: number, byQuorum?: boolean): void;
   /** Changes the list of members. Errors: `not-leader`, `change-under-way`, `config-invalid`. */
   change(next: Membership, now: number): void;
   /**

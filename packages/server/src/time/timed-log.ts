@@ -168,8 +168,8 @@ export class TimedLog implements CommitLog {
     this.#parts.log.stateProven();
   }
 
-  barrier(done: (slot: number | undefined) => void): void {
-    this.#parts.log.barrier(done);
+  barrier(done: (slot: number | undefined) => void, byQuorum?: boolean): void {
+    this.#parts.log.barrier(done, byQuorum);
   }
 
   flushed(done: () => void): void {

@@ -64,6 +64,8 @@ export class TestServer {
    * unless `holdsBarriers` is true.
    */
   barriers: number[] = [];
+  /** All barriers that must not be answered from a lease. */
+  readonly quorumBarriers: number[] = [];
   holdsBarriers = false;
   /** The names of other servers that cannot read the newest format of the log. */
   outdated: readonly string[] = [];
@@ -264,7 +266,10 @@ export class TestServer {
       apply: (slot, batches) =>
         this.log.flushed(() =>
           this.store.apply(slot, batches, () => this.machine.applied(slot, this.now))),
-      barrier: (tag) => this.barriers.push(tag),
+      barrier: (tag, byQuorum) => {
+        this.barriers.push(tag);
+        if (byQuorum) this.quorumBarriers.push(tag);
+      },
       trim: (slot) => this.log.trim(slot),
       erased: () => undefined,
       sayToSpace: (to, message) => this.said.push({ to, text: encodeTransactionMessage(message) }),

@@ -148,9 +148,9 @@ export class Leadership {
     this.#rounds.slept();
   }
 
-  read(tag: number, now: number): void {
+  read(tag: number, now: number, byQuorum: boolean): void {
     const { limits, learner, outputs } = this.#core;
-    if (this.#isServing && this.#rounds.holdsLease(now)) {
+    if (this.#isServing && !byQuorum && this.#rounds.holdsLease(now)) {
       outputs.readable(tag, learner.chosenSlot);
       return;
     }
