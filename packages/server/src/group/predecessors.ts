@@ -39,6 +39,7 @@ export type Checked =
 interface Question {
   readonly space: SpaceId;
   readonly id: UpdateId;
+  readonly at: number | undefined;
   readonly home: SpaceId;
   readonly untilMs: number;
 }
@@ -109,8 +110,8 @@ export class Predecessors {
   #ask(home: SpaceId, update: Update, all: readonly Predecessor[]): Wait {
     const { turn } = this.#node;
     const untilMs = turn.elapsedMs + WAIT_MS;
-    for (const { space, replica, seq } of all) {
-      const asked = { space, id: { replica, seq }, home, untilMs, dueMs: 0 };
+    for (const { space, replica, seq, at } of all) {
+      const asked = { space, id: { replica, seq }, at, home, untilMs, dueMs: 0 };
       keep(this.#asked, keyOf(space, asked.id), asked);
       this.#send(asked);
     }
@@ -125,9 +126,9 @@ export class Predecessors {
 
   #send(asked: Asked): void {
     const { outputs, turn } = this.#node;
-    const { space, id, home, untilMs } = asked;
+    const { space, id, at, home, untilMs } = asked;
     asked.dueMs = Math.min(untilMs, turn.elapsedMs + transactionLimits.repeatMs);
-    outputs.sayToSpace(space, { kind: 'awaits', space, id, home });
+    outputs.sayToSpace(space, { kind: 'awaits', space, id, at, home });
   }
 
   receive(message: OrderMessage): void {
@@ -137,10 +138,10 @@ export class Predecessors {
       return keep(this.#answers, keyOf(space, id), message.standing);
     }
     if (!this.#hasSpace(space)) return;
-    const { home } = message;
+    const { at, home } = message;
     const key = `${home} ${keyOf(space, id)}`;
     const untilMs = this.#node.turn.elapsedMs + WAIT_MS;
-    keep(this.#heard, key, { ...this.#heard.get(key), space, id, home, untilMs });
+    keep(this.#heard, key, { ...this.#heard.get(key), space, id, at, home, untilMs });
     if (this.#spaces.actor(space) === undefined) this.#opener.open(space);
   }
 
@@ -158,9 +159,9 @@ export class Predecessors {
 
   /** An executed update is lost if another server becomes the leader before it is chosen. */
   #maybeAnswer(heard: Heard): boolean {
-    const { space, id, home } = heard;
+    const { space, id, at, home } = heard;
     const actor = this.#spaces.actor(space);
-    const standing = actor?.standingOf(id);
+    const standing = actor?.standingOf({ ...id, at });
     if (actor === undefined || standing === undefined) return false;
     if (heard.csn?.of !== actor) heard.csn = { of: actor, reached: actor.nextCsn - 1 };
     const isChosen = actor.chosenSeq(id.replica) >= id.seq || actor.chosenCsn >= heard.csn.reached;

@@ -915,8 +915,10 @@ export class SpaceActor {
    * restored from a backup. Then the result is undefined. `neededBy` is undefined for an update of
    * another space.
    */
-  standingOf(id: UpdateId, neededBy?: Update): Standing | undefined {
-    const isHere = id.seq <= this.#ledger.executedSeq(id.replica) || this.#reissued.has(id);
+  standingOf(
+    id: UpdateId & { readonly at?: number | undefined }, neededBy?: Update,
+  ): Standing | undefined {
+    const isHere = id.seq <= this.#ledger.executedSeq(id.replica) || this.#reissued.has(id, id.at);
     if (!isHere) return undefined;
     const standing = this.#refusals.standingOf(id);
     return standing === 'unknown' ? this.#outcomes.standingOf(id, neededBy) : standing;

@@ -25,6 +25,14 @@ function heard(detail: Value): Outcome | undefined {
   return reissued.outcomeOf(copyOf(2), 'ann');
 }
 
+it('an update that was committed under a new id is not taken for a later one with its first id', () => {
+  const reissued = new Reissued({ stored: [], present: () => [], executedSeq: () => 0 });
+  const { id, lamport, ...body } = copyOf(1);
+  reissued.note({ csn: 1, at: 9, id, lamport, user: 'ann', effects: [], body, outcome: { kind: 'applied' } });
+  const first = { replica: replicaOf('first'), seq: 1 };
+  expect([5, 6, undefined].map((at) => reissued.has(first, at))).toEqual([true, false, true]);
+});
+
 describe('an update that was rejected and arrives again under a new id', () => {
   it('gets the same reason as the first time', () => {
     const detail = { room: 'blue', until: new Date(7) };

@@ -71,9 +71,12 @@ export class Reissued {
     if (undone !== undefined) this.#settled.put(undoKey(undone), entry);
   }
 
-  /** Returns true if the update with this first id is committed, under any id. */
-  has(first: UpdateId): boolean {
-    return this.#settled.of(updateKey(first)).length > 0;
+  /**
+   * Returns true if the update with this first id is committed, under any id. `at`: its time, if it
+   * is known. A later tab may have used the same id for another update.
+   */
+  has(first: UpdateId, at?: number): boolean {
+    return this.#settled.of(updateKey(first)).some((one) => at === undefined || one.at === at);
   }
 
   /** Returns true if another user has committed the update with this first id. */

@@ -125,7 +125,8 @@ export type ToHome = About & (
 
 /** An update in `home` must follow the update `id` of `space` (group/predecessors.ts). */
 export type OrderMessage = { readonly space: SpaceId; readonly id: UpdateId } & (
-  | { readonly kind: 'awaits'; readonly home: SpaceId }
+  /** `at`: see `Predecessor.at`. Older nodes neither send nor read it. */
+  | { readonly kind: 'awaits'; readonly home: SpaceId; readonly at?: number | undefined }
   | { readonly kind: 'settled'; readonly standing: Standing }
 );
 
