@@ -12,7 +12,7 @@ import { listSpaces, readSpace } from './space-figures.js';
 import { openLmdbStore, partitionsIn, StateFile } from '../store/lmdb/state-file.js';
 import { backupData, restoreData, withStoppedStore } from './backup-data.js';
 import { backupBytes, saveBackup } from './backup-file.js';
-import { countSpaces, mergeStates } from './merged-state.js';
+import { mergeStates } from './merged-state.js';
 
 let folder = '';
 beforeEach(() => {
@@ -44,7 +44,6 @@ test('a backup of several groups is restored as one state with all their spaces,
   const stores = new Map([['zebra', zero], ['home/a', one], ['home/b', one], ['home/c', two]]);
 
   const pictures = await states.exportAll();
-  expect(await countSpaces(await pictureOf(zero), space('map'))).toBe(1);
   const merged = await mergeStates([await pictureOf(zero), ...pictures], space('map'));
   const file = join(folder, 'all.backup');
   const { report } = await saveBackup(backupBytes(merged, { takenAt: '2026-01-02T03:04:05.006Z' }), file, 'x');
@@ -72,7 +71,6 @@ test('a backup that is taken while spaces move to other groups has each space on
   await apply(zero, 7, [{ space: space('gone'), entries: [], isMoved: true }]);
   await fill(one, 'copied', 0, 3);
   await fill(one, 'gone', 3, 4);
-  expect(await countSpaces(await pictureOf(zero))).toBe(2);
 
   const merged = await mergeStates([await pictureOf(zero), ...await states.exportAll()]);
   const file = join(folder, 'all.backup');

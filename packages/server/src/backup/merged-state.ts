@@ -69,13 +69,6 @@ export async function mergeStates(
   }
 }
 
-/** The number of spaces in a state, deleted ones included. Errors: `store-damaged`. */
-export async function countSpaces(picture: Picture, leftOut?: SpaceId): Promise<number> {
-  let count = 0;
-  await eachSpace(picture, (name) => (count += name === leftOut ? 0 : 1));
-  return count;
-}
-
 /** Calls `found` for each space that the state itself has, with its number there. */
 async function eachSpace(
   picture: Picture, found: (name: string, number: number) => void,

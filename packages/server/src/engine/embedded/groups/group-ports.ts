@@ -46,7 +46,7 @@ export interface GroupPortsParts {
   readonly after: HostClock['after'];
   /** See `CommitLog.barrier`. Undefined: this node does not lead the group. */
   readonly barrier: (group: number, done: (slot: number | undefined) => void) => void;
-  /** See `PartitionedNode.erasedSlot`. */
+  /** See `Groups.erasedSlot`. */
   readonly erasedSlot: (group: number) => number | undefined;
   /** Begins or ends a quiet time. Returns false if it has not lasted until now. */
   readonly quiet: (number: number, isBegin: boolean) => boolean;
@@ -156,7 +156,7 @@ export class GroupPorts {
     this.#ask(node, KIND.ask, group, done);
   }
 
-  /** See `PartitionedNode.erasedSlot`. */
+  /** See `Groups.erasedSlot`. */
   erasedSlotOf(node: string, group: number, done: (slot: number | undefined) => void): void {
     this.#ask(node, KIND.erased, group, done);
   }
