@@ -71,6 +71,7 @@ const FETCHED_STATES: Faults = {
 const LEFT_BEHIND: Faults = {
   turmoilMs: 8_000, mutateEveryMs: 400, programs: { count: 5, readEveryMs: 100 },
   servers: only({ unusedMs: 20, leaveBehindEveryMs: 2_000 }, {
+    checkEveryMs: 60_000,
     links: { meanMs: 0.2, slow: 0, loss: 0, duplication: 0, cutEveryMs: 0 },
     paxos: { leaseReads: true, electionMs: 300 },
   }),
