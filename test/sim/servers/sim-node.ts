@@ -683,6 +683,10 @@ export class SimNode {
   #logged(level: string, event: string, fields: Readonly<Record<string, unknown>>): void {
     this.#trace(`${level} ${event} ${JSON.stringify(fields)}`);
     if (event === 'partitions-made') this.#parts.founds();
+    // A server survives an exception in the code for one client, so throw outside of that code.
+    if (event === 'internal-error') this.#parts.setting.world.soon(() => {
+      throw new Violation('a server throws nothing while it serves a client', String(fields['reason']));
+    });
     if (event === 'space-migrated') this.#maybeCrashInLift();
     if (event === 'link-ended' && fields['code'] === 'link-stalled') this.#parts.linkStalled(this.name);
   }
