@@ -36,6 +36,8 @@ export class MemoryStore implements StateStore {
   /** The last slot of the state that was received from another node. */
   #takenSlot = 0;
   #import: MemoryImport | undefined;
+  /** A write has read a damaged record. As in LMDB, all later writes fail, too. */
+  #damage: OxbowError | undefined;
   #isDead = false;
 
   constructor(disk: MemoryDisk, later: Later) {
@@ -93,13 +95,23 @@ export class MemoryStore implements StateStore {
     this.#lastSlot = slot;
     this.#enqueue(() => {
       // A state that came from another node meanwhile may already contain the slot.
-      if (slot > this.#disk.appliedSlot) {
-        this.#marks.reached(this.#disk.appliedSlot, slot);
-        this.#disk.apply(slot, batches, timestampUs);
-        this.#marks.reached(slot, undefined);
+      if (slot > this.#disk.appliedSlot && this.#damage === undefined) {
+        this.#write(slot, batches, timestampUs);
       }
-      this.#tell(done);
+      this.#tell(() => done(this.#damage));
     });
+  }
+
+  #write(slot: number, batches: readonly SpaceEntries[], timestampUs: number): void {
+    this.#marks.reached(this.#disk.appliedSlot, slot);
+    try {
+      this.#disk.apply(slot, batches, timestampUs);
+    } catch (error) {
+      if (!(error instanceof OxbowError) || error.code !== 'store-damaged') throw error;
+      this.#damage = error;
+      return;
+    }
+    this.#marks.reached(slot, undefined);
   }
 
   get keepsPast(): boolean {
