@@ -23,6 +23,8 @@ export class Addresses {
   /** Addresses that refused or could not be reached since the last pause. */
   readonly #tried = new Set<string>();
   #redirects = 0;
+  /** True if a server has named another address in this round. So the service is up. */
+  wasRedirected = false;
   /** How many rounds have failed since the last connection that worked. */
   #rounds = 0;
   /** The addresses that gave no answer, and until when they are skipped. */
@@ -102,6 +104,7 @@ export class Addresses {
     const { current } = this;
     if (current === undefined || !isLinkUrl(to) || to === current) return false;
     this.#named = to;
+    this.wasRedirected = true;
     if (isLessSecret(to, current) || this.#tried.has(to) || this.#isSilent(to, now)) return false;
     if (this.#redirects >= limits.redirectsMax) return false;
     this.#redirects++;
@@ -136,6 +139,7 @@ export class Addresses {
    */
   begin(): void {
     this.#tried.clear();
+    this.wasRedirected = false;
     this.#redirects = 0;
   }
 

@@ -42,9 +42,17 @@ export class SessionPool {
     return next;
   }
 
+  /**
+   * Sessions of one transport speak for each other about spaces without a leader. Otherwise a link
+   * that does not carry such a space would make it look online.
+   */
   health(of?: ReplicaId): readonly LinkHealth[] {
     const sessions = this.#sessions.filter(({ replica }) => of === undefined || replica === of);
-    return sessions.map(({ health }) => health);
+    return sessions.map(({ health, transport }) => {
+      const leaderless = sessions.flatMap((one) =>
+        (one.transport === transport ? [...one.leaderless.keys()] : []));
+      return leaderless.length > 0 ? { ...health, leaderless } : health;
+    });
   }
 
   byLink(link: LinkId): Session | undefined {

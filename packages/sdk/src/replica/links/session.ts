@@ -216,12 +216,8 @@ export class Session {
     return this.#roundTripMs;
   }
 
+  /** `SessionPool.health` adds `leaderless`. */
   get health(): LinkHealth {
-    const leaderless = [...this.leaderless.keys()];
-    return leaderless.length > 0 ? { ...this.#health, leaderless } : this.#health;
-  }
-
-  get #health(): LinkHealth {
     const state = this.#state;
     const transport = this.#config.way.name;
     switch (state.kind) {
@@ -602,7 +598,8 @@ export class Session {
 
   #wait(reason: string, now: number, pauseMs: number): void {
     this.#refusal = undefined;
-    const waitMs = Math.max(this.#backoff.nextMs(), this.#jittered(pauseMs));
+    const longestMs = this.#addresses.wasRedirected ? limits.redirectedPauseMsMax : Infinity;
+    const waitMs = Math.max(this.#backoff.nextMs(longestMs), this.#jittered(pauseMs));
     const soonestMs = now + Math.min(waitMs, this.#jittered(Math.max(pauseMs, limits.wantedMs)));
     this.#become({ kind: 'waiting', deadlineMs: now + waitMs, soonestMs, reason });
   }

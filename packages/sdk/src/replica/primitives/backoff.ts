@@ -38,11 +38,11 @@ export class Backoff {
   }
 
   /** Must be called after each failed attempt. Returns how many ms to wait before the next one. */
-  nextMs(): number {
+  nextMs(longestMs = Infinity): number {
     // The pause reaches its limit long before 40 failures. Without this bound on the exponent, the
     // result would become infinite in a tab that is open for a month.
     const times = this.#growth ** Math.min(this.#failures, 40);
-    const spanMs = Math.min(this.#maxMs, this.#baseMs * times);
+    const spanMs = Math.min(longestMs, this.#maxMs, this.#baseMs * times);
     this.#failures++;
     return Math.round(spanMs / 2 + (spanMs / 2) * this.#random());
   }
