@@ -401,11 +401,13 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const mesh = counts.peers > 0 ? drawMesh(random.fork('mesh'), { programs: counts.programs, turmoilMs, mayGather }) : undefined;
   const network = drawNetwork(random.fork('network'), titleChars);
   const isStrict = counts.clocks === 2 && random.fork('strict time').chance(0.5);
+  // With `--strict-time`, a majority may have to wait for a third clock. And the short tokens end a
+  // connection before its router has given up waiting for a leader.
+  const owesService = !isStrict && !partitions?.tokenMs;
   const outage = scene.outage ?? drawOutage(random.fork('outage'), mesh !== undefined);
   return {
     mesh, sharing,
-    // With `--strict-time`, a majority is not enough: it may have to wait for a third clock.
-    outage: isGroup && !isStrict && outage !== 'none' ? outage : undefined,
+    outage: isGroup && owesService && outage !== 'none' ? outage : undefined,
     servers: {
       ...servers, partitions, hasClocks, historyMs, isStrict,
       doesChronyLie: counts.clocks === 2,

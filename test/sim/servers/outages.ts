@@ -111,6 +111,9 @@ export class ClusterOutage implements Service {
   }
 
   #damage(node: SimNode, group: number): void {
+    // Nobody can refill a node that has the only copy of a partition.
+    const copies = [...this.#parts.configurations.keys()].map((one) => this.#votersOf(one));
+    if (copies.some((voters) => voters.length === 1 && voters.includes(node))) return;
     this.#damaged = { node, group, slot: node.storeOf(group)?.disk.appliedSlot ?? 0 };
     node.damageRow(group);
     if (this.#random.chance(0.5)) return;
