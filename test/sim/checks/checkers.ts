@@ -438,7 +438,11 @@ export function checkReceipt(truth: Truth, receipt: {
   must(entry !== undefined, 'a receipt tells the truth', () => `${key} is in no log`);
   if (receipt.outcome.kind === 'unknown') return;
   if (entry !== undefined && isForDeleted(entry)) {
-    must(canonical(entry.outcome) === canonical(receipt.outcome), 'a receipt tells the truth', () => key);
+    // A peer may bring the commit first, and peers never get a private detail (private-details.ts).
+    const isBare = OVER_SPACES.has(receipt.name) && !('detail' in receipt.outcome);
+    const expected = isBare ? { kind: 'rejected', code: SPACE_DELETED } : entry.outcome;
+    must(canonical(expected) === canonical(receipt.outcome), 'a receipt tells the truth', () =>
+      `${key}: ${canonical(entry.outcome)} / ${canonical(receipt.outcome)}`);
     return;
   }
   // The log does not keep the arguments of `transact`, or of updates over several spaces.
