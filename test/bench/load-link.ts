@@ -22,7 +22,7 @@ const ACK_EVERY = 128 * 1024;
 const COMMITS = '{"kind":"commits","space":"';
 const BARRIER_AT = '{"kind":"barrier-at","space":"';
 const OPENED = '{"kind":"opened","space":"';
-const APPLIED = '"outcome":{"kind":"applied"}';
+const APPLIED = '"kind":"applied"}';
 
 export class LoadLink {
   readonly #options: LoadLinkOptions;
