@@ -19,7 +19,8 @@ import { takeTurns, type Commit } from './turns.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const LATENCY_MS = 30_000;
-const ROUNDS = 3;
+/** A server is warm only after two rounds, and later ones differ by a third. */
+const ROUNDS = 12;
 const LOAD = { what: 'commits', writers: 64, connections: 16, warmUpMs: 500, measureMs: 2_000 } as const;
 
 interface Peer {
