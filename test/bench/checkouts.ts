@@ -47,7 +47,12 @@ export async function measureCheckouts(
       peers.set(`${name}.alone`, await alone(app, command, join(own, 'alone')));
       peers.set(`${name}.cluster`, await cluster(app, command, join(own, 'cluster')));
     }
-    return { ...await latenciesOf(peers), ...await loadsOf(peers) };
+    // A server that has just had a load is still writing, and slows the next one. So only servers
+    // of one kind take turns, and each follows itself as often as the other.
+    const ofKind = (kind: string) => new Map([...peers].filter(([name]) => name.endsWith(kind)));
+    return {
+      ...await latenciesOf(peers), ...await loadsOf(ofKind('alone')), ...await loadsOf(ofKind('cluster')),
+    };
   } finally {
     await Promise.all([...peers.values()].map((peer) => peer.stop()));
     rmSync(folder, { recursive: true, force: true });
