@@ -100,6 +100,8 @@ describe('a single server', () => {
     const second = await give();
     setClock(0);
     expect(second - first).toBeLessThan(DAY_MS);
+    // The commit may lie later in the present millisecond.
+    await expect.poll(() => Date.now()).toBeGreaterThan(second);
     expect(await coinsAt(Date.now())).toBe(await coinsAt(first) + 1);
     expect(logged.filter((event) => event.startsWith('date-'))).toEqual(['date-wrong', 'date-right']);
   });
