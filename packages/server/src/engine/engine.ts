@@ -73,6 +73,7 @@ export interface EngineHost {
   forwarded(node: string, bytes: Uint8Array): boolean;
   /** Frames of `forward` to or from this node may have been lost. */
   cut(node: string): void;
+  /** Only the first call counts. */
   failed(error: OxbowError): void;
 }
 

@@ -247,8 +247,7 @@ export class EmbeddedEngine implements Engine {
   }
 
   #fail(error: OxbowError, folder: StateFolder): void {
-    if (this.#failedIn !== undefined) return;
-    this.#failedIn = folder;
+    this.#failedIn ??= folder;
     this.#host.failed(error);
   }
 

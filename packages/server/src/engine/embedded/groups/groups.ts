@@ -398,7 +398,6 @@ export class Groups {
     if (leader !== undefined) this.#parts.host.leaderChosen(id);
   }
 
-  /** If this node leads the group, tells the other nodes what they do not know yet. */
   #tellNews(id: number): void {
     const group = this.#groups.get(id);
     const member = group?.paxos.member;

@@ -10,9 +10,7 @@ import type { MemberId } from '../../../paxos/data/ballot.js';
 import type { Configuration } from '../../../paxos/data/configuration.js';
 import type { StateStore } from '../../../space/state-store.js';
 import { checkLimits, type CheckLimits } from '../../../snapshots/limits.js';
-import {
-  decodeCheckMessage, encodeCheckMessage, isCheckFrame,
-} from '../../../snapshots/state-check-message.js';
+import { decodeCheckMessage, encodeCheckMessage } from '../../../snapshots/state-check-message.js';
 import { StateCheck } from '../../../snapshots/state-check.js';
 import { COMMAND_TAG, decodeCommand, encodeCommand, isCommand } from '../../../snapshots/state-command.js';
 import { isBadMessage } from '../../../snapshots/state-message.js';
@@ -77,19 +75,13 @@ export class StateChecks {
     this.#check.replaced();
   }
 
-  /**
-   * Handles a message of another server. Returns false if the message does not belong to a
-   * comparison.
-   */
-  frame(from: MemberId, bytes: Uint8Array): boolean {
-    if (!isCheckFrame(bytes)) return false;
+  frame(from: MemberId, bytes: Uint8Array): void {
     try {
       this.#check.received(from, decodeCheckMessage(bytes), this.#parts.now());
     } catch (error) {
       if (!isBadMessage(error)) throw error;
       this.#parts.logger.log('warn', 'state-frame-unreadable', { from, error });
     }
-    return true;
   }
 
   tick(): void {

@@ -185,7 +185,6 @@ export class ClusterHost {
     return Math.max(0, ...this.#lags);
   }
 
-  /** See `Position.isComplainedOf`. */
   get isComplainedOf(): true | undefined {
     return this.#complaints.areLasting(this.#parts.monotonicMs()) || undefined;
   }
