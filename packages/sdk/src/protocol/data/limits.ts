@@ -196,9 +196,7 @@ export const wantedMs = 2_000;
 export const reconnectGrowth = 1.5;
 /** How often a replica may follow redirects before it pauses. */
 export const redirectsMax = 4;
-/**
- * The longest pause if servers answer, but name a leader that is out of reach. It will hand over.
- */
+/** Caps the backoff after a redirect to an unreachable leader, because a hand-over comes soon. */
 export const redirectedPauseMsMax = 4_000;
 export const addressesMax = 64;
 /** An address that did not answer is skipped for this time if there are others. */

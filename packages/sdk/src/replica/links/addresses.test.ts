@@ -75,6 +75,16 @@ describe('a client with several addresses of one service', () => {
     expect(addresses.current).toBe(A);
   });
 
+  it('forgets a redirect after the pause, so that it backs off fully if the service goes down', () => {
+    const addresses = three();
+    addresses.redirected(B, 0);
+    while (addresses.failed(0, REFUSED));
+    expect(addresses.wasRedirected).toBe(true);
+    addresses.rested(0);
+    while (addresses.failed(0, REFUSED));
+    expect(addresses.wasRedirected).toBe(false);
+  });
+
   it('ignores a redirect to an address that has just failed, and tries the third one', () => {
     const addresses = three();
     addresses.succeeded();
