@@ -1,10 +1,14 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { testsLeftOut } from './scripts/programs.mjs';
 
 /** Long tests run with `npm test -- --all`, and when one of them is named. */
 const withLong = process.env.OXBOW_TESTS === 'all' || process.argv.some((arg) => arg.includes('.long'));
-const exclude = ['**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts'])];
+const exclude = [
+  '**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts']),
+  ...testsLeftOut().map(({ files }) => files),
+];
 const inBrowsers = ['test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts'];
 const simulated = ['test/sim/**/*.test.ts'];
 /**

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from './build.mjs';
 import { ensureBrowsers } from './browsers.mjs';
 import { findNode24 } from './node-24.mjs';
+import { testsLeftOut } from './programs.mjs';
 import { ensureInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -24,8 +25,10 @@ const behind = args.length > 0 ? [] : [vitest('computing', COMPUTING.map((name) 
 build();
 const missing = ensureBrowsers();
 if (findNode24() === undefined) missing.push('Node 24');
-if (missing.length > 0 && process.env.CI) {
-  console.log(`*** No ${missing.join(', no ')}: where CI is set, the tests must run in every engine. ***`);
+const leftOut = testsLeftOut();
+const absent = [...missing, ...new Set(leftOut.flatMap((tests) => tests.missing))];
+if (absent.length > 0 && process.env.CI) {
+  console.log(`*** No ${absent.join(', no ')}: where CI is set, no test may be left out. ***`);
   console.log('0 passed, 1 failed');
   process.exit(1);
 }
@@ -35,6 +38,9 @@ const passed = runs.reduce((sum, run) => sum + run.passed, 0);
 const failed = runs.reduce((sum, run) => sum + run.failed, 0);
 for (const engine of missing) {
   console.log(`*** NOT RUN: the tests in ${engine}, which is not installed on this machine. ***`);
+}
+for (const tests of leftOut) {
+  console.log(`*** NOT RUN: ${tests.files}, because this machine has no ${tests.missing.join(', no ')}. ***`);
 }
 if (!isAll && args.length === 0) console.log('Long tests were left out: npm test -- --all runs them too.');
 console.log(`${passed} passed, ${failed} failed`);
