@@ -43,7 +43,10 @@ export type Counter =
   | 'entries_rejected'
   | 'slots_proposed'
   | 'spaces_loaded'
-  | 'spaces_dropped';
+  | 'spaces_dropped'
+  | 'two_phase_commits'
+  | 'two_phase_repeats'
+  | 'two_phase_given_up';
 
 export interface ConnectionOutputs {
   /** Sends a message to a client. Messages to the same client leave in the order of these calls. */

@@ -116,7 +116,7 @@ export class GroupTransactions {
   }
 
   #transactions(leadership: string, words: readonly TransactionWord[]): Transactions {
-    const { node: { config, outputs, turn }, pipeline, barriers } = this.#parts;
+    const { node: { config, outputs, turn, tally }, pipeline, barriers } = this.#parts;
     const actorOf = (space: SpaceId): SpaceActor => this.#openActor(space);
     return new Transactions({
       limits: transactionLimits,
@@ -152,6 +152,7 @@ export class GroupTransactions {
         this.#nextTimestamp(timestamp);
         this.#commitPart(actorOf(prepared.space), prepared, timestamp);
       },
+      meter: tally.transactionMeter(outputs),
     }, leadership, new Unsettled(words));
   }
 

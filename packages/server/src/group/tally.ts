@@ -4,6 +4,7 @@
  * message.
  */
 import type { Counter } from '../clients/outputs.js';
+import type { TransactionMeter } from '../transactions/surroundings.js';
 import type { NodeOutputs } from './outputs.js';
 
 export class Tally {
@@ -11,6 +12,14 @@ export class Tally {
 
   add(counter: Counter, by = 1): void {
     this.#counts.set(counter, (this.#counts.get(counter) ?? 0) + by);
+  }
+
+  transactionMeter(outputs: NodeOutputs): TransactionMeter {
+    return {
+      committed: () => outputs.count('two_phase_commits', 1),
+      repeated: () => this.add('two_phase_repeats'),
+      gaveUp: () => this.add('two_phase_given_up'),
+    };
   }
 
   report(outputs: NodeOutputs): void {

@@ -205,6 +205,7 @@ export class Home {
     if (work?.stage.kind !== 'deciding') return;
     this.#owe(committed, now + this.#around.limits.repeatMs);
     for (const space of work.rows.keys()) this.#tell(committed, space);
+    this.#around.meter?.committed(now - work.sinceMs);
     this.#end(work);
   }
 
@@ -265,14 +266,16 @@ export class Home {
   }
 
   #retry(work: Work, now: number, why?: Refusal): void {
-    const { limits: { giveUpMs, pauseMs }, random } = this.#around;
+    const { limits: { giveUpMs, pauseMs }, random, meter } = this.#around;
     this.#abort(work);
     if (now - work.sinceMs >= giveUpMs) {
       const code = why === 'app-differs' ? 'nodes-outdated' : 'space-contended';
       this.#forget(work);
       for (const call of work.calls) call.refuse(code);
+      meter?.gaveUp();
       return;
     }
+    meter?.repeated();
     for (const rows of work.rows.values()) rows.forget();
     work.transaction = this.#newAttempt(callOf(work));
     work.stage = { kind: 'pausing' };

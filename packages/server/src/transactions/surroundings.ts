@@ -47,6 +47,15 @@ export interface Surroundings {
   readonly nextCsn: (space: SpaceId) => number;
   /** Commits what a transaction of another group has written to a space of this one. */
   readonly commitPart: (prepared: Prepared, timestamp: number) => void;
+  readonly meter?: TransactionMeter;
+}
+
+/** Hears what becomes of the two-phase commits that this leader coordinates. */
+export interface TransactionMeter {
+  /** `durationMs` includes all attempts. */
+  committed(durationMs: number): void;
+  repeated(): void;
+  gaveUp(): void;
 }
 
 /** An update that was made in a space of this group, and needs spaces of other groups. */

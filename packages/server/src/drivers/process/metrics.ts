@@ -87,6 +87,9 @@ const COUNTERS: Readonly<Record<NodeCounter, string>> = {
   slots_proposed: 'Batches given to the commit log',
   spaces_loaded: 'Spaces loaded into memory',
   spaces_dropped: 'Spaces dropped from memory',
+  two_phase_commits: 'Two-phase commits that this node has coordinated',
+  two_phase_repeats: 'Attempts of two-phase commits that failed and were repeated',
+  two_phase_given_up: 'Two-phase commits that went back to their authors after 10 s',
 };
 
 const GAUGES: GaugeList<Gauges> = [

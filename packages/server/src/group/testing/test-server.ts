@@ -52,6 +52,7 @@ export class TestServer {
   readonly closed = new Map<LinkId, string>();
   readonly logged: { level: string; event: string; fields: Readonly<Record<string, unknown>> }[] = [];
   readonly counts = new Map<string, number>();
+  readonly observed = new Map<string, number[]>();
   now = 1_000_000;
   machine: GroupMachine;
   log: PaxosLog;
@@ -281,7 +282,11 @@ export class TestServer {
       drained: () => (this.isDrained = true),
       log: (level, event, fields) => this.logged.push({ level, event, fields }),
       count: (counter, by) => this.counts.set(counter, (this.counts.get(counter) ?? 0) + by),
-      observe: () => undefined,
+      observe: (histogram, value) => {
+        const values = this.observed.get(histogram) ?? [];
+        this.observed.set(histogram, values);
+        values.push(value);
+      },
     };
   }
 }
