@@ -9,6 +9,15 @@ export const flagsPage = (): string => `# Commands and flags
 \`npx oxbow COMMAND --help\` prints the same. [Running a server](server.md) and
 [A cluster](cluster.md) explain how the flags work together.
 
+Every flag can come from the environment variable beside it.
+
+- The command line wins. A typed flag also overrules the variables of its alternatives:
+  \`backup --url\` ignores \`OXBOW_DATA\`, and \`serve --jwks\` ignores \`OXBOW_DEV_AUTH\`.
+- An empty variable counts as not set. White space around a value is dropped. Quotes are an error.
+- A switch takes \`true\`, \`1\`, \`yes\` or \`on\`, and \`false\`, \`0\`, \`no\` or \`off\`.
+- Several values are separated by commas or white space, so none of them can contain either.
+- \`OXBOW_PORT=tcp://…\` is ignored. Kubernetes sets it if a service has the name \`oxbow\`.
+
 ${oxbowCommand().commands.flatMap(sectionsOf).join('\n\n')}
 
 <!-- Written by \`npm run docs\` from packages/server/src/cli. Change it there. -->
@@ -18,7 +27,7 @@ function sectionsOf(command: Command): string[] {
   const headings = new Set(command.options.map((option) => option.helpGroupHeading));
   const tables = [...headings].flatMap((heading) => [
     ...(heading === undefined ? [] : [heading]),
-    tableOf(['flag', 'meaning'], command.options.filter((option) => option.helpGroupHeading === heading).map(rowOf)),
+    tableOf(['flag', 'variable', 'meaning'], command.options.filter((option) => option.helpGroupHeading === heading).map(rowOf)),
   ]);
   return [`## ${usageOf(command)}`, wrapped(command.description()), ...tables, ...subcommandsOf(command)];
 }
@@ -37,7 +46,7 @@ function subcommandsOf({ commands }: Command): string[] {
     [...row, takers.length === commands.length ? 'all' : takers.join(', ')]);
   return [
     tableOf(['command', 'meaning'], commands.map((command) => [usageOf(command), command.description()])),
-    ...(rows.length === 0 ? [] : [tableOf(['flag', 'meaning', 'for'], rows)]),
+    ...(rows.length === 0 ? [] : [tableOf(['flag', 'variable', 'meaning', 'for'], rows)]),
   ];
 }
 
@@ -46,10 +55,10 @@ function usageOf(command: Command): string {
   return `\`${[command.parent?.name(), command.name(), ...names].join(' ')}\``;
 }
 
-function rowOf({ flags, description, mandatory, defaultValue, argChoices }: Option): string[] {
+function rowOf({ flags, envVar, description, mandatory, defaultValue, argChoices }: Option): string[] {
   const notes = [
     ...(argChoices === undefined ? [] : [argChoices.join(', ')]),
     ...(defaultValue === undefined ? (mandatory ? ['required'] : []) : [`default: ${String(defaultValue)}`]),
   ];
-  return [`\`${flags}\``, notes.length === 0 ? description : `${description} (${notes.join('; ')})`];
+  return [`\`${flags}\``, `\`${envVar}\``, notes.length === 0 ? description : `${description} (${notes.join('; ')})`];
 }

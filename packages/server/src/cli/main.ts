@@ -8,26 +8,29 @@ import { addPeersKey } from '../drivers/peers/peers-file.js';
 import { SERVER_VERSION } from '../host/version.js';
 import { backupCommand, restoreCommand } from './backup.js';
 import { clusterCommand } from './cluster.js';
+import { variablesBehind, withVariables } from './environment.js';
 import { serve, type ServeFlags } from './serve.js';
 import { spaceCommand } from './space.js';
 import { complain, say } from './program/terminal.js';
 import { mintToken, type TokenFlags } from './token.js';
 
-export const oxbowCommand = (): Command => new Command('oxbow')
+export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
   .description('The server that Oxbow replicas sync to.')
   .version(SERVER_VERSION)
   .addCommand(serveCommand()).addCommand(tokenCommand())
   .addCommand(backupCommand()).addCommand(restoreCommand())
   .addCommand(clusterCommand()).addCommand(spaceCommand())
-  .addCommand(peersKeyCommand());
+  .addCommand(peersKeyCommand()));
 
 export async function main(argv: readonly string[]): Promise<void> {
+  const command = spoken(oxbowCommand());
   try {
-    await spoken(oxbowCommand()).parseAsync(argv);
+    await command.parseAsync(argv);
   } catch (error) {
     if (error instanceof CommanderError && isAnswered(error)) process.exitCode = error.exitCode;
     else {
-      complain(explain(error));
+      const message = explain(error);
+      complain(message + variablesBehind(message, command));
       process.exitCode = 1;
     }
   }
