@@ -667,6 +667,76 @@ export const errors: readonly CodeGroup[] = [
     },
   },
   {
+    title: 'The PostgreSQL engine',
+    intro: 'The last five codes pass: a running node tries again, and its clients wait. The others stop the node. No message has the password.',
+    codes: {
+      'database-url': [
+        'The URL of the database is wrong. The message says in which part, but never quotes the URL.',
+        'Write `postgres://USER:PASSWORD@HOST:PORT/DATABASE`. Percent-encode special characters of the password, or put it into `PGPASSWORD`.',
+      ],
+      'database-login': [
+        'The database refuses the user or the password, or `pg_hba.conf` has no line for this node.',
+        'Correct the URL or `pg_hba.conf`.',
+      ],
+      'database-tls': [
+        "The database's certificate is not trusted or does not name the host, a file of the URL cannot be read, or only one side uses TLS.",
+        'Check `sslmode`, and name the file of the authority with `sslrootcert=PATH`.',
+      ],
+      'database-missing': [
+        'The server has no database of this name.',
+        'Correct the URL, or run `CREATE DATABASE`.',
+      ],
+      'database-privilege': [
+        'The user may not connect, create the schema, or use its tables.',
+        'Grant `CONNECT` and `CREATE` on the database, or run `CREATE SCHEMA oxbow AUTHORIZATION user`.',
+      ],
+      'database-unsuitable': [
+        'The encoding of the database is not UTF8, or `synchronous_commit` is off.',
+        "Create a database with `ENCODING 'UTF8'`, or run `ALTER ROLE user SET synchronous_commit = on`.",
+      ],
+      'database-schema-missing': [
+        'The schema or one of its tables is missing.',
+        'Check the database and `?schema=` in the URL. If the schema was dropped, restore a backup.',
+      ],
+      'database-schema-foreign': [
+        "The schema has tables that are not Oxbow's.",
+        'Name another schema with `?schema=NAME` in the URL.',
+      ],
+      'database-schema-unfinished': [
+        'A restore into the schema has not finished.',
+        'Wait for the restore. If it has failed, drop the schema and restore again.',
+      ],
+      'database-layout-newer': [
+        'A newer version of the server has written the schema.',
+        'Install the version that the other nodes run.',
+      ],
+      'database-failed': [
+        'The database refused a statement for another reason. The message has its words and the SQLSTATE.',
+        "Look at the database's log, and run `oxbow engine check`.",
+      ],
+      'database-away': [
+        'The database cannot be reached, has closed the connection, or has not answered for 10 s.',
+        'Start the database, or mend the network.',
+      ],
+      'database-standby': [
+        'The database is a standby or read-only.',
+        'Name the primary in the URL, or all members: `postgres://USER@A,B,C/DATABASE`.',
+      ],
+      'database-full': [
+        'The disk of the database is full.',
+        'Give it more space.',
+      ],
+      'database-connections': [
+        'The database allows no more connections. Each node needs up to 4.',
+        'Raise `max_connections` or the limit of the user, or use PgBouncer.',
+      ],
+      'database-busy': [
+        'A statement waited too long for a lock, was cancelled, conflicted twice, or found no memory.',
+        'If this lasts, look for long transactions and locks in the database.',
+      ],
+    },
+  },
+  {
     title: 'A running server',
     intro: 'The server stops with the first five codes. The others are lines in its log, or labels in its metrics.',
     codes: {

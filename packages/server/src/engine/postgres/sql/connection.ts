@@ -1,0 +1,239 @@
+/**
+ * One connection to the primary, whose errors name cause and cure. It keeps no state in the
+ * session, so it works through a pooler in transaction mode.
+ *
+ * It never cancels a statement: PostgreSQL could then commit without its synchronous standby. After
+ * too long a silence it closes the socket, and the outcome is unknown.
+ */
+import { readFile } from 'node:fs/promises';
+import type { ConnectionOptions } from 'node:tls';
+import type { Client, QueryResultRow } from 'pg';
+import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { databaseError, explained, failureOf, NO_TLS, sqlStateOf } from './failures.js';
+import type { DatabaseHost, DatabaseUrl } from './url.js';
+
+export interface ConnectOptions {
+  /** For a reader that may be a little behind. */
+  readonly mayBeStandby?: boolean | undefined;
+  /** How long the database may say nothing while an answer is due. */
+  readonly silenceMs?: number | undefined;
+  /** Closes the connection, also while it opens. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface QueryOptions {
+  /** Prepares the statement under this name. */
+  readonly name?: string | undefined;
+  readonly silenceMs?: number | undefined;
+}
+
+const SILENCE_MS = 10_000;
+const INT8 = 20;
+
+export class Connection {
+  readonly url: DatabaseUrl;
+  readonly #client: Client;
+  readonly #silenceMs: number;
+  /** Why the connection has ended. */
+  #ended: OxbowError | undefined;
+  #silence: NodeJS.Timeout | undefined;
+  #lacksStandby = false;
+
+  /** Errors: `database-…`. */
+  static async open(url: DatabaseUrl, options: ConnectOptions = {}): Promise<Connection> {
+    const errors: unknown[] = [];
+    for (const host of url.hosts) {
+      try {
+        return await Connection.#openAt(host, url, options);
+      } catch (error) {
+        if (failureOf(error).kind === 'fatal') throw error;
+        errors.push(error);
+      }
+    }
+    // All hosts but one are standbys on a good day, too.
+    throw errors.find((error) => failureOf(error).error.code !== 'database-standby') ?? errors[0];
+  }
+
+  static async #openAt(
+    host: DatabaseHost, url: DatabaseUrl, options: ConnectOptions,
+  ): Promise<Connection> {
+    const { default: pg } = await import('pg');
+    let refusal: unknown;
+    for (const ssl of await tlsAttempts(host, url)) {
+      if (options.signal?.aborted === true) throw closed(url);
+      let isBound = false;
+      const mustBeBound = (): void => {
+        if (url.channelBinding !== 'require' || isBound) return;
+        throw databaseError('database-tls', url, 'the server offers no channel binding');
+      };
+      const client = new pg.Client({
+        ...host, user: url.user, database: url.database, ssl, options: url.options,
+        application_name: url.applicationName, keepAlive: true,
+        keepAliveInitialDelayMillis: SILENCE_MS,
+        enableChannelBinding: ssl !== false && url.channelBinding !== 'disable',
+        password: () => {
+          mustBeBound();
+          return url.password() ?? Promise.reject(
+            databaseError('database-login', url, 'it asks for a password, and the URL has none'));
+        },
+      });
+      client.connection.once('authenticationSASL', ({ mechanisms }: { mechanisms: string[] }) => {
+        isBound = ssl !== false && mechanisms.includes('SCRAM-SHA-256-PLUS');
+      });
+      const connection = new Connection(client, url, options);
+      try {
+        await connection.#awaited(client.connect(), connection.#silenceMs);
+        mustBeBound();
+        // TLS has replaced the stream by now.
+        client.connection.stream.on('data', () => connection.#silence?.refresh());
+        await connection.#mustSuit(options);
+        return connection;
+      } catch (error) {
+        await connection.close();
+        const lacksTls = errorMessage(error).includes(NO_TLS);
+        const dependsOnTls = lacksTls || sqlStateOf(error) === '28000' ||
+          (ssl === false && failureOf(error).error.code === 'database-tls');
+        if (!dependsOnTls) throw error;
+        if (refusal === undefined || !lacksTls) refusal = error;
+      }
+    }
+    throw refusal;
+  }
+
+  private constructor(client: Client, url: DatabaseUrl, { silenceMs, signal }: ConnectOptions) {
+    this.url = url;
+    this.#client = client;
+    this.#silenceMs = silenceMs ?? SILENCE_MS;
+    client.setTypeParser(INT8, Number);
+    client.on('error', (error) => this.#cut(explained(error, url)));
+    // An operator has cancelled the wait for the standby. PostgreSQL only warns, and reports success.
+    client.on('notice', ({ routine }) => {
+      if (routine === 'SyncRepWaitForLSN') this.#lacksStandby = true;
+    });
+    const abort = (): void => void this.close();
+    signal?.addEventListener('abort', abort);
+    client.once('end', () => signal?.removeEventListener('abort', abort));
+  }
+
+  get isOpen(): boolean {
+    return this.#ended === undefined;
+  }
+
+  get isInTransaction(): boolean {
+    return this.#client.getTransactionStatus() === 'T';
+  }
+
+  /** One at a time. A `bigint` arrives as a number. Errors: `database-…`. */
+  async query<Row extends QueryResultRow = QueryResultRow>(
+    text: string, values: readonly unknown[] = [], { name, silenceMs }: QueryOptions = {},
+  ): Promise<Row[]> {
+    if (this.#ended !== undefined) throw this.#ended;
+    this.#lacksStandby = false;
+    const asked = this.#client.query<Row>({ text, values: [...values], name });
+    const result = await this.#awaited(asked, silenceMs ?? this.#silenceMs);
+    if (this.#lacksStandby) {
+      throw databaseError('database-busy', this.url, 'its standby has not confirmed a commit');
+    }
+    // A text with several statements has a list of results.
+    return Array.isArray(result) ? [] : result.rows;
+  }
+
+  /**
+   * Each statement of `work` sees all that was committed before it, whatever the default isolation
+   * level is. The idle timeout frees the locks of a frozen node.
+   */
+  async transaction<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      await this.query('begin isolation level read committed; ' +
+        "set local idle_in_transaction_session_timeout = '5s'");
+      const result = await work();
+      await this.query('commit');
+      return result;
+    } catch (error) {
+      // Without its connection the transaction is rolled back, too.
+      await this.query('rollback').catch(() => this.close());
+      throw error;
+    }
+  }
+
+  /** A statement that is under way fails, but may still take effect. */
+  async close(): Promise<void> {
+    if (this.#ended !== undefined) return;
+    const { stream } = this.#client.connection;
+    if (this.#silence !== undefined || stream.destroyed) return this.#cut(closed(this.url));
+    this.#ended = closed(this.url);
+    // A database that is away would never close its side.
+    stream.once('finish', () => stream.destroy());
+    await this.#client.end();
+  }
+
+  #cut(reason: OxbowError): void {
+    this.#ended ??= reason;
+    this.#client.connection.stream.destroy();
+  }
+
+  async #awaited<T>(answer: Promise<T>, silenceMs: number): Promise<T> {
+    this.#silence = setTimeout(() => {
+      const cause = `it has not answered for ${silenceMs / 1000} s`;
+      this.#cut(databaseError('database-away', this.url, cause));
+    }, silenceMs);
+    try {
+      return await answer;
+    } catch (thrown) {
+      const error = this.#ended ?? explained(thrown, this.url);
+      // The next connection may find the new primary.
+      if (error.code === 'database-away' || error.code === 'database-standby') this.#cut(error);
+      throw error;
+    } finally {
+      clearTimeout(this.#silence);
+      this.#silence = undefined;
+    }
+  }
+
+  async #mustSuit({ mayBeStandby = false }: ConnectOptions): Promise<void> {
+    const [found] = await this.query<{ standby: boolean; encoding: string; commit: string }>(
+      `select pg_is_in_recovery() as standby, current_setting('server_encoding') as encoding,
+        current_setting('synchronous_commit') as commit`);
+    const unsuitable = (text: string): OxbowError => new OxbowError(
+      'database-unsuitable', `Cannot use the database ${this.url.description}: ${text}`);
+    if (found?.encoding !== 'UTF8') {
+      throw unsuitable(`its encoding is ${found?.encoding}, which cannot hold every text. ` +
+        "Create a database with ENCODING 'UTF8'.");
+    }
+    if (mayBeStandby) return;
+    if (found.standby) throw standby(this.url);
+    if (found.commit === 'off') {
+      throw unsuitable('synchronous_commit is off, so a crash would lose acknowledged commits. ' +
+        'Run ALTER ROLE user SET synchronous_commit = on.');
+    }
+  }
+}
+
+export const standby = (url: DatabaseUrl): OxbowError =>
+  databaseError('database-standby', url, 'it is a standby');
+
+const closed = (url: DatabaseUrl): OxbowError =>
+  databaseError('database-away', url, 'the connection was closed');
+
+/** What to try, in order. The files are read each time, so renewing them needs no restart. */
+async function tlsAttempts(
+  { host }: DatabaseHost, url: DatabaseUrl,
+): Promise<(ConnectionOptions | false)[]> {
+  const { sslMode, tlsFiles } = url;
+  if (sslMode === 'disable' || host.startsWith('/')) return [false];
+  const read = async (path: string | undefined): Promise<string | undefined> => {
+    if (path === undefined) return undefined;
+    const text = await readFile(path, 'utf8').catch((error: unknown) => {
+      throw databaseError('database-tls', url, `cannot read a file (${errorMessage(error)})`);
+    });
+    if (text.includes('-----BEGIN ')) return text;
+    throw databaseError('database-tls', url, `${path} is not a PEM file`);
+  };
+  const tls: ConnectionOptions = {
+    ca: await read(tlsFiles.ca), cert: await read(tlsFiles.cert), key: await read(tlsFiles.key),
+    rejectUnauthorized: sslMode === 'verify-full' || tlsFiles.ca !== undefined,
+    ...(sslMode === 'verify-full' ? {} : { checkServerIdentity: () => undefined }),
+  };
+  if (sslMode === 'allow') return [false, tls];
+  return sslMode === 'prefer' ? [tls, false] : [tls];
+}
