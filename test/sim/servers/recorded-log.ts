@@ -2,12 +2,13 @@
  * Wraps the log of a server, so that the checks get each event before the server does. `proposed`
  * is called with each entry that the server has proposed.
  */
-import type { CommitLog, CommitLogEvents } from '../../../packages/server/src/log/commit-log.js';
+import type { GroupLog } from '../../../packages/server/src/engine/engine.js';
+import type { CommitLogEvents } from '../../../packages/server/src/log/commit-log.js';
 
 export const recordedLog = (
-  log: CommitLog, record: Partial<CommitLogEvents>,
+  log: GroupLog, record: Partial<CommitLogEvents>,
   proposed: (payload: Uint8Array) => void = () => undefined,
-): CommitLog => ({
+): GroupLog => ({
   start: (state, events) => log.start(state, {
     ...events,
     onJoined: (cluster, self) => {
@@ -32,8 +33,8 @@ export const recordedLog = (
     },
   }),
   stateProven: () => log.stateProven(),
-  propose: (payload, tag) => {
-    log.propose(payload, tag);
+  propose: (payload, tag, batches) => {
+    log.propose(payload, tag, batches);
     proposed(payload);
   },
   barrier: (done, byQuorum) => log.barrier(done, byQuorum),

@@ -7,7 +7,7 @@ import { errorInTracking } from '../../../packages/server/src/drivers/process/ch
 import { silentLogger } from '../../../packages/server/src/drivers/process/log.js';
 import { sleepWatch } from '../../../packages/server/src/drivers/process/sleep-watch.js';
 import { ClusterTime } from '../../../packages/server/src/engine/embedded/system/cluster-time.js';
-import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
+import type { GroupLog } from '../../../packages/server/src/engine/engine.js';
 import type { Interval } from '../../../packages/server/src/time/interval.js';
 import { timeLimitsOf } from '../../../packages/server/src/time/limits.js';
 import type { TimestampChecks } from '../checks/timestamps.js';
@@ -120,8 +120,8 @@ export class SimTime extends ClusterTime {
 
 /** Wraps the log of a group, so that the checks see its timestamps. */
 export function timedLog(
-  log: CommitLog, group: number, time: SimTime | undefined, checks: TimestampChecks,
-): CommitLog {
+  log: GroupLog, group: number, time: SimTime | undefined, checks: TimestampChecks,
+): GroupLog {
   if (time === undefined) return log;
   let isLeading = false;
   const told = (timestampUs: number | undefined): void => {

@@ -14,9 +14,8 @@ import type { MemoryRecords } from '../../../packages/server/src/drivers/testing
 import type { MemoryDisk } from '../../../packages/server/src/drivers/testing/memory-store.js';
 import { EmbeddedEngine } from '../../../packages/server/src/engine/embedded/engine.js';
 import type { Refill } from '../../../packages/server/src/engine/embedded/system/system-group.js';
-import type { EngineHost } from '../../../packages/server/src/engine/engine.js';
+import type { EngineHost, GroupLog } from '../../../packages/server/src/engine/engine.js';
 import { Node, type NodeParts, type NodeReadiness } from '../../../packages/server/src/host/node.js';
-import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
 import type { LogShare } from '../../../packages/server/src/log/wal/log-share.js';
 import { SegmentLog, segmentLogLimits } from '../../../packages/server/src/log/wal/segment-log.js';
 import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
@@ -698,7 +697,7 @@ export class SimNode {
   /**
    * Wraps the log of the server, so that the checks get each chosen entry before the server does.
    */
-  #recorded(log: CommitLog): CommitLog {
+  #recorded(log: GroupLog): GroupLog {
     const slots = this.#parts.slotsOf(0);
     const noteSlot = (slot: number): void => {
       if (this.#run !== undefined) this.#run.chosenSlot = slot;

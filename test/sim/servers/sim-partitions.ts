@@ -2,7 +2,7 @@
 import type { Clock } from '../../../packages/sdk/src/drivers/clock.js';
 import type { Configuration } from '../../../packages/server/src/paxos/data/configuration.js';
 import type { PartitionParts } from '../../../packages/server/src/engine/embedded/engine.js';
-import type { CommitLog } from '../../../packages/server/src/log/commit-log.js';
+import type { GroupLog } from '../../../packages/server/src/engine/engine.js';
 import { MemoryRecords } from '../../../packages/server/src/drivers/testing/memory-disk.js';
 import { putInto } from '../../../packages/server/src/drivers/testing/memory-moving.js';
 import {
@@ -76,7 +76,7 @@ export class SimPartitions {
   }
 
   /** Wraps the log of a group, so that the checks get each event before its server does. */
-  recorded(group: number, log: CommitLog): CommitLog {
+  recorded(group: number, log: GroupLog): GroupLog {
     const { node, leads, slotsOf, configured } = this.#parts;
     const member = this.#member(group);
     const slots = slotsOf(group);

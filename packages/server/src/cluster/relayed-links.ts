@@ -25,6 +25,8 @@ export interface RelayedLinksParts {
   readonly node: string;
   readonly direct: NodeLinks;
   readonly clock: { now(): number; after(delayMs: number, task: () => void): () => void };
+  /** True: all nodes know relay frames. Default: only those that have announced it. */
+  readonly doAllRelay?: boolean;
   /** Called when the link with `peer` begins to pass through `via`. */
   readonly relayed: (peer: string, via: string) => void;
 }
@@ -70,6 +72,7 @@ export class RelayedLinks implements NodeLinks {
       linked: (name, channel) => {
         const key = keyOf(name, channel);
         this.#direct.add(key);
+        if (channel === 'control' && this.#parts.doAllRelay === true) this.#relays.set(name, true);
         this.#end(this.#circuits.get(key));
         this.#events?.linked(name, channel);
       },

@@ -23,10 +23,17 @@ import type { StuckSpace } from '../transactions/participant.js';
 /** The group that every node has. It keeps the map, and all spaces that are in no partition. */
 export const SYSTEM_GROUP = 0;
 
+export interface GroupLog extends Omit<CommitLog, 'propose'> {
+  /** `batches`: what the payload says, for an engine that stores rows and not bytes. */
+  propose(payload: Uint8Array, tag: number, batches: readonly SpaceEntries[]): void;
+}
+
 /** A group that an engine has opened, and what the engine wants to hear of it. */
 export interface OpenGroup {
   readonly id: number;
-  readonly log: CommitLog;
+  /** True: the node is ready when this group is. Default: only for the system group. */
+  readonly isMain?: boolean;
+  readonly log: GroupLog;
   readonly store: GroupStore;
   readonly logger: Logger;
   /** Other nodes may be waiting for the vote of this one. */
@@ -55,6 +62,7 @@ export interface GroupServer {
   erase(order: SpaceOrder, done: (result: OrderResult) => void): void;
   heardOf(message: TransactionMessage): void;
   writeMap(change: MapChange): void;
+  giveSpaces(done: () => void): void;
   takeBackMap(done: () => void): void;
   readonly stuck: readonly StuckSpace[];
   /** Undefined: the group serves no clients yet. */

@@ -116,6 +116,8 @@ export class Group {
   #erasures: AskedErasure[] = [];
   /** Changes of the map that wait for the last commits of the spaces that they give away. */
   #waitingMapChanges: MapChange[] = [];
+  /** See `giveSpaces`. */
+  readonly #givers: (() => void)[] = [];
   /** Spaces that were read from the database before it was known which of them are held. */
   #early: { readonly space: SpaceId; readonly stored: StoredSpace | undefined }[] = [];
   #lateReads: LateRead[] = [];
@@ -268,7 +270,7 @@ export class Group {
   propose(): void {
     this.#transactions?.tick();
     this.#maybeErase();
-    this.#maybeChangeMap();
+    this.#maybeGiveSpaces();
     this.#node.tally.add('slots_proposed', this.#pipeline.propose());
   }
 
@@ -432,6 +434,14 @@ export class Group {
   }
 
   /**
+   * Closes the spaces for which `hasSpace` has become false. Calls `done` when no transaction uses
+   * them, and their last commits are proposed.
+   */
+  giveSpaces(done: () => void): void {
+    this.#givers.push(done);
+  }
+
+  /**
    * Drops a change that gives spaces away, if it waits for other groups. They may have lost their
    * majorities. The caller must then open the spaces again at once. Returns false if the change
    * does not wait for them, because it may be in the log already.
@@ -451,8 +461,8 @@ export class Group {
     return this.#transactions?.isUsing((space) => !hasSpace(space)) === true;
   }
 
-  #maybeChangeMap(): void {
-    if (this.#waitingMapChanges.length === 0) return;
+  #maybeGiveSpaces(): void {
+    if (this.#waitingMapChanges.length + this.#givers.length === 0) return;
     const { hasSpace = () => true } = this.#node.config;
     // Other groups send their decisions to this one, until the map says that the spaces have moved.
     if (this.#isUsingForeign) return;
@@ -460,6 +470,7 @@ export class Group {
     // Commits that were proposed already come before everything that is proposed now.
     if (this.#pipeline.isToPropose((space) => !hasSpace(space))) return;
     for (const change of this.#waitingMapChanges.splice(0)) this.#mapWriter.write(change);
+    for (const done of this.#givers.splice(0)) done();
   }
 
   // Who leads.

@@ -282,6 +282,12 @@ export class GroupMachine {
     this.#group.writeMap(change);
   }
 
+  /** See `Group.giveSpaces`. */
+  giveSpaces(done: () => void, now: number): void {
+    this.#begin(now);
+    this.#group.giveSpaces(done);
+  }
+
   /** See `Group.takeBackMap`. */
   takeBackMap(): boolean {
     return this.#group.takeBackMap();

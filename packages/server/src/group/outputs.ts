@@ -40,7 +40,7 @@ export interface NodeOutputs extends ConnectionOutputs {
    * `proposalRefused`. It comes after the present input. The limits for entries that are not
    * answered yet are `slotsInFlightMax` and `bytesInFlightMax`.
    */
-  propose(payload: Uint8Array, tag: number): void;
+  propose(payload: Uint8Array, tag: number, batches: readonly SpaceEntries[]): void;
   /**
    * Asks the log up to which entry a server must have applied it, so that a read there includes
    * everything that was acknowledged until now. The answer is `barrierDone` with the same tag.

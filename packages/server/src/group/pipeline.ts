@@ -316,7 +316,7 @@ export class Pipeline {
     const { batches, entries, chars, sinceMs } = flight;
     this.#flights.push({ tag, batches, entries, chars, bytes: payload.length, sinceMs });
     this.#bytesInFlight += payload.length;
-    this.#outputs.propose(payload, tag);
+    this.#outputs.propose(payload, tag, batches);
   }
 
   /**

@@ -14,7 +14,8 @@ import type { HostClock } from '../drivers/process/host-clock.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { Gauges, Meter } from '../drivers/process/metrics.js';
 import type { Verifier } from '../drivers/tokens/auth.js';
-import type { CommitLog, CommitLogEvents } from '../log/commit-log.js';
+import type { GroupLog } from '../engine/engine.js';
+import type { CommitLogEvents } from '../log/commit-log.js';
 import type { NodeConfig } from '../group/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
 import { GroupMachine } from '../group/machine.js';
@@ -34,7 +35,7 @@ import { Wake } from './wake.js';
 export interface GroupHostParts {
   readonly app: AppDefinition;
   readonly clock: HostClock;
-  readonly log: CommitLog;
+  readonly log: GroupLog;
   readonly store: GroupStore;
   readonly verifier: Verifier;
   readonly logger: Logger;
@@ -85,6 +86,7 @@ export interface GroupHostEvents {
 
 export type HostState = 'new' | 'starting' | 'ready' | 'draining' | 'stopped' | 'failed';
 
+type Proposal = Parameters<GroupLog['propose']>;
 type Input = (machine: GroupMachine, now: number) => void;
 
 export const EMPTY_GAUGES = {
@@ -118,7 +120,7 @@ export class GroupHost {
   readonly #erasures = new Map<number, (result: OrderResult) => void>();
   #lastErasure = 0;
   /** Entries that the log has refused because it was full, in order. */
-  readonly #unproposed: { readonly payload: Uint8Array; readonly tag: number }[] = [];
+  readonly #unproposed: Proposal[] = [];
   #drained: (() => void) | undefined;
   /** Called when the server has stopped. */
   #stopped: (() => void) | undefined;
@@ -162,6 +164,11 @@ export class GroupHost {
   /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */
   writeMap(change: MapChange): void {
     this.#input((machine, now) => machine.writeMap(change, now));
+  }
+
+  /** See `Group.giveSpaces`. */
+  giveSpaces(done: () => void): void {
+    this.#input((machine, now) => machine.giveSpaces(done, now));
   }
 
   /** Calls `done` if a change of the map was dropped. See `Group.takeBackMap`. */
@@ -348,7 +355,7 @@ export class GroupHost {
       loadSpace: (space, bytesMax) => this.#loadSpace(space, bytesMax),
       loadUnsettled: (leadership) => this.#loadUnsettled(leadership),
       readPast: (tag, ask) => this.#readPast(tag, ask),
-      propose: (payload, tag) => this.#propose(payload, tag),
+      propose: (...proposal) => this.#propose(proposal),
       barrier: (tag, byQuorum) => log.barrier((slot) =>
         this.#input((machine, now) => machine.barrierDone(tag, slot, now)), byQuorum),
       sayToSpace: (to, message) => this.#parts.sayToSpace?.(to, message),
@@ -369,10 +376,8 @@ export class GroupHost {
     done?.(slot === undefined ? notLeading : { code: 'done', message: 'It is erased.', slot });
   }
 
-  #propose(payload: Uint8Array, tag: number): void {
-    if (this.#unproposed.length > 0 || !this.#isTaken(payload, tag)) {
-      this.#unproposed.push({ payload, tag });
-    }
+  #propose(proposal: Proposal): void {
+    if (this.#unproposed.length > 0 || !this.#isTaken(proposal)) this.#unproposed.push(proposal);
   }
 
   /**
@@ -380,9 +385,9 @@ export class GroupHost {
    * and passes it again later. It must not execute the updates again, because they were computed on
    * top of earlier ones that are still on their way.
    */
-  #isTaken(payload: Uint8Array, tag: number): boolean {
+  #isTaken(proposal: Proposal): boolean {
     try {
-      this.#parts.log.propose(payload, tag);
+      this.#parts.log.propose(...proposal);
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
       if (error.code === 'log-full') return false;
@@ -396,7 +401,7 @@ export class GroupHost {
   /** Called when a log entry was committed or applied, since the log may have room again. */
   #proposeAgain(): void {
     for (let [first] = this.#unproposed; first !== undefined; [first] = this.#unproposed) {
-      if (!this.#isTaken(first.payload, first.tag)) return;
+      if (!this.#isTaken(first)) return;
       this.#unproposed.shift();
     }
   }

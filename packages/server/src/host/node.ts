@@ -30,7 +30,7 @@ export interface NodeParts extends Pick<
 }
 
 export interface NodeEvents {
-  /** The system group has read its log. */
+  /** The main group has read its log. */
   ready(): void;
   /** Called once. Call `Engine.repair` if the node may start again, and stop it in any case. */
   failed(error: OxbowError): void;
@@ -54,6 +54,8 @@ export class Node<E extends ServingEngine = Engine> {
   /** Clients that the system group serves directly, until the cluster has its partitions. */
   readonly #early = new Set<ServerLink>();
   #hasSeveralGroups = false;
+  /** See `OpenGroup.isMain`. */
+  #main = SYSTEM_GROUP;
 
   constructor(parts: NodeParts, openEngine: (host: EngineHost) => E, events: NodeEvents) {
     let hasFailed = false;
@@ -92,6 +94,7 @@ export class Node<E extends ServingEngine = Engine> {
   #serve(group: OpenGroup): GroupHost {
     const { id, log, store, logger, hasOthers, among, chosen, saved } = group;
     const { committed } = this.#parts;
+    if (group.isMain === true) this.#main = id;
     this.#hasSeveralGroups ||= among !== undefined;
     const host = new GroupHost({
       ...this.#parts, ...among, log, store, logger, hasOthers, saved, budgets: this.budgets,
@@ -102,7 +105,7 @@ export class Node<E extends ServingEngine = Engine> {
     }, {
       failed: group.failed,
       ready: () => {
-        if (id === SYSTEM_GROUP) this.#events.ready();
+        if (id === this.#main) this.#events.ready();
         group.ready?.();
       },
     });
@@ -140,7 +143,7 @@ export class Node<E extends ServingEngine = Engine> {
    * Restarting it would not help them.
    */
   readiness(): NodeReadiness {
-    const state = this.#hosts.get(SYSTEM_GROUP)?.state ?? 'new';
+    const state = this.#hosts.get(this.#main)?.state ?? 'new';
     const { ready, reason } = this.engine.readiness();
     return { state, reason, ready: ready && state === 'ready' };
   }

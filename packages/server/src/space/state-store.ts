@@ -188,6 +188,11 @@ export interface SpaceEntries {
    * empty. Every batch in the same slot of the log says the same.
    */
   readonly isMoved?: true;
+  /**
+   * Set if another node owns the space, and has lent it: the fence under which it may be written
+   * (engine/postgres/loans.ts). `entries` is empty if the space was only read.
+   */
+  readonly loan?: string;
 }
 
 /** True if a store must write this slot of the log in a transaction of its own. */

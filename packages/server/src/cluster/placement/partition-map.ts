@@ -61,18 +61,23 @@ export interface PartitionMapRows {
   readonly together: readonly string[];
 }
 
+/** Returns a function that says whether one of the patterns of `--together` names a space. */
+export function matcherOf(together: readonly string[]): (space: SpaceId) => boolean {
+  const names = new Set(together.filter((pattern) => !pattern.endsWith('*')));
+  const prefixes = together.filter((pattern) => pattern.endsWith('*'))
+    .map((pattern) => pattern.slice(0, -1));
+  return (space) => names.has(space) || prefixes.some((prefix) => space.startsWith(prefix));
+}
+
 export class PartitionMap {
   readonly #partitions: number;
   readonly #rows: ReadonlyMap<number, PartitionRow>;
-  readonly #names: ReadonlySet<string>;
-  readonly #prefixes: readonly string[];
+  readonly #isTogether: (space: SpaceId) => boolean;
 
   constructor({ partitions, rows, together }: PartitionMapRows) {
     this.#partitions = partitions;
     this.#rows = new Map(rows.map((row) => [row.number, row]));
-    this.#names = new Set(together.filter((pattern) => !pattern.endsWith('*')));
-    this.#prefixes = together.filter((pattern) => pattern.endsWith('*'))
-      .map((pattern) => pattern.slice(0, -1));
+    this.#isTogether = matcherOf(together);
   }
 
   /** How many partitions there are. */
@@ -91,9 +96,8 @@ export class PartitionMap {
 
   /** The number of the space's partition. Undefined: the space always stays in group 0. */
   partitionOf(space: SpaceId): number | undefined {
-    const isTogether = this.#names.has(space) ||
-      this.#prefixes.some((prefix) => space.startsWith(prefix));
-    return space === MAP_SPACE || isTogether ? undefined : partitionOf(space, this.#partitions);
+    const isApart = space !== MAP_SPACE && !this.#isTogether(space);
+    return isApart ? partitionOf(space, this.#partitions) : undefined;
   }
 }
 
