@@ -1,0 +1,76 @@
+/** Turns commits into the records of one statement, and reads a space's ledger from such records. */
+import {
+  appliedEntry, decodeEntry, invariant, type AppliedEntry, type LedgerLine, type SpaceId,
+} from '@oxbow/sdk/protocol';
+import { ANY_USER, erasureEntry, type Erasure } from '../../space/erasure.js';
+import { LIFTER } from '../../space/lift.js';
+import type { SpaceEntries } from '../../space/state-store.js';
+import type { Batch, CommitRecord, FormerRecord, RowRecord } from './database.js';
+
+export const EMPTY_BATCH: Batch = { commits: [], rows: [], former: [] };
+
+/** The commits of each space must be in order, and have timestamps. */
+export function batchOf(spaces: readonly SpaceEntries[], keepsPast: boolean): Batch {
+  const commits: CommitRecord[] = [];
+  const former: FormerRecord[] = [];
+  // A statement may change a row only once.
+  const rows = new Map<string, RowRecord>();
+  for (const { space, entries } of spaces) {
+    for (const committed of entries) {
+      const entry = appliedEntry(committed);
+      const untilUs = entry.timestampUs;
+      invariant(untilUs !== undefined, 'a commit has its timestamp when it is proposed');
+      commits.push(recordOf(space, entry, untilUs));
+      for (const { table, key, text } of entry.rows) {
+        const name = `${space}\n${table}\n${key}`;
+        if (keepsPast) former.push({ space, table, key, untilUs, value: rows.get(name)?.value });
+        rows.set(name, { space, table, key, value: text });
+      }
+    }
+  }
+  return { commits, former, rows: [...rows.values()] };
+}
+
+const recordOf = (
+  space: SpaceId, { csn, ledgerLine, text }: AppliedEntry, timestampUs: number,
+): CommitRecord => ({
+  space, csn, timestampUs, replica: ledgerLine.replica, line: JSON.stringify(ledgerLine),
+  entry: text,
+});
+
+/** The kept commits of a space, and the last line of the ledger for each replica. */
+export interface SpaceLog {
+  readonly commits: readonly Omit<CommitRecord, 'space'>[];
+  readonly ledger: readonly LedgerLine[];
+}
+
+/** `trimmed` was read after the commits, so its lines may be those of some of the commits. */
+export function spaceLogOf(
+  commits: SpaceLog['commits'], trimmed: readonly Pick<CommitRecord, 'replica' | 'line'>[],
+): SpaceLog {
+  const lines = new Map([...trimmed, ...commits].map(({ replica, line }) => [replica, line]));
+  return { commits, ledger: [...lines.values()].map(readLine) };
+}
+
+// reason: only nodes write these lines.
+const readLine = (line: string): LedgerLine => JSON.parse(line) as LedgerLine;
+
+/** Nothing is written for a space without commits. */
+export function erasureBatch(
+  erasure: Erasure, { commits, ledger }: SpaceLog, timestampUs: number,
+): Batch {
+  const { space, what } = erasure;
+  const last = commits.at(-1);
+  if (last === undefined) return EMPTY_BATCH;
+  const own = ledger.find(({ replica }) => replica === LIFTER);
+  const entry = erasureEntry(erasure, decodeEntry(last.entry), own);
+  const deleted = what === 'space' ? { csn: entry.csn, at: entry.at } : undefined;
+  const commit = recordOf(space, appliedEntry(entry), timestampUs);
+  return { ...EMPTY_BATCH, commits: [commit], erasure: { space, what, deleted } };
+}
+
+/** What a line of the ledger becomes when its space is deleted. */
+export function withoutUser(text: string): string {
+  const line = readLine(text);
+  return line.replica === LIFTER ? text : JSON.stringify({ ...line, user: ANY_USER });
+}

@@ -1,0 +1,260 @@
+/**
+ * The log of one term. One statement is under way at a time, and all that arrives meanwhile goes
+ * into the next one, whatever its spaces are. Slots are counted only in this process.
+ *
+ * After an error, nobody knows whether the batch is committed. Reading would not tell, because the
+ * first attempt may still be running. So the same batch is sent again, and never with more commits.
+ * If that attempt is fenced, the number of the term's fence says what has happened (`#settle`).
+ */
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import { makeMemberId } from '../../cluster/node-name.js';
+import type { AppliedState, CommitLogEvents } from '../../log/commit-log.js';
+import type { SpaceEntries } from '../../space/state-store.js';
+import type { GroupLog } from '../engine.js';
+import { batchOf, EMPTY_BATCH, erasureBatch, type SpaceLog } from './batch.js';
+import type { Calls } from './calls.js';
+import type { DatabaseTime } from './database-time.js';
+import type { Batch, Database, Guard, Member, Written } from './database.js';
+
+/** Why a term cannot go on. */
+export type TermEnd = 'taken-over' | 'commits-lost' | 'new-timeline';
+
+export interface BatchesParts {
+  readonly database: Pick<Database, 'write' | 'settle'>;
+  readonly calls: Calls;
+  readonly time: DatabaseTime;
+  readonly monotonicMs: () => number;
+  readonly member: Member;
+  readonly history: string;
+  readonly timeline: string | undefined;
+  readonly keepsPast: boolean;
+  readonly loadLog: (space: SpaceId, then: (log: SpaceLog) => void) => void;
+  /** A batch is committed. `attempts` is 1 if nothing went wrong. */
+  readonly written: (batch: Batch, durationMs: number, attempts: number) => void;
+  /** A lender has taken a space back, so the node has forgotten all its spaces. */
+  readonly loanLost: () => void;
+  readonly ended: (why: TermEnd) => void;
+}
+
+interface Slot {
+  readonly payload: Uint8Array;
+  readonly tag: number;
+  readonly spaces: readonly SpaceEntries[];
+}
+
+/** A function waits for a batch that begins after it was queued. */
+type Queued = Slot | (() => void);
+
+interface Flight {
+  readonly queued: readonly Queued[];
+  readonly batch: Batch;
+  readonly sinceMs: number;
+  attempts: number;
+}
+
+export const HEARTBEAT_MS = 1_000;
+/** A statement takes no further slot above these. A slot is never split. */
+const COMMITS_MAX = 1_000;
+const BYTES_MAX = 4 * 1024 * 1024;
+
+const isSlot = (queued: Queued): queued is Slot => typeof queued !== 'function';
+
+export class Batches implements GroupLog {
+  readonly #parts: BatchesParts;
+  #events: CommitLogEvents | undefined;
+  #queue: Queued[] = [];
+  #isWriting = false;
+  #count = 0;
+  #slot = 0;
+  #leaderships = 0;
+  #inFlightBytes = 0;
+  #isStopped = false;
+
+  constructor(parts: BatchesParts) {
+    this.#parts = parts;
+  }
+
+  /** How many batches are written: the number of the term's fence. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Once a second, writes an empty batch unless another one is under way. */
+  beat(): void {
+    if (this.#isStopped) return;
+    if (!this.#isWriting) this.afterWrite(() => undefined);
+    this.#parts.calls.after(HEARTBEAT_MS, () => this.beat());
+  }
+
+  // The way of a commit.
+
+  propose(payload: Uint8Array, tag: number, spaces: readonly SpaceEntries[]): void {
+    this.#inFlightBytes += payload.length;
+    this.#queue.push({ payload, tag, spaces });
+    this.#maybeBegin();
+  }
+
+  /**
+   * Calls `then` when all slots that were proposed until now are written, and a batch that began
+   * after this call has succeeded. So the term still had its partitions at the time of this call.
+   */
+  afterWrite(then: () => void): void {
+    this.#queue.push(then);
+    this.#maybeBegin();
+  }
+
+  barrier(done: (slot: number | undefined) => void): void {
+    this.afterWrite(() => done(this.#slot));
+  }
+
+  #maybeBegin(): void {
+    if (this.#isWriting || this.#queue.length === 0) return;
+    const { keepsPast, loadLog, time, monotonicMs } = this.#parts;
+    this.#isWriting = true;
+    const queued = this.#queue.splice(0, fitting(this.#queue));
+    const spaces = queued.filter(isSlot).flatMap((slot) => slot.spaces);
+    const loans = [...new Set(spaces.flatMap(({ loan }) => loan ?? []))];
+    const write = (batch: Batch): void =>
+      this.#write({ queued, batch, sinceMs: monotonicMs(), attempts: 0 }, batch, loans);
+    const erasure = spaces[0]?.erasure;
+    if (erasure === undefined) write(batchOf(spaces, keepsPast));
+    else loadLog(erasure.space, (log) => write(erasureBatch(erasure, log, time.next())));
+  }
+
+  #write(flight: Flight, batch: Batch, loans: readonly string[]): void {
+    const { database, calls, time, monotonicMs, timeline, member: { term } } = this.#parts;
+    const guard: Guard = { term, loans, timeline, batch: this.#count, highestUs: time.highestUs };
+    let sentMs = 0;
+    calls.persist<Written>((done) => {
+      sentMs = monotonicMs();
+      flight.attempts += 1;
+      database.write(guard, batch, done);
+    }, (written) => {
+      if (written.kind === 'fenced') return this.#settle(flight, guard);
+      this.#count += 1;
+      time.read(written.clockUs, sentMs);
+      this.#tellWhenPassed(flight, guard.highestUs);
+    });
+  }
+
+  #tellWhenPassed(flight: Flight, highestUs: number): void {
+    const { calls, time, monotonicMs, written } = this.#parts;
+    const waitMs = time.waitMs(highestUs);
+    if (waitMs > 0) return void calls.after(waitMs, () => this.#tellWhenPassed(flight, highestUs));
+    written(flight.batch, monotonicMs() - flight.sinceMs, flight.attempts);
+    for (const queued of flight.queued) {
+      if (!isSlot(queued)) queued();
+      else {
+        this.#inFlightBytes -= queued.payload.length;
+        this.#slot += 1;
+        this.#events?.onChosen(this.#slot, queued.payload, queued.tag);
+      }
+    }
+    this.#isWriting = false;
+    this.#maybeBegin();
+  }
+
+  // After a batch was fenced.
+
+  #settle(flight: Flight, guard: Guard): void {
+    const { database, calls, ended } = this.#parts;
+    calls.persist<number | undefined>((done) => database.settle(guard.term, done), (count) => {
+      if (count === undefined) return ended('taken-over');
+      if (count < guard.batch) return ended('commits-lost');
+      if (count > guard.batch) {
+        // An earlier attempt is committed, but perhaps not on the synchronous standbys. They have
+        // it when they have the next batch.
+        this.#count = count;
+        return this.#write(flight, EMPTY_BATCH, []);
+      }
+      // With loans, the timeline may be new, too. The next batch shows that.
+      if (guard.loans.length > 0) this.#forget(flight);
+      else ended('new-timeline');
+    });
+  }
+
+  /** Later commits were executed on top of those that cannot be written, so all of them go. */
+  #forget({ queued }: Flight): void {
+    this.#queue = [...queued, ...this.#queue].filter((one) => !isSlot(one));
+    this.#inFlightBytes = 0;
+    this.#parts.loanLost();
+    this.resign();
+    this.#lead();
+    this.#isWriting = false;
+    this.#maybeBegin();
+  }
+
+  // Leadership.
+
+  start(_state: AppliedState, events: CommitLogEvents): void {
+    const { history, member: { term, node, address, clientUrl } } = this.#parts;
+    this.#events = events;
+    const id = makeMemberId(node, term);
+    events.onJoined(history, { id, name: node, peerAddress: address, clientUrl });
+    this.#lead();
+  }
+
+  #lead(): void {
+    this.#leaderships += 1;
+    const term = `${this.#parts.member.term}.${this.#leaderships}`;
+    this.#events?.onLeadership({ kind: 'leading', term });
+  }
+
+  /** Makes the group forget its spaces. Clients send their updates again. */
+  resign(): void {
+    this.#events?.onLeadership({ kind: 'following', leader: undefined });
+  }
+
+  /** The term has ended, and nothing more is written. */
+  abandon(): void {
+    this.#isStopped = true;
+    this.resign();
+  }
+
+  /** Waits for the batch that is under way, so that `count` is final. */
+  stop(done: () => void): void {
+    const wasStopped = this.#isStopped;
+    this.#isStopped = true;
+    if (wasStopped || !this.#isWriting) done();
+    else this.afterWrite(done);
+  }
+
+  // The rest of `CommitLog`. The database is log and state at once, and has one format.
+
+  get inFlightBytes(): number {
+    return this.#inFlightBytes;
+  }
+
+  timestamp(leastUs: number): number {
+    return this.#parts.time.next(leastUs);
+  }
+
+  hasPassed(timestampUs: number): boolean {
+    return this.#parts.time.hasPassed(timestampUs);
+  }
+
+  flushed(done: () => void): void {
+    done();
+  }
+
+  unreadableBy(): readonly string[] {
+    return [];
+  }
+
+  stateProven(): void {}
+
+  trim(): void {}
+}
+
+/** How many of the first queued things go into one statement. An erasure goes alone. */
+function fitting(queue: readonly Queued[]): number {
+  let [commits, bytes] = [0, 0];
+  for (const [at, queued] of queue.entries()) {
+    if (!isSlot(queued)) continue;
+    if (queued.spaces[0]?.erasure !== undefined) return bytes > 0 ? at : at + 1;
+    if (commits >= COMMITS_MAX || bytes >= BYTES_MAX) return at;
+    for (const { entries } of queued.spaces) commits += entries.length;
+    bytes += queued.payload.length;
+  }
+  return queue.length;
+}

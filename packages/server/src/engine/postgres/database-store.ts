@@ -1,0 +1,193 @@
+/**
+ * Reads spaces from the database. There is nothing to apply, because a batch writes its commits and
+ * their rows together.
+ *
+ * A space is read with several statements. Only its owner writes to it, and not while it is read.
+ * But the node may have lost the space, or the database its last commits, without the node knowing.
+ * So each read ends with a batch, which succeeds only if neither has happened.
+ */
+import { decodeEntry, decodeRows, type Effect, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries,
+  type StoredSpace, type StorePlace,
+} from '../../space/state-store.js';
+import type { TransactionWord } from '../../transactions/log-words.js';
+import { rowBytes } from '../../transactions/row-bytes.js';
+import { spaceLogOf, type SpaceLog } from './batch.js';
+import type { Calls } from './calls.js';
+import type { DatabaseTime } from './database-time.js';
+import type { Database, Done, RowPage } from './database.js';
+import type { Tidying } from './tidying.js';
+
+export interface DatabaseStoreParts {
+  readonly database: Database;
+  readonly calls: Calls;
+  readonly time: DatabaseTime;
+  readonly tidying: Pick<Tidying, 'loaded' | 'hasDeletedRows'>;
+  readonly history: string;
+  readonly historyMs: number;
+  /** See `Batches.afterWrite`. */
+  readonly afterWrite: (then: () => void) => void;
+}
+
+type Rows = StoredSpace['rows'][number][];
+type Loaded = Parameters<GroupStore['load']>[1];
+
+export class DatabaseStore implements GroupStore {
+  readonly #parts: DatabaseStoreParts;
+  /**
+   * Who waits for each space. Only the newest load is answered: the space may have been with
+   * another owner since an older one began.
+   */
+  readonly #loads = new Map<SpaceId, Loaded>();
+
+  constructor(parts: DatabaseStoreParts) {
+    this.#parts = parts;
+  }
+
+  load(space: SpaceId, done: Loaded, bytesMax = Infinity): void {
+    this.#loads.set(space, done);
+    this.#read(space, bytesMax, (finish) => this.#parts.afterWrite(() => {
+      if (this.#loads.get(space) !== done) return;
+      this.#loads.delete(space);
+      let stored: StoredSpace | undefined;
+      try {
+        stored = finish();
+      } catch (error) {
+        return done(undefined, error instanceof Error ? error : new Error(String(error)));
+      }
+      done(stored);
+    }));
+  }
+
+  /** `finish` throws if the space is too large or cannot be decoded. */
+  #read(
+    space: SpaceId, bytesMax: number, then: (finish: () => StoredSpace | undefined) => void,
+  ): void {
+    const { database, calls, time, tidying } = this.#parts;
+    calls.persist((done: Done<Pick<StoredSpace, 'deleted'> | undefined>) =>
+      database.loadSpace(space, done), (found) => {
+      if (found === undefined) return then(() => undefined);
+      const reading = new RowReading(space, bytesMax);
+      this.#readRows(reading, undefined, () => this.loadLog(space, (log) => then(() => {
+        const stored = { ...found, rows: reading.finish(), ...decoded(space, log) };
+        time.raise(log.commits.at(-1)?.timestampUs ?? 0);
+        tidying.loaded(space, { entries: log.commits.length, chars: stored.entriesChars });
+        return stored;
+      })));
+    });
+  }
+
+  #readRows(reading: RowReading, after: string | undefined, then: () => void): void {
+    const { database, calls, tidying } = this.#parts;
+    calls.persist<RowPage>((done) => database.loadRows(reading.space, after, done), (page) => {
+      // An earlier owner has ended before its sweep.
+      if (page.rows.some(({ value }) => value === null)) tidying.hasDeletedRows(reading.space);
+      reading.add(page);
+      if (page.next === undefined) then();
+      else this.#readRows(reading, page.next, then);
+    });
+  }
+
+  loadLog(space: SpaceId, then: (log: SpaceLog) => void): void {
+    const { database, calls } = this.#parts;
+    calls.persist<SpaceLog['commits']>((done) => database.loadCommits(space, done), (commits) =>
+      calls.persist<Parameters<typeof spaceLogOf>[1]>(
+        (done) => database.loadLedger(space, done), (lines) => then(spaceLogOf(commits, lines))));
+  }
+
+  readPast(
+    { space, atUs, after }: PastAsk, done: (found: PastFound | undefined, error?: Error) => void,
+  ): void {
+    const { database, calls, historyMs, afterWrite } = this.#parts;
+    if (historyMs === 0) return done({ kind: 'off' });
+    calls.once<RowPage & { readonly sinceUs: number }>(
+      (answer) => database.readPast(space, atUs, after, answer),
+      (page) => afterWrite(() => {
+        const { sinceUs, next } = page;
+        if (atUs < sinceUs) return done({ kind: 'missing', sinceUs });
+        let rows: readonly Effect[];
+        try {
+          rows = rowsOf(page);
+        } catch (error) {
+          return done(undefined, error instanceof Error ? error : new Error(String(error)));
+        }
+        done({ kind: 'rows', rows, ...(next === undefined ? {} : { next }) });
+      }),
+      () => done(undefined));
+  }
+
+  opened(done: (at: StorePlace) => void): void {
+    done({ appliedSlot: 0, history: this.#parts.history, isBound: true, base: undefined });
+  }
+
+  bind(_cluster: string, done: () => void): void {
+    done();
+  }
+
+  /** An update over several nodes is one statement, so none is ever half done. */
+  unsettled(done: (words: readonly TransactionWord[]) => void): void {
+    done([]);
+  }
+
+  apply(_slot: number, _batches: readonly SpaceEntries[], done: () => void): void {
+    done();
+  }
+
+  close(done: () => void): void {
+    done();
+  }
+}
+
+/** Collects the rows of a space. Once they take more than `bytesMax`, it only measures them. */
+class RowReading {
+  readonly space: SpaceId;
+  readonly #bytesMax: number;
+  #rows: Rows = [];
+  #bytes = 0;
+  #error: { readonly cause: unknown } | undefined;
+
+  constructor(space: SpaceId, bytesMax: number) {
+    this.space = space;
+    this.#bytesMax = bytesMax;
+  }
+
+  add(page: RowPage): void {
+    try {
+      for (const found of rowsOf(page)) {
+        this.#bytes += rowBytes(found.row);
+        this.#rows.push(found);
+      }
+    } catch (cause) {
+      // Somebody has changed a row by SQL. That must not stop the other spaces of the node.
+      this.#error ??= { cause };
+    }
+    if (this.#bytes > this.#bytesMax) this.#rows = [];
+  }
+
+  finish(): Rows {
+    if (this.#error !== undefined) throw this.#error.cause;
+    if (this.#bytes > this.#bytesMax) throw new SpaceTooLarge(this.space, this.#bytes);
+    return this.#rows;
+  }
+}
+
+function rowsOf(page: RowPage): Rows {
+  const present = page.rows.filter(({ value }) => value !== null);
+  return decodeRows(`[${present.map(({ value }) => value).join(',')}]`)
+    .map(([key, row], at) => ({ table: present[at]?.table ?? '', key, row }));
+}
+
+function decoded(
+  space: SpaceId, { commits, ledger }: SpaceLog,
+): Pick<StoredSpace, 'head' | 'ledger' | 'entries'> & { readonly entriesChars: number } {
+  const entries = commits.map(({ entry }) => decodeEntry(entry));
+  const [first, last] = [entries[0], entries.at(-1)];
+  if (first === undefined || last?.csn !== first.csn + entries.length - 1) {
+    throw new Error(`Commits of '${space}' are missing in the database. Restore a backup.`);
+  }
+  // The ledger has the last Lamport counter of each replica, which is also its highest.
+  const lamport = ledger.reduce((most, line) => Math.max(most, line.lamport ?? 0), last.lamport);
+  const entriesChars = commits.reduce((sum, { entry }) => sum + entry.length, 0);
+  return { head: { csn: last.csn, at: last.at, lamport }, ledger, entries, entriesChars };
+}

@@ -1,0 +1,116 @@
+import { expect, it } from 'vitest';
+import { spaceOf } from '../../group/testing/test-server.js';
+import { DatabaseCluster } from './testing/database-cluster.js';
+import { NO_FAULTS } from './testing/memory-database.js';
+
+function add(cluster: DatabaseCluster, node: string, space: string, replica: string, times = 1) {
+  const client = cluster.client(node, replica).open(space);
+  client.bring(space, ...Array.from({ length: times }, () => client.update('add', { id: 'c', by: 1 })));
+  cluster.pass(300);
+  return client;
+}
+
+const csns = (client: ReturnType<typeof add>, space: string) => client.entries(space).map(({ csn }) => csn);
+const historyOf = (cluster: DatabaseCluster, node: string) => cluster.node(node).engine.term?.history;
+
+it('shares the partitions evenly, and commits through a node that does not own the space', () => {
+  const cluster = new DatabaseCluster().start('a').start('b').start('c');
+  cluster.pass(2_000);
+  expect(cluster.shares).toEqual([5, 5, 6]);
+  const space = cluster.spaceOn('c');
+  expect(csns(add(cluster, 'a', space, 'r1', 2), space)).toEqual([1, 2]);
+  expect(cluster.failures).toEqual([]);
+});
+
+it('takes over from a killed node within 7 s, and from a stopped one at once', () => {
+  const cluster = new DatabaseCluster().start('a').start('b').start('c');
+  const space = cluster.spaceOn('c');
+  add(cluster, 'a', space, 'r1');
+  cluster.kill('c');
+  cluster.pass(7_000);
+  expect(cluster.shares).toEqual([8, 8]);
+  expect(cluster.stop('b')).toBeLessThan(100);
+  cluster.pass(200);
+  expect(cluster.shares).toEqual([16]);
+  expect(csns(add(cluster, 'a', space, 'r2'), space)).toEqual([1, 2]);
+  expect(cluster.failures).toEqual([]);
+});
+
+it('writes a batch once if its answer is lost', () => {
+  const cluster = new DatabaseCluster().start('a');
+  const client = cluster.client('a', 'r1').open('home/x');
+  cluster.database.faults = { ...NO_FAULTS, lostAfter: 1 };
+  client.bring('home/x', client.update('add', { id: 'c', by: 1 }));
+  cluster.pass(200);
+  expect(client.entries('home/x')).toEqual([]);
+  cluster.database.faults = NO_FAULTS;
+  cluster.pass(1_000);
+  expect(csns(client, 'home/x')).toEqual([1]);
+  expect(cluster.logged).not.toContain('a term-ended');
+});
+
+it('is not ready during an outage of the database, and takes nobody for dead afterwards', () => {
+  const cluster = new DatabaseCluster().start('a').start('b');
+  cluster.database.outage(30_000);
+  cluster.pass(29_000);
+  expect(cluster.node('a').readiness().ready).toBe(false);
+  cluster.pass(15_000);
+  expect(cluster.node('a').readiness().ready).toBe(true);
+  expect(cluster.logged.filter((line) => /taking-over|term-ended/.test(line))).toEqual([]);
+});
+
+it('stops although the database is away', () => {
+  const cluster = new DatabaseCluster().start('a');
+  cluster.database.outage(60_000);
+  expect(cluster.stop('a')).toBeLessThan(5_000);
+});
+
+it.each([
+  [false, 0, true], [true, 0, false], [false, 3_000, true], [true, 3_000, true],
+])('after a failover (synchronous: %s, %i ms lost), the history is new: %s', (isSynchronous, lagMs, isNew) => {
+  const cluster = new DatabaseCluster().start('a', { isSynchronous });
+  cluster.pass(5_000);
+  const before = historyOf(cluster, 'a');
+  cluster.database.promote({ lagMs, skewMs: 0, downMs: 500 });
+  cluster.pass(4_000);
+  expect(historyOf(cluster, 'a') !== before).toBe(isNew);
+  expect(csns(add(cluster, 'a', 'home/x', 'r1'), 'home/x')).toEqual([1]);
+});
+
+it('makes all nodes follow the settings of the one that started last, and refuses another app', () => {
+  const settings = { app: 'test', together: ['home/*'], historyMs: 60_000 };
+  const cluster = new DatabaseCluster().start('a').start('b', { settings });
+  cluster.pass(3_000);
+  expect(cluster.node('a').engine.term?.settings).toEqual(settings);
+  expect(new Set(['1', '2', '3', '4', '5'].map((n) => cluster.ownerOf(`home/${n}`, 'a'))).size).toBe(1);
+  cluster.start('c', { settings: { ...settings, app: 'other' } });
+  expect(cluster.failures).toEqual([expect.stringMatching(/^c data-other-app/)]);
+});
+
+it('trims old commits, and still knows which updates it has executed', () => {
+  const kept = { entries: 4, chars: 1_000_000 };
+  const cluster = new DatabaseCluster().start('a', { kept });
+  add(cluster, 'a', 'home/x', 'r1', 2);
+  add(cluster, 'a', 'home/x', 'r2', 10);
+  cluster.stop('a');
+  cluster.start('a', { kept });
+  add(cluster, 'a', 'home/x', 'r1', 3);
+  const found: number[] = [];
+  cluster.database.connect().loadCommits(spaceOf('home/x'), (answer) => {
+    if (answer.kind === 'done') found.push(...answer.value.map(({ csn }) => csn));
+  });
+  cluster.pass(100);
+  expect(found).toEqual([9, 10, 11, 12, 13]);
+});
+
+it('passes an erasure on to the owner of the space', () => {
+  const cluster = new DatabaseCluster().start('a').start('b');
+  const space = cluster.spaceOn('b');
+  add(cluster, 'a', space, 'r1');
+  const codes: string[] = [];
+  cluster.node('a').engine.erase({ kind: 'delete-space', name: spaceOf(space) }, ({ code }) => codes.push(code));
+  cluster.pass(500);
+  expect(codes).toEqual(['done']);
+  expect(JSON.stringify(cluster.database.tables.rows(spaceOf(space)))).not.toContain('counter');
+  expect(cluster.failures).toEqual([]);
+});

@@ -1,0 +1,215 @@
+/**
+ * Decides which partitions a term owns. Once a second it reads who is there and who owns what, and
+ * then takes one step: it takes over from a dead node, releases partitions, or takes free ones.
+ *
+ * A wrong guess that a node is dead costs only time: its fence is deleted first, so it can write
+ * nothing more. A node serves a partition only between its own `take` and `release`.
+ */
+import { HEARTBEAT_MS } from './batches.js';
+import type { Calls } from './calls.js';
+import type { DatabaseTime } from './database-time.js';
+import type { Database, Look, Tenure, TermId } from './database.js';
+import { shareOf } from './shares.js';
+
+export interface OwnersParts {
+  readonly database: Database;
+  readonly calls: Calls;
+  readonly time: DatabaseTime;
+  readonly monotonicMs: () => number;
+  readonly term: TermId;
+  /** Closes the spaces that the term no longer serves. Calls `then` after their last batch. */
+  readonly closeSpaces: (then: () => void) => void;
+  /** `members` or `ownerOf` may have changed. */
+  readonly looked: () => void;
+  /** This node has changed the owners, so the others should look. */
+  readonly changed: () => void;
+  /** The first step is done. */
+  readonly settled: () => void;
+  readonly takesOver: (dead: KnownMember) => void;
+}
+
+export type KnownMember = Look['members'][number] & {
+  /** How long it has written nothing, while this node could write. */
+  readonly silentMs: number;
+};
+
+const LOOK_MS = 1_000;
+/** While a node is silent or partitions move. */
+const HURRIED_MS = 250;
+/** The least pause between two looks, however often other nodes ask for one. */
+const PAUSE_MS = 25;
+/** A node that has written nothing for this long gets no more partitions. */
+export const SILENT_MS = 2.5 * HEARTBEAT_MS;
+const DEAD_MS = 5_000;
+/** The heir reads each open space again, so only some move at a time. */
+const RELEASED_AT_ONCE = 64;
+
+export class Owners {
+  readonly #parts: OwnersParts;
+  /** The turn of each partition that the term serves. */
+  readonly #turns = new Map<number, number>();
+  /** Partitions that the term still owns and no longer serves. */
+  #leaving: { readonly tenures: readonly Tenure[]; areClosed: boolean } | undefined;
+  #members: readonly KnownMember[] = [];
+  #owners: readonly (TermId | undefined)[] = [];
+  #lookedMs = 0;
+  /** Undefined while a round is under way. */
+  #cancelPause: (() => void) | undefined;
+  #isAsked = false;
+  #isStopped = false;
+
+  constructor(parts: OwnersParts) {
+    this.#parts = parts;
+  }
+
+  get members(): readonly KnownMember[] {
+    return this.#members;
+  }
+
+  /** How many partitions there are. 0 before the first look. */
+  get partitions(): number {
+    return this.#owners.length;
+  }
+
+  serves(partition: number): boolean {
+    return this.#turns.has(partition);
+  }
+
+  /** As far as this node knows. A partition that it no longer serves is its own until released. */
+  ownerOf(partition: number): TermId | undefined {
+    return this.serves(partition) ? this.#parts.term : this.#owners[partition];
+  }
+
+  start(): void {
+    this.#round();
+  }
+
+  /** From now on, the term takes and releases nothing. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelPause?.();
+  }
+
+  lookSoon(): void {
+    if (this.#isAsked) return;
+    this.#isAsked = true;
+    if (this.#cancelPause !== undefined) this.#pause(PAUSE_MS);
+  }
+
+  #round(): void {
+    const { database, calls, looked, settled } = this.#parts;
+    this.#cancelPause = undefined;
+    this.#isAsked = false;
+    calls.persist<Look>((done) => database.look(done), (look) => {
+      if (this.#isStopped) return;
+      this.#note(look);
+      looked();
+      const isCalm = !look.owners.includes(undefined) &&
+        this.#members.every(({ silentMs }) => silentMs < SILENT_MS);
+      this.#step(() => {
+        if (this.#isStopped) return;
+        settled();
+        this.#pause(this.#isAsked ? PAUSE_MS : isCalm ? LOOK_MS : HURRIED_MS);
+      });
+    });
+  }
+
+  #pause(delayMs: number): void {
+    this.#cancelPause?.();
+    if (!this.#isStopped) this.#cancelPause = this.#parts.calls.after(delayMs, () => this.#round());
+  }
+
+  /**
+   * Silence counts only while this node's own batches succeed. Otherwise all nodes would take each
+   * other for dead after an outage of the database.
+   */
+  #note({ members, owners }: Look): void {
+    const { term: own, monotonicMs } = this.#parts;
+    const before = new Map(this.#members.map((member) => [member.term, member]));
+    const passedMs = monotonicMs() - this.#lookedMs;
+    const couldWrite = (before.get(own)?.silentMs ?? 0) + passedMs < SILENT_MS + LOOK_MS;
+    this.#lookedMs += passedMs;
+    this.#owners = owners;
+    this.#members = members.map((member) => {
+      const known = before.get(member.term);
+      const isSilent = known?.batch === member.batch && (couldWrite || member.term === own);
+      return { ...member, silentMs: isSilent ? known.silentMs + passedMs : 0 };
+    });
+  }
+
+  #step(then: () => void): void {
+    const { term: own, takesOver } = this.#parts;
+    const terms = new Set(this.#members.map(({ term }) => term));
+    // This term was taken over. Its next batch ends it.
+    if (!terms.has(own)) return then();
+    const changed = (): void => {
+      this.#parts.changed();
+      this.#isAsked = true;
+      then();
+    };
+    const dead = this.#members.find(({ term, silentMs }) => term !== own && silentMs >= DEAD_MS);
+    if (dead !== undefined) {
+      takesOver(dead);
+      return this.close(dead.term, dead.batch, changed);
+    }
+    const gone = this.#owners.find((owner) => owner !== undefined && !terms.has(owner));
+    if (gone !== undefined) return this.close(gone, 0, changed);
+    if (this.#leaving?.areClosed === true) return this.#release(this.#leaving.tenures, changed);
+
+    const living = this.#members.filter(({ term, batch, silentMs }) =>
+      term === own || (batch > 0 && silentMs < SILENT_MS));
+    const { toTake, excess } = shareOf(own, living.map(({ term }) => term), this.#owners);
+    const wanted = [...toTake, ...this.#strays];
+    if (wanted.length > 0) return this.#take(wanted, changed);
+    if (excess > 0 && this.#leaving === undefined) this.#leave(Math.min(excess, RELEASED_AT_ONCE));
+    then();
+  }
+
+  /** Partitions that an attempt to take has got long after it seemed to have failed. */
+  get #strays(): readonly number[] {
+    const leaving = new Set(this.#leaving?.tenures.map(({ partition }) => partition));
+    return [...this.#owners.keys()].filter((partition) =>
+      this.#owners[partition] === this.#parts.term && !this.serves(partition) &&
+      !leaving.has(partition));
+  }
+
+  /** Ends a term, unless it has written another batch, and frees its partitions. */
+  close(term: TermId, batch: number, then: () => void): void {
+    const { database, calls } = this.#parts;
+    calls.persist<void>((done) => database.closeOwn(term, batch, done), () =>
+      calls.persist<void>((done) => database.closeLent(term, done), () =>
+        calls.persist<void>((done) => database.free(term, done), then)));
+  }
+
+  #take(partitions: readonly number[], then: () => void): void {
+    const { database, calls, time, term, looked } = this.#parts;
+    calls.persist<readonly (Tenure & { readonly highestUs: number })[]>(
+      (done) => database.take(term, partitions, done), (taken) => {
+        for (const { partition, turn, highestUs } of taken) {
+          time.raise(highestUs);
+          this.#turns.set(partition, turn);
+        }
+        looked();
+        then();
+      });
+  }
+
+  #leave(count: number): void {
+    const tenures = [...this.#turns].slice(-count).map(([partition, turn]) => ({ partition, turn }));
+    const leaving = { tenures, areClosed: false };
+    this.#leaving = leaving;
+    for (const { partition } of tenures) this.#turns.delete(partition);
+    this.#parts.closeSpaces(() => {
+      leaving.areClosed = true;
+      this.lookSoon();
+    });
+  }
+
+  #release(tenures: readonly Tenure[], then: () => void): void {
+    const { database, calls, time, term } = this.#parts;
+    calls.persist<void>((done) => database.release(term, tenures, time.highestUs, done), () => {
+      this.#leaving = undefined;
+      then();
+    });
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * Shares the partitions evenly among the nodes, with as few moves as possible. Each node computes
+ * this from the same table, so none has to plan for the others. If two nodes have seen different
+ * tables, one of them gets less than it asks for, and asks again.
+ */
+import type { TermId } from './database.js';
+
+export interface Share {
+  /** The free partitions that the term should take. */
+  readonly toTake: readonly number[];
+  /** How many partitions it should release. */
+  readonly excess: number;
+}
+
+/** Partitions whose owners are not among `terms` stay where they are. */
+export function shareOf(
+  own: TermId, terms: readonly TermId[], owners: readonly (TermId | undefined)[],
+): Share {
+  const counts = new Map(terms.map((term) => [term, 0]));
+  const free: number[] = [];
+  let total = 0;
+  for (const [partition, owner] of owners.entries()) {
+    if (owner === undefined) free.push(partition);
+    else if (counts.has(owner)) counts.set(owner, (counts.get(owner) ?? 0) + 1);
+    else continue;
+    total += 1;
+  }
+  // The nodes that have most keep the remainder.
+  const ranked = [...counts].sort(([a, ofA], [b, ofB]) => ofB - ofA || (a < b ? -1 : 1));
+  let taken = 0;
+  for (const [rank, [term, count]] of ranked.entries()) {
+    const due = Math.floor(total / ranked.length) + (rank < total % ranked.length ? 1 : 0);
+    const lack = Math.max(0, due - count);
+    if (term === own) {
+      return { toTake: free.slice(taken, taken + lack), excess: Math.max(0, count - due) };
+    }
+    taken += lack;
+  }
+  return { toTake: [], excess: 0 };
+}
