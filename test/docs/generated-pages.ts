@@ -2,7 +2,9 @@
 import { apiPage } from './api-page.js';
 import { errorsPage } from './errors-page.js';
 import { flagsPage } from './flags-page.js';
+import { logEventsPage } from './log-events-page.js';
 
 export const generatedPages: readonly (readonly [page: string, text: () => string])[] = [
   ['docs/api.md', apiPage], ['docs/errors.md', errorsPage], ['docs/flags.md', flagsPage],
+  ['docs/log-events.md', logEventsPage],
 ];

@@ -8,12 +8,6 @@ import type { Logger } from './log.js';
 
 const EVERY_MS = 30_000;
 
-const EVENTS = {
-  roomy: ['info', 'disk-roomy'],
-  low: ['warn', 'disk-low'],
-  'almost-full': ['error', 'disk-almost-full'],
-} as const;
-
 export class DiskWatch {
   readonly #data: string;
   readonly #logger: Logger;
@@ -60,7 +54,9 @@ export class DiskWatch {
   #reach(level: DiskLevel, use: DiskUse): void {
     if (level === this.#level) return;
     this.#level = level;
-    const [severity, event] = EVENTS[level];
-    this.#logger.log(severity, event, { data: this.#data, ...use, message: diskText(use, level) });
+    const fields = { data: this.#data, ...use, message: diskText(use, level) };
+    if (level === 'roomy') this.#logger.log('info', 'disk-roomy', fields);
+    else if (level === 'low') this.#logger.log('warn', 'disk-low', fields);
+    else this.#logger.log('error', 'disk-almost-full', fields);
   }
 }

@@ -1,0 +1,58 @@
+/**
+ * Returns the text of docs/log-events.md. The events and their levels come from the source of the
+ * server, and their meanings from log-events.ts or error-codes.ts.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { errors } from './error-codes.js';
+import { logEvents } from './log-events.js';
+import { ANY_CODE, loggedIn, type Logged } from './logged-events.js';
+import { tableOf } from './table.js';
+
+const source = fileURLToPath(new URL('../../packages/server/src/', import.meta.url));
+const LEVELS = ['debug', 'info', 'warn', 'error'];
+
+export const logEventsPage = (): string => `# Log events
+
+Each line of the [server's log](monitoring.md#log) has a \`level\`, a \`time\` and an \`event\`. The names
+of events stay the same in later versions. Most warnings and errors also have a \`message\` with cause
+and cure. An event that is not listed here is the code of an error: see [errors.md](errors.md).
+
+${tableOf(['event', 'level', 'meaning'], eventRows(allLogged(), logEvents))}
+
+<!-- Written by \`npm run docs\` from the source and test/docs/log-events.ts. Change it there. -->
+`;
+
+function allLogged(): Logged[] {
+  return readdirSync(source, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts') && !/\.test(-d)?\.ts|\btesting\b/.test(file))
+    .flatMap((file) => {
+      const text = readFileSync(join(source, file), 'utf8');
+      return /\blog(\?\.)?\(|RefusalLog\(/.test(text) ? loggedIn(join(source, file), text) : [];
+    });
+}
+
+/** Throws if an event has no meaning, or a meaning no event. */
+export function eventRows(
+  logged: readonly Logged[], meanings: Readonly<Record<string, string>>,
+): string[][] {
+  const events = [...new Set(logged.map(({ event }) => event))].filter((event) => event !== ANY_CODE);
+  const meaningOf = (event: string): string | undefined => meanings[event] ?? meaningOfCode(event);
+  mustBeNone('Describe these events in', events.filter((event) => meaningOf(event) === undefined));
+  mustBeNone('Nothing logs these events of', Object.keys(meanings).filter((event) => !events.includes(event)));
+  return events.sort().map((event) => [
+    `\`${event}\``,
+    LEVELS.filter((level) => logged.some((one) => one.event === event && one.level === level)).join(', '),
+    meaningOf(event) ?? '',
+  ]);
+}
+
+function meaningOfCode(event: string): string | undefined {
+  const [meaning] = errors.find(({ codes }) => event in codes)?.codes[event] ?? [];
+  return meaning && `${meaning} [Cure](errors.md)`;
+}
+
+function mustBeNone(what: string, events: readonly string[]): void {
+  if (events.length > 0) throw new Error(`${what} test/docs/log-events.ts: ${events.join(', ')}`);
+}
