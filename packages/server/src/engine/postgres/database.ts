@@ -1,7 +1,7 @@
 /**
  * What the PostgreSQL engine asks of its database, with one method for each statement. The real one
  * is in `sql/`, and the simulation has one in memory. The rules for both are in
- * `testing/database-laws.ts`.
+ * `laws/`.
  *
  * Each run of a node is a *term*, with a random id and one *fence*: a row that every batch counts
  * up. A batch fails as a whole if the row is gone or has another number. So this one row is fencing

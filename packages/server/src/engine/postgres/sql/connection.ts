@@ -54,6 +54,18 @@ export class Connection {
     throw errors.find((error) => failureOf(error).error.code !== 'database-standby') ?? errors[0];
   }
 
+  /** Opens a connection for one piece of work. */
+  static async using<T>(
+    url: DatabaseUrl, work: (connection: Connection) => Promise<T>, options?: ConnectOptions,
+  ): Promise<T> {
+    const connection = await Connection.open(url, options);
+    try {
+      return await work(connection);
+    } finally {
+      await connection.close();
+    }
+  }
+
   static async #openAt(
     host: DatabaseHost, url: DatabaseUrl, options: ConnectOptions,
   ): Promise<Connection> {

@@ -13,17 +13,19 @@ const CLOCK_US = '(extract(epoch from clock_timestamp()) * 1000000)::bigint';
  */
 const ON_PRIMARY = '(select 1 / (not pg_is_in_recovery())::int) = 1';
 
-export const PAGE_ROWS_MAX = 2000;
-export const PAGE_BYTES = 1024 * 1024;
+/** A page ends with the row that reaches one of these bounds. */
+const LOAD_PAGE = { rows: 2000, bytes: 1024 * 1024 };
+/** A page of the past goes to a client as it is. */
+const PAST_PAGE = { rows: 500, bytes: 64 * 1024 };
 export const TRIMMED_FORMER_MAX = 5000;
 
 /** `rows` must return one row more than a page has, if there is one. */
-const page = (rows: string): string => `
+const page = (max: typeof LOAD_PAGE, rows: string): string => `
   select tbl, key, value, has_next from (
     select tbl, key, value, row_number() over keys as place, lead(true) over keys as has_next,
       sum(coalesce(octet_length(value), 0)) over keys - coalesce(octet_length(value), 0) as before
     from (${rows}) as found window keys as (order by tbl, key rows unbounded preceding)
-  ) as measured where place <= ${PAGE_ROWS_MAX} and before < ${PAGE_BYTES}`;
+  ) as measured where place <= ${max.rows} and before < ${max.bytes}`;
 
 export type Statements = Readonly<Record<
   | 'meta' | 'nextEpoch' | 'closeAll' | 'freeAll' | 'switchPast' | 'join' | 'write'
@@ -145,24 +147,24 @@ export function statementsFor(schema: string, probes: Probes): Statements {
     loadLedger: `
       select replica, line from ${s}.ledger where space = $1 and ${ON_PRIMARY} order by replica`,
     loadRows: `
-      select tbl, encode(key, 'hex') as hex, value, has_next from (${page(`
+      select tbl, encode(key, 'hex') as hex, value, has_next from (${page(LOAD_PAGE, `
         select tbl, key, value from ${s}.row where space = $1 and (tbl, key) > ($2, $3)
-        order by tbl, key limit ${PAGE_ROWS_MAX + 1}`)}
+        order by tbl, key limit ${LOAD_PAGE.rows + 1}`)}
       ) as page where ${ON_PRIMARY} order by tbl, key`,
     // A row had the first value that was replaced after the moment, or else its present one. The
     // beginning of the past must come from the same snapshot.
     readPast: `
       select tbl, encode(key, 'hex') as hex, value, has_next, case when m.past_us is not null then
         greatest(m.past_us, (select past_us from ${s}.space where space = $1)) end as since_us
-      from ${s}.meta m left join (${page(`
+      from ${s}.meta m left join (${page(PAST_PAGE, `
         select distinct on (tbl, key) tbl, key, value from ((
           select distinct on (tbl, key) tbl, key, value, 0 as rank from ${s}.former
           where space = $1 and (tbl, key) > ($2, $3) and until_us > $4
-          order by tbl, key, until_us limit ${PAGE_ROWS_MAX + 1}
+          order by tbl, key, until_us limit ${PAST_PAGE.rows + 1}
         ) union all (
           select tbl, key, value, 1 from ${s}.row where space = $1 and (tbl, key) > ($2, $3)
-          order by tbl, key limit ${PAGE_ROWS_MAX + 1}
-        )) as versions order by tbl, key, rank limit ${PAGE_ROWS_MAX + 1}`)}
+          order by tbl, key limit ${PAST_PAGE.rows + 1}
+        )) as versions order by tbl, key, rank limit ${PAST_PAGE.rows + 1}`)}
       ) as page on true where ${ON_PRIMARY} order by tbl, key`,
 
     trim: `
