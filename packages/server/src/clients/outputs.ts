@@ -44,7 +44,8 @@ export type Counter =
   | 'slots_proposed'
   | 'spaces_loaded'
   | 'spaces_dropped'
-  | 'two_phase_commits'
+  | 'transactions'
+  | 'transact_conflicts'
   | 'two_phase_repeats'
   | 'two_phase_given_up';
 

@@ -234,11 +234,11 @@ export class Group {
   /** Counts what the update has cost for its author. */
   #spend({ user }: Author, executed: Executed): void {
     const { entry: { body, outcome }, steps, chars, parts = [], charsElsewhere = 0 } = executed;
-    const { turn, budgets: { quotas } } = this.#node;
+    const { turn, tally, budgets: { quotas } } = this.#node;
     turn.spend(user, steps);
     // A run of `transact` that others have got ahead of has written nothing, and is repeated.
     const isOvertaken = outcome.kind === 'rejected' && outcome.code === ROWS_CHANGED;
-    if (isOvertaken && body?.name === TRANSACT) return;
+    if (isOvertaken && body?.name === TRANSACT) return tally.add('transact_conflicts');
     const written = parts.reduce((sum, part) => sum + part.chars, chars + charsElsewhere);
     quotas.spend(user, written, turn.now);
   }
@@ -306,8 +306,9 @@ export class Group {
   }
 
   #spaceChosen({ space, entries }: SpaceEntries): void {
-    for (const { outcome } of entries) {
+    for (const { outcome, parts } of entries) {
       if (outcome.kind === 'rejected') this.#node.tally.add('entries_rejected');
+      if (parts !== undefined) this.#node.tally.add('transactions');
     }
     this.spaces.actor(space)?.chosen(entries);
     this.#changed.add(space);

@@ -45,6 +45,8 @@ export interface NodeGauges {
   readonly entriesInFlight: number;
   readonly slotsUnapplied: number;
   readonly linksWaiting: number;
+  /** See `Participant.stuck`. */
+  readonly spacesStuck: number;
 }
 
 const ASTRAY: Refused = {
@@ -335,6 +337,7 @@ export class GroupMachine {
       spaceFullest: spaces.fullest,
       userQuotaUsed: budgets.quotas.mostUsed(turn.now),
       linksWaiting: this.#waitingClients.size,
+      spacesStuck: this.stuck.length,
     };
   }
 

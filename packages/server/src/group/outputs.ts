@@ -16,7 +16,9 @@ export type Histogram =
    */
   | 'commit_ms'
   /** The number of commits in one log entry. */
-  | 'slot_entries';
+  | 'slot_entries'
+  /** See `TransactionMeter.committed`. */
+  | 'two_phase_ms';
 
 export interface NodeOutputs extends ConnectionOutputs {
   /**

@@ -16,7 +16,7 @@ export class Tally {
 
   transactionMeter(outputs: NodeOutputs): TransactionMeter {
     return {
-      committed: () => outputs.count('two_phase_commits', 1),
+      committed: (durationMs) => outputs.observe('two_phase_ms', durationMs),
       repeated: () => this.add('two_phase_repeats'),
       gaveUp: () => this.add('two_phase_given_up'),
     };

@@ -91,7 +91,7 @@ type Input = (machine: GroupMachine, now: number) => void;
 
 export const EMPTY_GAUGES = {
   links: 0, spaces: 0, spacesBytes: 0, spacesBytesMax: 0, spaceFullest: 0, userQuotaUsed: 0,
-  slotsInFlight: 0, entriesInFlight: 0, slotsUnapplied: 0, linksWaiting: 0,
+  slotsInFlight: 0, entriesInFlight: 0, slotsUnapplied: 0, linksWaiting: 0, spacesStuck: 0,
 };
 const IN_DOUBT = 'The last run did not end cleanly, so the whole state is checked before it is used. ' +
   'Until then this node votes, but does not lead.';

@@ -165,6 +165,7 @@ export class Node<E extends ServingEngine = Engine> {
       entriesInFlight: sum('entriesInFlight'),
       slotsUnapplied: sum('slotsUnapplied'),
       linksWaiting: sum('linksWaiting'),
+      spacesStuck: sum('spacesStuck'),
       logBytesInFlight: sum('logBytesInFlight'),
     };
   }

@@ -47,7 +47,7 @@ async function start(
   readiness = { ready: true, state: 'ready', warnings: [] };
   const gauges = {
     links: 3, spacesBytes: 0, spacesBytesMax: 0, spaceFullest: 0, userQuotaUsed: 0, spaces: 0, slotsInFlight: 0, entriesInFlight: 0, slotsUnapplied: 0,
-    linksWaiting: 0, logBytesInFlight: 0,
+    linksWaiting: 0, spacesStuck: 0, logBytesInFlight: 0,
     get ready() {
       readings += 1;
       return true;

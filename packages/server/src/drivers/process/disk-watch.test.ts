@@ -14,7 +14,7 @@ const use = (freeBytes: number, totalBytes: number): DiskUse => ({ freeBytes, to
 
 const GAUGES = {
   links: 0, spaces: 0, slotsInFlight: 0, entriesInFlight: 0, slotsUnapplied: 0,
-  linksWaiting: 0, logBytesInFlight: 0, ready: true,
+  linksWaiting: 0, spacesStuck: 0, logBytesInFlight: 0, ready: true,
   spacesBytes: 0, spacesBytesMax: 0, spaceFullest: 0, userQuotaUsed: 0,
 };
 

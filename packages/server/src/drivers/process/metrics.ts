@@ -87,7 +87,8 @@ const COUNTERS: Readonly<Record<NodeCounter, string>> = {
   slots_proposed: 'Batches given to the commit log',
   spaces_loaded: 'Spaces loaded into memory',
   spaces_dropped: 'Spaces dropped from memory',
-  two_phase_commits: 'Two-phase commits that this node has coordinated',
+  transactions: 'Committed updates that wrote to several spaces',
+  transact_conflicts: 'Runs of `transact` whose rows had changed, so that they are repeated',
   two_phase_repeats: 'Attempts of two-phase commits that failed and were repeated',
   two_phase_given_up: 'Two-phase commits that went back to their authors after 10 s',
 };
@@ -104,6 +105,7 @@ const GAUGES: GaugeList<Gauges> = [
   ['entries_in_flight', 'Entries executed and not on disk', (now) => now.entriesInFlight],
   ['slots_unapplied', 'Batches not yet in the state store', (now) => now.slotsUnapplied],
   ['links_waiting', 'Links whose updates wait for a space or the log', (now) => now.linksWaiting],
+  ['spaces_stuck', 'Spaces that have waited over 5 s for a two-phase commit', (now) => now.spacesStuck],
   ['log_bytes_in_flight', 'Bytes in the log and not on disk', (now) => now.logBytesInFlight],
   ['ready', '1 while /readyz says 200', (now) => (now.ready ? 1 : 0)],
 ];
@@ -196,6 +198,8 @@ export function createMetrics(
   const barrier = histogram('oxbow_log_fsync_seconds', 'One fdatasync of the log', FAST_SECONDS);
   const stored = histogram(
     'oxbow_store_apply_seconds', 'One transaction of the state store', FAST_SECONDS);
+  const twoPhase = histogram(
+    'oxbow_two_phase_seconds', 'Time of a two-phase commit, with all its attempts', FAST_SECONDS);
   const closed = new Counter({
     name: 'oxbow_links_closed_total',
     help: 'Links ended, by code (docs/errors.md)',
@@ -212,6 +216,7 @@ export function createMetrics(
     count: (counter, by) => counters[counter].inc(by),
     observe: (name, value) => {
       if (name === 'commit_ms') commit.observe(value / 1_000);
+      else if (name === 'two_phase_ms') twoPhase.observe(value / 1_000);
       else slot.observe(value);
     },
     linkClosed: (code) => closed.inc({ code: CODE.test(code) ? code : 'other' }),
