@@ -22,6 +22,8 @@ const HEX = /^[0-9a-f]{32,64}$/;
 
 export type NodeProof =
   | { readonly kind: 'secret'; readonly key: Buffer }
+  /** See node-keys.ts. Undefined: the public key of that node is not known. */
+  | { readonly kind: 'keys'; sharedWith(name: string): Buffer | undefined }
   /** `certifies` tells whether the certificate, which TLS has checked, was issued for this name. */
   | { readonly kind: 'certificate'; certifies(name: string): boolean };
 
@@ -135,7 +137,7 @@ export class Greeting {
     if (from !== dial.name) return this.#refuse(misnamed(dial.name, from));
     this.#peer = { name: from, run, channel: dial.channel };
     this.#challenge = Buffer.from(payload);
-    this.#say(frameKind.proof, this.#proofOf('dialler'));
+    this.#say(frameKind.proof, this.#proofOf(from, 'dialler'));
     this.#awaits = frameKind.verdict;
   }
 
@@ -146,7 +148,7 @@ export class Greeting {
     // was open and then cut.
     const objection = this.#me.objection(peer);
     if (objection !== undefined) return this.#refuse(objection);
-    this.#say(frameKind.verdict, this.#proofOf('called'));
+    this.#say(frameKind.verdict, this.#proofOf(peer.name, 'called'));
     this.#out.proven(peer);
   }
 
@@ -159,18 +161,21 @@ export class Greeting {
   #isProven({ name }: Proven, role: Role, { mac }: Fields): boolean {
     const { proof } = this.#me;
     if (proof.kind === 'certificate') return proof.certifies(name);
-    if (!isHex(mac)) return false;
-    const expected = this.#mac(proof.key, role);
+    const expected = this.#mac(name, role);
+    if (!isHex(mac) || expected === undefined) return false;
     const given = Buffer.from(mac, 'hex');
     return given.length === expected.length && timingSafeEqual(given, expected);
   }
 
-  #proofOf(role: Role): Fields {
-    const { proof } = this.#me;
-    return proof.kind === 'secret' ? { mac: this.#mac(proof.key, role).toString('hex') } : {};
+  #proofOf(peer: string, role: Role): Fields {
+    return { mac: this.#mac(peer, role)?.toString('hex') };
   }
 
-  #mac(key: Buffer, role: Role): Buffer {
+  #mac(peer: string, role: Role): Buffer | undefined {
+    const { proof } = this.#me;
+    if (proof.kind === 'certificate') return undefined;
+    const key = proof.kind === 'secret' ? proof.key : proof.sharedWith(peer);
+    if (key === undefined) return undefined;
     const sha256 = (bytes: Buffer): Buffer => createHash('sha256').update(bytes).digest();
     return createHmac('sha256', key)
       .update(`oxbow peer ${role}\0`)
@@ -180,6 +185,7 @@ export class Greeting {
   }
 
   #unproven(): Problem {
+    if (this.#me.proof.kind === 'keys') return unlisted;
     const message = this.#me.proof.kind === 'secret'
       ? 'The other side does not know this cluster\'s secret. Give all nodes the same secret file.'
       : 'The other side\'s certificate was not issued for the name that it gives: the node\'s name ' +
@@ -202,6 +208,11 @@ export class Greeting {
 type Role = 'dialler' | 'called';
 type Fields = Readonly<Record<string, unknown>>;
 
+const unlisted: Problem = {
+  code: 'peer-unlisted',
+  message: 'The two nodes do not know each other\'s keys yet. If this lasts, give all nodes the same --engine and ' +
+    '--engine-schema, and a cluster secret to all or to none.',
+};
 const malformed: Problem = { code: 'bad-frame', message: 'The greeting is not well-formed.' };
 
 function otherVersion(found: unknown): Problem {

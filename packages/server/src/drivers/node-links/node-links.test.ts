@@ -12,6 +12,7 @@ import { failAccept } from '../testing/accept-failure.js';
 import { TestAuthority } from '../testing/test-certificates.js';
 import { frameHeader, frameKind } from './frame.js';
 import { nodeLinkLimits } from './limits.js';
+import { NodeKeys } from './node-keys.js';
 import { listenNodeLinks, type ListeningNodeLinks, type NodeLinksOptions, type NodeTrust } from './node-links.js';
 
 const SECRET = 'a secret that all nodes of the tests share, long enough';
@@ -88,6 +89,34 @@ test('a connection that cannot be accepted is logged, and the next one is linked
   expect(told.filter((event) => event === 'peer-accept-failed')).toHaveLength(2);
   want(b, 'a', a.address);
   await expect.poll(() => b.links.states().some(({ isUp }) => isUp), WAIT).toBe(true);
+});
+
+describe('with public keys in the addresses', () => {
+  async function keyed(name: string): Promise<Node> {
+    const keys = new NodeKeys();
+    const made = await node(name, { trust: { kind: 'keys', keys } });
+    return { ...made, address: keys.published(made.address) };
+  }
+
+  test('two nodes are linked as soon as each knows the address of the other', async () => {
+    const [a, b] = [await keyed('a'), await keyed('b')];
+    want(a, 'b', b.address);
+    await expect.poll(() => problems(a), WAIT).toEqual(['peer-unlisted', 'peer-unlisted']);
+    want(b, 'a', a.address);
+    await expect.poll(() => b.links.states().map(({ isUp }) => isUp), WAIT).toEqual([true, true]);
+  });
+
+  test.each([
+    ['has another key than the listed one', new NodeKeys().published('127.0.0.1:1')],
+    ['is listed with a key that makes the shared key known', `${'A'.repeat(43)}@127.0.0.1:1`],
+    ['is listed without a key', '127.0.0.1:1'],
+  ])('a node is refused that %s', async (_, listed) => {
+    const [a, b] = [await keyed('a'), await keyed('b')];
+    want(b, 'a', listed);
+    want(a, 'b', b.address);
+    await expect.poll(() => problems(a), WAIT).toEqual(['peer-unlisted', 'peer-unlisted']);
+    expect([a.told, b.told]).toEqual([[], []]);
+  });
 });
 
 describe('a node is refused', () => {

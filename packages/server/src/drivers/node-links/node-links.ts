@@ -21,6 +21,7 @@ import { describe, NodeConnection } from './connection.js';
 import { Dialer } from './dialer.js';
 import { nameTaken, type Dial, type Greeter, type NodeProof, type Problem, type Proven } from './greeting.js';
 import { nodeLinkLimits, type NodeLinkLimits } from './limits.js';
+import { withoutKey, type NodeKeys } from './node-keys.js';
 import { RefusalLog } from './refusal-log.js';
 import { certifies, NodeCertificates, type NodeTls } from './tls.js';
 
@@ -30,6 +31,8 @@ export type NodeTrust =
    * that follows is not encrypted, so use it in trusted networks only.
    */
   | { readonly kind: 'secret'; readonly secret: string }
+  /** The addresses of `want` have public keys. As with a secret, the data is not encrypted. */
+  | { readonly kind: 'keys'; readonly keys: NodeKeys }
   | ({ readonly kind: 'tls' } & NodeTls);
 
 export interface NodeLinksOptions {
@@ -56,7 +59,7 @@ export interface ListeningNodeLinks extends NodeLinks {
 
 const SECRET_BYTES_MIN = 32;
 /** Problems that usually go away without an operator, such as a node that is not running yet. */
-const PASSING = new Set(['peer-unreachable', 'link-closed']);
+const PASSING = new Set(['peer-unreachable', 'link-closed', 'peer-unlisted']);
 
 /**
  * Opens the port, but greets no other node before `start`. Errors: `config-invalid`, `port-in-use`,
@@ -117,7 +120,7 @@ class TcpNodeLinks implements ListeningNodeLinks {
     };
     this.#refusals = new RefusalLog(options.logger, 'peer-refused');
     if (trust.kind === 'secret') this.#key = mustKey(trust.secret);
-    else this.#certificates = new NodeCertificates(trust, options.logger);
+    if (trust.kind === 'tls') this.#certificates = new NodeCertificates(trust, options.logger);
     const accept = (socket: Socket): void => this.#accept(socket);
     this.#server = this.#certificates?.listen(limits.greetingMs, accept) ?? createServer(accept);
     // This event also reports sockets whose TLS handshake is not finished.
@@ -242,7 +245,7 @@ class TcpNodeLinks implements ListeningNodeLinks {
   }
 
   #dial(pair: Pair, address: string): () => void {
-    const { host, port } = splitAddress(address);
+    const { host, port } = splitAddress(withoutKey(address));
     const socket = this.#certificates?.connect(host, port) ?? connect({ host, port });
     const connection = this.#connection(socket, { name: pair.name, channel: pair.channel });
     const timer = setTimeout(() => socket.destroy(new Error('connecting took too long')), this.#limits.dialMs);
@@ -300,7 +303,12 @@ class TcpNodeLinks implements ListeningNodeLinks {
   }
 
   #proofOf(socket: Socket): NodeProof {
+    const { trust } = this.#options;
     if (this.#key !== undefined) return { kind: 'secret', key: this.#key };
+    if (trust.kind === 'keys') {
+      const addressOf = (name: string): string => this.#pairs.get(keyOf(name, 'control'))?.address ?? '';
+      return { kind: 'keys', sharedWith: (name) => trust.keys.sharedWith(addressOf(name)) };
+    }
     return { kind: 'certificate', certifies: (name) => socket instanceof TLSSocket && certifies(socket, name) };
   }
 
@@ -437,6 +445,8 @@ class TcpNodeLinks implements ListeningNodeLinks {
   }
 
   #logRefusal(problem: Problem): void {
+    // A new node often dials before this one has heard of it. If that lasts, the dialler reports it.
+    if (problem.code === 'peer-unlisted') return;
     this.#refusals.refused(problem, performance.now());
   }
 }

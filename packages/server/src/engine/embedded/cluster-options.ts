@@ -8,6 +8,7 @@ import {
 import { nameOfMember } from '../../cluster/node-name.js';
 import type { MemberNote } from '../../drivers/disk/member-note.js';
 import type { NodeTrust } from '../../drivers/node-links/node-links.js';
+import { isLoopback } from '../../drivers/node-links/own-address.js';
 
 export interface ClusterNodeOptions {
   /** The address at which other servers reach this one, as `host:port`. */
@@ -166,6 +167,3 @@ function otherName(former: string, node: string): OxbowError {
     `give --node ${former}, or another directory.`;
   return new OxbowError('config-invalid', message);
 }
-
-const isLoopback = (host: string): boolean =>
-  host === 'localhost' || host === '::1' || host.startsWith('127.');
