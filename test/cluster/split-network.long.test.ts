@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { expect, it, onTestFinished } from 'vitest';
 import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
-import type { Finding } from '../../packages/server/src/admin/cluster-doctor.js';
+import type { Finding } from '../../packages/server/src/admin/finding.js';
 import { readClusterSecret } from '../../packages/server/src/drivers/settings/settings-file.js';
 import { app } from './account-app.js';
 import { bundledApp } from './bundled-app.js';

@@ -710,6 +710,10 @@ export const errors: readonly CodeGroup[] = [
         'A newer version of the server has written the schema.',
         'Install the version that the other nodes run.',
       ],
+      'view-in-the-way': [
+        '`oxbow engine views --apply` cannot replace a view: its columns have changed, other objects depend on it, or a table has its name.',
+        'Give `--drop-first` or `--into`, as the message says.',
+      ],
       'database-failed': [
         'The database refused a statement for another reason. The message has its words and the SQLSTATE.',
         "Look at the database's log, and run `oxbow engine check`.",
@@ -944,6 +948,10 @@ export const errors: readonly CodeGroup[] = [
         "The other side does not know the cluster's secret, or its certificate does not match the name that it gives.",
         "Give all nodes the same secret file. A certificate needs the node's name as DNS name, and the cluster's authority must issue it.",
       ],
+      'peer-unlisted': [
+        "With `--engine`: a node has not read the other's public key from the database yet. This is normal for a second after a start.",
+        'If it lasts, give all nodes the same database and schema, and a cluster secret to all or to none.',
+      ],
       'peer-misnamed': [
         'A node of another name answers at the address.',
         'Correct the name or the address in the list of nodes.',
@@ -966,6 +974,10 @@ export const errors: readonly CodeGroup[] = [
     title: 'Changing a cluster',
     intro: '`oxbow cluster add`, `drain`, `remove` and `transfer-leader` end with these codes.',
     codes: {
+      'command-needless': [
+        'The nodes run on [a database](postgres.md), where they join, leave and share the spaces by themselves.',
+        'Start or stop the node.',
+      ],
       'node-not-empty': [
         'The node still has partitions, and is running.',
         'Move them to others with `oxbow cluster drain`. Remove the node when `oxbow cluster status` shows that it has none.',
@@ -1079,6 +1091,42 @@ export const errors: readonly CodeGroup[] = [
       'together-ignored': [
         '`--together` has no effect: the partitions were made without it or with other spaces, or `--partitions` is missing.',
         'Leave the flag out. To keep other spaces together, restore a backup into a new cluster that has the flag from the start.',
+      ],
+      'database-slow': [
+        'Batches take long in the database, and every commit waits for one.',
+        'Look at the load of the database, and run the nodes near it.',
+      ],
+      'database-not-synchronous': [
+        'The nodes have `--engine-synchronous`, but commits do not wait for a standby.',
+        'Leave the flag out, or set `synchronous_standby_names`.',
+      ],
+      'database-fsync-off': [
+        'The database does not sync its files, so a power failure can destroy them.',
+        'Set `fsync = on`.',
+      ],
+      'database-connections-low': [
+        'The database has few connections left.',
+        'Raise `max_connections`, or use a pooler.',
+      ],
+      'database-unchecked': [
+        'The settings of the database could not be read.',
+        'The message says why.',
+      ],
+      'timeline-unknown': [
+        'The database does not tell its timeline, so a failover that loses commits may go unnoticed.',
+        'See [failover](postgres.md#failover).',
+      ],
+      'partitions-unowned': [
+        'No node serves some partitions. This is normal for seconds after a node has started or stopped.',
+        'If it lasts, read the logs of the nodes.',
+      ],
+      'shares-uneven': [
+        'One node owns more partitions than another. The nodes even this out by themselves.',
+        'If the numbers do not move, restart the node that has most.',
+      ],
+      'node-silent': [
+        'A node has stopped writing to the database. The others take its spaces within seconds.',
+        'Look at its log, and start it again.',
       ],
       'disk-slow': [
         'The disk of the data directory is slow, and every commit waits for it.',

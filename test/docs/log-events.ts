@@ -7,6 +7,8 @@ export const logEvents: Readonly<Record<string, string>> = {
   // Starting and stopping.
   'http-listening': 'The port is open and answers health checks. Clients are not served yet.',
   'listening': 'The server has started, and serves clients at `url`.',
+  'database-awaited': 'With `--engine`: the node cannot use its database yet, and waits. `message` has cause and cure.',
+  'database-opened': 'With `--engine`: the node has found its database, and listens for other nodes at `peerAddress`.',
   'insecure': 'The server accepts tokens in a way that is not safe in production. `warning` says how.',
   'stopped': 'The server has closed everything.',
   'drain-timeout': 'The server stops, and could not complete all accepted updates in time. Their authors send them again.',

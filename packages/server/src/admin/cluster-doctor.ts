@@ -4,8 +4,7 @@
  * them.
  */
 import { ENDING_MS } from '../drivers/node-links/tls.js';
-import { diskText, type DiskLevel } from '../drivers/process/disk-room.js';
-import type { DiskUse } from '../drivers/process/disk-use.js';
+import { diskText } from '../drivers/process/disk-room.js';
 import { FILLING } from '../group/space-directory.js';
 import { groupsText, type PartitionsStatus } from '../cluster/status/partitions-status.js';
 import { paxosLimits } from '../paxos/data/limits.js';
@@ -13,25 +12,14 @@ import { clusterDateWrong, loneDateWrong } from '../engine/embedded/system/wrong
 import {
   furthestMember, isLevel, votersThere, type ClusterStatus, type NodeStatus,
 } from '../cluster/status/cluster-status.js';
+import { isOnDatabase, type ServerStatus } from '../cluster/status/database-status.js';
 import { clockUnbound } from '../engine/embedded/system/cluster-time.js';
-
-export interface Finding {
-  readonly level: 'ok' | 'warning' | 'error';
-  readonly code: string;
-  readonly message: string;
-}
+import type { EngineCheckup } from '../engine/prepared-engine.js';
+import { diagnoseDatabase } from './database-doctor.js';
+import type { Finding } from './finding.js';
 
 /** Measurements of the server on which the command runs. */
-export interface Checkup {
-  /**
-   * How long it takes to write 4 KiB to the disk of the data directory and sync it, in
-   * milliseconds. If that failed, the reason.
-   */
-  readonly syncs: { readonly p50: number; readonly p99: number } | { readonly error: string };
-  /** How much space is free on the disk. Undefined if this could not be read. */
-  readonly room?: { readonly use: DiskUse; readonly level: DiskLevel } | undefined;
-  /** Folders with damaged data that the server has set aside. Their names end with the reason. */
-  readonly setAside: readonly string[];
+export interface Checkup extends EngineCheckup {
   /** When the server's certificate expires. Undefined if the servers use a secret instead. */
   readonly certificateEndsAtMs?: number | undefined;
   /** How full the fullest open space is. At 1 it accepts no more updates. */
@@ -57,7 +45,19 @@ const SLOW_SYNC_MS = 20;
 const DATE_WRONG_MS = 1_000;
 const LOOP_LAG_MS = paxosLimits.leaseMs;
 
-export function diagnose(status: ClusterStatus, checkup: Checkup): readonly Finding[] {
+export function diagnose(status: ServerStatus, checkup: Checkup): readonly Finding[] {
+  return [
+    ...(isOnDatabase(status) ? diagnoseDatabase(status, checkup.database) : groupsOf(status)),
+    ...versionsOf(status),
+    ...diskOf(checkup),
+    ...roomOf(checkup),
+    ...setAsideOf(checkup),
+    ...certificateOf(checkup, status),
+    ...fullSpaceOf(checkup),
+  ];
+}
+
+function groupsOf(status: ClusterStatus): readonly Finding[] {
   return [
     ...adviceOf(status),
     ...toleranceOf(status),
@@ -70,12 +70,6 @@ export function diagnose(status: ClusterStatus, checkup: Checkup): readonly Find
     ...timeOf(status),
     ...status.nodes.flatMap(loopOf),
     ...status.nodes.flatMap((node) => lagOf(node)),
-    ...versionsOf(status),
-    diskOf(checkup),
-    ...roomOf(checkup),
-    ...setAsideOf(checkup),
-    ...certificateOf(checkup, status),
-    ...fullSpaceOf(checkup),
   ];
 }
 
@@ -331,7 +325,7 @@ function lagOf(node: NodeStatus): Finding[] {
   return [{ level: 'warning', code: 'node-behind', message }];
 }
 
-function versionsOf({ nodes }: ClusterStatus): Finding[] {
+function versionsOf({ nodes }: ServerStatus): Finding[] {
   const told = nodes.filter(({ version }) => version !== undefined);
   if (new Set(told.map(({ version }) => version)).size <= 1) return [];
   const list = told.map(({ name, version = '' }) => `${name} ${version}`);
@@ -339,17 +333,18 @@ function versionsOf({ nodes }: ClusterStatus): Finding[] {
   return [{ level: 'warning', code: 'versions-differ', message }];
 }
 
-function diskOf({ syncs }: Checkup): Finding {
+function diskOf({ syncs }: Checkup): Finding[] {
+  if (syncs === undefined) return [];
   if ('error' in syncs) {
     const message = `The data directory cannot be written: ${syncs.error}. Make room, or mend the disk: this ` +
       'node stops once its log cannot be written.';
-    return { level: 'error', code: 'data-unavailable', message };
+    return [{ level: 'error', code: 'data-unavailable', message }];
   }
   const { p50, p99 } = syncs;
   const figures = `a sync takes ${p50.toFixed(2)} ms (median), ${p99.toFixed(2)} ms (99th percentile)`;
-  if (p99 < SLOW_SYNC_MS) return { level: 'ok', code: 'disk', message: `The data directory's disk: ${figures}.` };
+  if (p99 < SLOW_SYNC_MS) return [{ level: 'ok', code: 'disk', message: `The data directory's disk: ${figures}.` }];
   const message = `The data directory's disk is slow: ${figures}. Every commit waits for it: use a local SSD.`;
-  return { level: 'warning', code: 'disk-slow', message };
+  return [{ level: 'warning', code: 'disk-slow', message }];
 }
 
 export function roomOf({ room }: Pick<Checkup, 'room'>): Finding[] {
@@ -361,7 +356,7 @@ export function roomOf({ room }: Pick<Checkup, 'room'>): Finding[] {
     : { level: 'error', code: 'disk-almost-full', message }];
 }
 
-function setAsideOf({ setAside }: Checkup): Finding[] {
+function setAsideOf({ setAside = [] }: Checkup): Finding[] {
   if (setAside.length === 0) return [];
   const message = `Data of this node was set aside, and the others send their state: ${setAside.join(', ')}. The name says ` +
     'why: see docs/errors.md. When all nodes are up to date again, delete it.';
@@ -369,7 +364,7 @@ function setAsideOf({ setAside }: Checkup): Finding[] {
 }
 
 function certificateOf(
-  { certificateEndsAtMs = Infinity }: Checkup, { node, wallMs }: ClusterStatus,
+  { certificateEndsAtMs = Infinity }: Checkup, { node, wallMs }: ServerStatus,
 ): Finding[] {
   const leftMs = certificateEndsAtMs - wallMs;
   if (leftMs > ENDING_MS) return [];

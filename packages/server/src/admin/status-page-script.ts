@@ -86,15 +86,22 @@ function facts(pairs) {
   return list;
 }
 
-function nodeCard(node, status) {
-  const card = make('article', 'card' + (node.isUp ? '' : ' down'));
+/** The card of a node or of the database. */
+function cardOf({ name, isUp, isSelf, problem }, badges, id, pairs) {
+  const card = make('article', 'card' + (isUp ? '' : ' down'));
   const top = make('div', 'top');
-  top.append(make('span', 'dot'), make('span', 'name', node.name), make('span', 'badge ' + node.role, node.role));
+  top.append(make('span', 'dot'), make('span', 'name', name), ...badges);
+  if (isSelf) top.append(make('span', 'badge self', 'this node'));
+  card.append(top, make('div', 'id mono soft', id), facts(pairs));
+  if (!isUp) card.append(make('p', 'problem', problem ? problem.code + ': ' + problem.message : 'no link'));
+  return card;
+}
+
+function nodeCard(node, status) {
+  const badges = [make('span', 'badge ' + node.role, node.role)];
   const share = shareOf(node, status);
-  if (share && share.isDrained) top.append(make('span', 'badge drained', share.copies > 0 ? 'being emptied' : 'empty'));
-  if (node.isSelf) top.append(make('span', 'badge self', 'this node'));
-  card.append(top, make('div', 'id mono soft', node.id || 'not seen'));
-  card.append(facts([
+  if (share && share.isDrained) badges.push(make('span', 'badge drained', share.copies > 0 ? 'being emptied' : 'empty'));
+  return cardOf(node, badges, node.id || 'not seen', [
     ['chosen', number(node.chosenSlot)],
     ['applied', number(node.appliedSlot)],
     ['behind', node.lagSlots === undefined ? '–' : number(node.lagSlots) + (node.lagSlots === 1 ? ' slot' : ' slots')],
@@ -104,12 +111,7 @@ function nodeCard(node, status) {
     ['clock', node.isSelf ? '–' : offset(node.clockOffsetMs)],
     ['version', node.version || '–'],
     ...(share ? [['partitions', share.copies + ', leads ' + share.leads]] : []),
-  ]));
-  if (!node.isUp) {
-    const why = node.problem ? node.problem.code + ': ' + node.problem.message : 'no link';
-    card.append(make('p', 'problem', why));
-  }
-  return card;
+  ]);
 }
 
 function lane(name, parts, figures) {
@@ -226,11 +228,12 @@ function remember(status, atMs) {
   const own = status.nodes.find((node) => node.isSelf) || {};
   const seconds = previous ? (atMs - previous.atMs) / 1000 : 0;
   const rate = (now, then) => (seconds > 0 && now >= then ? (now - then) / seconds : undefined);
+  const isLeading = status.isLeading || status.database !== undefined;
   samples.push({
     atMs, slot: own.chosenSlot, commits: status.commits,
     slotRate: previous && rate(own.chosenSlot, previous.slot),
-    commitRate: status.isLeading && previous ? rate(status.commits, previous.commits) : undefined,
-    fsync: status.fsync, commit: status.commit, isLeading: status.isLeading,
+    commitRate: isLeading && previous ? rate(status.commits, previous.commits) : undefined,
+    fsync: status.database ? status.database.roundTrip : status.fsync, commit: status.commit, isLeading,
     lags: new Map(status.nodes.map((node) => [node.name, node.lagSlots])),
   });
   leaders.push(status.leader);
@@ -238,7 +241,67 @@ function remember(status, atMs) {
   while (leaders.length > KEPT) leaders.shift();
 }
 
+const values = (pick) => samples.map(pick);
+
+function spreadChart(title, pick) {
+  const part = (name) => values((one) => (pick(one) && pick(one).count ? pick(one)[name] : undefined));
+  return chart(title + ': median / 99th', 'ms', [
+    { name: 'median', color: COLORS[0], values: part('p50') },
+    { name: '99th percentile', color: COLORS[1], values: part('p99') },
+  ]);
+}
+
+const commitCharts = () => [
+  chart('Updates committed here', '/s', [{ name: 'updates', color: COLORS[2], values: values((one) => one.commitRate) }]),
+  spreadChart('Commit', (one) => one.isLeading && one.commit),
+];
+
+function databaseSummaryOf({ database, partitions, nodes }) {
+  if (database.problem) return ['bad', 'This node cannot write to the database. Updates wait, and the list of nodes is out of date.'];
+  if (!partitions) return ['warn', 'This node is starting.'];
+  const silent = nodes.filter((node) => node.isSilent).map((node) => node.name);
+  if (silent.length > 0) return ['warn', 'Not writing: ' + silent.join(', ') + '. The others take over within seconds.'];
+  const cut = nodes.filter((node) => !node.isUp).map((node) => node.name);
+  if (cut.length > 0) return ['bad', 'No link with ' + cut.join(', ') + ': clients of this node cannot use the spaces there.'];
+  if (partitions.unowned > 0) return ['warn', number(partitions.unowned) + ' of ' + number(partitions.count) + ' partitions have no owner. Their updates wait.'];
+  if (nodes.length === 1) return ['good', 'One node owns all partitions. Start another one with the same --engine to share them.'];
+  return ['good', nodes.length + ' nodes share ' + number(partitions.count) + ' partitions. If one fails, the others take over.'];
+}
+
+/** Nodes on a database have no voters, no leader and no log. */
+function drawDatabase(status) {
+  const { database, nodes } = status;
+  const { url, schema, problem, roundTrip, history, lineage = {}, isSynchronous } = database;
+  const [look, text] = databaseSummaryOf(status);
+  document.title = 'Oxbow: ' + (problem ? 'no database' : nodes.length + (nodes.length === 1 ? ' node' : ' nodes'));
+  find('summary').className = 'summary ' + look;
+  find('summary').textContent = text;
+  find('database').replaceChildren(cardOf({ name: 'PostgreSQL', isUp: !problem, problem }, [], url, [
+    ['schema', schema],
+    ['round trip of a batch', ms(roundTrip.count ? roundTrip.p50 : undefined)],
+    ['history', history || '–'],
+    ['origin', lineage.origin || '–'],
+    ['timeline', lineage.timeline || '–'],
+    ['failovers', isSynchronous ? 'promised to lose nothing' : 'not trusted to keep all commits'],
+  ]));
+  find('nodes').replaceChildren(...nodes.map((node) => cardOf(node, node.isSilent ? [make('span', 'badge drained', 'silent')] : [], node.clientUrl, [
+    ['partitions', number(node.partitions)],
+    ['peer address', node.peerAddress],
+    ['round trip', node.via ? 'through ' + node.via : ms(node.roundTripMs)],
+    ['version', node.version],
+  ])));
+  const most = Math.max(1, ...nodes.map((node) => node.partitions));
+  find('spread').hidden = false;
+  find('spread-title').textContent = 'Partitions that each node owns';
+  find('shares').replaceChildren(...nodes.map(({ name, partitions }) =>
+    lane(name, [['applied', 100 * partitions / most]], number(partitions))));
+  find('charts').replaceChildren(...commitCharts(), spreadChart('Round trip of a batch', (one) => one.fsync));
+}
+
 function draw(status) {
+  find('on-database').hidden = !status.database;
+  find('log').hidden = Boolean(status.database);
+  if (status.database) return drawDatabase(status);
   const names = status.nodes.map((node) => node.name);
   const [look, text] = summaryOf(status);
   document.title = 'Oxbow: ' + (status.leader ? status.leader + ' leads' : 'no leader');
@@ -259,18 +322,10 @@ function draw(status) {
   find('nodes').replaceChildren(...status.nodes.map((node) => nodeCard(node, status)));
   find('lanes').replaceChildren(...lanes(status));
   find('leaders').replaceChildren(strip(names), legend(names.map((name) => [name, colorOf(name, names)])));
-  const values = (pick) => samples.map(pick);
   find('charts').replaceChildren(
     chart('Slots chosen', '/s', [{ name: 'slots', color: COLORS[0], values: values((one) => one.slotRate) }]),
-    chart('Updates committed here', '/s', [{ name: 'updates', color: COLORS[2], values: values((one) => one.commitRate) }]),
-    chart('Commit: median / 99th', 'ms', [
-      { name: 'median', color: COLORS[0], values: values((one) => (one.commit.count && one.isLeading ? one.commit.p50 : undefined)) },
-      { name: '99th percentile', color: COLORS[1], values: values((one) => (one.commit.count && one.isLeading ? one.commit.p99 : undefined)) },
-    ]),
-    chart('Sync of the log: median / 99th', 'ms', [
-      { name: 'median', color: COLORS[0], values: values((one) => (one.fsync.count ? one.fsync.p50 : undefined)) },
-      { name: '99th percentile', color: COLORS[1], values: values((one) => (one.fsync.count ? one.fsync.p99 : undefined)) },
-    ]),
+    ...commitCharts(),
+    spreadChart('Sync of the log', (one) => one.fsync),
     chart('Slots behind', '', names.map((name) => ({
       name, color: colorOf(name, names), values: values((one) => one.lags.get(name)),
     }))),
@@ -284,10 +339,12 @@ async function poll() {
     if (answer.status === 401 || answer.status === 403) return ask(await answer.json());
     const status = await answer.json();
     find('ask').hidden = true;
-    find('view').hidden = false;
-    remember(status, performance.now());
-    draw(status);
-    find('when').textContent = 'seen from ' + status.node + ', ' + new Date().toLocaleTimeString();
+    find('view').hidden = !status.nodes;
+    if (status.nodes) {
+      remember(status, performance.now());
+      draw(status);
+      find('when').textContent = 'seen from ' + status.node + ', ' + new Date().toLocaleTimeString();
+    } else find('when').textContent = 'This node is ' + status.state + '. ' + (status.advice ? status.advice.message : '');
   } catch {
     find('when').textContent = 'This node does not answer; trying again.';
     leaders.push(undefined);

@@ -27,16 +27,22 @@ const PAGE = `<!doctype html>
 <p id="summary" class="summary"></p>
 <p id="partitions" class="summary" hidden></p>
 <p id="time" class="summary" hidden></p>
+<div id="on-database" hidden>
+<h2>Database</h2>
+<div id="database" class="grid"></div>
+</div>
 <h2>Nodes</h2>
 <div id="nodes" class="grid"></div>
 <div id="spread" hidden>
-<h2>Partitions: led (strong) and copied (pale)</h2>
+<h2 id="spread-title">Partitions: led (strong) and copied (pale)</h2>
 <div id="shares" class="card"></div>
 </div>
+<div id="log">
 <h2>Log: applied (strong) and chosen (pale), the newest slots</h2>
 <div id="lanes" class="card"></div>
 <h2>Who led, the last two minutes</h2>
 <div id="leaders" class="card"></div>
+</div>
 <h2>Latency and load</h2>
 <div id="charts" class="charts"></div>
 </div>

@@ -75,7 +75,9 @@ function listOf(
   return parseNodeList(`${node}=${flags.peer}`);
 }
 
-function trustOf(flags: ClusterFlags, file: ClusterFile): Pick<ClusterOptions, 'secret' | 'tls'> {
+export function trustOf(
+  flags: ClusterFlags, file: ClusterFile,
+): Pick<ClusterOptions, 'secret' | 'tls'> {
   const { clusterTlsCa: ca, clusterTlsCert: cert, clusterTlsKey: key } = flags;
   const secretFile = flags.clusterSecretFile ?? (ca === undefined ? file.secretFile : undefined);
   const isGiven = [ca, cert, key].filter((path) => path !== undefined).length;
@@ -109,7 +111,7 @@ function refuseStray(flags: ClusterFlags): void {
 }
 
 /** The given flags that concern a cluster. */
-function clusterFlagsIn(flags: ClusterFlags): readonly string[] {
+export function clusterFlagsIn(flags: ClusterFlags): readonly string[] {
   return Object.entries({
     '--cluster': flags.cluster, '--node': flags.node, '--peer': flags.peer, '--config': flags.config,
     '--cluster-secret-file': flags.clusterSecretFile, '--cluster-tls-ca': flags.clusterTlsCa,

@@ -4,10 +4,13 @@
  */
 import { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import type { Finding } from '../admin/cluster-doctor.js';
+import type { Finding } from '../admin/finding.js';
 import {
   votersThere, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,
 } from '../cluster/status/cluster-status.js';
+import {
+  isOnDatabase, type DatabaseStatus, type ServerStatus, type StartingStatus,
+} from '../cluster/status/database-status.js';
 import { spanText } from '../engine/embedded/system/wrong-date.js';
 import { groupsText, type PartitionsStatus } from '../cluster/status/partitions-status.js';
 import type { MovesStatus } from '../cluster/placement/moves.js';
@@ -24,7 +27,7 @@ interface AdminFlags extends NodeFlags {
 
 /** The findings of `doctor`, and the status on which they are based. */
 interface Diagnosis {
-  readonly status: ClusterStatus;
+  readonly status: ServerStatus;
   readonly findings: readonly Finding[];
 }
 
@@ -66,8 +69,10 @@ function admin(name: string, description: string): Command {
 }
 
 async function status(flags: AdminFlags): Promise<void> {
-  const seen = await askNode<ClusterStatus>(flags, { path: '/cluster/status' });
-  say(flags.json === true ? JSON.stringify(seen, undefined, 2) : statusText(seen));
+  const seen = await askNode<ServerStatus | StartingStatus>(flags, { path: '/cluster/status' });
+  if (flags.json === true) say(JSON.stringify(seen, undefined, 2));
+  else if (!('nodes' in seen)) say(`This node is ${seen.state}. ${seen.advice?.message ?? ''}`.trim());
+  else say(isOnDatabase(seen) ? databaseText(seen) : statusText(seen));
 }
 
 async function doctor(flags: AdminFlags): Promise<void> {
@@ -109,11 +114,41 @@ export function statusText(seen: ClusterStatus): string {
   for (const found of [advice, disputed]) {
     if (found !== undefined) text.push('', `${found.code}: ${found.message}`);
   }
-  for (const { name, problem, isUp } of seen.nodes) {
-    if (!isUp && problem !== undefined) text.push('', `${name}: ${problem.code}: ${problem.message}`);
-  }
-  return text.join('\n');
+  return [...text, ...linkProblems(seen.nodes)].join('\n');
 }
+
+function databaseText({ node, state, database, partitions, nodes }: DatabaseStatus): string {
+  const { url, schema, isSynchronous, history, lineage, roundTrip, problem } = database;
+  const text = [`Nodes on ${url}, schema '${schema}', as '${node}' sees them (${state}).`];
+  if (problem !== undefined) text.push(`${problem.code}: ${problem.message}`, 'What follows is out of date.');
+  if (roundTrip.count > 0) {
+    text.push(`A batch takes ${roundTrip.p50.toFixed(2)} ms (median), ${roundTrip.p99.toFixed(2)} ms (99th percentile).`);
+  }
+  if (history !== undefined && lineage !== undefined) {
+    text.push(`History ${history}, origin ${lineage.origin}, timeline ${lineage.timeline ?? 'not known'}.`);
+  }
+  text.push(`Failovers of the database are ${isSynchronous ? 'promised to lose nothing (--engine-synchronous)' : 'not trusted to keep all commits'}.`);
+  if (partitions !== undefined) {
+    const { count, unowned } = partitions;
+    text.push(`${count} partitions, ${unowned === 0 ? 'each with an owner' : `${unowned} without an owner`}.`);
+  }
+  const rows = nodes.map((one) => [
+    one.name, `${linkText(one)}${one.via === undefined ? '' : ` via ${one.via}`}`,
+    one.isSilent ? 'SILENT' : 'writes', String(one.partitions), one.roundTripMs?.toFixed(2) ?? '-',
+    one.peerAddress ?? '-', one.clientUrl ?? '-', one.version ?? '-',
+  ]);
+  const heads = [
+    'node', 'link', 'database', 'partitions', 'round trip ms', 'peer address', 'clients', 'version',
+  ];
+  return [...text, '', table(heads, rows), ...linkProblems(nodes)].join('\n');
+}
+
+type Linked = Pick<NodeStatus, 'name' | 'isSelf' | 'isUp' | 'problem'>;
+
+const linkText = ({ isSelf, isUp }: Linked): string => (isSelf ? 'self' : isUp ? 'up' : 'DOWN');
+
+const linkProblems = (nodes: readonly Linked[]): string[] => nodes.flatMap(({ name, problem, isUp }) =>
+  (isUp || problem === undefined ? [] : ['', `${name}: ${problem.code}: ${problem.message}`]));
 
 function timeText(
   { widthMs, waitP99Ms, isUnbound, isStrict, clocksOff, civil }: ClusterTimeStatus,
@@ -179,10 +214,10 @@ const HEADS = [
 ];
 
 function rowOf(node: NodeStatus): readonly string[] {
-  const { name, id = '-', role, isSelf, isUp, clockOffsetMs, roundTripMs } = node;
+  const { name, id = '-', role, isSelf, clockOffsetMs, roundTripMs } = node;
   const number = (value: number | undefined, digits = 0): string => value?.toFixed(digits) ?? '-';
   return [
-    name, id, role, isSelf ? 'self' : isUp ? 'up' : 'DOWN',
+    name, id, role, linkText(node),
     number(node.chosenSlot), number(node.appliedSlot), number(node.lagSlots),
     number(node.fsyncMs, 2),
     isSelf ? '-' : number(roundTripMs, 2), isSelf ? '-' : number(clockOffsetMs),

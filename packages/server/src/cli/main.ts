@@ -9,6 +9,8 @@ import { SERVER_VERSION } from '../host/version.js';
 import { backupCommand, restoreCommand } from './backup.js';
 import { clusterCommand } from './cluster.js';
 import { variablesBehind, withVariables } from './environment.js';
+import { engineCommand } from './engine.js';
+import { withDatabaseOptions } from './engine-flags.js';
 import { serve, type ServeFlags } from './serve.js';
 import { spaceCommand } from './space.js';
 import { complain, say } from './program/terminal.js';
@@ -19,7 +21,7 @@ export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
   .version(SERVER_VERSION)
   .addCommand(serveCommand()).addCommand(tokenCommand())
   .addCommand(backupCommand()).addCommand(restoreCommand())
-  .addCommand(clusterCommand()).addCommand(spaceCommand())
+  .addCommand(clusterCommand()).addCommand(spaceCommand()).addCommand(engineCommand())
   .addCommand(peersKeyCommand()));
 
 export async function main(argv: readonly string[]): Promise<void> {
@@ -52,9 +54,9 @@ const isAnswered = ({ code }: CommanderError): boolean =>
 
 function serveCommand(): Command {
   const command = new Command('serve')
-    .description('Serves an app: its log and state in one folder, clients over WebSocket at /sync.')
+    .description('Serves an app: its data in a folder or in PostgreSQL, clients over WebSocket at /sync.')
     .requiredOption('--app <file>', 'module that exports what defineApp returned')
-    .requiredOption('--data <folder>', 'folder for log and state, on a local disk')
+    .option('--data <folder>', 'folder for log and state, on a local disk; give this or --engine')
     .option('--port <number>', 'port to listen on; 0 takes any', '8787')
     .option('--host <address>', 'interface to listen on; 0.0.0.0 for all', '127.0.0.1')
     .optionsGroup('Tokens (give one of the first four):')
@@ -78,6 +80,8 @@ function serveCommand(): Command {
     .option('--reset-time', 'once, after a wrong date: let the time of the server go back to that of its clock')
     .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file')
     .option('--processes <count>', 'use this many cores of the machine: starts as many processes behind the port');
+  withDatabaseOptions(command.optionsGroup('On a database, instead of --data:'), 'keep all data in this database')
+    .option('--engine-synchronous', 'you promise that a failover of the database loses no commit');
   return withClusterOptions(command).action((flags: ServeFlags) => serve(flags));
 }
 
@@ -85,8 +89,8 @@ function withClusterOptions(command: Command): Command {
   return command
     .optionsGroup('In a cluster:')
     .option('--cluster <list>', 'all nodes of the group, the same on each: a=host:port,b=host:port,c=host:port')
-    .option('--node <name>', 'which of them this one is')
-    .option('--peer <host:port>', 'instead of --cluster: starts alone, others can be added while it serves')
+    .option('--node <name>', 'which of them this one is (default with --engine: a new name)')
+    .option('--peer <host:port>', 'instead of --cluster: starts alone, others can be added while it serves. With --engine: where other nodes reach this one')
     .option('--cluster-secret-file <file>', 'secret of at least 32 bytes by which nodes know each other (development)')
     .option('--cluster-tls-ca <file>', 'PEM: whose certificates nodes believe')
     .option('--cluster-tls-cert <file>', 'PEM: this node\'s certificate, issued for its name')
@@ -96,7 +100,7 @@ function withClusterOptions(command: Command): Command {
     .option('--quorum-reads', 'ask a majority at each linearizable read, instead of trusting the clocks')
     .option('--strict-time', 'refuse updates while the clocks of the voters cannot be read or differ too much')
     .option('--partitions', 'spread the spaces over all nodes, so that they share the work; give it on all nodes')
-    .option('--together <spaces...>', 'with --partitions or --processes: spaces that one node shall lead together, as home/*')
+    .option('--together <spaces...>', 'with --partitions, --processes or --engine: spaces that one node shall lead together, as home/*')
     .option('--label <labels...>', 'where the node stands: machine=…, zone=…; copies are kept apart by these')
     .option('--config <file>', 'the same as JSON: nodes, node, secretFile or tls, quorumReads, strictTime');
 }

@@ -6,19 +6,20 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import { createLogger, logWritten } from '../drivers/process/log.js';
 import { readPem, readSecret } from '../drivers/settings/settings-file.js';
 import { createVerifier, type AuthOptions, type TokenRules } from '../drivers/tokens/auth.js';
+import { NODES_MAX } from '../engine/postgres/options.js';
 import { createServer } from '../host/create-server.js';
 import type { OxbowServer } from '../host/server-options.js';
 import type { NodeLimits } from '../clients/limits.js';
 import { paxosLimits } from '../paxos/data/limits.js';
-import { clusterOf, togetherOf, type ClusterFlags } from './cluster-flags.js';
+import { clusterOf, togetherOf } from './cluster-flags.js';
+import { engineOf, type EngineFlags } from './engine-flags.js';
 import { surviveApp } from './program/left-behind.js';
 import { loadApp } from './program/load-app.js';
 import type { CommonOptions } from './processes/messages.js';
 import { ProcessTeam } from './processes/team.js';
 
-export interface ServeFlags extends ClusterFlags {
+export interface ServeFlags extends EngineFlags {
   readonly app: string;
-  readonly data: string;
   readonly port: string;
   readonly host: string;
   readonly jwtSecretFile?: string;
@@ -36,7 +37,6 @@ export interface ServeFlags extends ClusterFlags {
   readonly userQuota?: string;
   readonly userQuotaMb?: string;
   readonly history?: string;
-  readonly resetTime?: boolean;
   readonly processes?: string;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent';
 }
@@ -68,9 +68,10 @@ export async function serve(flags: ServeFlags): Promise<void> {
 
 async function oneProcess(flags: ServeFlags): Promise<OxbowServer> {
   const options = optionsOf(flags);
-  const cluster = clusterOf(flags);
+  const isEmbedded = options.engine === undefined;
+  const cluster = isEmbedded ? clusterOf(flags) : undefined;
   const logger = createLogger({ level: flags.logLevel });
-  if (flags.together !== undefined && cluster?.partitions === undefined) {
+  if (isEmbedded && flags.together !== undefined && cluster?.partitions === undefined) {
     logger.log('warn', 'together-ignored', { message: '--together has no effect without --partitions.' });
   }
   surviveApp(flags.app, logger);
@@ -90,15 +91,16 @@ const PROCESSES_MAX = 1 + paxosLimits.learnersMax;
 
 function teamOf(flags: ServeFlags, processes: string): ProcessTeam {
   const count = countOf('--processes', processes);
-  if (count > PROCESSES_MAX) {
-    throw new OxbowError('config-invalid', `Cannot use --processes ${count}: give a number from 1 to ${PROCESSES_MAX}.`);
+  const countMax = flags.engine === undefined ? PROCESSES_MAX : NODES_MAX;
+  if (count > countMax) {
+    throw new OxbowError('config-invalid', `Cannot use --processes ${count}: give a number from 1 to ${countMax}.`);
   }
   return new ProcessTeam({
     count,
     app: flags.app,
     logLevel: flags.logLevel,
     options: optionsOf(flags),
-    together: togetherOf(flags),
+    together: flags.engine === undefined ? togetherOf(flags) : [],
     logger: createLogger({ level: flags.logLevel }),
     onFailure: () => void exit(1),
   });
@@ -108,7 +110,7 @@ function optionsOf(flags: ServeFlags): CommonOptions {
   const auth = authOf(flags);
   if (flags.devAuth === true) shout(createVerifier(auth).warnings);
   return {
-    data: flags.data,
+    ...placeOf(flags),
     port: portOf(flags.port),
     host: flags.host,
     auth,
@@ -121,6 +123,13 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     resetTime: flags.resetTime === true,
     limits: { ...quotasOf(flags), ...historyOf(flags) },
   };
+}
+
+function placeOf(flags: ServeFlags): Pick<CommonOptions, 'data' | 'engine'> {
+  const engine = engineOf(flags);
+  if (engine !== undefined) return { engine };
+  if (flags.data !== undefined) return { data: flags.data };
+  throw new OxbowError('config-invalid', 'Cannot keep data: give --data with a folder on a local disk, or --engine with the URL of a database.');
 }
 
 const END_SIGNALS = ['SIGTERM', 'SIGINT'] as const;

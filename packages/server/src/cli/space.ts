@@ -16,6 +16,7 @@ import {
 } from '../backup/space-figures.js';
 import { printable } from '../drivers/process/printable.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
+import { isOnDatabase, type ServerStatus } from '../cluster/status/database-status.js';
 import { setAsideIn } from '../engine/embedded/open.js';
 import { eraseOffline } from '../host/lone-node.js';
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
@@ -42,6 +43,8 @@ type Place = { readonly data: string } | { readonly node: NodeFlags };
 const EXIT_CAREFUL = 2;
 const POLL_MS = 300;
 const OTHER_COPIES = 'Backups that were made before still have it: delete them when they are no longer needed.';
+const DATABASE_COPIES = 'The rows are deleted in the database, but Oxbow cannot scrub its files, its write-ahead log, its ' +
+  'standbys or its backups. See docs/erasing.md, "On a database".';
 
 export function spaceCommand(): Command {
   const command = new Command('space').description('Lists, shows, exports and erases single spaces.');
@@ -162,10 +165,12 @@ async function mustBeSure(
  * node has also removed it from its disk.
  */
 async function eraseOnline(node: NodeFlags, order: SpaceOrder): Promise<void> {
+  const status = await askNode<ServerStatus>(node, { path: '/cluster/status' });
   const word = order.kind === 'delete-space' ? '/delete' : '/forget-history';
   const { code, message, slot = 0, group } =
     await askNode<OrderResult>(node, { path: pathOf(word, order.name), method: 'POST' });
   if (code !== 'done') throw new OxbowError(code, message);
+  if (isOnDatabase(status)) return complain(DATABASE_COPIES);
   const look = (): Promise<readonly NodeErased[]> => (group === undefined
     ? erasedInGroupZero(node, slot)
     : askNode(node, { path: `/cluster/erased?group=${group}&slot=${slot}` }));

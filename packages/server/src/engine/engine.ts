@@ -7,7 +7,8 @@ import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { WholePicture } from '../backup/cluster-data.js';
 import type { Lines, SpaceFigures, SpacePart } from '../backup/space-figures.js';
 import type { Contact } from '../clients/connection.js';
-import type { ClusterStatus, StatusView } from '../cluster/status/cluster-status.js';
+import type { StatusView } from '../cluster/status/cluster-status.js';
+import type { ServerStatus } from '../cluster/status/database-status.js';
 import type { PartitionsStatus } from '../cluster/status/partitions-status.js';
 import type {
   ErasedPlace, NodeErased, Order, OrderResult, SpaceOrder,
@@ -123,10 +124,10 @@ export interface Engine extends ServingEngine {
   preview(order: Order): OrderResult;
   /** Asks all nodes whether erased data is gone from their disks. */
   erasedBy(place: ErasedPlace): Promise<readonly NodeErased[]>;
-  status(figures: ServerFigures): ClusterStatus;
+  status(figures: ServerFigures): ServerStatus;
   /** Undefined: the node runs without partitions. */
   partitions(): PartitionsStatus | undefined;
-  gauges(): ClusterGauges;
+  gauges(): ClusterGauges | undefined;
   /** Takes a snapshot of all spaces. */
   backup(figures: ServerFigures): Promise<WholePicture>;
   listSpaces(): Promise<readonly SpaceFigures[]>;

@@ -6,7 +6,6 @@ import { limits } from '@oxbow/sdk/protocol';
 import { answerAdmin, type AdminOptions } from '../admin/admin-http.js';
 import { listenHttp, type HttpOptions, type HttpServer } from '../admin/http.js';
 import { socketLimits } from '../clients/limits.js';
-import { splitAddress } from '../cluster/node-list.js';
 import { clientAddress } from '../drivers/client-links/client-address.js';
 import { clientLinks } from '../drivers/client-links/client-links.js';
 import type { Accept } from '../drivers/client-links/server-link.js';
@@ -14,7 +13,6 @@ import type { Problem } from '../drivers/node-links/greeting.js';
 import { RefusalLog } from '../drivers/node-links/refusal-log.js';
 import type { Logger } from '../drivers/process/log.js';
 import { socketBounds, type SocketBounds } from '../drivers/process/open-files.js';
-import type { ResolvedCluster } from '../engine/embedded/cluster-options.js';
 
 export interface PortOptions extends
   Pick<HttpOptions, 'host' | 'port' | 'shared' | 'readiness' | 'metrics'> {
@@ -103,21 +101,9 @@ function originRefused(origin: string): Problem {
   return { code: 'origin-refused', message };
 }
 
-/**
- * Returns the URL for clients: the one in the options, or else the address on which the server
- * listens. If it listens on all interfaces, the URL contains the host name under which other
- * servers reach it.
- */
-export function clientUrlOf(
-  { clientUrl, door, peerAddress }: ResolvedCluster, http: HttpServer,
-): string {
-  if (clientUrl !== undefined) return clientUrl;
-  const isAny = http.address.address === '0.0.0.0' || http.address.address === '::';
-  return urlOf(http, isAny && door !== undefined ? splitAddress(peerAddress).host : undefined);
-}
-
+/** If the server listens on all interfaces, the URL has the host `name`. */
 export function urlOf({ address }: HttpServer, name?: string): string {
   const isAny = address.address === '0.0.0.0' || address.address === '::';
-  const host = name ?? (isAny ? 'localhost' : address.address);
+  const host = isAny ? name ?? 'localhost' : address.address;
   return `ws://${host.includes(':') ? `[${host}]` : host}:${address.port}/sync`;
 }

@@ -14,7 +14,7 @@ import { silentLogger, type Logger } from '../drivers/process/log.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';
 import { TestAuthority } from '../drivers/testing/test-certificates.js';
-import type { Finding } from '../admin/cluster-doctor.js';
+import type { Finding } from '../admin/finding.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { createServer } from './create-server.js';
 import type { OxbowServer, ServerOptions } from './server-options.js';

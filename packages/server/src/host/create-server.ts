@@ -1,42 +1,37 @@
 /**
- * Creates a complete server from its real parts: disk, network, tokens, logs and clock. They are
+ * Creates a complete server from its real parts: engine, network, tokens, logs and clock. They are
  * opened in the order in which they depend on each other, and closed in the reverse order.
  */
-import { existsSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { mustBeApp } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
 import { mustBeOrigin } from '../drivers/client-links/origins.js';
-import { mustBelongTo } from '../drivers/disk/app-note.js';
-import { closeToOthers } from '../drivers/disk/data-access.js';
-import { lockData, type DataLock } from '../drivers/disk/data-lock.js';
-import { memberNotes } from '../drivers/disk/member-note.js';
-import { testSync } from '../drivers/disk/sync-test.js';
 import { resolveAdminToken, type AdminOptions } from '../admin/admin-http.js';
 import { answerBackup } from '../admin/backup-http.js';
 import type { HttpServer, Readiness, SharedPort } from '../admin/http.js';
 import { asApp } from '../drivers/process/app-work.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
-import { DiskWatch } from '../drivers/process/disk-watch.js';
 import { systemClock } from '../drivers/process/host-clock.js';
 import { createLogger, type Logger } from '../drivers/process/log.js';
 import { createMetrics, type Gauges, type Metrics } from '../drivers/process/metrics.js';
 import { processBytes } from '../drivers/process/process-memory.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { certifierOf } from '../drivers/peers/peers-file.js';
-import { partitionsIn } from '../store/lmdb/state-file.js';
 import { createVerifier, type Verifier } from '../drivers/tokens/auth.js';
 import type { Certifier } from '../clients/certifier.js';
 import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/limits.js';
 import type { UserQuotas } from '../clients/user-quotas.js';
 import { diagnose } from '../admin/cluster-doctor.js';
-import { resolveCluster, type ResolvedCluster } from '../engine/embedded/cluster-options.js';
-import type { ClusterStatus } from '../cluster/status/cluster-status.js';
+import { resolveCluster } from '../engine/embedded/cluster-options.js';
+import type { ServerStatus, StartingStatus } from '../cluster/status/database-status.js';
 import { datedClock } from '../engine/embedded/system/machine-time.js';
-import { prepareEmbedded, setAsideIn, type PreparedEngine } from '../engine/embedded/open.js';
+import { prepareEmbedded } from '../engine/embedded/open.js';
 import { SYSTEM_GROUP, type Engine, type ServerFigures } from '../engine/engine.js';
-import { clientUrlOf, openPort, urlOf } from './client-port.js';
+import { PreparedPostgres } from '../engine/postgres/open.js';
+import { resolveEngine } from '../engine/postgres/options.js';
+import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js';
+import { openPort, urlOf } from './client-port.js';
 import { EMPTY_GAUGES } from './group-host.js';
 import { Node, notYet } from './node.js';
 import type { OxbowServer, ServerOptions } from './server-options.js';
@@ -67,7 +62,7 @@ export interface SharedPlace {
 /** Creates the server of one process. `shared`: it belongs to `oxbow serve --processes`. */
 export function createNode(options: ServerOptions, shared?: SharedPlace): NodeServer {
   mustBeApp(options.app);
-  mustBePlace(options);
+  mustBePort(options);
   const plainLogger = options.logger ?? createLogger({ level: 'info' });
   const verifier = createVerifier(options.auth, plainLogger);
   if (options.auditLog === undefined) {
@@ -78,16 +73,47 @@ export function createNode(options: ServerOptions, shared?: SharedPlace): NodeSe
 }
 
 /**
- * Checks these options although they have types: a JavaScript program may pass anything, and a port
+ * Checks the port although it has a type: a JavaScript program may pass anything, and a port
  * that is read from a missing environment variable is NaN.
  */
-function mustBePlace({ data, port = 0 }: ServerOptions): void {
-  if (typeof data !== 'string' || data === '') {
-    throw new OxbowError('config-invalid', 'Cannot keep data: give `data`, a folder on a local disk.');
-  }
+function mustBePort({ port = 0 }: ServerOptions): void {
   if (Number.isInteger(port) && port >= 0 && port <= 65_535) return;
   throw new OxbowError('config-invalid', `Cannot use port ${String(port)}: give a number from 0 to 65535.`);
 }
+
+interface ChosenEngine {
+  readonly prepare: (context: EngineContext) => PreparedEngine | Promise<PreparedEngine>;
+  /** How the node proves itself to others, if the operator has chosen that. */
+  readonly trust: { readonly secret?: string } | undefined;
+}
+
+/** Checks the options of the engine at once, and opens nothing. Errors: `config-invalid`. */
+function chooseEngine(options: NodeOptions): ChosenEngine {
+  const { engine, data, cluster, resetTime = false, shared } = options;
+  if (engine !== undefined) {
+    if (data !== undefined || cluster !== undefined || resetTime) throw onlyEmbedded();
+    const resolved = resolveEngine(engine);
+    const { trust } = resolved;
+    return {
+      prepare: (context) => new PreparedPostgres(resolved, context),
+      trust: trust.kind === 'secret' ? trust : undefined,
+    };
+  }
+  if (typeof data !== 'string' || data === '') {
+    throw new OxbowError('config-invalid', 'Cannot keep data: give `data`, a folder on a local disk, or `engine`, the URL of a database.');
+  }
+  resolveCluster(cluster, undefined);
+  return {
+    prepare: (context) => prepareEmbedded({ data, cluster, resetTime }, context),
+    // Operators do not know the secret that processes with a shared port have among them.
+    trust: shared === undefined ? cluster : undefined,
+  };
+}
+
+const onlyEmbedded = (): OxbowError => new OxbowError(
+  'config-invalid',
+  'Cannot use `data`, `cluster` or `resetTime` with `engine`: the database keeps the data, the list of nodes and the time. Leave them out.',
+);
 
 const STARTING: OrderResult = { code: 'not-leader', message: 'This node is starting. Try again in a moment.' };
 const NO_ADMIN = 'This node has certificates and no admin token: it refuses `oxbow cluster …` and backups. ' +
@@ -106,6 +132,7 @@ interface NodeOptions extends ServerOptions {
 
 export class NodeServer implements OxbowServer {
   readonly #options: NodeOptions;
+  readonly #chosen: ChosenEngine;
   readonly #verifier: Verifier;
   readonly #certifier: Certifier | undefined;
   readonly #limits: NodeLimits;
@@ -121,11 +148,10 @@ export class NodeServer implements OxbowServer {
   /** Builds the node. It is built again after damaged data was set aside. */
   #openNode: (() => Promise<Node>) | undefined;
   #node: Node | undefined;
-  #links: PreparedEngine['links'];
+  #prepared: PreparedEngine | undefined;
   #newStarts = 0;
   #http: HttpServer | undefined;
-  #lock: DataLock | undefined;
-  #disk: DiskWatch | undefined;
+  readonly #abort = new AbortController();
   /**
    * Resolves when all files and connections are open. `close` waits for this, because it must close
    * them.
@@ -145,15 +171,11 @@ export class NodeServer implements OxbowServer {
     this.#logger = options.logger;
     const { peers } = options;
     this.#certifier = peers && certifierOf(peers.file, options.logger, peers.rightOf);
-    // Operators do not know the secret that processes with a shared port have among them.
-    const cluster = options.shared === undefined ? options.cluster : undefined;
-    this.#adminToken = resolveAdminToken(options.adminToken, cluster);
+    this.#chosen = chooseEngine(options);
+    this.#adminToken = resolveAdminToken(options.adminToken, this.#chosen.trust);
     this.#origins = options.origins?.map(mustBeOrigin);
-    // Check the options at once. The data directory, which can also say something about the
-    // cluster, is read later.
-    resolveCluster(options.cluster, undefined);
     const metrics = createMetrics(
-      () => this.#gauges(), () => this.#node?.engine.gauges(), () => this.#disk?.use,
+      () => this.#gauges(), () => this.#node?.engine.gauges(), () => this.#prepared?.diskUse,
       () => this.#node?.engine.partitions());
     this.#metrics = {
       ...metrics,
@@ -228,7 +250,7 @@ export class NodeServer implements OxbowServer {
   }
 
   reloadCertificates(): void {
-    this.#links?.reloadCertificates();
+    this.#prepared?.links?.reloadCertificates();
   }
 
   reopenAuditLog(): void {
@@ -241,13 +263,12 @@ export class NodeServer implements OxbowServer {
   }
 
   async #open(): Promise<{ readonly node: Node; readonly url: string }> {
-    const { app, data, cluster } = this.#options;
-    this.#lock = await lockData(data);
-    if (cluster === undefined && existsSync(partitionsIn(data))) throw inPartitions(data);
-    closeToOthers(data, this.#logger);
-    this.#disk = new DiskWatch(data, this.#logger);
+    const prepared = await this.#chosen.prepare({
+      app: this.#options.app.name, version: SERVER_VERSION, limits: this.#limits,
+      logger: this.#logger, metrics: this.#metrics, closing: this.#abort.signal,
+    });
+    this.#prepared = prepared;
     this.#mustGoOn();
-    const resolved = resolveCluster(cluster, memberNotes(data).read());
     // Listen first, so that health checks get an answer while the log is read: the server is alive,
     // but not ready.
     const http = await this.#listenHttp();
@@ -255,10 +276,7 @@ export class NodeServer implements OxbowServer {
     const url = urlOf(http);
     this.#logger.log('info', 'http-listening', { url });
     this.#mustGoOn();
-    // Write the name of the app into the data directory only now. A start that has failed earlier
-    // then leaves the directory free for another app.
-    mustBelongTo(app.name, data);
-    this.#openNode = () => this.#newNode(resolved, clientUrlOf(resolved, http));
+    this.#openNode = () => this.#newNode(prepared, http);
     const node = await this.#openNode();
     this.#mustGoOn();
     return { node, url };
@@ -268,16 +286,15 @@ export class NodeServer implements OxbowServer {
     if (this.#closing !== undefined) throw stopping();
   }
 
-  async #newNode(cluster: ResolvedCluster, clientUrl: string): Promise<Node> {
-    const { app, data, resetTime, shared } = this.#options;
+  async #newNode(prepared: PreparedEngine, http: HttpServer): Promise<Node> {
+    const { app, shared } = this.#options;
     const { dev = process.env['NODE_ENV'] !== 'production' } = this.#options;
     const [limits, logger, metrics] = [this.#limits, this.#logger, this.#metrics];
-    const { links, open } = await prepareEmbedded({
-      data, cluster, limits, resetTime, clientUrl, logger, metrics, version: SERVER_VERSION,
+    const open = await prepared.connect({
+      host: http.address.address, urlAt: (known) => urlOf(http, known),
     });
-    this.#links = links;
     this.#node = new Node({
-      app, dev, limits, logger, asApp, name: cluster.node, meter: metrics, clock: datedClock(),
+      app, dev, limits, logger, asApp, name: prepared.node, meter: metrics, clock: datedClock(),
       verifier: this.#verifier,
       certifier: this.#certifier,
       committed: (batches, group) => {
@@ -366,11 +383,13 @@ export class NodeServer implements OxbowServer {
   #readiness(): Readiness {
     const { warnings } = this.#verifier;
     if (this.#closing !== undefined) return { ready: false, state: 'draining', warnings };
-    return { ready: false, state: 'starting', ...this.#node?.readiness(), warnings };
+    const reason = this.#prepared?.obstacle?.code;
+    return { ready: false, state: 'starting', reason, ...this.#node?.readiness(), warnings };
   }
 
-  #status(): ClusterStatus | { readonly state: string } {
-    return this.#node?.engine.status(this.#figures()) ?? { state: this.#readiness().state };
+  #status(): ServerStatus | StartingStatus {
+    return this.#node?.engine.status(this.#figures()) ??
+      { state: this.#readiness().state, advice: this.#prepared?.obstacle };
   }
 
   #figures(): ServerFigures {
@@ -384,22 +403,19 @@ export class NodeServer implements OxbowServer {
   }
 
   async #doctor(): Promise<unknown> {
-    const { data } = this.#options;
-    const syncs = await testSync(data).catch((cause: unknown) =>
-      ({ error: cause instanceof Error ? cause.message : String(cause) }));
     const checkup = {
-      syncs, room: await this.#disk?.look(), setAside: setAsideIn(data),
-      certificateEndsAtMs: this.#links?.certificateEndsAtMs,
+      ...await this.#prepared?.checkup(),
+      certificateEndsAtMs: this.#prepared?.links?.certificateEndsAtMs,
       spaceFullest: this.#gauges().spaceFullest,
     };
-    const status = this.#status();
-    if (!('nodes' in status)) throw new OxbowError('server-starting', 'This node is starting. Try again.');
+    const status = this.#engine.status(this.#figures());
     return { status, findings: diagnose(status, checkup) };
   }
 
   get #engine(): Engine {
     if (this.#node !== undefined) return this.#node.engine;
-    throw new OxbowError('server-starting', 'This node is starting. Try again.');
+    const { message = 'Try again.' } = this.#prepared?.obstacle ?? {};
+    throw new OxbowError('server-starting', `This node is starting. ${message}`);
   }
 
   async #backup(response: ServerResponse): Promise<Advice | undefined> {
@@ -422,8 +438,9 @@ export class NodeServer implements OxbowServer {
    * client finds a closed port before it was told that the server stops.
    */
   async #close(): Promise<void> {
+    this.#abort.abort(stopping());
     await this.#opening.catch(() => undefined);
-    const [node, http, lock] = [this.#node, this.#http, this.#lock];
+    const [node, http, prepared] = [this.#node, this.#http, this.#prepared];
     if (node !== undefined) {
       const isDrained = await within(socketLimits.drainMs, (done) => node.stop(done));
       if (!isDrained) this.#logger.log('error', 'drain-timeout', { waitedMs: socketLimits.drainMs });
@@ -435,18 +452,11 @@ export class NodeServer implements OxbowServer {
     this.#node = undefined;
     const audit = this.#audit;
     if (audit !== undefined) await within(socketLimits.drainMs, (done) => audit.close(done));
-    this.#disk?.stop();
-    if (lock === undefined) return;
-    await lock.release();
+    if (prepared === undefined) return;
+    await prepared.close();
     this.#logger.log('info', 'stopped', {});
   }
 }
-
-const inPartitions = (data: string): OxbowError => new OxbowError(
-  'config-invalid',
-  `Cannot serve '${data}' as a single process, because its spaces are divided into partitions. Give --processes, as before; ` +
-    '`--processes 1` is possible. If this is a node of a cluster, give its flags, with --partitions.',
-);
 
 const stopping = (): OxbowError =>
   new OxbowError('server-stopping', 'This server was closed before it served. Create another one.');

@@ -18,7 +18,7 @@ import { nodeLimits } from '../clients/limits.js';
 import { resolveCluster } from '../engine/embedded/cluster-options.js';
 import type { EmbeddedEngine } from '../engine/embedded/engine.js';
 import { datedClock } from '../engine/embedded/system/machine-time.js';
-import { prepareEmbedded } from '../engine/embedded/open.js';
+import { openParts } from '../engine/embedded/open.js';
 import { Node } from './node.js';
 import { SERVER_VERSION } from './version.js';
 
@@ -48,7 +48,7 @@ export async function eraseOffline(data: string, order: SpaceOrder): Promise<voi
 async function erase(data: string, order: SpaceOrder): Promise<void> {
   const cluster = resolveCluster(undefined, memberNotes(data).read());
   const parts = { limits: nodeLimits, logger: silentLogger };
-  const { open } = await prepareEmbedded({
+  const { open } = await openParts({
     ...parts, data, cluster, version: SERVER_VERSION, clientUrl: 'ws://localhost/sync',
   });
   let failure: OxbowError | undefined;

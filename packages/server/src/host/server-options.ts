@@ -5,15 +5,21 @@ import type { NodeLimits } from '../clients/limits.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { AuthOptions } from '../drivers/tokens/auth.js';
 import type { ClusterOptions } from '../engine/embedded/cluster-options.js';
+import type { EngineOptions } from '../engine/postgres/options.js';
 
 export interface ServerOptions {
   /** The app, as returned by `defineApp`. Import it from the same module that the clients load. */
   readonly app: AppDefinition;
   /**
    * The folder for the server's data, on a local disk. It is created if it is missing. Only one
-   * process can use it at a time, and it belongs to one app.
+   * process can use it at a time, and it belongs to one app. Give either this or `engine`.
    */
-  readonly data: string;
+  readonly data?: string;
+  /**
+   * Keeps the data in PostgreSQL: its URL, as `postgres://user@host/database`, or an object with
+   * more options. The server then needs no disk. All servers with the same `engine` share the work.
+   */
+  readonly engine?: string | EngineOptions;
   /** The port on which the server listens. Default: 8787. 0 means any free port. */
   readonly port?: number;
   /**
@@ -91,7 +97,8 @@ export interface OxbowServer {
    * Opens the data, reads the log and starts to listen. Resolves when clients are served, or are
    * sent to the leader of the cluster. Errors: `data-in-use`, `data-other-app`, `data-unavailable`,
    * `store-newer`, `store-damaged`, `log-damaged`, `port-in-use`, `listen-failed`,
-   * `config-invalid`; `server-stopping` if `close` was called before it was ready.
+   * `config-invalid`; `server-stopping` if `close` was called before it was ready. With `engine`,
+   * this waits while the database is away, and rejects if the database refuses the server.
    */
   listen(): Promise<{ readonly url: string }>;
   /** The address on which the server listens. Undefined before `listen` and after `close`. */

@@ -4,21 +4,25 @@
  */
 import type { AddressInfo } from 'node:net';
 import type { Order } from '../../cluster/order.js';
-import type { ClusterOptions } from '../../engine/embedded/cluster-options.js';
+import type { EngineOptions } from '../../engine/postgres/options.js';
 import type { ServerOptions } from '../../host/server-options.js';
 import type { Spent } from '../../clients/user-quotas.js';
 import type { LoggerOptions } from '../../drivers/process/log.js';
 
 /** The options that all processes have in common. They are plain data. */
-export type CommonOptions = Omit<ServerOptions, 'app' | 'cluster' | 'logger' | 'onFailure'>;
+export interface CommonOptions
+  extends Omit<ServerOptions, 'app' | 'cluster' | 'engine' | 'logger' | 'onFailure'> {
+  readonly engine?: EngineOptions;
+}
 
 /** What a process needs to know at its start. */
 export interface Task {
   /** The path of the app's module. */
   readonly app: string;
   readonly logLevel: LoggerOptions['level'];
-  readonly options: CommonOptions;
-  readonly cluster: ClusterOptions;
+  /** The name of its node. */
+  readonly name: string;
+  readonly options: CommonOptions & Pick<ServerOptions, 'cluster'>;
   /** The address at which the main process listens for clients. */
   readonly address: AddressInfo;
   /** How many processes there are. */

@@ -30,10 +30,10 @@ process.once('message', (message: ToProcess) => {
 });
 
 async function run(task: Task): Promise<void> {
-  const { cluster, options } = task;
+  const { name, options } = task;
   const written = createLogger({ level: task.logLevel });
   const logger: Logger = {
-    log: (level, event, fields) => written.log(level, event, { process: cluster.node, ...fields }),
+    log: (level, event, fields) => written.log(level, event, { process: name, ...fields }),
   };
   surviveApp(task.app, logger);
   let server: NodeServer | undefined;
@@ -67,7 +67,7 @@ async function run(task: Task): Promise<void> {
   try {
     const app = await loadApp(task.app);
     server = createNode({
-      ...options, cluster, logger, app, onFailure: (error) => void fail(error),
+      ...options, logger, app, onFailure: (error) => void fail(error),
     }, {
       processes: task.processes,
       isFirst: task.isFirst,

@@ -13,6 +13,8 @@
  * process becomes the first node. It divides its spaces into partitions while it serves, and then
  * the other nodes join. All nodes have the same label `machine`, so each partition has one copy.
  *
+ * With `--engine`, the processes are simply nodes on the same database, and all start at once.
+ *
  * `node:cluster` can share a port, too. But it also gives clients to processes that are still
  * starting. And it would move the sockets that lock the data directories into the main process.
  */
@@ -26,6 +28,7 @@ import { clearProcess, dataOfProcess, otherProcesses } from '../../drivers/disk/
 import { listenError } from '../../admin/http.js';
 import type { Logger } from '../../drivers/process/log.js';
 import { resolveCluster } from '../../engine/embedded/cluster-options.js';
+import { parsePeer, peerText, resolveEngine, type EngineOptions } from '../../engine/postgres/options.js';
 import type { OxbowServer } from '../../host/server-options.js';
 import { MetricsRound } from './joined-metrics.js';
 import type { CommonOptions, FromProcess, Task, ToProcess } from './messages.js';
@@ -67,8 +70,9 @@ class Member {
     readonly number: number,
     /** The name of its node. */
     readonly name: string,
-    readonly data: string,
-    /** The port for the other processes. */
+    /** Undefined: the data is in a database. */
+    readonly data: string | undefined,
+    /** The port for the other nodes. 0: any. */
     readonly port: number,
   ) {}
 
@@ -76,9 +80,9 @@ class Member {
     return this.number === 1;
   }
 
-  /** Whether its node belongs to the cluster. */
+  /** Whether its node belongs to the cluster. On a database, nodes join by themselves. */
   get hasJoined(): boolean {
-    return memberNotes(this.data).read()?.kind === 'member';
+    return this.data === undefined || memberNotes(this.data).read()?.kind === 'member';
   }
 
   tell(message: ToProcess): void {
@@ -141,14 +145,9 @@ export class ProcessTeam implements Omit<OxbowServer, 'address'> {
    * `OxbowServer.listen`, and `process-ended`.
    */
   async listen(): Promise<{ readonly url: string }> {
-    const { count, options: { data } } = this.#options;
-    const name = mustBeAlone(data);
+    const { count, options: { data = '', engine } } = this.#options;
+    const members = engine === undefined ? await onDisk(count, data) : onDatabase(count, engine);
     const address = await this.#listenTcp();
-    const wanted = Array.from({ length: count }, (_, i) => i + 1);
-    const numbers = new Set([...wanted, ...otherProcesses(data)]);
-    const ports = await privatePorts(numbers.size);
-    const members = [...numbers].sort((a, b) => a - b).map((number, i) => new Member(
-      number, number === 1 ? name : `${name}-${number}`, dataOfProcess(data, number), ports[i] ?? 0));
     this.#address = address;
     this.#members = members.filter((member) => member.number <= count || member.hasJoined);
     const started = new Promise<void>((resolve, reject) => {
@@ -167,7 +166,7 @@ export class ProcessTeam implements Omit<OxbowServer, 'address'> {
     return { url };
   }
 
-  /** These processes use a secret, and no certificates. */
+  /** The processes notice by themselves when the files have changed. */
   reloadCertificates(): void {}
 
   reopenAuditLog(): void {
@@ -223,20 +222,10 @@ export class ProcessTeam implements Omit<OxbowServer, 'address'> {
 
   #start(member: Member): void {
     if (this.#address === undefined || this.#isClosing) return;
-    const { app, logLevel, options, together } = this.#options;
-    const listed = this.#members
-      .filter((other) => other.isFirst || other === member || other.hasJoined);
+    const { app, logLevel } = this.#options;
     const task: Task = {
-      app, logLevel, address: this.#address,
-      isFirst: member.isFirst, processes: this.#members.length,
-      options: { ...options, data: member.data },
-      cluster: {
-        node: member.name,
-        nodes: Object.fromEntries(listed.map(({ name, port }) => [name, { peer: `${PRIVATE_HOST}:${port}` }])),
-        secret: this.#secret,
-        labels: { machine: this.#members[0]?.name ?? member.name },
-        partitions: { together },
-      },
+      app, logLevel, name: member.name, address: this.#address, options: this.#optionsOf(member),
+      isFirst: member.isFirst && member.data !== undefined, processes: this.#members.length,
     };
     // Two processes cannot use one port for their debuggers.
     const execArgv = process.execArgv.filter((flag) => !flag.startsWith('--inspect'));
@@ -255,6 +244,26 @@ export class ProcessTeam implements Omit<OxbowServer, 'address'> {
     child.once('exit', (code, signal) => this.#ended(member, `It ended with ${signal ?? `exit code ${code}`}.`));
     member.tell({ kind: 'begin', task });
     this.#logger.log('info', 'process-started', { name: member.name, pid: child.pid });
+  }
+
+  #optionsOf(member: Member): Task['options'] {
+    const { options, together } = this.#options;
+    const { name: node, data = '', port } = member;
+    const { engine } = options;
+    if (engine !== undefined) {
+      const peer = peerText({ ...parsePeer(engine.peer ?? ':0'), port });
+      return { ...options, engine: { ...engine, node, peer } };
+    }
+    const listed = this.#members
+      .filter((other) => other.isFirst || other === member || other.hasJoined);
+    const cluster = {
+      node,
+      nodes: Object.fromEntries(listed.map((one) => [one.name, { peer: `${PRIVATE_HOST}:${one.port}` }])),
+      secret: this.#secret,
+      labels: { machine: this.#members[0]?.name ?? node },
+      partitions: { together },
+    };
+    return { ...options, data, cluster };
   }
 
   #heard(member: Member, message: FromProcess): void {
@@ -345,7 +354,7 @@ export class ProcessTeam implements Omit<OxbowServer, 'address'> {
    * a moment later.
    */
   #maybeClear(member: Member): void {
-    const { count, options: { data } } = this.#options;
+    const { count, options: { data = '' } } = this.#options;
     const { name, number, left } = member;
     const isWanted = number <= count;
     if (!isWanted && left === undefined) return;
@@ -368,6 +377,25 @@ export class ProcessTeam implements Omit<OxbowServer, 'address'> {
     });
     for (const each of running) each.tell({ kind: 'metrics' });
   }
+}
+
+const numbersUpTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
+const nameOf = (first: string, number: number): string => (number === 1 ? first : `${first}-${number}`);
+
+/** Includes the processes of earlier runs, which may still have partitions. */
+async function onDisk(count: number, data: string): Promise<readonly Member[]> {
+  const name = mustBeAlone(data);
+  const numbers = new Set([...numbersUpTo(count), ...otherProcesses(data)]);
+  const ports = await privatePorts(numbers.size);
+  return [...numbers].sort((a, b) => a - b).map((number, i) =>
+    new Member(number, nameOf(name, number), dataOfProcess(data, number), ports[i] ?? 0));
+}
+
+/** If `--peer` names a port, the processes take it and the next ones. Errors: `config-invalid`. */
+function onDatabase(count: number, engine: EngineOptions): readonly Member[] {
+  const { node, peer: { port } } = resolveEngine(engine);
+  return numbersUpTo(count).map((number) =>
+    new Member(number, nameOf(node, number), undefined, port === 0 ? 0 : port + number - 1));
 }
 
 const endedEarly = (how: string): OxbowError => new OxbowError(

@@ -3,13 +3,20 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureSubfolder, renameOver } from '@oxbow/sdk/disk';
+import { OxbowError } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../../clients/limits.js';
 import { nodeChannels, oldChannels } from '../../cluster/node-links.js';
+import { splitAddress } from '../../cluster/node-list.js';
+import { mustBelongTo } from '../../drivers/disk/app-note.js';
 import { ceilingFile } from '../../drivers/disk/ceiling-file.js';
+import { closeToOthers } from '../../drivers/disk/data-access.js';
+import { lockData } from '../../drivers/disk/data-lock.js';
 import { memberNotes } from '../../drivers/disk/member-note.js';
 import { purgeNote } from '../../drivers/disk/purge-note.js';
 import { openSegmentDirectory } from '../../drivers/disk/segment-file.js';
+import { testSync } from '../../drivers/disk/sync-test.js';
 import { listenNodeLinks, type ListeningNodeLinks } from '../../drivers/node-links/node-links.js';
+import { DiskWatch } from '../../drivers/process/disk-watch.js';
 import { systemClock } from '../../drivers/process/host-clock.js';
 import type { Logger } from '../../drivers/process/log.js';
 import type { Metrics } from '../../drivers/process/metrics.js';
@@ -22,13 +29,71 @@ import { paxosLimits } from '../../paxos/data/limits.js';
 import { movingSpaces } from '../../resharding/moving-states.js';
 import { openLmdbStore, partitionsIn, StateFile } from '../../store/lmdb/state-file.js';
 import { SYSTEM_GROUP, type EngineHost } from '../engine.js';
-import type { ResolvedCluster } from './cluster-options.js';
+import type { EngineContext, PreparedEngine } from '../prepared-engine.js';
+import { resolveCluster, type ClusterOptions, type ResolvedCluster } from './cluster-options.js';
 import { ClusterTime } from './system/cluster-time.js';
 import { EmbeddedEngine, type PartitionParts } from './engine.js';
 import { loneTime } from './system/machine-time.js';
 import type { Refill } from './system/system-group.js';
 
 export interface EmbeddedOptions {
+  readonly data: string;
+  readonly cluster?: ClusterOptions | undefined;
+  readonly resetTime?: boolean | undefined;
+}
+
+/** Locks the data directory. Errors: `data-in-use`, `data-unavailable`, `config-invalid`. */
+export async function prepareEmbedded(
+  options: EmbeddedOptions, context: EngineContext,
+): Promise<PreparedEngine> {
+  const { data, resetTime } = options;
+  const lock = await lockData(data);
+  let cluster: ResolvedCluster;
+  try {
+    if (options.cluster === undefined && existsSync(partitionsIn(data))) throw inPartitions(data);
+    closeToOthers(data, context.logger);
+    cluster = resolveCluster(options.cluster, memberNotes(data).read());
+  } catch (error) {
+    await lock.release();
+    throw error;
+  }
+  const disk = new DiskWatch(data, context.logger);
+  let links: ListeningNodeLinks | undefined;
+  return {
+    node: cluster.node,
+    obstacle: undefined,
+    get links() { return links; },
+    get diskUse() { return disk.use; },
+    connect: async (port) => {
+      // Write the name of the app into the data directory only now. A start that has failed earlier
+      // then leaves the directory free for another app.
+      mustBelongTo(context.app, data);
+      const clientUrl = cluster.clientUrl ??
+        port.urlAt(cluster.door && splitAddress(cluster.peerAddress).host);
+      const parts = await openParts({ ...context, data, cluster, resetTime, clientUrl });
+      links = parts.links;
+      return parts.open;
+    },
+    checkup: async () => ({
+      syncs: await testSync(data).catch((cause: unknown) =>
+        ({ error: cause instanceof Error ? cause.message : String(cause) })),
+      room: await disk.look(),
+      setAside: setAsideIn(data),
+    }),
+    close: () => {
+      disk.stop();
+      return lock.release();
+    },
+  };
+}
+
+const inPartitions = (data: string): OxbowError => new OxbowError(
+  'config-invalid',
+  `Cannot serve '${data}' as a single process, because its spaces are divided into partitions. Give --processes, as before; ` +
+    '`--processes 1` is possible. If this is a node of a cluster, give its flags, with --partitions.',
+);
+
+interface PartsOptions {
   readonly data: string;
   readonly cluster: ResolvedCluster;
   readonly limits: NodeLimits;
@@ -41,7 +106,7 @@ export interface EmbeddedOptions {
   readonly metrics?: Pick<Metrics, 'barrier' | 'storeApplied'>;
 }
 
-export interface PreparedEngine {
+interface OpenParts {
   /** Undefined: the server runs alone. */
   readonly links: ListeningNodeLinks | undefined;
   /** Call this once. */
@@ -54,7 +119,7 @@ const monotonicMs = (): number => performance.now();
  * Takes the steps that may fail. If one of them throws, nothing is open that would have to be
  * closed. Errors: `data-unavailable`, `config-invalid`, `port-in-use`, `listen-failed`.
  */
-export async function prepareEmbedded(options: EmbeddedOptions): Promise<PreparedEngine> {
+export async function openParts(options: PartsOptions): Promise<OpenParts> {
   const { data, cluster, logger, metrics, resetTime: isReset = false } = options;
   const { keptEntriesMax, keptCharsMax, historyMs } = options.limits;
   const { node, door, together } = cluster;

@@ -30,7 +30,7 @@ export interface JoiningParts {
 export interface Joined {
   readonly member: Member;
   readonly history: string;
-  readonly timeline: string | undefined;
+  readonly lineage: Lineage;
   readonly settings: Settings;
 }
 
@@ -50,7 +50,7 @@ export function join(parts: JoiningParts, then: (joined: Joined) => void, failur
       const { history, epoch, settings = parts.settings } = meta;
       const member = { ...parts.member, term: randomText() };
       calls.once<boolean>((done) => database.join(member, epoch, done), (hasJoined) => {
-        if (hasJoined) then({ member, history, settings, timeline: present.timeline });
+        if (hasJoined) then({ member, history, settings, lineage: present });
         else again();
       }, again);
     }, again);

@@ -12,12 +12,12 @@ import { Batches, type BatchesParts } from './batches.js';
 import { Calls } from './calls.js';
 import { DatabaseStore } from './database-store.js';
 import { DatabaseTime } from './database-time.js';
-import type { Database, Kept, Member, Settings, TermId } from './database.js';
+import type { Database, Kept, Lineage, Member, Settings, TermId } from './database.js';
 import { Owners, type OwnersParts } from './owners.js';
 import { Tidying } from './tidying.js';
 
 export interface TermParts extends
-  Pick<BatchesParts, 'history' | 'timeline' | 'written' | 'loanLost' | 'ended'>,
+  Pick<BatchesParts, 'history' | 'written' | 'loanLost' | 'ended'>,
   Pick<OwnersParts, 'looked' | 'changed' | 'takesOver'>, Pick<OtherGroups, 'sayToSpace'> {
   readonly database: Database;
   readonly host: EngineHost;
@@ -25,6 +25,7 @@ export interface TermParts extends
   readonly monotonicMs: () => number;
   readonly logger: Logger;
   readonly member: Member;
+  readonly lineage: Lineage;
   readonly settings: Settings;
   readonly kept: Kept;
   readonly troubled: (error: OxbowError) => void;
@@ -41,6 +42,7 @@ export class Term {
   readonly id: TermId;
   readonly group: number;
   readonly history: string;
+  readonly lineage: Lineage;
   readonly settings: Settings;
   readonly time: DatabaseTime;
   readonly owners: Owners;
@@ -58,6 +60,7 @@ export class Term {
     this.id = term;
     this.group = groupOfTerm(term);
     this.history = parts.history;
+    this.lineage = parts.lineage;
     this.settings = parts.settings;
     this.#isTogether = matcherOf(together);
     this.time = new DatabaseTime(parts.monotonicMs);
@@ -71,6 +74,7 @@ export class Term {
     });
     this.#batches = new Batches({
       ...shared,
+      timeline: parts.lineage.timeline,
       keepsPast: historyMs > 0,
       loadLog: (space, then) => store.loadLog(space, then),
       written: (batch, durationMs, attempts) => {

@@ -2,7 +2,7 @@
  * The tables of the engine, and how the first node creates them. Rows and commits are text, because
  * jsonb refuses U+0000 and lone surrogates, reorders fields and rewrites numbers.
  */
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import { invariant, OxbowError } from '@oxbow/sdk/protocol';
 import type { Lineage } from '../database.js';
 import type { Connection } from './connection.js';
@@ -65,7 +65,6 @@ const tables = (s: string, name: string): string => String.raw`
     history text not null, origin text not null, timeline text, settings text,
     past_us bigint -- from when on the past is known; null if it is not kept
   );
-  create table ${s}.secret (id int primary key, secret text not null);
   -- The own fence of a term has id = owner. The other fences guard lent spaces.
   create table ${s}.fence (
     id ${name} primary key, owner ${name} not null,
@@ -94,12 +93,12 @@ const tables = (s: string, name: string): string => String.raw`
   );
   create index former_by_time on ${s}.former (until_us);
   -- What jsonb refuses becomes U+FFFD. Escaped backslashes go first, so that no text is taken
-  -- for an escape.
+  -- for an escape. Tables with a dot are Oxbow's own, and have the private details of rejections.
   create view ${s}.rows as
   select space, tbl, key, parsed -> 1 as data, parsed -> 2 as meta from (
     select space, tbl, key, regexp_replace(
       replace(value, E'\\\\', E'\\u005c'), E'\\\\u(0000|d[89a-f][0-9a-f]{2})', E'\\\\ufffd', 'g'
-    )::jsonb as parsed from ${s}.row where value is not null
+    )::jsonb as parsed from ${s}.row where value is not null and tbl not like '.%'
   ) as present;`;
 
 /** Free room lets most updates stay in their page and leave the index alone. */
@@ -172,9 +171,9 @@ export async function finishSchema(
   await connection.query(
     `with partitions as (
       insert into ${s}.partition (number) select generate_series(0, ${PARTITIONS - 1}) returning 1
-    ), secrets as (insert into ${s}.secret values (1, $1) returning 1)
-    insert into ${s}.meta (id, layout, history, origin, timeline) values (1, ${LAYOUT}, $2, $3, $4)`,
-    [randomBytes(32).toString('hex'), history, lineage.origin, lineage.timeline]);
+    )
+    insert into ${s}.meta (id, layout, history, origin, timeline) values (1, ${LAYOUT}, $1, $2, $3)`,
+    [history, lineage.origin, lineage.timeline]);
 }
 
 /** How PostgreSQL says that another transaction has created the same thing first. */

@@ -16,7 +16,7 @@ import { Connection, standby, type ConnectOptions } from './connection.js';
 import { databaseError, failureOf, sqlStateOf } from './failures.js';
 import { Lane } from './lane.js';
 import {
-  ensureSchema, PARTITIONS, presentLineage, probe, quoted, type Probes,
+  ensureSchema, PARTITIONS, presentLineage, probe, type Probes,
 } from './schema.js';
 import { statementsFor, TRIMMED_FORMER_MAX, type Statements } from './statements.js';
 import type { DatabaseUrl } from './url.js';
@@ -43,7 +43,6 @@ interface PagedRow {
 export class SqlDatabase implements Database {
   readonly url: DatabaseUrl;
   readonly probes: Probes;
-  readonly #secret: string;
   readonly #sql: Statements;
   readonly #closing = new AbortController();
   readonly #writer: Lane;
@@ -61,18 +60,13 @@ export class SqlDatabase implements Database {
   ): Promise<SqlDatabase> {
     return Connection.using(url, async (connection) => {
       await ensureSchema(connection, url.schema);
-      const row = only(url, await connection.query<{ secret: string }>(
-        `select secret from ${quoted(url.schema)}.secret`));
-      return new SqlDatabase(url, await probe(connection), row.secret, options.silenceMs);
+      return new SqlDatabase(url, await probe(connection), options.silenceMs);
     }, options);
   }
 
-  private constructor(
-    url: DatabaseUrl, probes: Probes, secret: string, silenceMs: number | undefined,
-  ) {
+  private constructor(url: DatabaseUrl, probes: Probes, silenceMs: number | undefined) {
     this.url = url;
     this.probes = probes;
-    this.#secret = secret;
     this.#sql = statementsFor(url.schema, probes);
     const { signal } = this.#closing;
     const connect = (): Promise<Connection> => Connection.open(url, { silenceMs, signal });
@@ -82,11 +76,6 @@ export class SqlDatabase implements Database {
     // Behind a pooler, a name may find what another client has prepared. It must be the same text.
     this.#names = new Map([this.#sql.write, this.#sql.writeWithPast].map((text) =>
       [text, `oxbow_${createHash('sha256').update(text).digest('hex').slice(0, 32)}`]));
-  }
-
-  /** The cluster secret for the links between the nodes of this schema. */
-  get secret(): string {
-    return this.#secret;
   }
 
   meta(done: Done<{ readonly meta: Meta; readonly present: Lineage }>): void {

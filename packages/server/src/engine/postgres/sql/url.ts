@@ -33,9 +33,19 @@ export interface DatabaseUrl {
   readonly options: string | undefined;
 }
 
+/** A URL with values that replace its own. */
+export interface DatabasePlace {
+  /** `postgres://user@host:5432/database`. It may have `sslmode` and `sslrootcert` in its query. */
+  readonly url: string;
+  /** Default: the password in `url`, or else the environment variable `PGPASSWORD`. */
+  readonly password?: string;
+  /** The schema with the server's tables. Default: `?schema=` in `url`, or else `oxbow`. */
+  readonly schema?: string;
+}
+
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const DEFAULT_SCHEMA = 'oxbow';
+export const DEFAULT_SCHEMA = 'oxbow';
 const DEFAULT_PORT = '5432';
 /** PostgreSQL cuts longer names, so two of them could name the same schema. */
 const NAME_BYTES_MAX = 63;
@@ -56,9 +66,14 @@ const ENCODE = 'In a user or password, write @ as %40, / as %2F, ? as %3F, & as 
  * `PGUSER`, `PGPASSWORD`, `PGSSLMODE` and `PGSSLROOTCERT` supply what the URL leaves out.
  * Errors: `database-url`.
  */
-export function readDatabaseUrl(text: string, env: Environment = process.env): DatabaseUrl {
-  const { login, address, path, query } = split(afterScheme(text));
+export function readDatabaseUrl(
+  place: string | DatabasePlace, env: Environment = process.env,
+): DatabaseUrl {
+  const apart: DatabasePlace = typeof place === 'string' ? { url: place } : place;
+  const { login, address, path, query } = split(afterScheme(apart.url));
   const given = readParameters(query);
+  if (apart.password !== undefined) given.set('password', apart.password);
+  if (apart.schema !== undefined) given.set('schema', apart.schema);
   const [name, secret] = cut(login, ':');
   const user = given.get('user') || decoded(name) || env['PGUSER'];
   if (!user) throw wrong('it names no user');

@@ -1,0 +1,111 @@
+/** Gives the PostgreSQL engine its real parts: the database, the links and the clocks. */
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { nodeChannels } from '../../cluster/node-links.js';
+import type { Advice } from '../../cluster/outputs.js';
+import { nodeLinkLimits } from '../../drivers/node-links/limits.js';
+import { listenNodeLinks, type ListeningNodeLinks } from '../../drivers/node-links/node-links.js';
+import { addressTowards, isLoopback, ownAddress } from '../../drivers/node-links/own-address.js';
+import { systemClock } from '../../drivers/process/host-clock.js';
+import type { Engine, EngineHost } from '../engine.js';
+import type {
+  ClientPort, EngineCheckup, EngineContext, PreparedEngine,
+} from '../prepared-engine.js';
+import { pauseMs } from './calls.js';
+import { OperatedEngine } from './operations.js';
+import { NODES_MAX, peerText, type ResolvedEngine } from './options.js';
+import { checkUp } from './sql/checkup.js';
+import { failureOf } from './sql/failures.js';
+import { SqlDatabase } from './sql/sql-database.js';
+
+/** How often a node that waits for its database says so. */
+const WAITING_LOG_MS = 10_000;
+
+const LINK_LIMITS = {
+  ...nodeLinkLimits, peersMax: NODES_MAX, unprovenMax: NODES_MAX * nodeChannels.length,
+};
+
+export class PreparedPostgres implements PreparedEngine {
+  readonly node: string;
+  readonly diskUse = undefined;
+  obstacle: Advice | undefined;
+  links: ListeningNodeLinks | undefined;
+  readonly #options: ResolvedEngine;
+  readonly #context: EngineContext;
+
+  constructor(options: ResolvedEngine, context: EngineContext) {
+    this.node = options.node;
+    this.#options = options;
+    this.#context = context;
+  }
+
+  /** Waits while the database is away. Errors: `database-…`, and those of `listenNodeLinks`. */
+  async connect(port: ClientPort): Promise<(host: EngineHost) => Engine> {
+    const { node, url, trust, peer, together = [], synchronous = false } = this.#options;
+    const { app, version, logger, limits } = this.#context;
+    // It has no connection before its first statement, so a failure below leaves nothing open.
+    const database = await this.#openDatabase();
+    const host = peer.host ?? ownAddress({ routed: await this.#routed(), listening: port.host });
+    // A host that the operator names may belong to a router or a service, and not to this machine.
+    const { peerHost = peer.host === undefined || isLoopback(host) ? host : undefined } = this.#options;
+    const links = await listenNodeLinks({
+      node, trust, logger, host: peerHost, port: peer.port, channels: nodeChannels, limits: LINK_LIMITS,
+    });
+    this.links = links;
+    const address = peerText({ host, port: links.address.port });
+    logger.log('info', 'database-opened', { database: url.description, node, peerAddress: address });
+    return (engineHost) => new OperatedEngine({
+      database, url, links, logger,
+      clock: systemClock,
+      monotonicMs: () => performance.now(),
+      randomText: () => randomBytes(16).toString('hex'),
+      member: {
+        node, version,
+        address: trust.kind === 'keys' ? trust.keys.published(address) : address,
+        clientUrl: this.#options.clientUrl ?? port.urlAt(host),
+      },
+      settings: { app, together, historyMs: limits.historyMs },
+      isSynchronous: synchronous,
+      kept: { entries: limits.keptEntriesMax, chars: limits.keptCharsMax },
+    }, engineHost);
+  }
+
+  async #openDatabase(): Promise<SqlDatabase> {
+    const { logger, closing: signal } = this.#context;
+    let loggedMs = -Infinity;
+    for (let failures = 0; ; failures++) {
+      try {
+        const database = await SqlDatabase.open(this.#options.url, { signal });
+        this.obstacle = undefined;
+        return database;
+      } catch (thrown) {
+        signal.throwIfAborted();
+        const { kind, error } = failureOf(thrown);
+        if (kind === 'fatal') throw error;
+        const { code, message } = error;
+        if (code !== this.obstacle?.code || performance.now() - loggedMs >= WAITING_LOG_MS) {
+          logger.log('warn', 'database-awaited', { code, message });
+          loggedMs = performance.now();
+        }
+        this.obstacle = { code, message };
+      }
+      await sleep(pauseMs(failures), undefined, { signal }).catch(() => signal.throwIfAborted());
+    }
+  }
+
+  /** The address from which this machine reaches the database. */
+  async #routed(): Promise<string | undefined> {
+    const remote = this.#options.url.hosts.filter(({ host }) => !host.startsWith('/'));
+    const routed = await Promise.all(remote.map(({ host, port }) => addressTowards(host, port)));
+    return routed.find((address) => address !== undefined && !isLoopback(address));
+  }
+
+  async checkup(): Promise<EngineCheckup> {
+    return { database: await checkUp(this.#options.url, this.#context.closing) };
+  }
+
+  /** The engine has closed the database and the links. */
+  close(): Promise<void> {
+    return Promise.resolve();
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * What a server needs of an engine besides the `Engine` itself: the real parts that must be opened
+ * before it and closed after it. `embedded/open.ts` and `postgres/open.ts` implement this, so
+ * `host/create-server.ts` knows neither of them.
+ */
+import type { NodeLimits } from '../clients/limits.js';
+import type { Advice } from '../cluster/outputs.js';
+import type { ListeningNodeLinks } from '../drivers/node-links/node-links.js';
+import type { DiskLevel } from '../drivers/process/disk-room.js';
+import type { DiskUse } from '../drivers/process/disk-use.js';
+import type { Logger } from '../drivers/process/log.js';
+import type { Metrics } from '../drivers/process/metrics.js';
+import type { Engine, EngineHost } from './engine.js';
+
+/** What a server tells every engine. */
+export interface EngineContext {
+  /** The name of the app. */
+  readonly app: string;
+  readonly version: string;
+  readonly limits: NodeLimits;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  /** Aborted when the server closes. */
+  readonly closing: AbortSignal;
+}
+
+/** Where the server listens for clients. */
+export interface ClientPort {
+  /** The network interface, such as `127.0.0.1` or `::`. */
+  readonly host: string;
+  /** The URL for clients. It has the host `known` if the server listens on all interfaces. */
+  urlAt(known: string | undefined): string;
+}
+
+/** Measurements of the place where the data lives. Each engine has only some of them. */
+export interface EngineCheckup {
+  /**
+   * How long it takes to write 4 KiB to the disk of the data directory and sync it, in
+   * milliseconds. If that failed, the reason.
+   */
+  readonly syncs?: { readonly p50: number; readonly p99: number } | { readonly error: string };
+  /** How much space is free on the disk. Undefined if this could not be read. */
+  readonly room?: { readonly use: DiskUse; readonly level: DiskLevel } | undefined;
+  /** Folders with damaged data that the server has set aside. Their names end with the reason. */
+  readonly setAside?: readonly string[];
+  readonly database?: DatabaseCheckup;
+}
+
+/** What a database says of itself, or why it does not. */
+export type DatabaseCheckup = { readonly error: string } | {
+  /** `synchronous_standby_names`. */
+  readonly standbyNames: string;
+  readonly synchronousCommit: string;
+  readonly hasFsync: boolean;
+  readonly connections: number;
+  readonly connectionsMax: number;
+  /** How far its clock is certainly ahead of the node's. Negative: it is behind. */
+  readonly clockAheadMs: number;
+};
+
+export interface PreparedEngine {
+  /** The name of the node. */
+  readonly node: string;
+  /**
+   * Takes the steps that may fail or take long, and returns what makes the engine. Call that
+   * function once. Call `connect` again for a new engine after `Repair`.
+   */
+  connect(port: ClientPort): Promise<(host: EngineHost) => Engine>;
+  /** Why `connect` is waiting. */
+  readonly obstacle: Advice | undefined;
+  /** Undefined: the server runs alone, or is not connected yet. */
+  readonly links: ListeningNodeLinks | undefined;
+  /** Undefined: it is not known, or the node has no disk. */
+  readonly diskUse: DiskUse | undefined;
+  /** Measures what `oxbow cluster doctor` judges. */
+  checkup(): Promise<EngineCheckup>;
+  /** Call this last, after the engine has stopped. */
+  close(): Promise<void>;
+}
