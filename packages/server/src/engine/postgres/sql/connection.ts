@@ -9,6 +9,7 @@ import { readFile } from 'node:fs/promises';
 import type { ConnectionOptions } from 'node:tls';
 import type { Client, QueryResultRow } from 'pg';
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import type { Failure } from '../database.js';
 import { databaseError, explained, failureOf, NO_TLS, sqlStateOf } from './failures.js';
 import type { DatabaseHost, DatabaseUrl } from './url.js';
 
@@ -39,19 +40,33 @@ export class Connection {
   #silence: NodeJS.Timeout | undefined;
   #lacksStandby = false;
 
-  /** Errors: `database-…`. */
+  /**
+   * Tries all hosts at once, because a dead machine would hold up the others for 10 s.
+   * Errors: `database-…`.
+   */
   static async open(url: DatabaseUrl, options: ConnectOptions = {}): Promise<Connection> {
-    const errors: unknown[] = [];
-    for (const host of url.hosts) {
+    const attempts = url.hosts.map((host) => {
+      const own = new AbortController();
+      const signal = AbortSignal.any([own.signal, ...options.signal ? [options.signal] : []]);
+      return { own, opened: Connection.#openAt(host, url, { ...options, signal }) };
+    });
+    const failures: Failure[] = [];
+    const first = await Promise.any(attempts.map(async (attempt) => {
       try {
-        return await Connection.#openAt(host, url, options);
+        await attempt.opened;
+        return attempt;
       } catch (error) {
-        if (failureOf(error).kind === 'fatal') throw error;
-        errors.push(error);
+        failures.push(failureOf(error));
+        throw error;
       }
-    }
-    // All hosts but one are standbys on a good day, too.
-    throw errors.find((error) => failureOf(error).error.code !== 'database-standby') ?? errors[0];
+    })).catch(() => {
+      // All hosts but one are standbys on a good day, too.
+      const telling = failures.find(({ kind }) => kind === 'fatal') ??
+        failures.find(({ error }) => error.code !== 'database-standby');
+      throw telling?.error ?? standby(url);
+    });
+    for (const attempt of attempts) if (attempt !== first) attempt.own.abort();
+    return first.opened;
   }
 
   /** Opens a connection for one piece of work. */
@@ -101,7 +116,7 @@ export class Connection {
         await connection.#mustSuit(options);
         return connection;
       } catch (error) {
-        await connection.close();
+        connection.#cut(closed(url));
         const lacksTls = errorMessage(error).includes(NO_TLS);
         const dependsOnTls = lacksTls || sqlStateOf(error) === '28000' ||
           (ssl === false && failureOf(error).error.code === 'database-tls');

@@ -62,8 +62,9 @@ const OF_POOLER: readonly (readonly [RegExp, Code])[] = [
 ];
 
 const OF_TLS = /CERT|^ERR_(?:SSL|OSSL|TLS)_|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/;
-/** The words of `pg`, which gives this error no code. */
+/** The words of `pg`, which gives these errors no code. */
 export const NO_TLS = 'The server does not support SSL connections';
+const OTHER_PROTOCOL = 'There was an error establishing an SSL connection';
 
 export function databaseError(
   code: Code, url: DatabaseUrl, cause: string, sqlState?: string,
@@ -78,11 +79,18 @@ export function explained(error: unknown, url: DatabaseUrl): OxbowError {
   const code = field(error, 'code') ?? '';
   // The error for a name with several addresses has only a code.
   const said = errorMessage(error).trim().replace(/\.$/, '') || code;
-  if (field(error, 'severity') === undefined) {
+  const severity = field(error, 'severity');
+  if (said === OTHER_PROTOCOL) {
+    return databaseError('database-away', url, 'the port does not answer as PostgreSQL does');
+  }
+  if (severity === undefined) {
     const isOfTls = OF_TLS.test(code) || said === NO_TLS;
     return databaseError(isOfTls ? 'database-tls' : 'database-away', url, said);
   }
-  return databaseError(codeOf(code, said), url, `${said} (${code})`, code);
+  // The proxies of providers end a connection with such codes while they have no server.
+  const isCut = /FATAL|PANIC/.test(severity) && /^(?:XX|55)000$/.test(code);
+  return databaseError(isCut ? 'database-away' : codeOf(code, said), url,
+    `${said} (${code})`, code);
 }
 
 function codeOf(state: string, said: string): Code {

@@ -1,0 +1,50 @@
+/** The real `Database`, as tests of the driver use it. */
+import { inspect } from 'node:util';
+import { expect, onTestFinished } from 'vitest';
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { Batch, Guard, Meta, Written } from '../database.js';
+import { ask, commitOf, EMPTY, memberOf, rowOf } from '../laws/trial.js';
+import { failureOf } from '../sql/failures.js';
+import { SqlDatabase } from '../sql/sql-database.js';
+import { readDatabaseUrl } from '../sql/url.js';
+
+export const PASSWORD = 's3cret:/@ü';
+// reason: the text is a valid id.
+export const SPACE = 'room' as SpaceId;
+
+/** The database is closed when the test ends. */
+export async function open(url: string, silenceMs?: number): Promise<SqlDatabase> {
+  const database = await SqlDatabase.open(readDatabaseUrl(url, {}), { silenceMs });
+  onTestFinished(() => new Promise<void>((done) => database.close(done)));
+  return database;
+}
+
+export const metaOf = async (database: SqlDatabase): Promise<Meta> =>
+  (await ask<{ meta: Meta }>((done) => database.meta(done))).meta;
+
+/** Opens the database, and begins the term `term`. */
+export async function joined(url: string, silenceMs?: number): Promise<SqlDatabase> {
+  const database = await open(url, silenceMs);
+  await ask<boolean>((done) => database.join(memberOf('term'), 0, done));
+  return database;
+}
+
+/** Writes the batch with this number, once. By default it has one commit and one row. */
+export function write(
+  database: SqlDatabase, number: number, more: Partial<Batch> = {}, guard: Partial<Guard> = {},
+): Promise<Written['kind']> {
+  const batch = {
+    ...EMPTY, commits: [commitOf(SPACE, number + 1, 1)], rows: [rowOf(SPACE, 'k', '["k",{}]')],
+    ...more,
+  };
+  return new Promise((resolve, reject) => database.write(
+    { term: 'term', batch: number, loans: [], timeline: undefined, highestUs: 1, ...guard }, batch,
+    (answer) => (answer.kind === 'done' ? resolve(answer.value.kind) : reject(answer.error))));
+}
+
+/** Returns `kind code: message`, after it has checked that nothing shows the password. */
+export async function refusal(attempt: Promise<unknown>): Promise<string> {
+  const { kind, error } = await attempt.then(() => expect.fail('It has succeeded.'), failureOf);
+  expect(inspect(error, { depth: null, showHidden: true })).not.toContain('s3cret');
+  return `${kind} ${error.code}: ${error.message}`;
+}
