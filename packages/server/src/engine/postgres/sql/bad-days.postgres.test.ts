@@ -98,17 +98,6 @@ test('a port that is closed, speaks another protocol or says nothing is named', 
   await once(other.close(), 'close');
 });
 
-test('a batch whose answer is overdue is not cancelled, and its repeat finds it written', async () => {
-  const url = fresh();
-  const patient = await joined(url);
-  const hasty = await open(url, 1_000);
-  const release = await holding(`update ${patient.url.schema}.fence set us = 0`);
-  expect(await refusal(write(hasty, 0))).toMatch(/^passing database-away: .*not answered/);
-  await release();
-  await expect.poll(() => ask<unknown>((done) => patient.settle('term', done))).toBe(1);
-  expect(await write(patient, 0)).toBe('fenced');
-});
-
 test('batches and looks go on while loads hang, and no answer follows closing', async () => {
   const node = await joined(fresh());
   await holding(`lock ${node.url.schema}.ledger`);

@@ -117,11 +117,10 @@ export class Connection {
         return connection;
       } catch (error) {
         connection.#cut(closed(url));
-        const lacksTls = errorMessage(error).includes(NO_TLS);
-        const dependsOnTls = lacksTls || sqlStateOf(error) === '28000' ||
+        const dependsOnTls = lacksTls(error) || sqlStateOf(error) === '28000' ||
           (ssl === false && failureOf(error).error.code === 'database-tls');
         if (!dependsOnTls) throw error;
-        if (refusal === undefined || !lacksTls) refusal = error;
+        if (refusal === undefined || lacksTls(refusal)) refusal = error;
       }
     }
     throw refusal;
@@ -238,6 +237,8 @@ export class Connection {
 
 export const standby = (url: DatabaseUrl): OxbowError =>
   databaseError('database-standby', url, 'it is a standby');
+
+const lacksTls = (error: unknown): boolean => errorMessage(error).includes(NO_TLS);
 
 const closed = (url: DatabaseUrl): OxbowError =>
   databaseError('database-away', url, 'the connection was closed');

@@ -73,6 +73,18 @@ test('a batch does not count as written if its wait for the standby was cancelle
   expect(await write(node, 0)).toBe('fenced');
 });
 
+test('a batch whose answer is overdue is not cancelled, and its repeat finds it written', async () => {
+  const { url } = await started();
+  const [patient, hasty] = [await joined(url), await open(url, 3_000)];
+  await Connection.using(readDatabaseUrl(url, {}), async (slow) => {
+    await slow.query('begin; update oxbow.fence set us = 0');
+    expect(await refusal(write(hasty, 0))).toMatch(/^passing database-away: .*not answered for 3 s/);
+    await slow.query('commit');
+  });
+  await expect.poll(() => ask<unknown>((done) => patient.settle('term', done))).toBe(1);
+  expect(await write(hasty, 0)).toBe('fenced');
+});
+
 test('a frozen transaction frees its fence, and a batch gives up a lock that never comes', async () => {
   const server = await started();
   const urls = ['frozen', 'stuck'].map((schema) => `${server.url}?schema=${schema}`);

@@ -87,15 +87,17 @@ export function explained(error: unknown, url: DatabaseUrl): OxbowError {
     const isOfTls = OF_TLS.test(code) || said === NO_TLS;
     return databaseError(isOfTls ? 'database-tls' : 'database-away', url, said);
   }
-  // The proxies of providers end a connection with such codes while they have no server.
-  const isCut = /FATAL|PANIC/.test(severity) && /^(?:XX|55)000$/.test(code);
-  return databaseError(isCut ? 'database-away' : codeOf(code, said), url,
-    `${said} (${code})`, code);
+  return databaseError(codeOf(code, severity, said, url), url, `${said} (${code})`, code);
 }
 
-function codeOf(state: string, said: string): Code {
-  const ofPooler = state === '08P01' ? OF_POOLER.find(([words]) => words.test(said)) : undefined;
+function codeOf(state: string, severity: string, said: string, { sslMode }: DatabaseUrl): Code {
   if (state === '55000' && said.includes('recovery is in progress')) return 'database-standby';
+  if (state === '28000' && sslMode === 'disable' && /no encryption|SSL off/.test(said)) {
+    return 'database-tls';
+  }
+  // A database that takes no connections for now, or a proxy that has no server.
+  if (/^(?:55|XX)000$/.test(state) && /FATAL|PANIC/.test(severity)) return 'database-away';
+  const ofPooler = state === '08P01' ? OF_POOLER.find(([words]) => words.test(said)) : undefined;
   return ofPooler?.[1] ?? STATES[state] ?? STATES[state.slice(0, 2)] ?? 'database-failed';
 }
 

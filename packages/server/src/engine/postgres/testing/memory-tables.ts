@@ -5,7 +5,8 @@
  */
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import { OxbowError, type KeyText, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
-import { ANY_USER, type Deletion } from '../../../space/erasure.js';
+import type { Deletion } from '../../../space/erasure.js';
+import { withoutUser } from '../batch.js';
 import type {
   Batch, CommitRecord, ErasureRecord, FormerRecord, Guard, Kept, Look, Member, Meta, RowPage,
   RowRecord, Tenure, TermId,
@@ -262,7 +263,7 @@ export class MemoryTables {
     if (what !== 'space') return;
     this.#delete(tables.rows, ({ table }) => table !== FORM_TABLE);
     for (const [replica, line] of tables.ledger) {
-      this.#put(tables.ledger, replica, JSON.stringify({ ...JSON.parse(line), user: ANY_USER }));
+      this.#put(tables.ledger, replica, withoutUser(line));
     }
   }
 
