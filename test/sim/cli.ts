@@ -10,6 +10,7 @@
  * --clocks 1: the commits of several servers have timestamps. --clocks 2: also, `chronyc` lies, and
  * some clusters refuse updates while they do not know the time.
  * --history 1: the servers keep the past of rows, and programs read it.
+ * --postgres 1: the servers have no disks, and share a database with its own faults (database.ts).
  * --peers 1: the programs also sync with each other.
  * --sharing 1: users work across spaces that are not all open. With it, --rights 1: some have only
  * the right `w`. --rights 2: also, rights end. --erasure 1: spaces are deleted. --files 1: people
@@ -20,21 +21,22 @@
  * three servers), --world partitions (the same, with four partitions), --world clocks (the same,
  * with two partitions and a timestamp for each commit), --world past (the same, with the past),
  * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
- * --world sharing (programs and one server, with --sharing 1).
+ * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1).
  */
 import { parseArgs } from 'node:util';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
 import { endHunts, hunt, SEEDS_TO_CATCH } from './bugs/planted.js';
+import { DATABASE_OUTAGES } from './database.js';
 import { OUTAGES } from './outage.js';
 import { runSeed, type RunResult } from './run.js';
 import type { Scene } from './swarm.js';
 
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
-  '[--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
+  '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
-  ['servers', 1, 5], ['partitions', 0, 8], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
+  ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
 ] as const;
@@ -48,6 +50,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   partitions: { servers: 3, browsers: 0, partitions: 4 },
   clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },
   past: { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1 },
+  postgres: { postgres: 1 },
 };
 
 function misused(problem: string): never {
@@ -61,6 +64,7 @@ function parsed() {
       options: {
         seed: { type: 'string' },
         seeds: { type: 'string' },
+        postgres: { type: 'string' },
         servers: { type: 'string' },
         partitions: { type: 'string' },
         programs: { type: 'string' },
@@ -102,6 +106,14 @@ const counts: Scene = Object.fromEntries(COUNTS.flatMap(([name, least, most]) =>
 const outage = [...OUTAGES, 'none' as const].find((name) => name === values.outage);
 if (outage !== values.outage) misused(`There is no outage ${values.outage}: ${OUTAGES.join(', ')}, none.`);
 const scene: Scene = { ...world, ...counts, ...(outage && { outage }) };
+if (scene.postgres === 1) {
+  if (scene.partitions === 0) misused('A database has at least one partition.');
+  if (outage !== undefined && outage !== 'none' && !DATABASE_OUTAGES.includes(outage)) {
+    misused(`A database has no outage ${outage}: ${DATABASE_OUTAGES.join(', ')}, none.`);
+  }
+} else if ((scene.servers ?? 0) > 5 || (scene.partitions ?? 0) > 8) {
+  misused('More than 5 servers or 8 partitions need --postgres 1.');
+}
 if (scene.programs === 0 && scene.browsers === 0) misused('Somebody has to write: give --programs or --browsers.');
 
 function replay(seed: number): RunResult {

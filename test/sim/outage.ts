@@ -11,6 +11,9 @@ import type { Random } from './world/random.js';
  * - `majority`: a space loses the majority of its nodes.
  * - `proxy`: clients cannot reach the leader, although the other nodes can.
  * - `damage`: a row is damaged on the disk of one node.
+ *
+ * On a database, `node` kills a node, `link` cuts one off from the database, and `majority` takes
+ * the database away (servers/database-outage.ts).
  */
 export const OUTAGES = ['node', 'link', 'direction', 'majority', 'proxy', 'damage'] as const;
 export type Outage = (typeof OUTAGES)[number];
@@ -18,8 +21,10 @@ export type Outage = (typeof OUTAGES)[number];
 /** Probability that a run with several servers has an outage. */
 const CHANCE = 0.5;
 
-export function drawOutage(random: Random, hasPeers: boolean): Outage | undefined {
+export function drawOutage(
+  random: Random, hasPeers: boolean, kinds: readonly Outage[] = OUTAGES,
+): Outage | undefined {
   // Few runs have both a cluster and peers, so these use their chance.
   if (hasPeers && random.chance(CHANCE)) return 'majority';
-  return random.chance(CHANCE) ? random.pick(OUTAGES) : undefined;
+  return random.chance(CHANCE) ? random.pick(kinds) : undefined;
 }

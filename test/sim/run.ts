@@ -27,6 +27,7 @@ import { EventCounter } from '../checkers/history.js';
 import { Browsers } from './clients/browsers.js';
 import { Programs } from './clients/programs.js';
 import { certifierOf } from './mesh.js';
+import { DatabaseServers } from './servers/database-servers.js';
 import { Rights } from './servers/rights.js';
 import { Servers } from './servers/servers.js';
 import { truthOf, type Part, type Setting } from './setting.js';
@@ -87,7 +88,7 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
 
 class Run {
   readonly #setting: Setting;
-  readonly #servers: Servers;
+  readonly #servers: Servers | DatabaseServers;
   readonly #programs: Programs;
   readonly #browsers: Browsers;
   readonly #parts: readonly Part[];
@@ -110,7 +111,9 @@ class Run {
     };
     this.#programs = new Programs(this.#setting);
     this.#browsers = new Browsers(this.#setting, this.#programs.nearby);
-    this.#servers = new Servers(this.#setting, () => [...this.#programs.names, ...this.#browsers.names]);
+    const clients = (): readonly string[] => [...this.#programs.names, ...this.#browsers.names];
+    this.#servers = swarm.database === undefined
+      ? new Servers(this.#setting, clients) : new DatabaseServers(this.#setting, swarm.database, clients);
     this.#parts = [this.#servers, this.#programs, this.#browsers];
   }
 

@@ -10,6 +10,9 @@
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/data/limits.js';
 import { foundPartitions, PartitionMap } from '../../packages/server/src/cluster/placement/partition-map.js';
+import {
+  DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, type DatabaseSwarm,
+} from './database.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMesh, type Mesh } from './mesh.js';
 import { drawOutage, type Outage } from './outage.js';
@@ -21,11 +24,13 @@ import type { Random } from './world/random.js';
 
 /** What the caller fixes for a run. The random seed decides everything else. */
 export interface Scene extends SharingScene {
-  /** How many servers there are, 1 to 5. */
+  /** 1: the servers have no disks, and use the PostgreSQL engine (database.ts). */
+  readonly postgres?: number;
+  /** How many servers there are, 1 to 5. On a database there may be more. */
   readonly servers?: number;
   /** How many replicas in Node there are, each with a disk of its own. */
   readonly programs?: number;
-  /** How many partitions the servers have, each with a Paxos group of its own. 0: none. */
+  /** How many partitions the servers have, each with a Paxos group or an owner. 0: none. */
   readonly partitions?: number;
   /** How many browser profiles there are. */
   readonly browsers?: number;
@@ -49,7 +54,7 @@ export interface Scene extends SharingScene {
 }
 
 type SceneFaults =
-  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'outage'>> & {
+  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'outage' | 'database'>> & {
     /** Fields that are missing here get the values for an app that does not change. */
     readonly app?: Partial<AppChanges>;
     readonly servers?: Partial<Omit<ServerSwarm, 'paxos'>> & { readonly paxos?: Partial<PaxosLimits> };
@@ -57,6 +62,7 @@ type SceneFaults =
     readonly browsers?: Partial<BrowserSwarm>;
     readonly mesh?: Partial<Mesh>;
     readonly sharing?: Partial<Sharing>;
+    readonly database?: Partial<DatabaseSwarm>;
   };
 
 export interface Swarm {
@@ -83,7 +89,10 @@ export interface Swarm {
   readonly keptEntries: number;
   readonly segmentBytes: number;
   readonly app: AppChanges;
-  /** If set, the server is restored in this run from a backup that is older than its data. */
+  /**
+   * If set, the server is restored in this run from a backup that is older than its data, or the
+   * database fails over to a standby that is behind.
+   */
   readonly restore: Restore | undefined;
   readonly servers: ServerSwarm;
   readonly programs: ProgramSwarm;
@@ -93,6 +102,8 @@ export interface Swarm {
   /** Undefined: everybody has all rights, and programs always open the same spaces. */
   readonly sharing: Sharing | undefined;
   readonly outage: Outage | undefined;
+  /** Undefined: the servers use the embedded engine. */
+  readonly database: DatabaseSwarm | undefined;
 }
 
 /**
@@ -342,10 +353,11 @@ export const TRUSTED_PPM = 1_000;
 const STORE_LAG_MS = 500;
 /** Without faults, the servers have made their partitions after this time. */
 const CALM_MS = 1_500;
+const DATABASE_TURMOIL_MS = [8_000, 20_000] as const;
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   const drawn = drawAll(random, scene);
-  const { app, servers, programs, browsers, mesh, sharing, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, sharing, database: _, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     app: app === undefined ? drawn.app : { ...STEADY_APP, ...app },
@@ -359,33 +371,40 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
 
 function drawAll(random: Random, scene: Scene): Swarm {
   const counts = drawCounts(random.fork('counts'), scene);
-  const isGroup = counts.servers > 1;
+  const database = scene.postgres === 1
+    ? { ...drawDatabase(random.fork('database'), counts.partitions), ...scene.faults?.database } : undefined;
+  const isGroup = counts.servers > 1 || database !== undefined;
   const hasBrowsers = counts.browsers > 0;
   // How long the faults last. This is drawn first, because nothing may be planned for a later time.
-  const partitions = counts.partitions === 0
+  const partitions = counts.partitions === 0 || database !== undefined
     ? undefined : drawPartitions(random.fork('groups'), counts.partitions);
+  const isSpread = counts.partitions > 0;
+  const range = database === undefined ? turmoilRange(isGroup, hasBrowsers) : DATABASE_TURMOIL_MS;
   const turmoilMs = scene.faults?.turmoilMs ??
-    random.fork('turmoil').int(...turmoilRange(isGroup, hasBrowsers)) + (partitions?.calmMs ?? 0);
+    random.fork('turmoil').int(...range) + (partitions?.calmMs ?? 0);
   const isCopied = !isGroup && counts.programs > 0 && random.fork('copy').chance(0.2);
   const burst = random.fork('burst').pick(isGroup ? [1, 3] : [1, 3, 12]);
   const titleChars = random.fork('titles').chance(0.15) ? 12_000 : 0;
   const sharing = counts.sharing > 0 ? drawSharing(random.fork('sharing'), scene) : undefined;
-  const eraseEveryMs = hasBrowsers ? 0 : sharing?.eraseEveryMs;
+  const isLossy = database?.isSynchronous === false;
+  const eraseEveryMs = hasBrowsers || isLossy ? 0 : sharing?.eraseEveryMs;
   // Restore only a server that is alone, and only if no replica was copied. After a restore, a
   // replica and its copy would both give up their common id. And a backup undoes a deletion.
-  const restore = isGroup || isCopied || (eraseEveryMs ?? 0) > 0
-    ? undefined : drawRestore(random.fork('restore'), turmoilMs);
+  const mayRestore = !isGroup && !isCopied && (eraseEveryMs ?? 0) === 0;
+  const restore = isLossy ? drawLoss(random.fork('restore'), turmoilMs)
+    : mayRestore ? drawRestore(random.fork('restore'), turmoilMs) : undefined;
   const app = drawApp(random.fork('app'), { turmoilMs, isGroup, hasBrowsers, isRestored: restore !== undefined });
-  const often = random.fork('often').pick(isGroup ? [100, 300, 800] : [150, 500, 1_000]);
+  const often = random.fork('often').pick(database ? [400, 1_000, 2_000] : isGroup ? [100, 300, 800] : [150, 500, 1_000]);
   const servers = {
     ...drawServers(random.fork('servers'), counts.servers, hasBrowsers),
+    ...(database && drawDisklessServers(random.fork('diskless'))),
     ...(eraseEveryMs !== undefined && { eraseEveryMs }),
   };
   const programs = drawPrograms(random.fork('programs'), { count: counts.programs, turmoilMs, isCopied, isGroup, app, sharing });
   const hasOthers = sharing !== undefined || !random.fork('spaces').chance(0.7);
   // If an operator deletes a space, its money is gone, and the sum changes. So there is no money in
   // such runs.
-  const drawn = (hasOthers || partitions !== undefined) && servers.eraseEveryMs === 0
+  const drawn = (hasOthers || isSpread) && servers.eraseEveryMs === 0
     ? drawMoney(random.fork('gifts'), !isCopied && programs.files.everyMs === 0) : NO_MONEY;
   const money = scene.faults?.money ?? (sharing === undefined ? drawn : SHARED_MONEY);
   const hasThird = sharing !== undefined || (money.gifts > 0 && random.fork('third space').chance(0.5));
@@ -404,18 +423,17 @@ function drawAll(random: Random, scene: Scene): Swarm {
   // With `--strict-time`, a majority may have to wait for a third clock. And the short tokens end a
   // connection before its router has given up waiting for a leader.
   const owesService = !isStrict && !partitions?.tokenMs;
-  const outage = scene.outage ?? drawOutage(random.fork('outage'), mesh !== undefined);
+  const outage = scene.outage ??
+    drawOutage(random.fork('outage'), mesh !== undefined, database && DATABASE_OUTAGES);
   return {
-    mesh, sharing,
+    mesh, sharing, database,
     outage: isGroup && owesService && outage !== 'none' ? outage : undefined,
     servers: {
       ...servers, partitions, hasClocks, historyMs, isStrict,
       doesChronyLie: counts.clocks === 2,
     },
     programs, money,
-    spaces: partitions === undefined
-      ? ['team', ...(hasOthers ? ['other'] : []), ...(hasThird ? ['third'] : [])]
-      : SPREAD_SPACES,
+    spaces: isSpread ? SPREAD_SPACES : ['team', ...(hasOthers ? ['other'] : []), ...(hasThird ? ['third'] : [])],
     rooms: ['blue', 'red', 'green'].slice(0, random.fork('rooms').int(1, 4)),
     turmoilMs, burst, titleChars, restore, app,
     // In a large mesh each program writes more rarely, because all others check its signatures.
@@ -432,9 +450,10 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | keyof SharingScene>>;
 
-function drawCounts(random: Random, { faults: _, outage = 'none', ...scene }: Scene): Counts {
+function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
+  const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;
   const clients = random.fork('clients').pick(['programs', 'programs', 'browsers', 'browsers', 'both'] as const);
   const servers = scene.servers ??
     random.fork('servers').pick(outage === 'none' ? [1, 1, 1, 2, 3, 3, 3, 4, 5] : [2, 3, 3, 3, 4, 5]);
@@ -460,33 +479,36 @@ function drawCounts(random: Random, { faults: _, outage = 'none', ...scene }: Sc
   return counts.programs + counts.browsers > 0 ? counts : { ...counts, programs: scene.programs ?? 2, browsers: scene.browsers ?? 1 };
 }
 
+/** Browsers and peers cost much time and add little to the engine's work, so they are rare. */
+const drawDatabaseCounts = (random: Random): Partial<Counts> => ({
+  servers: random.pick([1, 2, 2, 3, 3, 4]), partitions: random.pick([2, 4, 8, 16]), clocks: 1,
+  programs: random.int(2, 4), browsers: random.maybe(0.1, 1), history: random.int(0, 2),
+  peers: random.maybe(0.08, 1), sharing: random.maybe(0.1, 1),
+});
+
 /**
  * How long the faults may last, in virtual ms. It is shorter for a group of servers, because that
  * takes more computing time for each virtual second. It is longer for browsers, because tabs need
  * time to open and close.
  */
-function turmoilRange(isGroup: boolean, hasBrowsers: boolean): [from: number, to: number] {
+function turmoilRange(isGroup: boolean, hasBrowsers: boolean): readonly [from: number, to: number] {
   if (isGroup) return hasBrowsers ? [4_000, 12_000] : [2_500, 7_000];
   return hasBrowsers ? [8_000, 30_000] : [4_000, 20_000];
 }
 
 const drawDisk = (random: Random): DiskFaults => ({
-  meanMs: random.pick([0.1, 1, 5, 20]), slow: maybe(random, 0.3, 0.02), tears: random.chance(0.7),
+  meanMs: random.pick([0.1, 1, 5, 20]), slow: random.maybe(0.3, 0.02), tears: random.chance(0.7),
 });
-
-/** Returns one of the values with this probability, and otherwise 0. */
-const maybe = (random: Random, probability: number, ...values: readonly number[]): number =>
-  (random.chance(probability) ? random.pick(values) : 0);
 
 function drawNetwork(random: Random, titleChars: number): NetworkFaults {
   return {
     meanMs: random.pick([1, 10, 80]),
-    loss: maybe(random, 0.3, 0.005, 0.05),
-    duplication: maybe(random, 0.3, 0.01, 0.1),
-    reordering: maybe(random, 0.3, 0.01, 0.1),
-    cutEveryMs: maybe(random, 0.5, 500, 3_000),
+    loss: random.maybe(0.3, 0.005, 0.05),
+    duplication: random.maybe(0.3, 0.01, 0.1),
+    reordering: random.maybe(0.3, 0.01, 0.1),
+    cutEveryMs: random.maybe(0.5, 500, 3_000),
     carriedChars: 6 * titleChars,
-    holes: maybe(random, 0.3, 0.2),
+    holes: random.maybe(0.3, 0.2),
   };
 }
 
@@ -507,7 +529,7 @@ interface AppRun {
 }
 
 function drawApp(random: Random, { turmoilMs, isGroup, hasBrowsers, isRestored }: AppRun): AppChanges {
-  const steady = { ...STEADY_APP, pins: maybe(random, 0.5, 0.4) };
+  const steady = { ...STEADY_APP, pins: random.maybe(0.5, 0.4) };
   // A run with tabs and a restored server has enough faults without an upgrade of the app.
   if (random.chance(0.55) || (hasBrowsers && isRestored)) return steady;
   const upgradeAtMs = random.int(0, Math.floor(turmoilMs * 0.6));
@@ -528,37 +550,37 @@ function drawServers(
     count, disk, driftPpm,
     paxos: drawLimits(random, driftPpm <= TRUSTED_PPM),
     links: {
-      meanMs: random.pick([0.2, 1, 8]), slow: maybe(random, 0.3, 0.002, 0.02),
-      loss: 0, duplication: 0, cutEveryMs: maybe(random, 0.3, 1_000, 5_000),
+      meanMs: random.pick([0.2, 1, 8]), slow: random.maybe(0.3, 0.002, 0.02),
+      loss: 0, duplication: 0, cutEveryMs: random.maybe(0.3, 1_000, 5_000),
     },
-    lostWrites: isGroup ? maybe(random.fork('lost writes'), 0.3, 0.1) : 0,
-    crashInSync: maybe(random, 0.4, 0.01, 0.1),
+    lostWrites: isGroup ? random.fork('lost writes').maybe(0.3, 0.1) : 0,
+    crashInSync: random.maybe(0.4, 0.01, 0.1),
     powerLoss: random.pick([0, 0.5, 1]),
-    pauseEveryMs: maybe(random, 0.3, 1_000, 4_000),
-    stallEveryMs: maybe(random, 0.3, 500, 2_000),
-    stopEveryMs: maybe(random, 0.2, 1_500),
-    wallJumpEveryMs: maybe(random, 0.2, 1_000),
+    pauseEveryMs: random.maybe(0.3, 1_000, 4_000),
+    stallEveryMs: random.maybe(0.3, 500, 2_000),
+    stopEveryMs: random.maybe(0.2, 1_500),
+    wallJumpEveryMs: random.maybe(0.2, 1_000),
   };
   if (!isGroup) {
     return {
       ...common, spares: 0, store: disk, powerLoss: 1, checkEveryMs: 60_000,
-      crashEveryMs: maybe(random, 0.6, 1_000, 5_000), crashMany: 0, downMs: 500,
+      crashEveryMs: random.maybe(0.6, 1_000, 5_000), crashMany: 0, downMs: 500,
       cutEveryMs: 0, failEveryMs: 0, loseEveryMs: 0, orderEveryMs: 0, eraseEveryMs: 0,
     };
   }
-  const orderEveryMs = maybe(random, 0.35, 400, 1_500);
+  const orderEveryMs = random.maybe(0.35, 400, 1_500);
   return {
     ...common,
     crashInSync: common.crashInSync / 10,
     spares: orderEveryMs === 0 ? 0 : 1,
     store: random.chance(0.3) ? { ...disk, meanMs: STORE_LAG_MS, slow: 0 } : disk,
     checkEveryMs: random.pick([300, 1_000, 60_000]),
-    crashEveryMs: maybe(random, 0.6, 700, 3_000),
-    crashMany: maybe(random, 0.5, 0.2, 0.6),
+    crashEveryMs: random.maybe(0.6, 700, 3_000),
+    crashMany: random.maybe(0.5, 0.2, 0.6),
     downMs: random.pick([20, 200, 600]),
-    cutEveryMs: maybe(random, 0.6, 700, 2_500),
-    failEveryMs: maybe(random, 0.2, 2_500),
-    loseEveryMs: maybe(random, 0.4, 700, 1_500),
+    cutEveryMs: random.maybe(0.6, 700, 2_500),
+    failEveryMs: random.maybe(0.2, 2_500),
+    loseEveryMs: random.maybe(0.4, 700, 1_500),
     orderEveryMs,
     // In runs with browsers, no operator deletes a space, because the checks of the tabs need its
     // whole history.
@@ -576,14 +598,14 @@ function drawPartitions(random: Random, count: number): PartitionSwarm {
   together: random.pick([[], ['third'], ['th*']]),
   calmMs: sinceMs + random.pick([0, CALM_MS, CALM_MS]),
   unusedMs: random.pick([100, 600, 5_000]),
-  cutPassedEveryMs: maybe(random, 0.4, 500, 2_000),
-  lateEveryMs: maybe(random, 0.4, 500, 2_000),
-  handOverEveryMs: maybe(random, 0.4, 300, 1_000),
-  moveEveryMs: maybe(random, 0.5, 300, 1_000),
-  fullEveryMs: maybe(random.fork('full'), 0.3, 300, 1_000),
-  tokenMs: maybe(random.fork('tokens'), 0.3, 2_000),
-  leaveBehindEveryMs: maybe(random.fork('left behind'), 0.3, 1_500),
-  awayMs: maybe(random.fork('away'), 0.3, 10_000),
+  cutPassedEveryMs: random.maybe(0.4, 500, 2_000),
+  lateEveryMs: random.maybe(0.4, 500, 2_000),
+  handOverEveryMs: random.maybe(0.4, 300, 1_000),
+  moveEveryMs: random.maybe(0.5, 300, 1_000),
+  fullEveryMs: random.fork('full').maybe(0.3, 300, 1_000),
+  tokenMs: random.fork('tokens').maybe(0.3, 2_000),
+  leaveBehindEveryMs: random.fork('left behind').maybe(0.3, 1_500),
+  awayMs: random.fork('away').maybe(0.3, 10_000),
   };
 }
 
@@ -630,16 +652,16 @@ function drawPrograms(random: Random, { count, turmoilMs, isCopied, isGroup, app
     runs: mayRun ? drawRuns(random.fork('runs'), turmoilMs) : NO_RUNS,
     disk: drawDisk(random),
     store: {
-      fullEveryMs: isCopied ? 0 : maybe(random, 0.2, 4_000),
-      broken: maybe(random, 0.2, 0.1),
-      deletedEveryMs: maybe(random, 0.2, 3_000),
-      evicted: maybe(random, 0.2, 0.3),
+      fullEveryMs: isCopied ? 0 : random.maybe(0.2, 4_000),
+      broken: random.maybe(0.2, 0.1),
+      deletedEveryMs: random.maybe(0.2, 3_000),
+      evicted: random.maybe(0.2, 0.3),
     },
-    crashEveryMs: maybe(random, 0.5, 2_000, 8_000),
-    powerLoss: isCopied ? 0 : maybe(random, 0.3, 0.5),
-    partitionEveryMs: maybe(random, 0.4, 6_000),
-    offlineEveryMs: maybe(random, 0.4, 6_000),
-    skewMs: maybe(random, 0.4, 1_000, 3_600_000),
+    crashEveryMs: random.maybe(0.5, 2_000, 8_000),
+    powerLoss: isCopied ? 0 : random.maybe(0.3, 0.5),
+    partitionEveryMs: random.maybe(0.4, 6_000),
+    offlineEveryMs: random.maybe(0.4, 6_000),
+    skewMs: random.maybe(0.4, 1_000, 3_600_000),
     readEveryMs: isGroup ? random.pick([100, 400]) : 0,
   };
 }
@@ -667,8 +689,8 @@ interface BrowserRun {
 }
 
 function drawBrowsers(random: Random, { count, tabsMax, restore }: BrowserRun): BrowserSwarm {
-  const freezeEveryMs = maybe(random, 0.7, 2_000, 6_000);
-  const leaveEveryMs = maybe(random, 0.5, 1_000, 4_000);
+  const freezeEveryMs = random.maybe(0.7, 2_000, 6_000);
+  const leaveEveryMs = random.maybe(0.5, 1_000, 4_000);
   // Do not delete the store of open tabs in some runs. If a tab were frozen while it writes a new
   // store, the next tab would find an empty one. And if the server is restored, a profile that has
   // lost its store cannot say which updates the server has lost.
@@ -677,18 +699,18 @@ function drawBrowsers(random: Random, { count, tabsMax, restore }: BrowserRun): 
     count, tabsMax, freezeEveryMs, leaveEveryMs,
     disk: drawDisk(random),
     store: {
-      fullEveryMs: maybe(random, 0.3, 4_000),
-      broken: maybe(random, 0.2, 0.1),
-      deletedEveryMs: mayBeDeleted ? maybe(random, 0.8, 6_000) : 0,
-      evicted: restore === undefined ? maybe(random, 0.8, 0.7) : 0,
+      fullEveryMs: random.maybe(0.3, 4_000),
+      broken: random.maybe(0.2, 0.1),
+      deletedEveryMs: mayBeDeleted ? random.maybe(0.8, 6_000) : 0,
+      evicted: restore === undefined ? random.maybe(0.8, 0.7) : 0,
     },
-    crashEveryMs: maybe(random, 0.6, 3_000, 10_000),
+    crashEveryMs: random.maybe(0.6, 3_000, 10_000),
     openEveryMs: random.pick([1_000, 4_000]),
-    closeEveryMs: maybe(random, 0.5, 3_000, 10_000),
+    closeEveryMs: random.maybe(0.5, 3_000, 10_000),
     frozenMs: random.pick([300, 4_000, 15_000]),
-    quitEveryMs: maybe(random, 0.6, 4_000, 8_000),
+    quitEveryMs: random.maybe(0.6, 4_000, 8_000),
     awayMs: random.pick([100, 2_000, 10_000]),
-    offlineEveryMs: maybe(random, 0.4, 6_000),
+    offlineEveryMs: random.maybe(0.4, 6_000),
     alone: random.pick([0, 0.5]),
     undos: random.pick([0, 0.5]),
   };

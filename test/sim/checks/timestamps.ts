@@ -44,6 +44,12 @@ export class TimestampChecks {
     this.#highest = { timestampUs, what: `group ${group} had told of timestamp ${timestampUs}` };
   }
 
+  /** Call this when a node gives a commit its timestamp before it proposes the commit. */
+  given(node: string, timestampUs: number): void {
+    if (!this.areAllBound || timestampUs > this.#highest.timestampUs) return;
+    throw new Violation(ORDER, `${node} gives ${timestampUs}, but ${this.#highest.what}`);
+  }
+
   /** Call this for each chosen entry, on each server. */
   chosen(group: number, slot: number, payload: Uint8Array | undefined, timestampUs: number | undefined): void {
     const last = this.#last.get(group);

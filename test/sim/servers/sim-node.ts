@@ -15,10 +15,9 @@ import type { MemoryDisk } from '../../../packages/server/src/drivers/testing/me
 import { EmbeddedEngine } from '../../../packages/server/src/engine/embedded/engine.js';
 import type { Refill } from '../../../packages/server/src/engine/embedded/system/system-group.js';
 import type { EngineHost, GroupLog } from '../../../packages/server/src/engine/engine.js';
-import { Node, type NodeParts, type NodeReadiness } from '../../../packages/server/src/host/node.js';
+import { Node, type NodeReadiness } from '../../../packages/server/src/host/node.js';
 import type { LogShare } from '../../../packages/server/src/log/wal/log-share.js';
 import { SegmentLog, segmentLogLimits } from '../../../packages/server/src/log/wal/segment-log.js';
-import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
 import { MAP_SPACE } from '../../../packages/server/src/cluster/placement/map-space.js';
 import { MapRows } from '../../../packages/server/src/cluster/placement/map-app.js';
 import type { PartitionRow } from '../../../packages/server/src/cluster/placement/partition-map.js';
@@ -31,15 +30,16 @@ import type { ErasedData } from '../checks/erased-data.js';
 import type { PassedEnds } from '../checks/passed-ends.js';
 import type { SlotChecks } from '../checks/slots.js';
 import type { TimestampChecks } from '../checks/timestamps.js';
-import { apps, type Version } from '../clients/app.js';
+import type { Version } from '../clients/app.js';
 import type { Setting } from '../setting.js';
-import { groupOf, keptCharsMaxOf, payloadBytesMaxOf, TRUSTED_PPM } from '../swarm.js';
+import { groupOf, keptCharsMaxOf, payloadBytesMaxOf } from '../swarm.js';
 import { SimDirectory } from '../world/disk.js';
 import { addressOf } from '../world/network.js';
 import type { NodeNetwork } from '../world/node-network.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
 import { restoreInto, takeBackup, type RestoredData, type SimBackup } from './backup.js';
+import { listen, nodePartsOf } from './node-parts.js';
 import { recordedLog } from './recorded-log.js';
 import { MachineClock, timedLog } from './sim-clock.js';
 import { LateLinks, SimNodeLinks } from './sim-node-links.js';
@@ -73,19 +73,6 @@ export interface SimNodeParts {
 /** The most bytes that a record of the log needs in addition to its payload. */
 const RECORD_HEAD_BYTES = 2 * 1024;
 const RESTART_MS = 300;
-/** A server that is paused notices later that a token has expired. */
-const TOKEN_LATE_MS = 15_000;
-/**
- * How many characters of rows one commit migrates to a new version of the app. It is so small that
- * a space needs several such commits.
- */
-const LIFT_CHARS_MAX = 20;
-/**
- * How much the server does in one turn of its event loop. These limits are so small that one turn
- * handles only a part of most messages, and informs only some clients.
- */
-const STEPS_PER_TURN_MAX = 8;
-const TOLD_CHARS_PER_TURN_MAX = 1_000;
 /** For copies of a state. Runs are short, so a server that is gone must be noticed soon. */
 const TRANSFER: TransferLimits = {
   ...transferLimits, retryMs: 100, aliveMs: 300, silentMs: 1_500, resumeMs: 1_500, holdMs: 3_000, chunkBytes: 1_024,
@@ -494,7 +481,7 @@ export class SimNode {
   }
 
   #compose(): void {
-    const { setting: { world, swarm, network }, links, list } = this.#parts;
+    const { setting: { world, swarm }, links, list } = this.#parts;
     this.version = world.now >= swarm.app.serverAtMs ? 2 : 1;
     const dice = this.#random.fork(`run-${world.now}`);
     // Ids in partitions are made from hexadecimal ones, as real servers have them. Runs without
@@ -513,7 +500,8 @@ export class SimNode {
     }, this.#needed, () => !this.isRotten);
     const late = own && share && new LateLinks(own, this.process);
     const time = swarm.servers.hasClocks ? this.#clock.start(swarm.servers) : undefined;
-    const parts = this.#nodeParts();
+    const parts = nodePartsOf(this.#parts.setting, this.process, this.version, (event, fields) =>
+      this.#logged(event, fields));
     /** The checks get each event of a log before its server does. */
     const watched = (host: EngineHost): EngineHost => ({
       ...host,
@@ -565,34 +553,7 @@ export class SimNode {
     });
     this.#run = { node, share, late, configuration: undefined, chosenSlot: 0 };
     node.start();
-    network.listen(this.process, {
-      accept: (link) => {
-        const since = world.now;
-        return node.accept({
-          send: (frame) => {
-            this.#mustBeValid(since);
-            link.send(frame);
-          },
-          close: () => link.close(),
-        });
-      },
-    });
-  }
-
-  /**
-   * How long the tokens of clients are valid. 0: for ever. That is also so if the clocks of the
-   * servers differ much, because one server would then refuse all tokens that another one accepts.
-   */
-  get #tokenMs(): number {
-    const { partitions, driftPpm, wallJumpEveryMs } = this.#parts.setting.swarm.servers;
-    return driftPpm <= TRUSTED_PPM && wallJumpEveryMs === 0 ? partitions?.tokenMs ?? 0 : 0;
-  }
-
-  /** Call this when a client gets a frame on a link that was opened at `since`. */
-  #mustBeValid(since: number): void {
-    const ageMs = this.#parts.setting.world.now - since;
-    if (this.#tokenMs === 0 || ageMs <= this.#tokenMs + TOKEN_LATE_MS) return;
-    throw new Violation('a link ends when its token expires', `a link of ${this.name} is ${ageMs} ms old`);
+    listen(this.#parts.setting, this.process, node);
   }
 
   #purgeNote(of: 'zero' | 'groups'): PurgeNote {
@@ -600,34 +561,6 @@ export class SimNode {
       isDue: () => this.#isPurgeDue[of],
       setDue: (isDue) => {
         this.#isPurgeDue = { ...this.#isPurgeDue, [of]: isDue };
-      },
-    };
-  }
-
-  #nodeParts(): NodeParts {
-    const { swarm, rights, certifier } = this.#parts.setting;
-    return {
-      name: this.name, app: apps[this.version], dev: true, clock: this.process.clock, certifier,
-      verifier: {
-        warnings: [],
-        verify: (token, _replica, done) => {
-          const user = token?.replace('dev:', '') ?? null;
-          const expiresAtMs = this.#tokenMs === 0 ? undefined : this.process.clock.now() + this.#tokenMs;
-          this.process.clock.soon(() =>
-            done({ user, spaces: rights.inTokenOf(user), ...(expiresAtMs && { expiresAtMs }) }));
-        },
-      },
-      logger: { log: (level, event, fields) => this.#logged(level, event, fields) },
-      limits: {
-        ...nodeLimits,
-        payloadBytesMax: payloadBytesMaxOf(swarm),
-        keptEntriesMax: swarm.keptEntries,
-        keptCharsMax: keptCharsMaxOf(swarm),
-        liftCharsMax: LIFT_CHARS_MAX,
-        replicasActiveMax: swarm.programs.runs.activeMax,
-        historyMs: swarm.servers.historyMs,
-        stepsPerTurnMax: STEPS_PER_TURN_MAX,
-        toldCharsPerTurnMax: TOLD_CHARS_PER_TURN_MAX,
       },
     };
   }
@@ -679,13 +612,8 @@ export class SimNode {
     if (what === 'partitions') this.#partitions?.loseStates();
   }
 
-  #logged(level: string, event: string, fields: Readonly<Record<string, unknown>>): void {
-    this.#trace(`${level} ${event} ${JSON.stringify(fields)}`);
+  #logged(event: string, fields: Readonly<Record<string, unknown>>): void {
     if (event === 'partitions-made') this.#parts.founds();
-    // A server survives an exception in the code for one client, so throw outside of that code.
-    if (event === 'internal-error') this.#parts.setting.world.soon(() => {
-      throw new Violation('a server throws nothing while it serves a client', String(fields['reason']));
-    });
     if (event === 'space-migrated') this.#maybeCrashInLift();
     if (event === 'link-ended' && fields['code'] === 'link-stalled') this.#parts.linkStalled(this.name);
   }

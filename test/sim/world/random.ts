@@ -86,6 +86,11 @@ export class Random {
     return item;
   }
 
+  /** One of the values with this probability, and otherwise 0. */
+  maybe(probability: number, ...values: readonly number[]): number {
+    return this.chance(probability) ? this.pick(values) : 0;
+  }
+
   /** A random text in the form of a UUID. */
   /** Of version 4. Ids of version 8 would look as if they were made from keys. */
   uuid(): string {

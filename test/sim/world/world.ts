@@ -23,7 +23,7 @@ const before = (a: Event, b: Event): boolean =>
 const EVENTS_MAX = 600_000;
 
 /** 2026-01-01, so that timestamps look real. */
-const EPOCH_MS = 1_767_225_600_000;
+export const EPOCH_MS = 1_767_225_600_000;
 
 export class World {
   #now = 0;

@@ -49,8 +49,8 @@ export interface MemoryDatabaseOptions {
   readonly history?: string;
   /** False: like Aurora, the database does not tell its timeline. */
   readonly hasTimelines?: boolean;
-  /** Called after each statement that has changed something. `batch`: what `write` has written. */
-  readonly committed?: (batch: Batch | undefined) => void;
+  /** Gets the batches in the order of their commits, once a synchronous standby has them. */
+  readonly replicated?: (batches: readonly Batch[]) => void;
   readonly trace?: (line: string) => void;
 }
 
@@ -65,6 +65,7 @@ export interface Promotion {
 
 interface Statement {
   readonly name: string;
+  readonly isCut: () => boolean;
   readonly locks: () => readonly string[];
   /** Makes the changes. `clockUs` was read when the statement got its locks. */
   readonly run: (clockUs: number) => void;
@@ -135,26 +136,34 @@ export class MemoryDatabase {
     this.#running.clear();
     this.#locked.clear();
     for (const [statement, { clockUs }] of running) {
-      if (this.#chance(0.5) && this.#commit(statement, clockUs) === 'changed') this.#unreplicated++;
+      if (this.#chance(0.5)) this.#commit(statement, clockUs);
     }
     for (const statement of broken) this.#lose(statement, 'the database has crashed');
   }
 
-  /** Kills the primary and promotes a standby. Returns the batches that are lost, in order. */
-  promote({ lagMs, skewMs, downMs }: Promotion): Batch[] {
+  /** Kills the primary and promotes a standby. */
+  promote({ lagMs, skewMs, downMs }: Promotion): void {
     this.crash(downMs);
     const sinceMs = lagMs > 0 ? this.#options.clock.now() - lagMs : Infinity;
     const behind = this.#commits.filter(({ atMs }) => atMs >= sinceMs).length;
     const lost = this.#commits.splice(this.#commits.length - Math.max(behind, this.#unreplicated));
-    for (const { undo } of [...lost].reverse()) undo();
+    for (const { undo } of lost.reverse()) undo();
     this.#unreplicated = 0;
     this.#timeline++;
     this.#skewMs += skewMs;
-    return lost.flatMap(({ batch }) => (batch ? [batch] : []));
   }
 
-  /** The connections of one node. `deliver` runs a callback, unless the node is dead or frozen. */
-  connect(deliver = (task: () => void): void => task()): Database {
+  /** What `oxbow engine new-history` does, before any node reaches the database. */
+  newHistory(history: string): void {
+    this.tables.endTerms({ ...this.tables.meta, history }, this.clockUs);
+    this.tables.commit();
+  }
+
+  /**
+   * The connections of one node. `deliver` runs a callback, unless the node is dead or frozen.
+   * `isCut`: the database is away for this node alone.
+   */
+  connect(deliver = (task: () => void): void => task(), isCut = (): boolean => false): Database {
     const { tables } = this;
     let isClosed = false;
     const send = <T>(
@@ -169,7 +178,7 @@ export class MemoryDatabase {
         deliver(() => { if (!isClosed) done(answer); });
       };
       this.#send({
-        name, locks, written,
+        name, isCut, locks, written,
         run: (clockUs) => { result = { kind: 'done', value: run(clockUs) }; },
         fail: (kind, error) => tell({ kind, error }),
         answer: () => tell(result),
@@ -231,7 +240,7 @@ export class MemoryDatabase {
       delayMs += this.#random() * (this.#chance(0.5) ? lateMs : lateMs / 100);
     }
     clock.after(delayMs, () => {
-      if (this.isAway) return this.#lose(statement, 'the database is away');
+      if (this.isAway || statement.isCut()) return this.#lose(statement, 'the database is away');
       this.#waiting.push(statement);
       this.#begin();
     });
@@ -258,32 +267,37 @@ export class MemoryDatabase {
     if (this.#chance(conflict)) {
       this.#fail(statement, 'could not serialize access (40001)', this.#duration(travelMs));
     } else {
-      const outcome = this.#commit(statement, running.clockUs);
-      if (outcome === 'changed') this.#unreplicated = 0;
-      if (this.isAway || this.#chance(lostAfter)) this.#lose(statement, 'the answer was lost');
+      if (this.#commit(statement, running.clockUs)) this.#replicate();
+      const isLost = this.isAway || statement.isCut() || this.#chance(lostAfter);
+      if (isLost) this.#lose(statement, 'the answer was lost');
       else this.#options.clock.after(this.#duration(travelMs), statement.answer);
     }
     this.#begin();
   }
 
-  #commit(statement: Statement, clockUs: number): 'changed' | 'unchanged' {
+  /** False: the statement has changed nothing. */
+  #commit(statement: Statement, clockUs: number): boolean {
     try {
       statement.run(clockUs);
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
       this.tables.commit()?.();
       statement.fail('fatal', error);
-      return 'unchanged';
+      return false;
     }
     const undo = this.tables.commit();
-    if (undo === undefined) return 'unchanged';
-    const atMs = this.#options.clock.now();
-    const batch = statement.written();
-    this.#commits.push({ atMs, undo, batch });
-    while (this.#commits.length > this.#unreplicated + 1
-      && (this.#commits[0]?.atMs ?? atMs) < atMs - LAG_MAX_MS) this.#commits.shift();
-    this.#options.committed?.(batch);
-    return 'changed';
+    if (undo === undefined) return false;
+    this.#commits.push({ atMs: this.#options.clock.now(), undo, batch: statement.written() });
+    this.#unreplicated++;
+    return true;
+  }
+
+  #replicate(): void {
+    const batches = this.#commits.slice(-this.#unreplicated).flatMap(({ batch }) => batch ?? []);
+    this.#unreplicated = 0;
+    const oldestMs = this.#options.clock.now() - LAG_MAX_MS;
+    while ((this.#commits[0]?.atMs ?? oldestMs) < oldestMs) this.#commits.shift();
+    this.#options.replicated?.(batches);
   }
 
   #lose(statement: Statement, why: string): void {

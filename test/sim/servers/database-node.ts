@@ -1,0 +1,181 @@
+/** One simulated server without a disk. It runs the real node with the real PostgreSQL engine. */
+import { appliedEntry } from '@oxbow/sdk/protocol';
+import type { OrderResult, SpaceOrder } from '../../../packages/server/src/cluster/order.js';
+import type { OpenGroup } from '../../../packages/server/src/engine/engine.js';
+import type { Database, TermId } from '../../../packages/server/src/engine/postgres/database.js';
+import { PostgresEngine } from '../../../packages/server/src/engine/postgres/engine.js';
+import type { MemoryDatabase } from '../../../packages/server/src/engine/postgres/testing/memory-database.js';
+import { Node, type NodeReadiness } from '../../../packages/server/src/host/node.js';
+import { Violation } from '../checks/checkers.js';
+import type { DatabaseChecks } from '../checks/database.js';
+import type { PassedEnds } from '../checks/passed-ends.js';
+import type { Version } from '../clients/app.js';
+import type { DatabaseSwarm } from '../database.js';
+import type { Setting } from '../setting.js';
+import { addressOf } from '../world/network.js';
+import type { NodeNetwork } from '../world/node-network.js';
+import type { Random } from '../world/random.js';
+import { Process } from '../world/world.js';
+import { listen, nodePartsOf } from './node-parts.js';
+import { SimNodeLinks } from './sim-node-links.js';
+
+export const CHANNELS = ['control', 'passed'] as const;
+const HOUR_MS = 3_600_000;
+/** A supervisor kills a node that has not stopped after this time. */
+const KILLED_MS = 10_000;
+
+export interface DatabaseNodeParts {
+  readonly setting: Setting;
+  readonly swarm: DatabaseSwarm;
+  readonly random: Random;
+  readonly database: MemoryDatabase;
+  readonly links: NodeNetwork<Uint8Array>;
+  readonly passedEnds: PassedEnds;
+  readonly checks: DatabaseChecks;
+  /** Called when the node sends a batch with spaces that it has borrowed under these fences. */
+  readonly borrows: (home: DatabaseNode, loans: readonly string[]) => void;
+}
+
+export class DatabaseNode {
+  readonly name: string;
+  readonly process: Process;
+  version: Version = 1;
+  /** True while the node cannot reach the database. */
+  isCutOff = false;
+  /** False while an operator has taken the node away, or has not added it yet. */
+  isWanted = false;
+  readonly #parts: DatabaseNodeParts;
+  readonly #random: Random;
+  #node: Node<PostgresEngine> | undefined;
+  #isStopping = false;
+
+  constructor(name: string, parts: DatabaseNodeParts) {
+    const { world, swarm: { servers: { driftPpm } } } = parts.setting;
+    this.name = name;
+    this.#parts = parts;
+    this.#random = parts.random.fork(name);
+    const rate = 1 + this.#random.int(-driftPpm, driftPpm + 1) / 1_000_000;
+    this.process = new Process(world, name, this.#random.maybe(0.2, -HOUR_MS, HOUR_MS), rate);
+  }
+
+  /** Undefined: the node is down, or between two terms. */
+  get term(): TermId | undefined {
+    return this.#node?.engine.term?.id;
+  }
+
+  /** True if the node is neither down, nor frozen, nor stopping. */
+  get isRunning(): boolean {
+    return this.process.isAlive && !this.process.isPaused && !this.#isStopping;
+  }
+
+  /** What `/readyz` would say. Undefined: the node is down. */
+  get readiness(): NodeReadiness | undefined {
+    return this.#node?.readiness();
+  }
+
+  get state(): string {
+    return `${this.name} ${this.readiness?.state ?? 'down'} term ${this.term}`;
+  }
+
+  /** Does nothing if the node runs, or is not wanted. */
+  start(): void {
+    const { setting, swarm, links, passedEnds } = this.#parts;
+    const { name, process } = this;
+    if (process.isAlive || !this.isWanted) return;
+    process.start();
+    this.version = setting.world.now >= setting.swarm.app.serverAtMs ? 2 : 1;
+    const parts = nodePartsOf(setting, process, this.version, () => undefined);
+    const { app, clock, logger, limits } = parts;
+    this.#node = new Node({
+      ...parts,
+      committed: (batches, group) => {
+        for (const entry of batches.flatMap(({ entries }) => entries)) {
+          setting.timestamps.told(group, appliedEntry(entry).timestampUs ?? 0);
+        }
+      },
+    }, (host) => new PostgresEngine({
+      clock, logger, monotonicMs: process.monotonic, isSynchronous: swarm.isSynchronous,
+      database: this.#connect(),
+      links: new SimNodeLinks(process, links, CHANNELS, passedEnds),
+      randomText: () => this.#random.uuid().replaceAll('-', '').slice(0, 12),
+      member: { node: name, address: `${name}:1`, clientUrl: addressOf(process), version: 'simulated' },
+      settings: { app: app.name, together: swarm.together, historyMs: limits.historyMs },
+      kept: { entries: limits.keptEntriesMax, chars: limits.keptCharsMax },
+    }, { ...host, serve: (group) => host.serve(this.#watched(group)) }), {
+      ready: () => setting.world.trace(`${name} is ready`),
+      // The node catches what its callbacks throw, so throw outside of them.
+      failed: (error) => setting.world.soon(() => {
+        if (error.cause instanceof Violation) throw error.cause;
+        throw new Violation('no fault of its database stops a node', `${name}: ${error.code} ${error.message}`);
+      }),
+    });
+    this.#node.start();
+    listen(setting, process, this.#node);
+  }
+
+  /** `isSilent`: the machine is gone, so the other nodes notice only after a while. */
+  crash(isSilent: boolean): void {
+    if (!this.process.isAlive) return;
+    this.process.crash();
+    this.#node = undefined;
+    this.#isStopping = false;
+    this.#parts.setting.network.deafen(this.process);
+    this.#parts.links.detach(this.name, isSilent);
+    this.#parts.passedEnds.cut(this.name);
+  }
+
+  stop(done: () => void): void {
+    const { world } = this.#parts.setting;
+    const node = this.#node;
+    if (node === undefined || !this.isRunning) return;
+    world.trace(`${this.name} stops`);
+    this.#isStopping = true;
+    const end = (): void => {
+      if (this.#node !== node) return;
+      this.crash(false);
+      done();
+    };
+    node.stop(end);
+    world.after(KILLED_MS, end);
+  }
+
+  erase(order: SpaceOrder): void {
+    const traced = ({ code }: OrderResult): void =>
+      this.#parts.setting.world.trace(`${order.kind} ${order.name}: ${code}`);
+    if (this.isRunning) this.#node?.engine.erase(order, traced);
+  }
+
+  #connect(): Database {
+    const { database, setting: { truths }, borrows } = this.#parts;
+    const connection = database.connect(this.process.bound((task) => task()), () => this.isCutOff);
+    return {
+      ...connection,
+      write: (guard, batch, done) => {
+        if (guard.loans.length > 0) borrows(this, guard.loans);
+        connection.write(guard, batch, done);
+      },
+      loadCommits: (space, done) => connection.loadCommits(space, (answer) => {
+        // A node that loads a space knows only the updates that the database has kept.
+        truths.get(space)?.woke();
+        done(answer);
+      }),
+    };
+  }
+
+  /** Shows the checks which timestamps the node gives, and which moments of the past it shows. */
+  #watched(group: OpenGroup): OpenGroup {
+    const { setting: { timestamps }, checks } = this.#parts;
+    const { log, store } = group;
+    const [timestamp, readPast] = [log.timestamp?.bind(log), store.readPast.bind(store)];
+    log.timestamp = (leastUs) => {
+      const timestampUs = timestamp?.(leastUs);
+      if (timestampUs !== undefined) timestamps.given(this.name, timestampUs);
+      return timestampUs;
+    };
+    store.readPast = (ask, done) => readPast(ask, (found, error) => {
+      if (found?.kind === 'rows') checks.shown(ask.space, ask.atUs);
+      done(found, error);
+    });
+    return group;
+  }
+}

@@ -1,0 +1,89 @@
+/** What a simulated server needs on any engine: its app, tokens, limits and log, and its clients. */
+import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
+import type { Node, NodeParts } from '../../../packages/server/src/host/node.js';
+import { Violation } from '../checks/checkers.js';
+import { apps, type Version } from '../clients/app.js';
+import type { Setting } from '../setting.js';
+import { keptCharsMaxOf, payloadBytesMaxOf, TRUSTED_PPM, type Swarm } from '../swarm.js';
+import type { Process } from '../world/world.js';
+
+/** A server that is paused notices later that a token has expired. */
+const TOKEN_LATE_MS = 15_000;
+/**
+ * How many characters of rows one commit migrates to a new version of the app. It is so small that
+ * a space needs several such commits.
+ */
+const LIFT_CHARS_MAX = 20;
+/**
+ * How much the server does in one turn of its event loop. These limits are so small that one turn
+ * handles only a part of most messages, and informs only some clients.
+ */
+const STEPS_PER_TURN_MAX = 8;
+const TOLD_CHARS_PER_TURN_MAX = 1_000;
+
+/** `logged` gets each event of the node's log, after it was traced. */
+export function nodePartsOf(
+  { world, swarm, rights, certifier }: Setting, { name, clock }: Process, version: Version,
+  logged: (event: string, fields: Readonly<Record<string, unknown>>) => void,
+): NodeParts {
+  const tokenMs = tokenMsOf(swarm);
+  return {
+    name, app: apps[version], dev: true, clock, certifier,
+    verifier: {
+      warnings: [],
+      verify: (token, _replica, done) => {
+        const user = token?.replace('dev:', '') ?? null;
+        const expiresAtMs = tokenMs === 0 ? undefined : clock.now() + tokenMs;
+        clock.soon(() => done({ user, spaces: rights.inTokenOf(user), ...(expiresAtMs && { expiresAtMs }) }));
+      },
+    },
+    logger: {
+      log: (level, event, fields) => {
+        world.trace(`${name} ${level} ${event} ${JSON.stringify(fields)}`);
+        // A server survives an exception in the code for one client, so throw outside of that code.
+        if (event === 'internal-error') world.soon(() => {
+          throw new Violation('a server throws nothing while it serves a client', String(fields['reason']));
+        });
+        logged(event, fields);
+      },
+    },
+    limits: {
+      ...nodeLimits,
+      payloadBytesMax: payloadBytesMaxOf(swarm),
+      keptEntriesMax: swarm.keptEntries,
+      keptCharsMax: keptCharsMaxOf(swarm),
+      liftCharsMax: LIFT_CHARS_MAX,
+      replicasActiveMax: swarm.programs.runs.activeMax,
+      historyMs: swarm.servers.historyMs,
+      stepsPerTurnMax: STEPS_PER_TURN_MAX,
+      toldCharsPerTurnMax: TOLD_CHARS_PER_TURN_MAX,
+    },
+  };
+}
+
+/** Lets clients connect to the node, and checks that no link outlives its token. */
+export function listen({ world, swarm, network }: Setting, process: Process, node: Pick<Node, 'accept'>): void {
+  const tokenMs = tokenMsOf(swarm);
+  network.listen(process, {
+    accept: (link) => {
+      const since = world.now;
+      return node.accept({
+        send: (frame) => {
+          const ageMs = world.now - since;
+          if (tokenMs > 0 && ageMs > tokenMs + TOKEN_LATE_MS) {
+            throw new Violation('a link ends when its token expires', `a link of ${process.name} is ${ageMs} ms old`);
+          }
+          link.send(frame);
+        },
+        close: () => link.close(),
+      });
+    },
+  });
+}
+
+/**
+ * How long the tokens of clients are valid. 0: for ever. That is also so if the clocks of the
+ * servers differ much, because one server would then refuse all tokens that another one accepts.
+ */
+const tokenMsOf = ({ servers: { partitions, driftPpm, wallJumpEveryMs } }: Swarm): number =>
+  (driftPpm <= TRUSTED_PPM && wallJumpEveryMs === 0 ? partitions?.tokenMs ?? 0 : 0);
