@@ -7,7 +7,7 @@ import {
   NO_FAULTS, type DatabaseFaults,
 } from '../../packages/server/src/engine/postgres/testing/memory-database.js';
 import type { Outage } from './outage.js';
-import type { Restore, ServerSwarm } from './swarm.js';
+import type { Restore, ServerSwarm, Swarm } from './swarm.js';
 import type { Random } from './world/random.js';
 
 /** Names that end in `EveryMs` give a mean time in ms. 0 means never. */
@@ -85,3 +85,14 @@ export const drawDisklessServers = (random: Random): Partial<ServerSwarm> => {
     eraseEveryMs: random.maybe(0.15, 1_500, 4_000),
   };
 };
+
+/** Users work more slowly in these long runs, so that a run costs no more than a short one. */
+export function slowedDown(swarm: Swarm): Swarm {
+  const { mutateEveryMs, programs, money } = swarm;
+  return {
+    ...swarm,
+    mutateEveryMs: mutateEveryMs * 2 + 400,
+    programs: { ...programs, readEveryMs: programs.readEveryMs * 4 },
+    money: { ...money, swapEveryMs: money.swapEveryMs * 4, countEveryMs: money.countEveryMs * 3 },
+  };
+}

@@ -11,7 +11,7 @@ import type { SpaceId } from '@oxbow/sdk/protocol';
 import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/data/limits.js';
 import { foundPartitions, PartitionMap } from '../../packages/server/src/cluster/placement/partition-map.js';
 import {
-  DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, type DatabaseSwarm,
+  DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMesh, type Mesh } from './mesh.js';
@@ -356,7 +356,8 @@ const CALM_MS = 1_500;
 const DATABASE_TURMOIL_MS = [8_000, 20_000] as const;
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
-  const drawn = drawAll(random, scene);
+  const all = drawAll(random, scene);
+  const drawn = all.database === undefined ? all : slowedDown(all);
   const { app, servers, programs, browsers, mesh, sharing, database: _, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
@@ -383,8 +384,8 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const turmoilMs = scene.faults?.turmoilMs ??
     random.fork('turmoil').int(...range) + (partitions?.calmMs ?? 0);
   const isCopied = !isGroup && counts.programs > 0 && random.fork('copy').chance(0.2);
-  const burst = random.fork('burst').pick(isGroup ? [1, 3] : [1, 3, 12]);
-  const titleChars = random.fork('titles').chance(0.15) ? 12_000 : 0;
+  const burst = random.fork('burst').pick(database ? [1, 1, 1, 3] : isGroup ? [1, 3] : [1, 3, 12]);
+  const titleChars = random.fork('titles').chance(database ? 0.05 : 0.15) ? 12_000 : 0;
   const sharing = counts.sharing > 0 ? drawSharing(random.fork('sharing'), scene) : undefined;
   const isLossy = database?.isSynchronous === false;
   const eraseEveryMs = hasBrowsers || isLossy ? 0 : sharing?.eraseEveryMs;
@@ -394,7 +395,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const restore = isLossy ? drawLoss(random.fork('restore'), turmoilMs)
     : mayRestore ? drawRestore(random.fork('restore'), turmoilMs) : undefined;
   const app = drawApp(random.fork('app'), { turmoilMs, isGroup, hasBrowsers, isRestored: restore !== undefined });
-  const often = random.fork('often').pick(database ? [400, 1_000, 2_000] : isGroup ? [100, 300, 800] : [150, 500, 1_000]);
+  const often = random.fork('often').pick(isGroup ? [100, 300, 800] : [150, 500, 1_000]);
   const servers = {
     ...drawServers(random.fork('servers'), counts.servers, hasBrowsers),
     ...(database && drawDisklessServers(random.fork('diskless'))),
@@ -482,8 +483,8 @@ function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...f
 /** Browsers and peers cost much time and add little to the engine's work, so they are rare. */
 const drawDatabaseCounts = (random: Random): Partial<Counts> => ({
   servers: random.pick([1, 2, 2, 3, 3, 4]), partitions: random.pick([2, 4, 8, 16]), clocks: 1,
-  programs: random.int(2, 4), browsers: random.maybe(0.1, 1), history: random.int(0, 2),
-  peers: random.maybe(0.08, 1), sharing: random.maybe(0.1, 1),
+  programs: random.pick([2, 2, 3]), browsers: random.maybe(0.05, 1), history: random.int(0, 2),
+  peers: random.maybe(0.04, 1), sharing: random.maybe(0.1, 1),
 });
 
 /**
