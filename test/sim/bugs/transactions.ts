@@ -94,8 +94,8 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
     name: 'read-space-freed-too-early',
     what: 'the home frees spaces that were only read before its commit is chosen',
     file: home,
-    find: `ran.commit({ word: 'committed', transaction, timestamp, parts });`,
-    put: `ran.commit({ word: 'committed', transaction, timestamp, parts });
+    find: `ran.commit({ word: 'committed', transaction, timestamp, parts }, borrowed);`,
+    put: `ran.commit({ word: 'committed', transaction, timestamp, parts }, borrowed);
     for (const space of ran.elsewhere.keys()) if (parts[space] === undefined) this.#release(transaction, space);`,
   },
   {

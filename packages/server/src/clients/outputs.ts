@@ -47,7 +47,9 @@ export type Counter =
   | 'transactions'
   | 'transact_conflicts'
   | 'two_phase_repeats'
-  | 'two_phase_given_up';
+  | 'two_phase_given_up'
+  | 'loans_given'
+  | 'loans_taken_back';
 
 export interface ConnectionOutputs {
   /** Sends a message to a client. Messages to the same client leave in the order of these calls. */

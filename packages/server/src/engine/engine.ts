@@ -54,6 +54,21 @@ export interface OtherGroups {
   readonly hasSpace: (space: SpaceId) => boolean;
   /** Brings a message to the leader of the group that has the space. It may get lost. */
   readonly sayToSpace: (to: SpaceId, message: TransactionMessage) => void;
+  /** Set if all groups share one database. They then lend their spaces (transactions/lender.ts). */
+  readonly fences?: Fences | undefined;
+}
+
+/** Another group can write a lent space for as long as the fence of the loan exists. */
+export interface Fences {
+  /** `fence` is undefined if the database has failed. */
+  make(done: (fence: string | undefined) => void): void;
+  /**
+   * Calls `done` when nothing is written under the fence any more, and the log gives only higher
+   * timestamps than those of all that was.
+   */
+  delete(fence: string, done: () => void): void;
+  /** Another group has written a commit of this length to a lent space. */
+  written(space: SpaceId, chars: number): void;
 }
 
 /** What runs the app on one group. The engine starts and stops it. See `GroupHost`. */
@@ -62,6 +77,7 @@ export interface GroupServer {
   stop(done: () => void): void;
   erase(order: SpaceOrder, done: (result: OrderResult) => void): void;
   heardOf(message: TransactionMessage): void;
+  takeBackLoans(isBorrower: (home: SpaceId) => boolean): void;
   writeMap(change: MapChange): void;
   giveSpaces(done: () => void): void;
   takeBackMap(done: () => void): void;

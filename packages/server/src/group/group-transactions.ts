@@ -6,24 +6,27 @@
  * A new leader first reads from its database which transactions are not settled. Until it knows
  * them, it executes nothing, because some of its spaces may be held.
  */
-import { invariant } from '@oxbow/sdk/protocol';
-import type { Reception, SpaceId, Update } from '@oxbow/sdk/protocol';
+import { encodeEntry, invariant } from '@oxbow/sdk/protocol';
+import type { CommitEntry, PlaceOfUpdate, Reception, SpaceId, Update } from '@oxbow/sdk/protocol';
 import { TRANSACTIONS_FORMAT } from '../log/log-format.js';
 import { hashOf } from '../cluster/placement/space-hash.js';
+import { stamped } from '../space/actor.js';
 import type { Author, Elsewhere, Executed, SpaceActor } from '../space/actor.js';
 import type { SpaceEntries } from '../space/state-store.js';
+import { Lender } from '../transactions/lender.js';
 import { transactionLimits } from '../transactions/limits.js';
 import type {
   Committed, Delivered, PartCommitted, Prepared, TransactionWord,
 } from '../transactions/log-words.js';
 import type { CommitMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
-import type { Call, Ran } from '../transactions/surroundings.js';
+import type { Borrowed, Call, Ran } from '../transactions/surroundings.js';
 import { Transactions } from '../transactions/transactions.js';
 import { Unsettled } from '../transactions/unsettled.js';
 import type { Barriers } from './barriers.js';
 import type { NodeParts } from './config.js';
-import type { Pipeline } from './pipeline.js';
+import type { FenceOutputs } from './outputs.js';
+import type { NewLoan, Pipeline } from './pipeline.js';
 import type { SpaceDirectory } from './space-directory.js';
 import { SpaceOpener } from './space-opener.js';
 
@@ -38,7 +41,10 @@ export interface GroupTransactionsParts {
    */
   readonly add: (
     actor: SpaceActor, executed: Executed, word?: Committed | PartCommitted, author?: Author,
+    loans?: readonly NewLoan[],
   ) => void;
+  /** Tells the clients of a lent space of the commit that another node has written. */
+  readonly addWritten: (actor: SpaceActor, entry: CommitEntry) => void;
 }
 
 /** An update waits until `isOver` is true. */
@@ -47,6 +53,14 @@ export interface Wait {
   /** Set if the update was not executed, and its author must send it again later. */
   readonly refusal?: Reception | undefined;
 }
+
+/** What the engine tells a group that lends its spaces (transactions/lender.ts). */
+export type LoanNews =
+  /** `fence` is undefined if the database has failed. */
+  | { readonly kind: 'fence-made'; readonly borrower: string; readonly fence: string | undefined }
+  | { readonly kind: 'fence-deleted'; readonly fence: string }
+  /** The link to the node that has these spaces is cut. */
+  | { readonly kind: 'cut'; readonly isBehind: (space: SpaceId) => boolean };
 
 interface Leader {
   readonly transactions: Transactions;
@@ -69,6 +83,8 @@ const DELIVERED_MS = 500;
 export class GroupTransactions {
   readonly #parts: GroupTransactionsParts;
   readonly #opener: SpaceOpener;
+  /** Set if all groups share one database. It outlasts the leaderships of this server. */
+  readonly #lender: Lender | undefined;
   /** Names this leadership. Undefined: another server leads. */
   #leadership: string | undefined;
   /** Undefined until the transactions were read that are not settled. */
@@ -80,6 +96,8 @@ export class GroupTransactions {
   constructor(parts: GroupTransactionsParts) {
     this.#parts = parts;
     this.#opener = new SpaceOpener(parts.spaces);
+    const { fences } = parts.node.outputs;
+    this.#lender = fences && this.#newLender(fences);
   }
 
   // Who leads.
@@ -108,6 +126,7 @@ export class GroupTransactions {
     this.#leader = undefined;
     this.#tasks = [];
     this.#opener.forget();
+    this.#lender?.spacesForgotten();
   }
 
   /** True while this server leads, and does not know yet which spaces are held. */
@@ -153,7 +172,7 @@ export class GroupTransactions {
         this.#commitPart(actorOf(prepared.space), prepared, timestamp);
       },
       meter: tally.transactionMeter(outputs),
-    }, leadership, new Unsettled(words));
+    }, leadership, new Unsettled(words), this.#lender);
   }
 
   #openActor(space: SpaceId): SpaceActor {
@@ -171,14 +190,59 @@ export class GroupTransactions {
     return leader.timestamp;
   }
 
-  #commitPart(
-    actor: SpaceActor, { transaction, space, homeCsn, effects }: Prepared, timestamp: number,
-  ): void {
+  #commitPart(actor: SpaceActor, prepared: Prepared, timestamp: number): void {
+    const { transaction, space, effects } = prepared;
     const { add, node: { turn: { now }, config } } = this.#parts;
-    const of = { space: transaction.home, csn: homeCsn, id: transaction.update };
+    const of = placeInHome(prepared);
     const word = { word: 'part', transaction, space, timestamp } as const;
     const timestampUs = config.timestamp?.(0) === undefined ? undefined : timestamp;
     add(actor, actor.commitPart(effects, of, { now: config.date?.() ?? now, timestampUs }), word);
+  }
+
+  // Loans.
+
+  #newLender(fences: FenceOutputs): Lender {
+    const { node: { outputs, turn, tally }, spaces, addWritten } = this.#parts;
+    return new Lender({
+      limits: transactionLimits,
+      send: (to, message) => outputs.sayToSpace(to, message),
+      timestamp: (least) => this.#nextTimestamp(least),
+      isWritten: (space) => this.#openActor(space).entriesInFlight === 0,
+      draft: (prepared) => this.#openActor(prepared.space)
+        .draftPart(prepared.effects, placeInHome(prepared), turn.now),
+      apply: (space, entry, timestamp) => {
+        const actor = this.#openActor(space);
+        const executed = actor.commitDraft(stamped(entry, timestamp));
+        addWritten(actor, executed.entry);
+        fences.written(space, executed.chars);
+      },
+      suspend: (space) => spaces.suspend(space, 'space-contended', TAKEN_BACK),
+      resume: (space) => spaces.resume(space),
+      makeFence: (borrower) => fences.make(borrower),
+      deleteFence: (fence) => fences.delete(fence),
+      meter: {
+        lent: () => tally.add('loans_given'),
+        takenBack: () => tally.add('loans_taken_back'),
+      },
+    });
+  }
+
+  heardOfLoans(news: LoanNews): void {
+    const lender = this.#lender;
+    if (news.kind === 'cut') lender?.takeBackFrom(news.isBehind);
+    else if (news.kind === 'fence-deleted') lender?.fenceDeleted(news.fence);
+    else lender?.fenceMade(news.borrower, news.fence, this.#parts.node.turn.elapsedMs);
+    this.#runTasks();
+  }
+
+  /** The server stops. */
+  drain(): void {
+    this.#lender?.stop();
+  }
+
+  /** True while another node may write a space of this one. */
+  get isLending(): boolean {
+    return this.#lender?.isBusy === true;
   }
 
   // Updates of clients.
@@ -260,7 +324,10 @@ export class GroupTransactions {
     }
     return {
       ...trial,
-      commit: (word) => add(actor, trial.commit(word.parts, word.timestamp), word, author),
+      commit: (word, borrowed) => {
+        const loans = borrowed.map((one) => loanOf(one, word.timestamp));
+        add(actor, trial.commit(word.parts, word.timestamp), word, author, loans);
+      },
     };
   }
 
@@ -276,12 +343,13 @@ export class GroupTransactions {
     const transactions = this.#leader?.transactions;
     if (transactions === undefined) return;
     const isNew = message.kind === 'read' || message.kind === 'prepare';
-    const isToHere = isNew || message.kind === 'outcome';
+    const isToHere = isNew || message.kind === 'outcome' || message.kind === 'forgotten';
     const to = isToHere ? message.space : message.transaction.home;
     // Another group has the space now. The sender finds it when it asks again.
     if (!this.#hasSpace(to) && (isNew || !transactions.isUsing((space) => space === to))) return;
     if (isNew && config.unreadableBy(TRANSACTIONS_FORMAT).length > 0) return;
-    const needsRows = isNew || (isToHere && transactions.isHeld(to));
+    // A lent space is open, or cannot be opened before the loan has ended.
+    const needsRows = isNew || (isToHere && this.#lender === undefined && transactions.isHeld(to));
     if (needsRows && spaces.actor(to) === undefined) {
       return this.#opener.open(to, () => this.receive(message));
     }
@@ -372,11 +440,21 @@ export class GroupTransactions {
   }
 }
 
+const placeInHome = ({ transaction, homeCsn }: Prepared): PlaceOfUpdate =>
+  ({ space: transaction.home, csn: homeCsn, id: transaction.update });
+
+function loanOf({ space, fence, entry: draft }: Borrowed, timestamp: number): NewLoan {
+  if (draft === undefined) return { space, fence, commit: undefined };
+  const entry = stamped(draft, timestamp);
+  return { space, fence, commit: { space, entry, chars: encodeEntry(entry).length } };
+}
+
 const NO_WORDS: readonly TransactionWord[] = [];
 
 /** An update waits for a held space at most this long. Then its author keeps it for a while. */
 const HELD_MS = 3_000;
 const HELD = 'An update over several spaces is not settled, because the servers of one of them do not answer.';
+const TAKEN_BACK = 'The space is read again, because the server of an update over several spaces has not answered.';
 const WHY = {
   'space-contended': 'Others write to its spaces all the time, or the servers of one of them do not answer.',
   'nodes-outdated': 'The servers run different versions of the app. Update all of them.',

@@ -38,10 +38,10 @@ import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { Barriers, readerOf, type ClientAsk } from './barriers.js';
 import type { NodeParts } from './config.js';
-import { GroupTransactions, type Wait } from './group-transactions.js';
+import { GroupTransactions, type LoanNews, type Wait } from './group-transactions.js';
 import { MapWriter, type MapChange } from './map-writer.js';
 import { PastReads } from './past-reads.js';
-import { Pipeline } from './pipeline.js';
+import { Pipeline, type NewLoan } from './pipeline.js';
 import { Predecessors } from './predecessors.js';
 import { Reservations } from './reservations.js';
 import { SpaceDirectory } from './space-directory.js';
@@ -156,9 +156,13 @@ export class Group {
     this.#predecessors = new Predecessors(node, this.spaces);
     this.#transactions = config.hasSpace && new GroupTransactions({
       node, spaces: this.spaces, pipeline: this.#pipeline, barriers: this.barriers,
-      add: (actor, executed, word, author) => {
+      add: (actor, executed, word, author, loans) => {
         if (author !== undefined) this.#spend(author, executed);
-        this.#addExecuted(actor, executed, word);
+        this.#addExecuted(actor, executed, word, loans);
+      },
+      addWritten: (actor, entry) => {
+        this.add(actor, []);
+        this.#spaceChosen({ space: actor.space, entries: [entry] });
       },
     });
   }
@@ -245,12 +249,13 @@ export class Group {
 
   #addExecuted(
     actor: SpaceActor, { parts = NO_PARTS, ...own }: Executed, word?: Committed | PartCommitted,
+    loans?: readonly NewLoan[],
   ): void {
     if (parts.length === 0 && word === undefined) return this.add(actor, [own]);
     const { now } = this.#node.turn;
     const all = [{ actor, ...own }, ...parts];
     this.#pipeline.addTogether(
-      all.map(({ actor: { space }, entry, chars }) => ({ space, entry, chars })), now, word);
+      all.map(({ actor: { space }, entry, chars }) => ({ space, entry, chars })), now, word, loans);
     for (const one of all) this.add(one.actor, []);
   }
 
@@ -297,7 +302,7 @@ export class Group {
     const erasure = batches[0]?.erasure;
     if (erasure !== undefined) this.#erased(slot, erasure);
     else {
-      for (const batch of batches) this.#spaceChosen(batch);
+      for (const batch of batches) if (batch.loan === undefined) this.#spaceChosen(batch);
       this.#transactions?.chosen(batches);
       outputs.observe('commit_ms', Math.max(0, turn.now - sinceMs));
       outputs.observe('slot_entries', count);
@@ -407,6 +412,10 @@ export class Group {
   heardOf(message: TransactionMessage): void {
     if (!isOfOrder(message)) this.#transactions?.receive(message);
     else if (this.#phase.kind === 'leading') this.#predecessors.receive(message);
+  }
+
+  heardOfLoans(news: LoanNews): void {
+    this.#transactions?.heardOfLoans(news);
   }
 
   /** Called with the transactions that `NodeOutputs.loadUnsettled` has found. */
@@ -567,6 +576,7 @@ export class Group {
   /** From now on, no new updates are accepted. */
   drain(): void {
     this.#phase = { kind: 'draining' };
+    this.#transactions?.drain();
   }
 
   drained(): void {
@@ -574,9 +584,9 @@ export class Group {
     this.#phase = { kind: 'drained' };
   }
 
-  /** True if everything that was executed is in the log and in the database. */
+  /** True if everything that was executed is in the log and in the database, and nothing is lent. */
   get isIdle(): boolean {
-    return this.#pipeline.isIdle;
+    return this.#pipeline.isIdle && this.#transactions?.isLending !== true;
   }
 
   /** True if clients must wait with their updates. */
@@ -651,7 +661,7 @@ export class Group {
     this.#erasures = this.#erasures.filter((asked) => asked !== done);
     outputs.log('info', what === 'space' ? 'space-deleted' : 'history-forgotten', { space, slot });
     this.past.erased(space);
-    this.spaces.erased(space);
+    this.spaces.resume(space);
     if (done !== undefined) outputs.erased(done.tag, slot);
   }
 

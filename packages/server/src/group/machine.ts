@@ -16,6 +16,7 @@ import type { StuckSpace } from '../transactions/participant.js';
 import { NodeBudgets } from './budgets.js';
 import type { NodeConfig, NodeParts } from './config.js';
 import { emptied, Group } from './group.js';
+import type { LoanNews } from './group-transactions.js';
 import { Introductions } from './peers/introductions.js';
 import { ServedClient, type ClientOwner } from './served-client.js';
 import type { MapChange } from './map-writer.js';
@@ -172,6 +173,11 @@ export class GroupMachine {
   heardOf(message: TransactionMessage, now: number): void {
     this.#begin(now);
     this.#group.heardOf(message);
+  }
+
+  heardOfLoans(news: LoanNews, now: number): void {
+    this.#begin(now);
+    this.#group.heardOfLoans(news);
   }
 
   // Inputs from the state store.

@@ -20,6 +20,13 @@ export type Histogram =
   /** See `TransactionMeter.committed`. */
   | 'two_phase_ms';
 
+/** See `Fences`. The answers come through `heardOfLoans`. */
+export interface FenceOutputs {
+  make(borrower: string): void;
+  delete(fence: string): void;
+  written(space: SpaceId, chars: number): void;
+}
+
 export interface NodeOutputs extends ConnectionOutputs {
   /**
    * Reads a space from the database, after everything that was passed to `apply` before. The answer
@@ -54,6 +61,8 @@ export interface NodeOutputs extends ConnectionOutputs {
    * `heardOf`. It may get lost; then this server sends it again.
    */
   sayToSpace(to: SpaceId, message: TransactionMessage): void;
+  /** Set if all groups share one database, and so lend their spaces (transactions/lender.ts). */
+  readonly fences?: FenceOutputs | undefined;
   /**
    * The answer to `erase`: the request to delete data is in the log, at `slot`. `slot` is undefined
    * if this server is no longer the leader, and does not know whether the data will be deleted.

@@ -28,6 +28,8 @@ interface Waiting {
   chars: number[];
   /** What the same slot must say about transactions. */
   words?: NewWord[];
+  /** See `SpaceEntries.loan`. */
+  loan?: string;
 }
 
 /**
@@ -55,6 +57,13 @@ export interface NewCommit {
   readonly entry: CommitEntry;
   /** The length of the commit as text. */
   readonly chars: number;
+}
+
+/** A space that another node has lent for one update, with its commit unless it was only read. */
+export interface NewLoan {
+  readonly space: SpaceId;
+  readonly fence: string;
+  readonly commit: NewCommit | undefined;
 }
 
 interface NewWord {
@@ -183,18 +192,26 @@ export class Pipeline {
   /**
    * Adds all commits of an update that writes to several spaces. They share a slot of the log, so
    * that either all of them count or none. `word`: what the same slot must say about a transaction.
-   * It may also come without commits.
+   * It may also come without commits. `loans` always come with a word.
    */
-  addTogether(commits: readonly NewCommit[], now: number, word?: TransactionWord): void {
+  addTogether(
+    own: readonly NewCommit[], now: number, word?: TransactionWord,
+    loans: readonly NewLoan[] = NO_LOANS,
+  ): void {
     const last = this.#unsealed;
+    const commits = loans.length === 0
+      ? own : [...own, ...loans.flatMap(({ commit }) => commit ?? [])];
     const news = word && { word, chars: encodeLogEntry({ words: [word], batches: [] }).length };
     const chars = commits.reduce((sum, commit) => sum + commit.chars, news?.chars ?? 0);
-    const isOpen = last !== undefined && this.#hasRoom(last, chars, commits.length + 1) &&
+    const isOpen = last !== undefined &&
+      this.#hasRoom(last, chars, own.length + loans.length + 1) &&
+      !loans.some(({ space }) => last.spaces.has(space)) &&
       !commits.some(({ space }) => isClosed(last, space)) &&
       (word === undefined || !isClosed(last, spaceOfWord(word)));
     const bundle = isOpen ? last : this.#newBundle(now);
     bundle.hasParts = true;
     for (const commit of commits) this.#addTo(bundle, commit);
+    for (const { space, fence } of loans) this.#waitingIn(bundle, space).loan = fence;
     if (news !== undefined) this.#addWord(bundle, news);
   }
 
@@ -405,11 +422,12 @@ export class Pipeline {
         isFull = true;
         rest.set(space, waiting);
       }
-      const { words } = waiting;
-      if (part.count === 0 && words === undefined) continue;
+      const { words, loan } = waiting;
+      if (part.count === 0 && words === undefined && loan === undefined) continue;
       const isAll = part.count === waiting.entries.length;
       const taken = isAll ? waiting.entries : waiting.entries.splice(0, part.count);
-      if (words === undefined) batches.push({ space, entries: taken });
+      if (loan !== undefined) batches.push({ space, entries: taken, loan });
+      else if (words === undefined) batches.push({ space, entries: taken });
       else {
         batches.push({ space, entries: taken, words: words.map(({ word }) => word) });
         entries += words.length;
@@ -429,14 +447,18 @@ export class Pipeline {
   }
 }
 
+const NO_LOANS: readonly NewLoan[] = [];
 const NOTHING: readonly SpaceEntries[] = [];
 
 /**
  * True if nothing more of this space may get into the bundle. In a slot, the word `prepared` takes
- * effect after everything else.
+ * effect after everything else. A borrowed space has only the commit of its one loan.
  */
-const isClosed = ({ hasWords, spaces }: Bundle, space: SpaceId): boolean =>
-  hasWords && spaces.get(space)?.words?.some(({ word }) => word.word === 'prepared') === true;
+function isClosed({ hasWords, spaces }: Bundle, space: SpaceId): boolean {
+  const waiting = hasWords ? spaces.get(space) : undefined;
+  if (waiting?.loan !== undefined) return true;
+  return waiting?.words?.some(({ word }) => word.word === 'prepared') === true;
+}
 
 function textOf(
   batches: readonly SpaceEntries[], { hasWords, hasParts: areTogether }: Bundle,

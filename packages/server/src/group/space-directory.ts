@@ -44,15 +44,18 @@ export interface Guest {
 }
 
 /**
- * The stages of a space in memory: it is being read from disk, it is being erased, or it is open.
+ * The stages of a space in memory: it is being read from disk, it is suspended, or it is open.
  */
 type Held =
   /**
    * `isOutdated` is true if commits were made while the space was read. It must then be read again.
    */
   | { readonly kind: 'loading'; readonly guests: Set<Guest>; isOutdated: boolean }
-  /** All data of the space is being deleted. Clients that open the space meanwhile must wait. */
-  | { readonly kind: 'erasing'; readonly guests: Set<Guest> }
+  /**
+   * The space changes on disk without its actor: it is being erased, or another node may write it.
+   * Clients that open it meanwhile must wait.
+   */
+  | { readonly kind: 'suspended'; readonly guests: Set<Guest> }
   | OpenSpace;
 
 interface OpenSpace {
@@ -309,17 +312,24 @@ export class SpaceDirectory {
 
   /**
    * Closes the space so that its data can be deleted, and tells its clients why. Clients that open
-   * it again wait until `erased` is called. Returns false if the space is being read, so that it
+   * it again wait until `resume` is called. Returns false if the space is being read, so that it
    * cannot be erased now.
    */
   mayErase(space: SpaceId, code: string, message: string): boolean {
     const held = this.#spaces.get(space);
-    if (held?.kind === 'loading' || held?.kind === 'erasing') return false;
+    if (held?.kind === 'loading' || held?.kind === 'suspended') return false;
+    this.suspend(space, code, message);
+    return true;
+  }
+
+  /** Closes a space that is not being read. It is not read until `resume` is called. */
+  suspend(space: SpaceId, code: string, message: string): void {
+    const held = this.#spaces.get(space);
+    if (held?.kind === 'suspended') return;
     if (held?.kind === 'open') this.#countFor(undefined, space, held);
     this.#remove(space);
-    this.#spaces.set(space, { kind: 'erasing', guests: new Set() });
+    this.#spaces.set(space, { kind: 'suspended', guests: new Set() });
     for (const guest of held?.guests ?? NOBODY) guest.spaceRefused(space, code, message, true);
-    return true;
   }
 
   /**
@@ -330,15 +340,15 @@ export class SpaceDirectory {
     let isDone = true;
     for (const [space, held] of this.#spaces) {
       if (this.#node.config.hasSpace?.(space) !== false) continue;
-      if (held.kind === 'erasing') isDone = false;
+      if (held.kind === 'suspended') isDone = false;
       else this.#refuse(space, SPACE_MOVED, MOVED);
     }
     return isDone;
   }
 
-  erased(space: SpaceId): void {
+  resume(space: SpaceId): void {
     const held = this.#spaces.get(space);
-    if (held?.kind === 'erasing') this.#loadAgain(space, held.guests);
+    if (held?.kind === 'suspended') this.#loadAgain(space, held.guests);
   }
 
   /**

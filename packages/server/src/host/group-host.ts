@@ -14,14 +14,15 @@ import type { HostClock } from '../drivers/process/host-clock.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { Gauges, Meter } from '../drivers/process/metrics.js';
 import type { Verifier } from '../drivers/tokens/auth.js';
-import type { GroupLog } from '../engine/engine.js';
+import type { Fences, GroupLog } from '../engine/engine.js';
 import type { CommitLogEvents } from '../log/commit-log.js';
 import type { NodeConfig } from '../group/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
+import type { LoanNews } from '../group/group-transactions.js';
 import { GroupMachine } from '../group/machine.js';
 import type { MapChange } from '../group/map-writer.js';
 import type { Claims } from '../clients/outputs.js';
-import type { NodeOutputs } from '../group/outputs.js';
+import type { FenceOutputs, NodeOutputs } from '../group/outputs.js';
 import type { AsApp } from '../space/actor.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
 import {
@@ -66,6 +67,8 @@ export interface GroupHostParts {
   readonly budgets?: NodeConfig['budgets'];
   /** See `NodeOutputs.sayToSpace`. Set it if the cluster can have several groups. */
   readonly sayToSpace?: NodeOutputs['sayToSpace'];
+  /** See `OtherGroups.fences`. */
+  readonly fences?: Fences | undefined;
 }
 
 /** A client that the router of a node has greeted and verified. */
@@ -184,6 +187,15 @@ export class GroupHost {
    */
   heardOf(message: TransactionMessage): void {
     this.#input((machine, now) => machine.heardOf(message, now));
+  }
+
+  /** Call this when the link is cut to the node that has these spaces. */
+  takeBackLoans(isBorrower: (home: SpaceId) => boolean): void {
+    this.#heardOfLoans({ kind: 'cut', isBehind: isBorrower });
+  }
+
+  #heardOfLoans(news: LoanNews): void {
+    this.#input((machine, now) => machine.heardOfLoans(news, now));
   }
 
   /** Deletes a space or its history for an operator. Only the leader can do this. */
@@ -349,7 +361,7 @@ export class GroupHost {
   }
 
   #outputs(): NodeOutputs {
-    const { clock, log, meter } = this.#parts;
+    const { clock, log, meter, fences } = this.#parts;
     return {
       ...this.#sockets.outputs,
       loadSpace: (space, bytesMax) => this.#loadSpace(space, bytesMax),
@@ -359,6 +371,7 @@ export class GroupHost {
       barrier: (tag, byQuorum) => log.barrier((slot) =>
         this.#input((machine, now) => machine.barrierDone(tag, slot, now)), byQuorum),
       sayToSpace: (to, message) => this.#parts.sayToSpace?.(to, message),
+      fences: fences && this.#fenceOutputs(fences),
       erased: (tag, slot) => this.#erased(tag, slot),
       apply: (slot, batches) => this.#apply(slot, batches),
       trim: (slot) => log.trim(slot),
@@ -367,6 +380,16 @@ export class GroupHost {
       drained: () => this.#drained?.(),
       count: (counter, by) => meter?.count(counter, by),
       observe: (histogram, value) => meter?.observe(histogram, value),
+    };
+  }
+
+  #fenceOutputs(fences: Fences): FenceOutputs {
+    return {
+      make: (borrower) =>
+        fences.make((fence) => this.#heardOfLoans({ kind: 'fence-made', borrower, fence })),
+      delete: (fence) =>
+        fences.delete(fence, () => this.#heardOfLoans({ kind: 'fence-deleted', fence })),
+      written: (space, chars) => fences.written(space, chars),
     };
   }
 

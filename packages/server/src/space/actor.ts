@@ -761,6 +761,18 @@ export class SpaceActor {
     return this.#executedOwn(this.#draftOwn(PART, effects, time, of));
   }
 
+  /** Makes the same commit and changes nothing, so that another node can write it. */
+  draftPart(effects: readonly Effect[], of: PlaceOfUpdate, now: number): CommitEntry {
+    return this.#draftOwn(PART, effects, this.#timeOf(now), of).entry;
+  }
+
+  /** Executes a result of `draftPart`. The space must not have changed since. */
+  commitDraft(entry: CommitEntry): Executed {
+    const { csn, id, lamport, body } = entry;
+    invariant(csn === this.nextCsn && body !== undefined, 'a draft is the next commit');
+    return this.#executedOwn({ entry, update: { ...body, id, lamport } });
+  }
+
   /**
    * Returns what the next commit writes if an update has these effects. The first commit of a space
    * also records the version of its rows, even if its update is rejected.
@@ -986,22 +998,24 @@ function partsIn(
  * timestamp of all commits.
  */
 function decidedAs(plan: Plan, known: Parts, decidedUs: number): Plan {
-  const remade = (entry: CommitEntry, parts: Parts | undefined): CommitEntry => {
-    const { csn, at, id, lamport, user, outcome, effects, body, of } = entry;
-    invariant(body !== undefined, 'a commit that is being made has its update');
-    // Without clocks, the groups only count. That is no timestamp.
-    const timestampUs = entry.timestampUs === undefined ? undefined : decidedUs;
-    return new MadeEntry({
-      csn, at, timestampUs, id, lamport, user, outcome, effects, body, parts, of,
-    });
-  };
   const { parts } = plan.entry;
   const hasOthers = Object.keys(known).length > 0;
-  const entry = remade(plan.entry, hasOthers ? { ...parts, ...known } : parts);
+  const entry = stamped(plan.entry, decidedUs, hasOthers ? { ...parts, ...known } : parts);
   return {
     ...plan, entry, chars: encodeEntry(entry).length,
-    parts: plan.parts.map((draft) => ({ ...draft, entry: remade(draft.entry, undefined) })),
+    parts: plan.parts.map((draft) => ({ ...draft, entry: stamped(draft.entry, decidedUs) })),
   };
+}
+
+/** The commit with the timestamp of its transaction. */
+export function stamped(entry: CommitEntry, decidedUs: number, parts?: Parts): CommitEntry {
+  const { csn, at, id, lamport, user, outcome, effects, body, of } = entry;
+  invariant(body !== undefined, 'a commit that is being made has its update');
+  // Without clocks, the groups only count. That is no timestamp.
+  const timestampUs = entry.timestampUs === undefined ? undefined : decidedUs;
+  return new MadeEntry({
+    csn, at, timestampUs, id, lamport, user, outcome, effects, body, parts, of,
+  });
 }
 
 const NOWHERE: readonly never[] = [];

@@ -190,7 +190,7 @@ export interface SpaceEntries {
   readonly isMoved?: true;
   /**
    * Set if another node owns the space, and has lent it: the fence under which it may be written
-   * (engine/postgres/loans.ts). `entries` is empty if the space was only read.
+   * (transactions/lender.ts). `entries` is empty if the space was only read.
    */
   readonly loan?: string;
 }

@@ -9,18 +9,28 @@ import type { SpaceId } from '@oxbow/sdk/protocol';
 export class HeldSpaces {
   /** The key of the transaction (`keyOf`) that holds the space. */
   readonly #holders = new Map<SpaceId, string>();
+  /** The spaces of a lender, which outlast this object. They count as held here, too. */
+  readonly #lent: HeldSpaces | undefined;
+
+  constructor(lent?: HeldSpaces) {
+    this.#lent = lent;
+  }
+
+  holderOf(space: SpaceId): string | undefined {
+    return this.#holders.get(space) ?? this.#lent?.holderOf(space);
+  }
 
   has(space: SpaceId): boolean {
-    return this.#holders.has(space);
+    return this.holderOf(space) !== undefined;
   }
 
   some(isMeant: (space: SpaceId) => boolean): boolean {
-    return [...this.#holders.keys()].some(isMeant);
+    return [...this.#holders.keys()].some(isMeant) || this.#lent?.some(isMeant) === true;
   }
 
   /** True if this transaction holds the space, or nobody does. */
   isFreeFor(space: SpaceId, transaction: string): boolean {
-    const holder = this.#holders.get(space);
+    const holder = this.holderOf(space);
     return holder === undefined || holder === transaction;
   }
 

@@ -4,6 +4,7 @@
  *
  * The commit in the home decides. Until it is in the log, nothing has happened, and any failure
  * ends the attempt. Afterwards the other groups are told until all of them have confirmed.
+ * Lenders (lender.ts) confirm nothing, because their commits are written with that of the home.
  */
 import { updateKey } from '@oxbow/sdk/protocol';
 import type { Parts, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
@@ -13,7 +14,8 @@ import type { HeldSpaces } from './held-spaces.js';
 import type { Committed, Delivered } from './log-words.js';
 import { isFinal, keyOf } from './message.js';
 import type { Refusal, Rejection, Said, SeenRows, TransactionId } from './message.js';
-import type { Call, Part, Ran, Surroundings } from './surroundings.js';
+import { SentOutcomes } from './sent-outcomes.js';
+import type { Borrowed, Call, Part, Ran, Surroundings } from './surroundings.js';
 import type { Unsettled } from './unsettled.js';
 
 type Stage =
@@ -24,7 +26,7 @@ type Stage =
   /** The other groups vote. All spaces of this group are held. */
   | { readonly kind: 'voting'; readonly ran: Ran; readonly votes: Map<SpaceId, Said<'vote'>> }
   /** The commit is in this leader's log, and not chosen yet. */
-  | { readonly kind: 'deciding' }
+  | { readonly kind: 'deciding'; readonly borrowed: readonly Borrowed[] }
   /** The last attempt was refused. */
   | { readonly kind: 'pausing' };
 
@@ -59,14 +61,18 @@ export class Home {
   readonly #leadership: string;
   readonly #works = new Map<string, Work>();
   readonly #debts = new Map<string, Debt>();
+  /** Undefined: other groups log their votes, and lend nothing. */
+  readonly #sent: SentOutcomes | undefined;
   #attempts = 0;
 
   constructor(
     around: Surroundings, held: HeldSpaces, unsettled: Unsettled, leadership: string,
+    borrows: boolean,
   ) {
     this.#around = around;
     this.#held = held;
     this.#leadership = leadership;
+    this.#sent = borrows ? new SentOutcomes() : undefined;
     for (const committed of unsettled.owed) this.#owe(committed, 0);
   }
 
@@ -184,16 +190,19 @@ export class Home {
   #decide(work: Work, { ran, votes }: Voting): void {
     const { transaction } = work;
     const parts: Record<SpaceId, number> = {};
+    const borrowed: Borrowed[] = [];
     let least = 0;
-    for (const { space, csn, timestamp } of votes.values()) {
+    for (const { space, csn, timestamp, fence, entry } of votes.values()) {
+      // A space that was only read needs its fence, too: without it, its rows may have changed.
+      if (fence !== undefined) borrowed.push({ space, fence, entry });
       least = Math.max(least, timestamp);
       const { effects = [] } = ran.elsewhere.get(space) ?? {};
       // A space that was only read gets no commit.
       if (effects.length > 0) parts[space] = csn;
     }
-    work.stage = { kind: 'deciding' };
+    work.stage = { kind: 'deciding', borrowed };
     const timestamp = this.#around.timestamp(least);
-    ran.commit({ word: 'committed', transaction, timestamp, parts });
+    ran.commit({ word: 'committed', transaction, timestamp, parts }, borrowed);
     this.#free(work, ran);
   }
 
@@ -203,8 +212,9 @@ export class Home {
   committed(committed: Committed, now: number): void {
     const work = this.#workOf(committed.transaction);
     if (work?.stage.kind !== 'deciding') return;
-    this.#owe(committed, now + this.#around.limits.repeatMs);
-    for (const space of work.rows.keys()) this.#tell(committed, space);
+    const fences = new Map(work.stage.borrowed.map(({ space, fence }) => [space, fence]));
+    if (this.#sent === undefined) this.#owe(committed, now + this.#around.limits.repeatMs);
+    for (const space of work.rows.keys()) this.#tell(committed, space, fences.get(space));
     this.#around.meter?.committed(now - work.sinceMs);
     this.#end(work);
   }
@@ -214,9 +224,14 @@ export class Home {
     if (left.size > 0) this.#debts.set(keyOf(committed.transaction), { committed, left, dueMs });
   }
 
-  #tell({ transaction, parts, timestamp }: Committed, space: SpaceId): void {
+  #tell({ transaction, parts, timestamp }: Committed, space: SpaceId, fence?: string): void {
     const csn = parts[space];
-    this.#around.send(space, { kind: 'outcome', transaction, space, csn, timestamp });
+    this.#send({ kind: 'outcome', transaction, space, csn, timestamp, fence });
+  }
+
+  #send(outcome: Said<'outcome'>): void {
+    this.#sent?.note(outcome);
+    this.#around.send(outcome.space, outcome);
   }
 
   delivered({ transaction, space }: Said<'delivered'>): void {
@@ -234,7 +249,9 @@ export class Home {
    * A space has voted for an attempt that is not under way here. If it was not committed, it never
    * will be. But another leader may know more than this one, so the log must be asked first.
    */
-  #answer({ transaction, space }: Said<'vote'>): void {
+  #answer(vote: Said<'vote'>): void {
+    const { transaction, space } = vote;
+    if (this.#sent !== undefined) return this.#around.send(space, this.#sent.answerTo(vote));
     const debt = this.#debts.get(keyOf(transaction));
     if (debt !== undefined) return this.#tell(debt.committed, space);
     this.#around.prove(() => this.#release(transaction, space));
@@ -247,7 +264,7 @@ export class Home {
    */
   #release(transaction: TransactionId, space: SpaceId): void {
     const timestamp = this.#around.timestamp(0);
-    this.#around.send(space, { kind: 'outcome', transaction, space, csn: undefined, timestamp });
+    this.#send({ kind: 'outcome', transaction, space, csn: undefined, timestamp });
   }
 
   // Try again.

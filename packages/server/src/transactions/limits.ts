@@ -16,9 +16,13 @@ export interface TransactionLimits {
   readonly giveUpMs: number;
   /** If a space has waited so long for a decision, operators are told. */
   readonly stuckMs: number;
+  /** A loan without an outcome is taken back after this time (lender.ts). */
+  readonly loanMs: number;
+  /** A fence without a new loan is deleted after this time, which is longer than `loanMs`. */
+  readonly fenceIdleMs: number;
 }
 
 export const transactionLimits: TransactionLimits = {
   repeatMs: 200, votesMs: 2_000, pauseMs: 10, firmAfter: 3, firmMs: 500, giveUpMs: 10_000,
-  stuckMs: 5_000,
+  stuckMs: 5_000, loanMs: 5_000, fenceIdleMs: 60_000,
 };

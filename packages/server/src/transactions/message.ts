@@ -3,11 +3,11 @@
  * them in order. Any message may get lost, or arrive twice, late, or at a leader that has been
  * replaced.
  *
- * A message is a line of JSON. If it contains rows, they follow on a second line.
+ * A message is a line of JSON. If it contains rows or a commit, they follow on a second line.
  */
 import type { Standing } from '@oxbow/sdk/model';
-import { decodeEffects, encodeEffects } from '@oxbow/sdk/protocol';
-import type { Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
+import { decodeEffects, decodeEntry, encodeEffects, encodeEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import type { NamedRows } from '@oxbow/sdk/several-spaces';
 import type { FoundRange, Want } from './fetched-rows.js';
 
@@ -25,6 +25,10 @@ export interface TransactionId {
 
 /** The attempt as text, for use as a map key. */
 export const keyOf = ({ home, attempt }: TransactionId): string => `${home} ${attempt}`;
+
+/** The leadership that has made the attempt. See `Home.#newAttempt`. */
+export const leadershipOf = ({ attempt }: TransactionId): string =>
+  attempt.slice(0, attempt.lastIndexOf('/'));
 
 /** The rows that a mutation has read in a space, and their hash. */
 export interface SeenRows extends NamedRows {
@@ -82,7 +86,11 @@ export type ToParticipant = About & (
     readonly csn: number | undefined;
     /** The timestamp of the transaction, or a later one. Later commits must be above it. */
     readonly timestamp: number;
+    /** For a loan that was written: the fence of the vote that has counted. */
+    readonly fence?: string | undefined;
   }
+  /** Only for loans: the answer to a vote if the home cannot tell the outcome. */
+  | { readonly kind: 'forgotten' }
 );
 
 export type Refusal =
@@ -118,7 +126,15 @@ export type ToHome = About & (
   }
   | { readonly kind: 'refused'; readonly why: Refusal }
   /** Sent again and again until the outcome is known. */
-  | { readonly kind: 'vote'; readonly csn: number; readonly timestamp: number }
+  | {
+    readonly kind: 'vote';
+    readonly csn: number;
+    readonly timestamp: number;
+    /** Set for a loan (lender.ts): the home must write under this fence. */
+    readonly fence?: string | undefined;
+    /** The commit in a lent space, except for its timestamp. Undefined: it was only read. */
+    readonly entry?: CommitEntry | undefined;
+  }
   /** The commit is in the log of the space's group. */
   | { readonly kind: 'delivered' }
 );
@@ -149,23 +165,28 @@ export function encodeTransactionMessage(message: TransactionMessage): string {
     const { effects, ...head } = message;
     return `${JSON.stringify(head)}\n${encodeEffects(effects)}`;
   }
+  if (message.kind === 'vote' && message.entry !== undefined) {
+    const { entry, ...head } = message;
+    return `${JSON.stringify(head)}\n${encodeEntry(entry)}`;
+  }
   return JSON.stringify(message);
 }
 
 /** Undefined: the other node runs a newer version, which has other messages. */
 export function decodeTransactionMessage(text: string): TransactionMessage | undefined {
-  const [head = '', rows = '[]'] = text.split('\n');
+  const [head = '', rest] = text.split('\n');
   // reason: the sender has proven that it is a node of this cluster.
   const message = JSON.parse(head) as TransactionMessage;
   switch (message.kind) {
-    case 'rows': return { ...message, rows: decodeEffects(rows) };
-    case 'prepare': return { ...message, effects: decodeEffects(rows) };
+    case 'rows': return { ...message, rows: decodeEffects(rest ?? '[]') };
+    case 'prepare': return { ...message, effects: decodeEffects(rest ?? '[]') };
+    case 'vote': return rest === undefined ? message : { ...message, entry: decodeEntry(rest) };
     case 'awaits':
     case 'settled':
     case 'read':
     case 'outcome':
     case 'refused':
-    case 'vote':
+    case 'forgotten':
     case 'delivered': return message;
     default: return undefined;
   }

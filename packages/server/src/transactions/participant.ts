@@ -4,12 +4,14 @@
  *
  * Between its vote and the decision, a space is held: it makes no commit. Only the home can end the
  * hold, because only the home knows whether the transaction is committed. No timeout ends it.
+ * If all groups share a database, the lender (lender.ts) has the space during this time.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { digestOf } from '@oxbow/sdk/several-spaces';
 import { find } from './fetched-rows.js';
 import type { HeldSpaces } from './held-spaces.js';
+import type { Lender } from './lender.js';
 import type { Prepared } from './log-words.js';
 import { keyOf } from './message.js';
 import type { Refusal, Said, TransactionId } from './message.js';
@@ -37,6 +39,7 @@ export class Participant {
   readonly #around: Surroundings;
   readonly #held: HeldSpaces;
   readonly #unsettled: Unsettled;
+  readonly #lender: Lender | undefined;
   readonly #holds = new Map<SpaceId, Hold>();
   /** Spaces that execute nothing for a short time, so that a transaction can prepare. */
   readonly #firm = new Map<SpaceId, { readonly key: string; readonly untilMs: number }>();
@@ -48,10 +51,11 @@ export class Participant {
    */
   readonly #ending = new Set<string>();
 
-  constructor(around: Surroundings, held: HeldSpaces, unsettled: Unsettled) {
+  constructor(around: Surroundings, held: HeldSpaces, unsettled: Unsettled, lender?: Lender) {
     this.#around = around;
     this.#held = held;
     this.#unsettled = unsettled;
+    this.#lender = lender;
     // The former leader has voted for these transactions, or could have.
     for (const prepared of unsettled.holds) {
       held.hold(prepared.space, keyOf(prepared.transaction));
@@ -107,6 +111,7 @@ export class Participant {
     const key = keyOf(transaction);
     const known = this.#holds.get(space);
     if (known !== undefined && keyOf(known.prepared.transaction) === key) return this.#vote(known);
+    if (this.#lender?.held.holderOf(space) === key) return;
     if (app !== this.#around.app) return this.#refuse(transaction, space, 'app-differs');
     if (!this.#held.isFreeFor(space, key)) return this.#refuse(transaction, space, 'held');
     const digest = ifKnown(() => digestOf(this.#around.rowsOf(space), seen));
@@ -115,12 +120,13 @@ export class Participant {
     const effects = this.#around.completed(space, message.effects, message);
     const why = this.#around.whyNot(space, effects, message);
     if (why !== undefined) return this.#refuse(transaction, space, why);
-    this.#firm.delete(space);
-    this.#held.hold(space, key);
+    this.#endFirm(space, key);
     const prepared: Prepared = {
       word: 'prepared', transaction, space, csn: this.#around.nextCsn(space), homeCsn,
       timestamp: this.#around.timestamp(0), effects,
     };
+    if (this.#lender !== undefined) return this.#lender.lend(prepared);
+    this.#held.hold(space, key);
     this.#holds.set(space, { prepared, isChosen: false, dueMs: Infinity, sinceMs: Infinity });
     this.#around.propose(prepared);
   }
@@ -144,14 +150,16 @@ export class Participant {
   }
 
   /** The home has decided. */
-  outcome({ transaction, space, csn, timestamp }: Said<'outcome'>): void {
+  outcome(message: Said<'outcome'>): void {
+    const { transaction, space, csn, timestamp } = message;
     const key = keyOf(transaction);
     const hold = this.#holds.get(space);
     if (hold === undefined || keyOf(hold.prepared.transaction) !== key) {
       this.#endFirm(space, key);
       const next = this.#next.get(space);
       if (next !== undefined && keyOf(next.transaction) === key) this.#next.delete(space);
-      if (csn !== undefined) this.#confirm(transaction, space);
+      if (this.#lender !== undefined) this.#lender.outcome(message);
+      else if (csn !== undefined) this.#confirm(transaction, space);
       return;
     }
     this.#holds.delete(space);

@@ -1,6 +1,6 @@
 /** What the code of transactions needs from the leader of its group. */
 import type { Execution, Reader } from '@oxbow/sdk/model';
-import type { Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import type { TransactionLimits } from './limits.js';
 import type { Committed, Prepared, TransactionWord } from './log-words.js';
 import type { CommitMessage, Rejection, Visit } from './message.js';
@@ -91,7 +91,15 @@ export interface Ran {
   readonly visitTo?: (space: SpaceId) => Visit;
   /**
    * Commits the result in the spaces of this group. These commits and `word` must be in the same
-   * entry of the log.
+   * entry of the log, and so must the borrowed spaces.
    */
-  commit(word: Committed): void;
+  commit(word: Committed, borrowed: readonly Borrowed[]): void;
+}
+
+/** A space that its owner has lent to the home (lender.ts). */
+export interface Borrowed {
+  readonly space: SpaceId;
+  readonly fence: string;
+  /** Its commit, which still needs the timestamp of the transaction. Undefined: it has none. */
+  readonly entry: CommitEntry | undefined;
 }

@@ -13,11 +13,7 @@ const SEEDS = 40;
 
 describe('updates over spaces of several groups', () => {
   it('are committed in all spaces or in none, in one order, while messages get lost and leaders are replaced', () => {
-    const sum = { updates: 0, overGroups: 0, reads: 0, newLeaders: 0 };
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      const counts = played(seed);
-      for (const key of Object.keys(sum) as (keyof Counts)[]) sum[key] += counts[key];
-    }
+    const sum = playedAll(SEEDS, false);
     // Make sure that all these things happened often. Otherwise the test would prove nothing.
     expect(sum.overGroups).toBeGreaterThan(SEEDS * 20);
     expect(sum.reads).toBeGreaterThan(SEEDS * 20);
@@ -57,6 +53,25 @@ describe('updates over spaces of several groups', () => {
       world.step();
     }
     expect(large.toldMs).toBeDefined();
+  });
+});
+
+describe('updates over lent spaces', () => {
+  it('are committed in all spaces or in none, in one order, while loans are taken back and nodes are taken over', () => {
+    const seeds = SEEDS / 2;
+    const sum = playedAll(seeds, true);
+    expect(sum.overGroups).toBeGreaterThan(seeds * 20);
+    expect(sum.takenBack).toBeGreaterThan(seeds * 3);
+    expect(sum.fenced).toBeGreaterThan(seeds / 4);
+  });
+
+  it('leave no fence behind', () => {
+    const world = new TestWorld(1, { ...transactionLimits, fenceIdleMs: 500 }, { groups: 2, spaces: 2 }, true);
+    const update = world.newUpdate('s0' as SpaceId, { key: 'x', how: 'append', writes: ['s1'], reads: [] });
+    for (; update.toldMs === undefined; world.step()) world.ask(update);
+    expect(world.shared?.fences.size).toBe(1);
+    while (world.now < 1_000) world.step();
+    expect(world.shared).toMatchObject({ fences: { size: 0 }, counts: { takenBack: 0 } });
   });
 });
 
@@ -117,9 +132,18 @@ it('a transaction gets its timestamp only after all earlier commits of its space
   expect(words).toMatchObject([{ word: 'committed', parts: { other: 4 } }]);
 });
 
-function played(seed: number): Counts {
+function playedAll(seeds: number, lends: boolean): Counts {
+  const sum = { updates: 0, overGroups: 0, reads: 0, newLeaders: 0, takenBack: 0, fenced: 0 };
+  for (let seed = 1; seed <= seeds; seed++) {
+    const counts = played(seed, lends);
+    for (const key of Object.keys(sum) as (keyof Counts)[]) sum[key] += counts[key];
+  }
+  return sum;
+}
+
+function played(seed: number, lends: boolean): Counts {
   try {
-    return new RandomGroups(seed).run();
+    return new RandomGroups(seed, lends).run();
   } catch (error) {
     throw new Error(`Seed ${seed} of ${import.meta.url}`, { cause: error });
   }

@@ -31,6 +31,9 @@
  * words in the log (unsettled.ts). It knows nothing of attempts without a decision, and releases
  * their spaces when these vote.
  *
+ * **Loans.** If all groups share one database, nothing of this is logged. The other spaces are lent
+ * to the home, which writes all commits at once in step 3 (lender.ts).
+ *
  * What must hold:
  *
  * - A held space makes no commit, neither of a client nor of the server itself.
@@ -46,6 +49,7 @@ import { unreachable } from '@oxbow/sdk/protocol';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { HeldSpaces } from './held-spaces.js';
 import { Home } from './home.js';
+import type { Lender } from './lender.js';
 import { spaceOfWord, type LogEntry } from './log-words.js';
 import { keyOf, type CommitMessage } from './message.js';
 import { Participant, type StuckSpace } from './participant.js';
@@ -54,19 +58,23 @@ import type { Unsettled } from './unsettled.js';
 
 export class Transactions {
   readonly #unsettled: Unsettled;
-  readonly #held = new HeldSpaces();
+  readonly #lender: Lender | undefined;
+  readonly #held: HeldSpaces;
   readonly #home: Home;
   readonly #participant: Participant;
 
   /**
    * `leadership` must be a name that no leader of any group has ever had. Otherwise votes for an
    * old attempt could count for a new one after the home has moved to another group.
-   * `unsettled` is what all earlier entries of the log say.
+   * `unsettled` is what all earlier entries of the log say. `lender` is set if all groups share
+   * one database.
    */
-  constructor(around: Surroundings, leadership: string, unsettled: Unsettled) {
+  constructor(around: Surroundings, leadership: string, unsettled: Unsettled, lender?: Lender) {
     this.#unsettled = unsettled;
-    this.#participant = new Participant(around, this.#held, unsettled);
-    this.#home = new Home(around, this.#held, unsettled, leadership);
+    this.#lender = lender;
+    this.#held = new HeldSpaces(lender?.held);
+    this.#participant = new Participant(around, this.#held, unsettled, lender);
+    this.#home = new Home(around, this.#held, unsettled, leadership, lender !== undefined);
   }
 
   /** Commits an update that needs spaces of other groups. */
@@ -82,6 +90,7 @@ export class Transactions {
       case 'refused': return this.#home.refused(message, now);
       case 'vote': return this.#home.vote(message);
       case 'outcome': return this.#participant.outcome(message);
+      case 'forgotten': return this.#lender?.forgotten(message);
       case 'delivered': return this.#home.delivered(message);
       default: return unreachable(message);
     }
@@ -90,7 +99,8 @@ export class Transactions {
   /** Call this for each chosen entry of the log, in order. */
   chosen(entry: LogEntry, now: number): void {
     if (entry.words.length === 0 && this.#unsettled.isEmpty) return;
-    const ended = this.#unsettled.apply(entry);
+    // A loan leaves nothing to settle.
+    const ended = this.#lender === undefined ? this.#unsettled.apply(entry) : [];
     for (const hold of ended) this.#participant.ended(hold);
     for (const word of entry.words) {
       if (word.word === 'prepared') this.#participant.prepared(word, now);
@@ -103,15 +113,16 @@ export class Transactions {
   tick(now: number): void {
     this.#home.tick(now);
     this.#participant.tick(now);
+    this.#lender?.tick(now);
   }
 
   /** When `tick` must be called next. Infinity: only at the end of the next turn. */
   get dueMs(): number {
-    return Math.min(this.#home.dueMs, this.#participant.dueMs);
+    return Math.min(this.#home.dueMs, this.#participant.dueMs, this.#lender?.dueMs ?? Infinity);
   }
 
   get isBusy(): boolean {
-    return this.#home.isBusy || this.#participant.isBusy;
+    return this.#home.isBusy || this.#participant.isBusy || this.#lender?.isBusy === true;
   }
 
   /** True if the leader must make no commit in this space now. */
@@ -124,13 +135,14 @@ export class Transactions {
    * the commit of an update whose author already knows that it was committed.
    */
   readWaitsFor(space: SpaceId): string | undefined {
+    if (this.#lender !== undefined) return this.#lender.held.holderOf(space);
     const hold = this.#unsettled.holdOf(space);
     return hold && keyOf(hold.transaction);
   }
 
   /** See `Participant.stuck`. */
   stuck(now: number): readonly StuckSpace[] {
-    return this.#participant.stuck(now);
+    return (this.#lender ?? this.#participant).stuck(now);
   }
 
   /** True if a transaction that is not settled has written to one of these spaces, or reads it. */

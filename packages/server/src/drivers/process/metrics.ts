@@ -91,6 +91,8 @@ const COUNTERS: Readonly<Record<NodeCounter, string>> = {
   transact_conflicts: 'Runs of `transact` whose rows had changed, so that they are repeated',
   two_phase_repeats: 'Attempts of two-phase commits that failed and were repeated',
   two_phase_given_up: 'Two-phase commits that went back to their authors after 10 s',
+  loans_given: 'Spaces that this node has lent to another node for an update',
+  loans_taken_back: 'Times that this node has taken loans back, because no outcome came',
 };
 
 const GAUGES: GaugeList<Gauges> = [

@@ -15,6 +15,7 @@ import { batchOf, EMPTY_BATCH, erasureBatch, type SpaceLog } from './batch.js';
 import type { Calls } from './calls.js';
 import type { DatabaseTime } from './database-time.js';
 import type { Batch, Database, Guard, Member, Written } from './database.js';
+import type { Tidying } from './tidying.js';
 
 /** Why a term cannot go on. */
 export type TermEnd = 'taken-over' | 'commits-lost' | 'new-timeline';
@@ -28,6 +29,7 @@ export interface BatchesParts {
   readonly history: string;
   readonly timeline: string | undefined;
   readonly keepsPast: boolean;
+  readonly tidying: Pick<Tidying, 'written'>;
   readonly loadLog: (space: SpaceId, then: (log: SpaceLog) => void) => void;
   /** A batch is committed. `attempts` is 1 if nothing went wrong. */
   readonly written: (batch: Batch, durationMs: number, attempts: number) => void;
@@ -48,6 +50,7 @@ type Queued = Slot | (() => void);
 interface Flight {
   readonly queued: readonly Queued[];
   readonly batch: Batch;
+  readonly borrowed: ReadonlySet<SpaceId>;
   readonly sinceMs: number;
   attempts: number;
 }
@@ -114,8 +117,9 @@ export class Batches implements GroupLog {
     const queued = this.#queue.splice(0, fitting(this.#queue));
     const spaces = queued.filter(isSlot).flatMap((slot) => slot.spaces);
     const loans = [...new Set(spaces.flatMap(({ loan }) => loan ?? []))];
+    const borrowed = new Set(spaces.flatMap(({ space, loan }) => (loan === undefined ? [] : space)));
     const write = (batch: Batch): void =>
-      this.#write({ queued, batch, sinceMs: monotonicMs(), attempts: 0 }, batch, loans);
+      this.#write({ queued, batch, borrowed, sinceMs: monotonicMs(), attempts: 0 }, batch, loans);
     const erasure = spaces[0]?.erasure;
     if (erasure === undefined) write(batchOf(spaces, keepsPast));
     else loadLog(erasure.space, (log) => write(erasureBatch(erasure, log, time.next())));
@@ -138,9 +142,10 @@ export class Batches implements GroupLog {
   }
 
   #tellWhenPassed(flight: Flight, highestUs: number): void {
-    const { calls, time, monotonicMs, written } = this.#parts;
+    const { calls, time, monotonicMs, tidying, written } = this.#parts;
     const waitMs = time.waitMs(highestUs);
     if (waitMs > 0) return void calls.after(waitMs, () => this.#tellWhenPassed(flight, highestUs));
+    tidying.written(flight.batch, flight.borrowed);
     written(flight.batch, monotonicMs() - flight.sinceMs, flight.attempts);
     for (const queued of flight.queued) {
       if (!isSlot(queued)) queued();

@@ -6,6 +6,7 @@
  *   PostgresEngine ── joining.ts ── Term ─┬─ Batches        writes commits under the term's fence
  *         │                               ├─ DatabaseStore  reads spaces
  *       Peers ── the other nodes          ├─ Owners         takes and releases partitions
+ *                                         ├─ Loans          lets other nodes write its spaces
  *                                         └─ Tidying        deletes what is no longer needed
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
@@ -239,8 +240,10 @@ export class PostgresEngine implements ServingEngine {
 
   #cut(node: string, channel: NodeChannel): void {
     if (channel === 'passed') this.#host.cut(node);
+    if (channel !== 'control') return;
+    this.#term?.server.takeBackLoans((home) => this.leaderOf(this.groupOf(home)) === node);
     // A node that stops has freed its partitions just before.
-    if (channel === 'control') this.#term?.owners.lookSoon();
+    this.#term?.owners.lookSoon();
   }
 
   #sayToSpace(to: SpaceId, message: TransactionMessage): void {

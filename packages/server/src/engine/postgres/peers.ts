@@ -20,7 +20,7 @@ export interface PeersParts {
   readonly erase: (order: SpaceOrder, done: (result: OrderResult) => void) => void;
 }
 
-const KIND = { said: 1, ownersChanged: 2, order: 3, result: 4 } as const;
+export const KIND = { said: 1, ownersChanged: 2, order: 3, result: 4 } as const;
 /** Leaves room for the head of a relayed frame. */
 const TEXT_BYTES_MAX = nodeLinkLimits.frameBytesMax - 1_024;
 const ORDER_MS = 20_000;

@@ -13,6 +13,7 @@ import { Calls } from './calls.js';
 import { DatabaseStore } from './database-store.js';
 import { DatabaseTime } from './database-time.js';
 import type { Database, Kept, Lineage, Member, Settings, TermId } from './database.js';
+import { Loans } from './loans.js';
 import { Owners, type OwnersParts } from './owners.js';
 import { Tidying } from './tidying.js';
 
@@ -77,10 +78,7 @@ export class Term {
       timeline: parts.lineage.timeline,
       keepsPast: historyMs > 0,
       loadLog: (space, then) => store.loadLog(space, then),
-      written: (batch, durationMs, attempts) => {
-        this.#tidying.written(batch);
-        parts.written(batch, durationMs, attempts);
-      },
+      tidying: this.#tidying,
     });
     this.owners = new Owners({
       ...shared, term,
@@ -97,6 +95,7 @@ export class Term {
       among: {
         hasSpace: (space) => this.owners.serves(this.partitionOf(space)),
         sayToSpace: parts.sayToSpace,
+        fences: new Loans({ ...shared, term, tidying: this.#tidying }),
       },
     });
   }

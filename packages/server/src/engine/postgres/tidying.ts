@@ -49,9 +49,18 @@ export class Tidying {
     this.#maybeTrim();
   }
 
-  written({ commits, rows }: Batch): void {
-    for (const { space, entry } of commits) this.#add(space, 1, entry.length);
+  /** The node that deletes a row sweeps it. Commits are counted by the owner of their space. */
+  written({ commits, rows }: Batch, borrowed: ReadonlySet<SpaceId>): void {
+    for (const { space, entry } of commits) {
+      if (!borrowed.has(space)) this.#add(space, 1, entry.length);
+    }
     for (const { space, value } of rows) if (value === null) this.hasDeletedRows(space);
+    this.#maybeTrim();
+  }
+
+  /** Another node has written a commit to a space that this one had lent to it. */
+  writtenElsewhere(space: SpaceId, chars: number): void {
+    this.#add(space, 1, chars);
     this.#maybeTrim();
   }
 

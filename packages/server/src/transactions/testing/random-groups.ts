@@ -17,6 +17,8 @@ const CALM_MS = 3_000;
 
 const limits: TransactionLimits = {
   repeatMs: 20, votesMs: 60, pauseMs: 5, firmAfter: 2, firmMs: 30, giveUpMs: 300, stuckMs: 150,
+  // So short that loans are often taken back while their homes write.
+  loanMs: 20, fenceIdleMs: 100,
 };
 
 /** A read of one or two spaces. */
@@ -33,6 +35,9 @@ export interface Counts {
   readonly overGroups: number;
   readonly reads: number;
   readonly newLeaders: number;
+  /** See `SharedDatabase.counts`. */
+  readonly takenBack: number;
+  readonly fenced: number;
 }
 
 export class RandomGroups {
@@ -42,8 +47,9 @@ export class RandomGroups {
   readonly #reads: Read[] = [];
   #newLeaders = 0;
 
-  constructor(seed: number) {
-    this.#world = new TestWorld(seed, limits, { groups: 3, spaces: 6 });
+  /** `lends`: the groups share a database. */
+  constructor(seed: number, lends = false) {
+    this.#world = new TestWorld(seed, limits, { groups: 3, spaces: 6 }, lends);
     this.#world.network = { loss: 0.05, doubled: 0.2, late: 0.2 };
   }
 
@@ -82,7 +88,7 @@ export class RandomGroups {
       new Set([home, ...writes, ...reads].map((space) => this.#world.groupOf(space))).size > 1);
     return {
       updates: this.#updates.length, overGroups: overGroups.length, reads: this.#reads.length,
-      newLeaders: this.#newLeaders,
+      newLeaders: this.#newLeaders, takenBack: 0, fenced: 0, ...this.#world.shared?.counts,
     };
   }
 
@@ -120,7 +126,8 @@ export class RandomGroups {
     if (space === undefined) return;
     const { leader, chosen } = this.#world.groupOf(space);
     if (leader.transactions.readWaitsFor(space) !== undefined) return;
-    const csn = chosen.csnOf(space);
+    // A lender knows nothing of a commit that the home has written, until it hears the outcome.
+    const csn = Math.min(chosen.csnOf(space), leader.rows.csnOf(space));
     const before = found[found.length - spaces.length];
     if (before !== undefined && before !== csn) {
       read.found = [];

@@ -7,10 +7,11 @@ import type { Reader } from '@oxbow/sdk/model';
 import { updateKey } from '@oxbow/sdk/protocol';
 import type { CommitEntry, EntryBatch, ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
 import { OtherSpaces } from '@oxbow/sdk/several-spaces';
+import type { Lender } from '../lender.js';
 import type { TransactionLimits } from '../limits.js';
 import type { Committed, LogEntry, Prepared } from '../log-words.js';
 import type { CommitMessage } from '../message.js';
-import type { Part, Ran } from '../surroundings.js';
+import type { Borrowed, Part, Ran } from '../surroundings.js';
 import { Transactions } from '../transactions.js';
 import type { Unsettled } from '../unsettled.js';
 import { seenApp, type Work } from './seen-app.js';
@@ -29,7 +30,8 @@ export interface LeaderParts {
   /** Returns the latest time that it may be now, in microseconds. */
   readonly latest: () => number;
   /** Writes an entry to the log of the group. Does nothing if there is another leader. */
-  readonly log: (entry: LogEntry, leader: TestLeader) => void;
+  readonly log: (entry: LogEntry, borrowed: readonly Borrowed[], leader: TestLeader) => void;
+  readonly lender: Lender | undefined;
   /** See `Surroundings.prove`. */
   readonly prove: (then: () => void, leader: TestLeader) => void;
 }
@@ -37,39 +39,39 @@ export interface LeaderParts {
 type RowsOf = (space: SpaceId) => Reader;
 interface TestRan extends Ran {
   /** Without `word`, all spaces belong to this group. */
-  commit(word?: Committed): void;
+  commit(word?: Committed, borrowed?: readonly Borrowed[]): void;
 }
 
 export class TestLeader {
   readonly transactions: Transactions;
   readonly #parts: LeaderParts;
   /** The rows with everything that this leader has executed. */
-  readonly #rows: TestRows;
+  readonly rows: TestRows;
 
   /** `chosen` and `unsettled` are what the log of the group contains. */
   constructor(parts: LeaderParts, chosen: TestRows, unsettled: Unsettled, leadership: string) {
     const { limits, random, send, prove } = parts;
     this.#parts = parts;
-    this.#rows = new TestRows(chosen);
+    this.rows = new TestRows(chosen);
     this.transactions = new Transactions({
       limits, random, send, app: seenApp.version,
-      timestamp: (least) => this.#timestamp(least),
+      timestamp: (least) => this.timestamp(least),
       isToPropose: () => false,
       propose: (word) => this.#log({ words: [word], batches: [] }),
       prove: (then) => prove(then, this),
       isOpen: () => true,
-      rowsOf: (space) => this.#rows.space(space).tables,
-      nextCsn: (space) => this.#rows.csnOf(space) + 1,
+      rowsOf: (space) => this.rows.space(space).tables,
+      nextCsn: (space) => this.rows.csnOf(space) + 1,
       whyNot: () => undefined,
       completed: (_, effects) => effects,
       commitPart: (prepared, timestamp) => this.#commitPart(prepared, timestamp),
-    }, leadership, unsettled);
+    }, leadership, unsettled, parts.lender);
   }
 
   /** Executes an update at once, or begins a transaction. The client asks again later. */
   submit(order: Order, now: number): void {
     const { home, update: { id, args: { writes, reads } } } = order;
-    const { spaces } = this.#rows;
+    const { spaces } = this.rows;
     // reason: the test names only spaces that exist.
     const isLocal = [...writes, ...reads].every((space) => spaces.has(space as SpaceId));
     if (!isLocal) {
@@ -82,23 +84,23 @@ export class TestLeader {
   }
 
   #run({ home, update }: Order, rowsOf: RowsOf): TestRan | undefined {
-    if (this.#rows.done.has(updateKey(update.id))) return undefined;
-    const { spaces } = this.#rows;
+    if (this.rows.done.has(updateKey(update.id))) return undefined;
+    const { spaces } = this.rows;
     const others = new OtherSpaces({
       home, rowsOf: (space) => spaces.get(space)?.tables ?? rowsOf(space),
     });
     const invocation = { update, user: null, side: 'server', dev: false, others } as const;
-    const { outcome, effects, parts = [] } = execute(seenApp, this.#rows.space(home).tables, invocation);
+    const { outcome, effects, parts = [] } = execute(seenApp, this.rows.space(home).tables, invocation);
     const used = [...parts].filter(([, part]) =>
       part.effects.length + part.reads.keys.size + part.reads.ranges.length > 0);
     const here = used.filter(([space]) => spaces.has(space));
-    const csn = this.#rows.csnOf(home) + 1;
+    const csn = this.rows.csnOf(home) + 1;
     const { id, context, name, version, args, at, lamport } = update;
     return {
       csn, here: [home, ...here.map(([space]) => space)],
       elsewhere: new Map<SpaceId, Part>(used.filter(([space]) => !spaces.has(space))),
-      commit: (word) => {
-        const timestamp = word?.timestamp ?? this.#timestamp(0);
+      commit: (word, borrowed = []) => {
+        const timestamp = word?.timestamp ?? this.timestamp(0);
         const batches = here.filter(([, part]) => part.effects.length > 0).map(([space, part]): EntryBatch =>
           ({ space, entries: [this.#partOf(space, { effects: part.effects, timestamp, of: { space: home, csn, id } })] }));
         const written: Record<SpaceId, number> = { ...word?.parts };
@@ -107,21 +109,27 @@ export class TestLeader {
           csn, at: timestamp, id, lamport, user: null, outcome, effects, parts: written,
           body: { context, name, version, args, at },
         };
-        this.#log({ words: word === undefined ? [] : [word], batches: [{ space: home, entries: [entry] }, ...batches] });
+        this.#log(
+          { words: word === undefined ? [] : [word], batches: [{ space: home, entries: [entry] }, ...batches] },
+          borrowed.map((one) => ({ ...one, entry: one.entry && { ...one.entry, at: timestamp } })));
       },
     };
   }
 
-  #commitPart({ space, transaction, homeCsn, effects }: Prepared, timestamp: number): void {
+  #commitPart(prepared: Prepared, timestamp: number): void {
+    const entries = [this.partOf(prepared, timestamp)];
+    this.#log({ words: [], batches: [{ space: prepared.space, entries }] });
+  }
+
+  partOf({ space, transaction, homeCsn, effects }: Prepared, timestamp: number): CommitEntry {
     const of = { space: transaction.home, csn: homeCsn, id: transaction.update };
-    const entry = this.#partOf(space, { effects, timestamp, of });
-    this.#log({ words: [], batches: [{ space, entries: [entry] }] });
+    return this.#partOf(space, { effects, timestamp, of });
   }
 
   #partOf(
     space: SpaceId, { effects, timestamp, of }: Pick<CommitEntry, 'effects' | 'of'> & { readonly timestamp: number },
   ): CommitEntry {
-    const csn = this.#rows.csnOf(space) + 1;
+    const csn = this.rows.csnOf(space) + 1;
     return {
       // reason: any text can be a replica id.
       csn, at: timestamp, id: { replica: 'server' as ReplicaId, seq: csn }, lamport: csn, user: null,
@@ -130,13 +138,13 @@ export class TestLeader {
     };
   }
 
-  #timestamp(least: number): number {
-    this.#rows.timestamp = Math.max(least, this.#parts.latest(), this.#rows.timestamp + 1);
-    return this.#rows.timestamp;
+  timestamp(least: number): number {
+    this.rows.timestamp = Math.max(least, this.#parts.latest(), this.rows.timestamp + 1);
+    return this.rows.timestamp;
   }
 
-  #log(entry: LogEntry): void {
-    this.#rows.apply(entry);
-    this.#parts.log(entry, this);
+  #log(entry: LogEntry, borrowed: readonly Borrowed[] = []): void {
+    this.rows.apply(entry);
+    this.#parts.log(entry, borrowed, this);
   }
 }

@@ -11,7 +11,7 @@ interface TestSpace {
 }
 
 export class TestRows {
-  readonly spaces: ReadonlyMap<SpaceId, TestSpace>;
+  readonly spaces: Map<SpaceId, TestSpace>;
   /** The updates that were committed in their homes. */
   readonly done: Set<string>;
   /** The highest timestamp in the log. */
@@ -31,6 +31,11 @@ export class TestRows {
     const known = this.spaces.get(space);
     if (known === undefined) throw new Error(`this group does not have ${space}`);
     return known;
+  }
+
+  copy(space: SpaceId, from: TestRows): void {
+    const { tables, commits } = from.space(space);
+    this.spaces.set(space, { tables: tables.clone(), commits: [...commits] });
   }
 
   csnOf(space: SpaceId): number {

@@ -9,7 +9,7 @@ import { decodeTransactionMessage, encodeTransactionMessage, isOfOrder } from '.
 import type { CommitMessage } from '../message.js';
 import type { Submitted } from './history.js';
 import type { Work } from './seen-app.js';
-import { TestGroup } from './test-group.js';
+import { TestGroup, type SharedDatabase } from './test-group.js';
 
 export interface Network {
   /** The probabilities that a message gets lost, arrives twice, and arrives much later. */
@@ -31,17 +31,24 @@ export class TestWorld {
   readonly groups: readonly TestGroup[];
   /** All messages that were sent, such as `s0 > s1 prepare`. */
   readonly sent: string[] = [];
+  readonly shared: SharedDatabase | undefined;
   network = GOOD_NETWORK;
   now = 0;
   #flights: Flight[] = [];
   #updates = 0;
 
-  constructor(seed: number, limits: TransactionLimits, size: { groups: number; spaces: number }) {
+  constructor(
+    seed: number, limits: TransactionLimits, size: { groups: number; spaces: number },
+    lends = false,
+  ) {
     this.random = seeded(seed);
     // reason: any printable text can be the id of a space.
     this.spaces = Array.from({ length: size.spaces }, (_, i) => `s${i}` as SpaceId);
+    const counts = { takenBack: 0, fenced: 0 };
+    this.shared = lends
+      ? { counts, fences: new Map(), rowsOf: (space) => this.groupOf(space).chosen } : undefined;
     this.groups = Array.from({ length: size.groups }, (_, group) => new TestGroup({
-      limits, random: this.random, now: () => this.now,
+      limits, random: this.random, now: () => this.now, shared: this.shared,
       send: (to, message) => this.#send(to, message),
     }, this.spaces.filter((_space, i) => i % size.groups === group)));
   }

@@ -1,12 +1,16 @@
 /** Nodes on one database in memory, in one process and in virtual time. */
 import { nodeLimits } from '../../../clients/limits.js';
+import type { NodeLinks } from '../../../cluster/node-links.js';
 import type { ServerLink, ServerLinkEvents } from '../../../drivers/client-links/server-link.js';
 import type { HostClock } from '../../../drivers/process/host-clock.js';
 import { testApp } from '../../../group/testing/test-app.js';
 import { spaceOf } from '../../../group/testing/test-server.js';
 import { Node } from '../../../host/node.js';
 import { VirtualCluster } from '../../../host/partitions/testing/virtual-cluster.js';
+import type { SpaceEntries } from '../../../space/state-store.js';
+import { decodeTransactionMessage, type TransactionMessage } from '../../../transactions/message.js';
 import { PostgresEngine, type PostgresParts } from '../engine.js';
+import { KIND } from '../peers.js';
 import { MemoryDatabase, type MemoryDatabaseOptions } from './memory-database.js';
 
 type NodeOptions = Partial<Pick<PostgresParts, 'settings' | 'isSynchronous' | 'kept'>>;
@@ -15,6 +19,10 @@ export class DatabaseCluster extends VirtualCluster {
   readonly database: MemoryDatabase;
   /** The events that the nodes have logged, as `node event`. */
   readonly logged: string[] = [];
+  /** What the nodes have reported to their audit logs. */
+  readonly committed: SpaceEntries[] = [];
+  /** Returns false for a message between nodes that must get lost. */
+  lets: (message: TransactionMessage) => boolean = () => true;
   readonly #runs = new Map<string, { node: Node<PostgresEngine>; kill: () => void }>();
   #texts = 0;
 
@@ -34,10 +42,11 @@ export class DatabaseCluster extends VirtualCluster {
     const logger = {
       log: (_level: string, event: string) => void this.logged.push(`${name} ${event}`),
     };
-    const links = this.network.links(name);
+    const links = this.#filtered(this.network.links(name));
     const database = this.database.connect();
     const node = new Node({
       name, clock, logger, app: testApp, dev: false, limits: nodeLimits,
+      committed: (batches) => void this.committed.push(...batches),
       verifier: {
         warnings: [],
         verify: (_token, _id, done) => soon(() => done({ user: 'ann', spaces: { '*': 'rw' } })),
@@ -60,6 +69,17 @@ export class DatabaseCluster extends VirtualCluster {
     node.start();
     this.pass(500);
     return this;
+  }
+
+  #filtered(links: NodeLinks): NodeLinks {
+    const send = links.send.bind(links);
+    links.send = (node, channel, ...parts) => {
+      const bytes = Buffer.concat(parts);
+      const isSaid = channel === 'control' && bytes[0] === KIND.said;
+      const message = isSaid ? decodeTransactionMessage(bytes.toString('utf8', 1)) : undefined;
+      return (message !== undefined && !this.lets(message)) || send(node, channel, ...parts);
+    };
+    return links;
   }
 
   kill(name: string): void {
@@ -91,9 +111,9 @@ export class DatabaseCluster extends VirtualCluster {
   }
 
   /** A space that this node owns. */
-  spaceOn(name: string): string {
+  spaceOn(name: string, except?: string): string {
     const space = Array.from({ length: 500 }, (_, at) => `home/${at}`)
-      .find((one) => this.ownerOf(one, name) === name);
+      .find((one) => one !== except && this.ownerOf(one, name) === name);
     if (space === undefined) throw new Error(`'${name}' owns nothing`);
     return space;
   }
