@@ -16,15 +16,15 @@ const inSchema = (schema: string): string => `${server.url}?schema=${encodeURICo
 test.each(['missing', 'empty'])('20 nodes that find the schema %s create it once', async (name) => {
   if (name === 'empty') await query(server.url, 'create schema empty');
   const nodes = await Promise.all(Array.from({ length: 20 }, () => open(inSchema(name))));
-  expect(new Set(nodes.map(({ secret }) => secret)).size).toBe(1);
+  const metas = await Promise.all(nodes.map(metaOf));
+  expect(new Set(metas.map(({ history }) => history)).size).toBe(1);
   expect(await query(server.url, `select count(*)::int from ${name}.partition`))
     .toEqual([{ count: 1024 }]);
 });
 
-test('schemas of any name share a database, each with its own secret, history and fences', async () => {
+test('schemas of any name share a database, each with its own history and fences', async () => {
   const [one, two] = [await joined(inSchema('a"; drop $1 --\'')), await joined(inSchema('A.b'))];
   expect([await write(one, 0), await write(two, 0)]).toEqual(['written', 'written']);
-  expect(one.secret).not.toBe(two.secret);
   expect((await metaOf(one)).history).not.toBe((await metaOf(two)).history);
 });
 
