@@ -15,6 +15,7 @@ import { isNodeName } from '../cluster/node-name.js';
 import type { ErasedPlace, NodeErased } from '../cluster/order.js';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
 import { socketLimits } from '../clients/limits.js';
+import { pastWanted, type PastWanted } from '../backup/past-state.js';
 import {
   spaceUnknown, type Lines, type SpaceFigures, type SpacePart,
 } from '../backup/space-figures.js';
@@ -25,8 +26,8 @@ export interface AdminOptions {
   readonly token: string | undefined;
   status(): unknown;
   doctor(): Promise<unknown>;
-  /** Sends a backup of the whole state. If it cannot send one, resolves with the reason. */
-  backup(response: ServerResponse): Promise<Advice | undefined>;
+  /** Sends a backup of the state or its past. If it cannot send one, resolves with the reason. */
+  backup(response: ServerResponse, past?: PastWanted): Promise<Advice | undefined>;
   /** Lists all spaces. Errors: `server-starting`, `store-damaged`, `node-unreachable`. */
   listSpaces(): Promise<readonly SpaceFigures[]>;
   /** Reads a part of a space. Undefined: there is no such space. Errors: as `listSpaces`. */
@@ -110,12 +111,28 @@ export function answerAdmin(
       (error: unknown) => json(response, 500, failure(error)),
     );
   } else if (url.pathname === '/cluster/backup') {
-    options.backup(response).then(
+    answerBackupRequest(response, url, options);
+  } else {
+    json(response, 404, { code: 'not-found', message: 'There is nothing at this address. Try /cluster, /cluster/status or /cluster/doctor.' });
+  }
+}
+
+/** `?at=` asks for the past, in microseconds since 1970. With it, `name=` asks for one space. */
+function answerBackupRequest(
+  response: ServerResponse, { searchParams }: URL, options: AdminOptions,
+): void {
+  const at = searchParams.get('at');
+  const space = searchParams.get('name') ?? undefined;
+  if (at !== null && !(/^\d+$/.test(at) && Number.isSafeInteger(Number(at)))) {
+    json(response, 400, { code: 'bad-moment', message: 'Give `at` in microseconds since 1970.' });
+  } else if (space !== undefined && !isSpaceId(space)) {
+    json(response, 400, { code: 'bad-space', message: `'${space}' cannot name a space.` });
+  } else {
+    const past = at === null ? undefined : pastWanted(Number(at), Date.now(), space);
+    options.backup(response, past).then(
       (refusal) => refusal && json(response, 409, refusal),
       (error: unknown) => json(response, 500, failure(error)),
     );
-  } else {
-    json(response, 404, { code: 'not-found', message: 'There is nothing at this address. Try /cluster, /cluster/status or /cluster/doctor.' });
   }
 }
 

@@ -10,6 +10,7 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import type { Writable } from 'node:stream';
 import { renameOver, syncFolder } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { isMap, MapRows } from '../cluster/placement/map-app.js';
@@ -24,15 +25,17 @@ import { endedCleanly, hasState } from '../store/lmdb/lmdb-environment.js';
 import { openLmdbStore, partitionsIn, StateFile } from '../store/lmdb/state-file.js';
 import { salvageFile, type SalvagedFile, type SalvagedGroup } from '../store/lmdb/state-salvage.js';
 import {
-  backupBytes, backupName, BackupReader, saveBackup, type BackupReport, type SavedBackup,
+  backupBytes, backupName, BackupReader, saveBackup,
+  type BackupInput, type BackupReport, type Progress, type SavedBackup, type SaveOptions,
 } from './backup-file.js';
-import { mergeStates } from './merged-state.js';
+import { mergeStates, type Merged } from './merged-state.js';
+import type { PastWanted } from './past-state.js';
 
 /**
  * This warning is stored in the backup, because the person who restores it may not know about the
  * crash.
  */
-const UNCLEAN = 'The server of this data was killed, or failed. The commits that it acknowledged last may be missing here: they may be only in its log.';
+export const UNCLEAN = 'The server of this data was killed, or failed. The commits that it acknowledged last may be missing here: they may be only in its log.';
 const UNCOUNTED = 'A list of spaces is damaged, too, so more spaces may be missing.';
 /** Each partition has a state of its own, and writes it a moment later than its log. */
 const UNCLEAN_PARTS = 'An update over several partitions may be missing in some of its spaces.';
@@ -45,22 +48,36 @@ export interface DataBackup extends SavedBackup {
   readonly lost: readonly string[];
   /** How many partitions of the cluster this node has no copies of. Their spaces are missing. */
   readonly partitionsElsewhere: number;
+  /** True if the log may have commits that the state lacks. */
+  readonly mayLackCommits: boolean;
+}
+
+export interface DataBackupOptions extends SaveOptions {
+  /** Undefined: the present. */
+  readonly past?: PastWanted | undefined;
 }
 
 /**
  * Backs up the data of a stopped server. If the state is damaged, it saves every readable space.
  * Errors: `data-in-use`, `store-damaged` (no space can be read), `backup-exists`, `backup-failed`,
- * `config-invalid` (there is no state).
+ * `config-invalid` (there is no state), and those of `statesAt`.
  */
-export async function backupData(data: string, to: string, takenAt: string): Promise<DataBackup> {
+export async function backupData(
+  data: string, to: string | Writable, takenAt: string, options: DataBackupOptions = {},
+): Promise<DataBackup> {
   const state = join(data, 'state');
   if (!hasState(state)) throw noState(data);
   const lock = await lockAll(data);
+  const { past } = options;
+  const save: Save = (picture, caution) => saveBackup(
+    backupBytes(picture, { takenAt, caution, atUs: past?.atUs }), to, backupName(takenAt), options);
   try {
-    return { ...await backupWhole(data, to, takenAt), lost: [] };
+    return { ...await backupWhole(data, save, past), lost: [] };
   } catch (error) {
     if (!isDamaged(error)) throw error;
-    return await backupReadable(data, to, takenAt, error).catch((cause: unknown) => {
+    // A stream has the first part of the failed attempt, and what can be saved has no past.
+    if (typeof to !== 'string' || past !== undefined) throw onlyIntoFile(data, error);
+    return await backupReadable(data, save, error).catch((cause: unknown) => {
       const hasPartitions = hasState(partitionsIn(data));
       throw isDamaged(cause) && hasPartitions ? damagedWithPartitions(data, cause) : cause;
     });
@@ -69,6 +86,8 @@ export async function backupData(data: string, to: string, takenAt: string): Pro
   }
 }
 
+type Save = (picture: StateExport, caution: string | undefined) => Promise<SavedBackup>;
+
 const isDamaged = (error: unknown): error is OxbowError =>
   error instanceof OxbowError && error.code === 'store-damaged';
 
@@ -76,9 +95,7 @@ const isDamaged = (error: unknown): error is OxbowError =>
  * Saves every complete space of damaged data. With partitions, the file `state` must be whole,
  * because only its map says which partitions there are. Errors: `store-damaged`.
  */
-async function backupReadable(
-  data: string, to: string, takenAt: string, damage: OxbowError,
-): Promise<DataBackup> {
+async function backupReadable(data: string, save: Save, damage: OxbowError): Promise<DataBackup> {
   const paths = foldersOf(data).map(partitionsIn).filter(hasState);
   const files: SalvagedFile[] = [];
   try {
@@ -99,9 +116,9 @@ async function backupReadable(
       ...(paths.length === 0 ? [] : [UNCLEAN_PARTS]),
       ...(partitionsElsewhere === 0 ? [] : [elsewhere(partitionsElsewhere)]),
     ].join(' ');
-    const merged = await mergeStates([zero, ...others], paths.length === 0 ? undefined : MAP_SPACE);
-    const bytes = backupBytes(merged, { takenAt, caution });
-    return { ...await saveBackup(bytes, to, backupName(takenAt)), lost, partitionsElsewhere };
+    const leftOut = paths.length === 0 ? undefined : MAP_SPACE;
+    const { picture } = await mergeStates([zero, ...others], { leftOut });
+    return { ...await save(picture, caution), lost, partitionsElsewhere, mayLackCommits: true };
   } finally {
     for (const file of files) file.close();
   }
@@ -126,7 +143,7 @@ async function countElsewhere(
 }
 
 async function backupWhole(
-  data: string, to: string, takenAt: string,
+  data: string, save: Save, past: PastWanted | undefined,
 ): Promise<Omit<DataBackup, 'lost'>> {
   const state = join(data, 'state');
   const isClean = haveEndedCleanly(data);
@@ -137,16 +154,16 @@ async function backupWhole(
     const partitions = await StoppedPartitions.open(data);
     try {
       const partitionsElsewhere = await countElsewhere(store, partitions.newest);
+      const merged = await partitions.withAll(store, past);
       const cautions = [
         ...(isClean ? [] : [UNCLEAN]),
         ...(isClean || partitions.stores.length === 0 ? [] : [UNCLEAN_PARTS]),
         ...(partitionsElsewhere === 0 ? [] : [elsewhere(partitionsElsewhere)]),
+        ...(merged.caution === undefined ? [] : [merged.caution]),
       ];
       const caution = cautions.length === 0 ? undefined : cautions.join(' ');
-      const picture = await partitions.withAll(await exported(store));
-      const bytes = backupBytes(picture, { takenAt, caution });
-      const saved = await saveBackup(bytes, to, backupName(takenAt));
-      return { ...saved, partitionsElsewhere };
+      const saved = await save(merged.picture, caution);
+      return { ...saved, partitionsElsewhere, mayLackCommits: !isClean };
     } finally {
       await partitions.close();
     }
@@ -226,12 +243,16 @@ class StoppedPartitions {
     }
   }
 
-  /** All groups as one state. `zero`: the state of group 0, which is closed with the result. */
-  async withAll(zero: StateExport): Promise<StateExport> {
-    if (this.#files.length === 0) return zero;
+  /** All groups as one state. `store`: that of group 0. */
+  async withAll(store: StateStore, past: PastWanted | undefined): Promise<Merged> {
+    const withPast = past !== undefined;
+    const zero = await exported(store, withPast);
+    if (this.#files.length === 0) {
+      return withPast ? mergeStates([zero], { past }) : { picture: zero, caution: undefined };
+    }
     const pictures = await Promise.all(this.#files.map((file) => file.exportAll(
-      [...this.newest].filter(([, copy]) => copy.file === file).map(([group]) => group))));
-    return mergeStates([zero, ...pictures.flat()], MAP_SPACE);
+      [...this.newest].filter(([, copy]) => copy.file === file).map(([group]) => group), withPast)));
+    return mergeStates([zero, ...pictures.flat()], { leftOut: MAP_SPACE, past });
   }
 
   async close(): Promise<void> {
@@ -260,8 +281,8 @@ export interface StoppedStore {
   readonly store: Pick<StateStore, 'load'>;
   /** True if the server was stopped properly. Its state then has everything that its log has. */
   readonly isWhole: boolean;
-  /** Takes a snapshot of the whole state. */
-  picture(): Promise<StateExport>;
+  /** Takes a snapshot of the whole state, or of its past. */
+  picture(past?: PastWanted): Promise<StateExport>;
 }
 
 /**
@@ -283,7 +304,7 @@ export async function withStoppedStore<T>(
         isWhole,
         // While a cluster is divided, group 0 still has old copies of spaces of the partitions.
         store: firstWith([...partitions.stores, store]),
-        picture: async () => partitions.withAll(await exported(store)),
+        picture: async (past) => (await partitions.withAll(store, past)).picture,
       });
     } finally {
       await partitions.close();
@@ -311,8 +332,10 @@ const firstWith = ([first, ...others]: readonly StateStore[]): Pick<StateStore, 
  * get the directory's owner, because the service runs as that user. Errors: `data-not-empty`,
  * `data-in-use`, `bad-snapshot`, `backup-failed`.
  */
-export async function restoreData(from: string, data: string): Promise<BackupReport> {
-  const backup = BackupReader.open(from);
+export async function restoreData(
+  from: BackupInput, data: string, progress?: Progress,
+): Promise<BackupReport> {
+  const backup = await BackupReader.open(from, progress);
   try {
     for (const part of ['state', 'log', 'partitions', 'processes']) mustBeMissing(data, part);
     const owner = ownerOf(data);
@@ -324,7 +347,7 @@ export async function restoreData(from: string, data: string): Promise<BackupRep
       give(owner, [data, join(data, 'lock')]);
       // Remove what a killed restore left behind.
       clear();
-      mustHaveRoom(data, fs.statSync(from).size);
+      mustHaveRoom(data, backup.fileBytes ?? 0);
       const report = await fill(folder, backup);
       // Remove the notes about the app and the cluster of the earlier data, which the operator has
       // moved away.
@@ -341,7 +364,7 @@ export async function restoreData(from: string, data: string): Promise<BackupRep
       await lock.release();
     }
   } finally {
-    backup.close();
+    await backup.close();
   }
 }
 
@@ -366,7 +389,7 @@ async function fill(folder: string, backup: BackupReader): Promise<BackupReport>
       store.importState(head, (found, error) =>
         (found === undefined ? reject(error ?? new Error('no import')) : resolve(found)));
     });
-    for await (const bytes of backup.chunks()) await told((done) => taking.write(bytes, done));
+    for await (const { bytes } of backup.chunks()) await told((done) => taking.write(bytes, done));
     const report = backup.report();
     await told((done) => taking.finish(report.digest, done));
     return report;
@@ -407,6 +430,13 @@ const damagedWithPartitions = (data: string, cause: OxbowError): OxbowError => n
   { cause },
 );
 
+const onlyIntoFile = (data: string, cause: OxbowError): OxbowError => new OxbowError(
+  'store-damaged',
+  `Cannot back up '${data}': its state is damaged. To save every space that can be read, ` +
+    'write the backup to a file, and without --at.',
+  { cause },
+);
+
 const noState = (data: string): OxbowError =>
   new OxbowError('config-invalid', `There is no state in '${data}'.`);
 
@@ -426,10 +456,12 @@ function opened(store: StateStore): Promise<StorePlace> {
   });
 }
 
-function exported(store: StateStore): Promise<StateExport> {
+function exported(store: StateStore, withPast: boolean): Promise<StateExport> {
   return new Promise((resolve, reject) => {
-    store.exportState((picture, error) =>
-      (picture === undefined ? reject(error ?? new Error('no picture')) : resolve(picture)));
+    store.exportState((picture, error) => {
+      if (picture === undefined) reject(error ?? new Error('no picture'));
+      else resolve(picture);
+    }, withPast);
   });
 }
 

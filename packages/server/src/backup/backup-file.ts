@@ -4,18 +4,20 @@
  * records (the digest).
  *
  * The file is written under a temporary name, read back and checked, and only then renamed. So a
- * file with the final name is a complete backup.
+ * file with the final name is a complete backup. The whole file may be compressed with gzip.
  */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
+import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { crc32 } from 'node:zlib';
+import { crc32, createGzip } from 'node:zlib';
 import { ensureFolder, renameOver, syncFolder } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
-import { decodeRecords, type Refusal } from '../store/records/state-chunks.js';
+import { decodeRecords, type Refusal, type TravellingRecord } from '../store/records/state-chunks.js';
 import { isSpaceKey } from '../store/records/store-keys.js';
+import { ByteReader, GZIP_OPTIONS } from './byte-reader.js';
 
 /** What the first line of the file says about how the backup was made. */
 export interface BackupTaking {
@@ -26,6 +28,8 @@ export interface BackupTaking {
    * everything that was committed when it was made.
    */
   readonly caution?: string | undefined;
+  /** The moment that the backup shows, in microseconds since 1970. Undefined: the present. */
+  readonly atUs?: number | undefined;
 }
 
 export interface BackupHead extends BackupTaking {
@@ -46,9 +50,23 @@ export interface BackupReport extends BackupHead {
 }
 
 export interface SavedBackup {
+  /** `-` if the backup went into a stream. */
   readonly path: string;
   readonly report: BackupReport;
 }
+
+/** Says how far a step has come. `total` is undefined if it is not known. */
+export type Progress = (step: 'writing' | 'reading', bytes: number, total?: number) => void;
+
+export interface SaveOptions {
+  /** Default: only if the name of the file ends with `.gz`. */
+  readonly isCompressed?: boolean | undefined;
+  readonly progress?: Progress | undefined;
+}
+
+/** The path of a file, or a stream with a name for messages. */
+export type BackupInput =
+  string | { readonly name: string; readonly bytes: AsyncIterable<Uint8Array> };
 
 const VERSION = 1;
 const CHUNK_BYTES = 1024 * 1024;
@@ -65,11 +83,11 @@ const FRAME_HEAD_BYTES = 8;
  * end. Errors: `store-damaged`.
  */
 export async function* backupBytes(
-  picture: StateExport, { takenAt, caution }: BackupTaking,
+  picture: StateExport, taking: BackupTaking,
 ): AsyncGenerator<Uint8Array> {
   try {
     const { slot, cluster } = picture.head;
-    yield line({ oxbow: 'backup', version: VERSION, slot, cluster, takenAt, caution });
+    yield headLine({ ...taking, slot, cluster });
     const hash = createHash('sha256');
     let cursor: Uint8Array | undefined;
     do {
@@ -87,107 +105,165 @@ export async function* backupBytes(
 }
 
 /**
- * Writes a backup to `to`. That is either a new file, whose name has an extension, or a folder, in
- * which a file called `name` is created. Missing folders are created. Errors: `backup-exists`,
+ * Writes a backup to `to`. That is a new file, whose name has an extension, or a folder, in which a
+ * file called `name` is created, or a stream. Missing folders are created. Errors: `backup-exists`,
  * `backup-failed`.
  */
 export async function saveBackup(
-  bytes: AsyncIterable<Uint8Array>, to: string, name: string,
+  bytes: AsyncIterable<Uint8Array>, to: string | Writable, name: string, options: SaveOptions = {},
 ): Promise<SavedBackup> {
-  const path = fileIn(to, name);
+  if (typeof to !== 'string') return { path: '-', report: await pipeBackup(bytes, to, options) };
+  const path = fileIn(to, options.isCompressed === true ? `${name}.gz` : name);
   if (fs.existsSync(path)) {
     const message = `There is a file '${path}' already. A backup overwrites nothing: choose another name.`;
     throw new OxbowError('backup-exists', message);
   }
+  const { progress, isCompressed = extname(path).toLowerCase() === '.gz' } = options;
   const partial = join(dirname(path), `.${basename(path)}.partial`);
   try {
-    await pipeline(bytes, fs.createWriteStream(partial, { flush: true, mode: 0o600 }));
-    const report = await verifyBackup(partial);
+    const file = fs.createWriteStream(partial, { flush: true, mode: 0o600 });
+    await write(bytes, file, { isCompressed, progress });
+    const report = await verifyBackup(partial, progress);
     renameOver(partial, path);
     syncFolder(dirname(path));
     return { path, report };
   } catch (error) {
     fs.rmSync(partial, { force: true });
-    const isBad = error instanceof OxbowError && error.code === 'bad-snapshot';
-    if (!isBad) throw failed(`Cannot write the backup '${path}'`, error);
-    const message = `Cannot write the backup '${path}': the received data is incomplete or damaged. Make it again.`;
-    throw new OxbowError('backup-failed', message, { cause: error });
+    throw unwritten(`Cannot write the backup '${path}'`, error);
   }
 }
 
-/** Reads and checks the whole file. Errors: `bad-snapshot`, `backup-failed`. */
-export async function verifyBackup(path: string): Promise<BackupReport> {
-  const backup = BackupReader.open(path);
+/**
+ * A stream cannot be read back, so the backup is checked on its way. If it is bad, the stream does
+ * not get its last line.
+ */
+async function pipeBackup(
+  bytes: AsyncIterable<Uint8Array>, to: Writable, options: SaveOptions,
+): Promise<BackupReport> {
   try {
-    for await (const chunk of backup.chunks()) void chunk;
+    const backup = await BackupReader.open({ name: '-', bytes });
+    await write(backup.bytes(), to, options);
     return backup.report();
-  } finally {
-    backup.close();
+  } catch (error) {
+    throw unwritten('Cannot write the backup', error);
   }
 }
 
+function write(
+  bytes: AsyncIterable<Uint8Array>, to: Writable, { isCompressed, progress }: SaveOptions,
+): Promise<void> {
+  const source = counted(bytes, (count) => progress?.('writing', count));
+  if (isCompressed === true) return pipeline(source, createGzip(GZIP_OPTIONS), to);
+  return pipeline(source, to);
+}
+
+async function* counted(
+  bytes: AsyncIterable<Uint8Array>, tell: (count: number) => void,
+): AsyncGenerator<Uint8Array> {
+  let count = 0;
+  for await (const piece of bytes) {
+    count += piece.length;
+    tell(count);
+    yield piece;
+  }
+}
+
+function unwritten(what: string, cause: unknown): OxbowError {
+  const isBad = cause instanceof OxbowError && cause.code === 'bad-snapshot';
+  if (!isBad) return failed(what, cause);
+  const message = `${what}: the received data is incomplete or damaged. Make it again.`;
+  return new OxbowError('backup-failed', message, { cause });
+}
+
+/** Reads and checks the whole backup. Errors: `bad-snapshot`, `backup-failed`. */
+export async function verifyBackup(from: BackupInput, progress?: Progress): Promise<BackupReport> {
+  const backup = await BackupReader.open(from, progress);
+  for await (const chunk of backup.chunks()) void chunk;
+  return backup.report();
+}
+
+/** Reads a backup once, from start to end, whether it is compressed or not. */
 export class BackupReader {
   readonly head: BackupHead;
-  readonly #descriptor: number;
-  readonly #bad: Refusal;
-  #at = 0;
+  /** The size of the file. Undefined: it is a stream. */
+  readonly fileBytes: number | undefined;
+  readonly #input: Input;
   #records = 0;
   #spaces = 0;
   #bytes = 0;
   #digest = '';
 
   /** Errors: `bad-snapshot`, `backup-failed`. */
-  static open(path: string): BackupReader {
-    let descriptor: number;
+  static async open(from: BackupInput, progress?: Progress): Promise<BackupReader> {
+    const name = typeof from === 'string' ? from : from.name;
+    let reader: ByteReader | undefined;
     try {
-      descriptor = fs.openSync(path, 'r');
+      const stats = typeof from === 'string' ? fs.statSync(from) : undefined;
+      const size = stats?.isFile() === true ? stats.size : undefined;
+      const bytes = typeof from === 'string'
+        ? fs.createReadStream(from, { highWaterMark: CHUNK_BYTES }) : from.bytes;
+      reader = new ByteReader(counted(bytes, (count) => progress?.('reading', count, size)));
+      reader = await reader.decompressed();
+      const input = new Input(name, reader);
+      return new BackupReader(input, headOf(await input.line(), input.bad), size);
     } catch (error) {
-      throw failed(`Cannot read the backup '${path}'`, error);
-    }
-    try {
-      return new BackupReader(descriptor, path);
-    } catch (error) {
-      fs.closeSync(descriptor);
-      throw failed(`Cannot read the backup '${path}'`, error);
+      await reader?.close();
+      throw failed(`Cannot read the backup '${name}'`, error);
     }
   }
 
-  private constructor(descriptor: number, path: string) {
-    this.#descriptor = descriptor;
-    this.#bad = (what) => new OxbowError(
-      'bad-snapshot', `Cannot use the backup '${path}': ${what}. Use another backup.`,
-    );
-    this.head = headOf(this.#line(), this.#bad);
+  private constructor(input: Input, head: BackupHead, fileBytes: number | undefined) {
+    this.#input = input;
+    this.head = head;
+    this.fileBytes = fileBytes;
   }
 
   /**
    * Yields the chunks in order, each after it was checked. When the last one was read, the digest
-   * is checked, too. Errors: `bad-snapshot`.
+   * is checked, too. Closes the backup at the end. Errors: `bad-snapshot`, `backup-failed`.
    */
-  async *chunks(): AsyncGenerator<Uint8Array> {
+  async *chunks(): AsyncGenerator<{ bytes: Buffer; records: readonly TravellingRecord[] }> {
+    const input = this.#input;
     const hash = createHash('sha256');
     let last: Buffer | undefined;
-    for (;;) {
-      const frame = await this.#read(FRAME_HEAD_BYTES);
-      const size = frame.readUInt32BE(0);
-      if (size === 0) break;
-      if (size > CHUNK_BYTES_MAX) throw this.#bad('a chunk has an impossible size');
-      const bytes = await this.#read(size);
-      if (crc32(bytes) !== frame.readUInt32BE(4)) throw this.#bad('a chunk is damaged');
-      const records = decodeRecords(bytes, last, this.#bad);
-      last = records.at(-1)?.key ?? last;
-      hash.update(bytes);
-      this.#records += records.length;
-      this.#spaces += records.filter(({ key }) => isSpaceKey(key)).length;
-      this.#bytes += size;
-      yield bytes;
+    try {
+      for (;;) {
+        const frame = await input.read(FRAME_HEAD_BYTES);
+        const size = frame.readUInt32BE(0);
+        if (size === 0) break;
+        if (size > CHUNK_BYTES_MAX) throw input.bad('a chunk has an impossible size');
+        const bytes = await input.read(size);
+        if (crc32(bytes) !== frame.readUInt32BE(4)) throw input.bad('a chunk is damaged');
+        const records = decodeRecords(bytes, last, input.bad);
+        last = records.at(-1)?.key ?? last;
+        hash.update(bytes);
+        this.#records += records.length;
+        this.#spaces += records.filter(({ key }) => isSpaceKey(key)).length;
+        this.#bytes += size;
+        yield { bytes, records };
+      }
+      this.#digest = hash.digest('hex');
+      // A line is looked for in more bytes than are left. So gzip has checked its own end, too.
+      const { digest } = await input.line();
+      if (digest !== this.#digest) throw input.bad('its digest does not match');
+    } finally {
+      await this.close();
     }
-    this.#digest = hash.digest('hex');
-    const { digest } = this.#line();
-    if (digest !== this.#digest) throw this.#bad('its digest does not match');
   }
 
-  /** Describes the backup. Call this only after all chunks were read. */
+  /** Yields the backup as a plain file. It is checked as by `chunks`. */
+  async *bytes(): AsyncGenerator<Uint8Array> {
+    try {
+      yield headLine(this.head);
+      for await (const { bytes } of this.chunks()) yield* [frameHead(bytes), bytes];
+      yield Buffer.alloc(FRAME_HEAD_BYTES);
+      yield line({ digest: this.#digest });
+    } finally {
+      await this.close();
+    }
+  }
+
+  /** Describes the chunks that were read. The digest is known only after the last one. */
   report(): BackupReport {
     return {
       ...this.head, records: this.#records, spaces: this.#spaces, bytes: this.#bytes,
@@ -195,36 +271,58 @@ export class BackupReader {
     };
   }
 
-  close(): void {
-    fs.closeSync(this.#descriptor);
+  close(): Promise<void> {
+    return this.#input.close();
+  }
+}
+
+/** The plain bytes of a backup. All errors name it. */
+class Input {
+  readonly #name: string;
+  readonly #reader: ByteReader;
+
+  constructor(name: string, reader: ByteReader) {
+    this.#name = name;
+    this.#reader = reader;
   }
 
-  #line(): Readonly<Record<string, unknown>> {
-    const bytes = Buffer.alloc(LINE_BYTES_MAX);
-    const read = fs.readSync(this.#descriptor, bytes, 0, LINE_BYTES_MAX, this.#at);
-    const end = bytes.subarray(0, read).indexOf('\n');
-    if (end < 0) throw this.#bad('it is not a backup file, or its end is missing');
-    this.#at += end + 1;
+  readonly bad: Refusal = (what) => new OxbowError(
+    'bad-snapshot', `Cannot use the backup '${this.#name}': ${what}. Use another backup.`,
+  );
+
+  async read(size: number): Promise<Buffer> {
+    const bytes = await this.#explained(this.#reader.read(size));
+    if (bytes.length < size) throw this.bad('its end is missing');
+    return bytes;
+  }
+
+  async line(): Promise<Readonly<Record<string, unknown>>> {
+    const bytes = await this.#explained(this.#reader.line(LINE_BYTES_MAX));
+    if (bytes === undefined) throw this.bad('it is not a backup file, or its end is missing');
     try {
-      const value: unknown = JSON.parse(bytes.toString('utf8', 0, end));
+      const value: unknown = JSON.parse(bytes.toString());
       // reason: the fields of any object can be read by name.
       if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
     }
-    throw this.#bad('it is not a backup file');
+    throw this.bad('it is not a backup file');
   }
 
-  #read(size: number): Promise<Buffer> {
-    const bytes = Buffer.allocUnsafeSlow(size);
-    return new Promise((resolve, reject) => {
-      fs.read(this.#descriptor, bytes, 0, size, this.#at, (error, read) => {
-        if (error !== null) return reject(failed('Cannot read the backup', error));
-        if (read < size) return reject(this.#bad('its end is missing'));
-        this.#at += size;
-        resolve(bytes);
-      });
-    });
+  close(): Promise<void> {
+    return this.#reader.close();
+  }
+
+  async #explained<T>(reading: Promise<T>): Promise<T> {
+    try {
+      return await reading;
+    } catch (error) {
+      const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+      // These are the codes of zlib, and that of a cut answer of a server.
+      if (code === 'Z_BUF_ERROR' || code === 'ECONNRESET') throw this.bad('its end is missing');
+      if (code.startsWith('Z_')) throw this.bad('its compressed data is damaged');
+      throw failed(`Cannot read the backup '${this.#name}'`, error);
+    }
   }
 }
 
@@ -237,15 +335,17 @@ export function backupName(takenAt: string): string {
 }
 
 function headOf(fields: Readonly<Record<string, unknown>>, bad: Refusal): BackupHead {
-  const { oxbow, version, slot, cluster, takenAt, caution } = fields;
+  const { oxbow, version, slot, cluster, takenAt, caution, atUs } = fields;
   if (oxbow !== 'backup') throw bad('it is not a backup file');
   if (version !== VERSION) {
     throw bad(`it has version ${String(version)}, this program reads ${VERSION}`);
   }
   const isSlot = typeof slot === 'number' && Number.isSafeInteger(slot) && slot >= 0;
   const isCaution = caution === undefined || typeof caution === 'string';
-  if (isSlot && isCaution && typeof cluster === 'string' && typeof takenAt === 'string') {
-    return { slot, cluster, takenAt, caution };
+  const isMoment = atUs === undefined || (typeof atUs === 'number' && Number.isSafeInteger(atUs));
+  const isNamed = typeof cluster === 'string' && typeof takenAt === 'string';
+  if (isSlot && isCaution && isMoment && isNamed) {
+    return { slot, cluster, takenAt, caution, atUs };
   }
   throw bad('its head is damaged');
 }
@@ -267,6 +367,9 @@ function frameHead(bytes: Uint8Array): Buffer {
   head.writeUInt32BE(crc32(bytes), 4);
   return head;
 }
+
+const headLine = ({ slot, cluster, takenAt, caution, atUs }: BackupHead): Buffer =>
+  line({ oxbow: 'backup', version: VERSION, slot, cluster, takenAt, caution, atUs });
 
 const line = (fields: object): Buffer => Buffer.from(`${JSON.stringify(fields)}\n`);
 

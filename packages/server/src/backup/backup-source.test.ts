@@ -85,7 +85,7 @@ test.each([
   const node = () => (seconds < 20 ? electing : led);
   const source = await backupSource({
     status: () => node().status(),
-    exportState: () => node().exportState().finally(() => (seconds += 2)),
+    exportState: () => node().exportState(false).finally(() => (seconds += 2)),
   });
   expect(source.kind === 'given' && source.caution !== undefined).toBe(hasCaution);
   expect(source.kind).toBe('given');

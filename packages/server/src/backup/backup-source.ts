@@ -25,7 +25,8 @@ export interface BackupPicture {
 
 export interface BackupNode {
   status(): ClusterStatus;
-  exportState(): Promise<BackupPicture>;
+  /** `withPast`: see `StateStore.exportState`. */
+  exportState(withPast: boolean): Promise<BackupPicture>;
 }
 
 export type BackupSource =
@@ -35,7 +36,7 @@ export type BackupSource =
 const POLL_MS = 50;
 
 export async function backupSource(
-  node: BackupNode, patienceMs = PATIENCE_MS,
+  node: BackupNode, patienceMs = PATIENCE_MS, withPast = false,
 ): Promise<BackupSource> {
   const givesUp = patience(patienceMs);
   // The last log entry that was committed when the leader first answered. Later entries need not be
@@ -51,7 +52,7 @@ export async function backupSource(
       return refused(status, 'has no data: it waits to be added, or to get the state of another node');
     }
     if (standing === 'member') {
-      const { picture, committedSlot } = await node.exportState();
+      const { picture, committedSlot } = await node.exportState(withPast);
       if (committed === undefined) levelAt = performance.now() + patienceMs;
       committed ??= committedSlot;
       const { slot } = picture.head;

@@ -7,7 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { readChunk } from './backup-file.js';
 import { backupSource, type BackupNode, type BackupSource } from './backup-source.js';
-import { mergeStates } from './merged-state.js';
+import { mergeStates, type Merged } from './merged-state.js';
+import type { PastWanted } from './past-state.js';
 import {
   listSpaces, readPart, type Lines, type SpaceFigures, type SpacePart,
 } from './space-figures.js';
@@ -37,7 +38,7 @@ export interface ClusterDataParts {
   readonly node: ReadNode;
   /** See `StateFile.exportAll`. */
   readonly states: {
-    exportAll(groups: readonly number[]): Promise<readonly StateExport[]>;
+    exportAll(groups: readonly number[], withPast?: boolean): Promise<readonly StateExport[]>;
   };
   /** The store of one of this node's groups. */
   readonly storeOf: (group: number) => StateStore | undefined;
@@ -47,6 +48,18 @@ export interface ClusterDataParts {
 export type WholePicture = BackupSource;
 
 const POLL_MS = 50;
+
+/** Takes the snapshot for a backup of a server without partitions. Errors: as `mergeStates`. */
+export async function backupOfOneGroup(node: BackupNode, past?: PastWanted): Promise<WholePicture> {
+  const source = await backupSource(node, PATIENCE_MS, past !== undefined);
+  if (source.kind === 'refused' || past === undefined) return source;
+  return given(await mergeStates([source.picture], { past }), source.caution);
+}
+
+function given({ picture, caution }: Merged, ...more: (string | undefined)[]): WholePicture {
+  const all = [...more, caution].filter((text) => text !== undefined);
+  return { kind: 'given', picture, caution: all.length === 0 ? undefined : all.join(' ') };
+}
 
 export class ClusterData {
   readonly #parts: ClusterDataParts;
@@ -60,8 +73,9 @@ export class ClusterData {
    * all spaces that are in no partition. The map is left out, because it names groups that a
    * restored cluster does not have.
    */
-  async backup(system: BackupNode): Promise<WholePicture> {
+  async backup(system: BackupNode, past?: PastWanted): Promise<WholePicture> {
     const { name, node } = this.#parts;
+    const withPast = past !== undefined;
     const source = await backupSource(system);
     if (source.kind === 'refused') return source;
     // It only shows that this node has the map. The snapshots of all groups must be taken together.
@@ -70,19 +84,19 @@ export class ClusterData {
     const givesUp = patience(PATIENCE_MS);
     await this.#mapFollowed(() => givesUp(status()));
     const found = await picturePartitions({
-      node: name, status, zero: () => system.exportState(),
+      node: name, status, zero: () => system.exportState(withPast),
       quiet: (number, isBegin, done) => node.quiet(number, isBegin, done),
       wanted: () => node.allGroups,
       groups: () => node.groups,
       leaderOf: (group) => node.leaderOf(group),
       barrier: (group, done) => node.barrier(group, done),
       open: (from, groups) => (from === name
-        ? this.#open(groups) : node.reads.open(from, { what: 'states', groups })),
+        ? this.#open(groups, withPast)
+        : node.reads.open(from, { what: 'states', groups, withPast })),
     });
     if (found.kind === 'refused') return found;
-    const picture = await mergeStates(found.pictures, MAP_SPACE);
-    const cautions = [source.caution, found.caution].filter((text) => text !== undefined);
-    return { kind: 'given', picture, caution: cautions.length === 0 ? undefined : cautions.join(' ') };
+    const merged = await mergeStates(found.pictures, { leftOut: MAP_SPACE, past });
+    return given(merged, source.caution, found.caution);
   }
 
   /**
@@ -129,7 +143,7 @@ export class ClusterData {
   /** Answers a question of another node with data of this node. */
   async give(question: ReadQuestion): Promise<readonly ReadSource[]> {
     switch (question.what) {
-      case 'states': return this.#open(question.groups);
+      case 'states': return this.#open(question.groups, question.withPast === true);
       case 'figures': {
         const figures = await this.#figuresOf(question.groups);
         return [textSource(figures.map((one) => `${JSON.stringify(one)}\n`))];
@@ -179,13 +193,13 @@ export class ClusterData {
   }
 
   /** Opens states of this node as soon as they include the wanted log entries. */
-  async #open(groups: readonly WantedState[]): Promise<readonly StateExport[]> {
+  async #open(groups: readonly WantedState[], withPast: boolean): Promise<readonly StateExport[]> {
     const { node, states } = this.#parts;
     const givesUp = after(PATIENCE_MS);
     for (;;) {
       const applied = new Map(node.groups.map(({ group, appliedSlot }) => [group, appliedSlot]));
       if (groups.every(({ group, slot }) => (applied.get(group) ?? -1) >= slot)) {
-        return states.exportAll(groups.map(({ group }) => group));
+        return states.exportAll(groups.map(({ group }) => group), withPast);
       }
       if (givesUp()) throw moved();
       await sleep(POLL_MS, undefined, { ref: false });

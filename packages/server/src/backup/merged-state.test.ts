@@ -44,7 +44,7 @@ test('a backup of several groups is restored as one state with all their spaces,
   const stores = new Map([['zebra', zero], ['home/a', one], ['home/b', one], ['home/c', two]]);
 
   const pictures = await states.exportAll();
-  const merged = await mergeStates([await pictureOf(zero), ...pictures], space('map'));
+  const { picture: merged } = await mergeStates([await pictureOf(zero), ...pictures], { leftOut: space('map') });
   const file = join(folder, 'all.backup');
   const { report } = await saveBackup(backupBytes(merged, { takenAt: '2026-01-02T03:04:05.006Z' }), file, 'x');
   expect(report).toMatchObject({ spaces: 4, slot: 5 });
@@ -72,7 +72,7 @@ test('a backup that is taken while spaces move to other groups has each space on
   await fill(one, 'copied', 0, 3);
   await fill(one, 'gone', 3, 4);
 
-  const merged = await mergeStates([await pictureOf(zero), ...await states.exportAll()]);
+  const { picture: merged } = await mergeStates([await pictureOf(zero), ...await states.exportAll()]);
   const file = join(folder, 'all.backup');
   const { report } = await saveBackup(backupBytes(merged, { takenAt: '2026-01-02T03:04:05.006Z' }), file, 'x');
   expect(report).toMatchObject({ spaces: 3 });
@@ -166,7 +166,7 @@ test('a backup has an update over several groups in all its spaces or in none, a
   ]);
   await apply(zero, 2, [{ space: free, entries: [], words: [holding(free, other, 2, effects)] }]);
 
-  const merged = await mergeStates([await pictureOf(zero), ...await states.exportAll()]);
+  const { picture: merged } = await mergeStates([await pictureOf(zero), ...await states.exportAll()]);
   const file = join(folder, 'all.backup');
   await saveBackup(backupBytes(merged, { takenAt: '2026-01-02T03:04:05.006Z' }), file, 'x');
   const target = join(folder, 'restored');

@@ -13,67 +13,92 @@
  * have moved to other groups. So if several states have a space, the merged state has it from the
  * last one.
  *
- * Transactions over several groups are settled before (settled-states.ts).
+ * Transactions over several groups are settled before (settled-states.ts). For a backup of the
+ * past, each state is then taken back to the moment (past-state.ts).
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { StateExport } from '../snapshots/state-transfer.js';
+import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
+import type { StateExport, StateHead } from '../snapshots/state-transfer.js';
+import { encodeRecords, StreamedState, type TravellingRecord } from '../store/records/state-chunks.js';
 import {
-  decodeRecords, encodeRecords, StreamedState, type TravellingRecord,
-} from '../store/records/state-chunks.js';
-import {
-  isOfKind, metaKey, OF_SPACE, renumbered, spaceNumberOf, spaceOf, startOf, type SpaceRecordKind,
+  metaKey, OF_SPACE, renumbered, spaceNumberOf, spaceOf, type SpaceRecordKind,
 } from '../store/records/store-keys.js';
-import { readSpaceRecord, sealBytes, sealOfBytes, SEAL_CHARS } from '../store/records/store-records.js';
-import { readChunk } from './backup-file.js';
+import { readSpaceRecord, sealBytes, sealOfBytes, textOf } from '../store/records/store-records.js';
 import { inParallel } from './in-parallel.js';
-import { settleStates, type Picture } from './settled-states.js';
+import { statesAt, type PastWanted } from './past-state.js';
+import { settleStates } from './settled-states.js';
+import { recordsIn, type Picture, type StateRecords } from './state-records.js';
 
 const SPACES_AT_ONCE = 1_000;
 
+export interface Merged {
+  readonly picture: StateExport;
+  /** See `PastStates.caution`. */
+  readonly caution: string | undefined;
+}
+
+interface MergeOptions {
+  /** A space of the first state that the result does not contain. */
+  readonly leftOut?: SpaceId | undefined;
+  /** The snapshots must have their past then. Undefined: the present. */
+  readonly past?: PastWanted | undefined;
+}
+
 /**
  * `pictures`: snapshots of the states, that of group 0 first. The merged state has the slot and the
- * cluster of group 0. `leftOut`: a space of group 0 that it does not contain. The snapshots are
- * closed when the result is closed, or after an error. Errors: `store-damaged`.
+ * cluster of group 0. The snapshots are closed when the result is closed, or after an error.
+ * Errors: `store-damaged`, and those of `statesAt`.
  */
 export async function mergeStates(
-  pictures: readonly [Picture, ...Picture[]], leftOut?: SpaceId,
-): Promise<StateExport> {
+  pictures: readonly [Picture, ...Picture[]], options: MergeOptions = {},
+): Promise<Merged> {
   const close = (): void => {
     for (const picture of pictures) picture.close();
   };
   try {
-    const [zero = pictures[0], ...others] = await settleStates(pictures);
-    const named = new Map<string, number>();
-    await eachSpace(zero, (name, number) => named.set(name, number));
-    if (leftOut !== undefined) named.delete(leftOut);
-    const found = await inParallel(others, async (picture) => {
-      const numbers: number[] = [];
-      await eachSpace(picture, (name, number) => {
-        numbers.push(number);
-        named.delete(name);
-      });
-      return { picture, numbers };
-    });
-    const parts: Part[] = [];
-    let spaces = 0;
-    const ofZero = { picture: zero, numbers: [...named.values()] };
-    for (const { picture, numbers } of [ofZero, ...found]) {
-      if (numbers.length > 0) parts.push(new Part(picture, numbers, spaces));
-      spaces += numbers.length;
-    }
-    await inParallel(parts, (part) => part.sum());
-    return new StreamedState(zero.head, chunksOf(parts, spaces), close);
+    const settled = await settleStates(pictures, options.past?.atUs);
+    const states = settled.map((picture) => recordsIn(picture, options.past?.space));
+    return await mergeRecords(states, { ...options, head: pictures[0].head, close });
   } catch (error) {
     close();
     throw error;
   }
 }
 
+/** For snapshots without open transactions. `close` is called when the result is closed. */
+export async function mergeRecords(
+  present: readonly StateRecords[],
+  options: MergeOptions & { readonly head: StateHead; readonly close: () => void },
+): Promise<Merged> {
+  const { head, close, leftOut, past } = options;
+  const { states: [zero, ...others], caution } = past === undefined
+    ? { states: present, caution: undefined } : await statesAt(present, past);
+  invariant(zero !== undefined, 'a backup has a state');
+  const named = new Map<string, number>();
+  await eachSpace(zero, (name, number) => named.set(name, number));
+  if (leftOut !== undefined) named.delete(leftOut);
+  const found = await inParallel(others, async (state) => {
+    const numbers: number[] = [];
+    await eachSpace(state, (name, number) => {
+      numbers.push(number);
+      named.delete(name);
+    });
+    return { state, numbers };
+  });
+  const parts: Part[] = [];
+  let spaces = 0;
+  for (const { state, numbers } of [{ state: zero, numbers: [...named.values()] }, ...found]) {
+    if (numbers.length > 0) parts.push(new Part(state, numbers, spaces));
+    spaces += numbers.length;
+  }
+  await inParallel(parts, (part) => part.sum());
+  return { picture: new StreamedState(head, chunksOf(parts, spaces), close), caution };
+}
+
 /** Calls `found` for each space that the state itself has, with its number there. */
 async function eachSpace(
-  picture: Picture, found: (name: string, number: number) => void,
+  state: StateRecords, found: (name: string, number: number) => void,
 ): Promise<void> {
-  for await (const records of recordsOf(picture, 'space')) {
+  for await (const records of state.records('space')) {
     for (const { key, value } of records) {
       const { number, isMoved } = readSpaceRecord(key, value.toString());
       if (isMoved !== true) found(spaceOf(key), number);
@@ -83,35 +108,39 @@ async function eachSpace(
 
 /** One of the states, with the new numbers of its spaces. */
 class Part {
-  readonly #picture: Picture;
+  readonly #state: StateRecords;
   /** The new numbers of the spaces, by their old ones. 0: the space is left out. */
   readonly #numbers: Uint32Array;
   /** The sum of the new checksums of each space, by the old number of the space. */
   readonly #sums: Uint32Array;
+  /** The number of these checksums. */
+  readonly #counts: Uint32Array;
 
   /**
    * `numbers`: the old numbers of the spaces that are taken from this state. `before`: how many
    * spaces are taken from the states before this one.
    */
-  constructor(picture: Picture, numbers: number[], before: number) {
-    this.#picture = picture;
+  constructor(state: StateRecords, numbers: number[], before: number) {
+    this.#state = state;
     // In the same order as before, so that the records of spaces stay in order.
     numbers.sort((a, b) => a - b);
     this.#numbers = new Uint32Array((numbers.at(-1) ?? 0) + 1);
     for (const [at, number] of numbers.entries()) this.#numbers[number] = before + at + 1;
     this.#sums = new Uint32Array(this.#numbers.length);
+    this.#counts = new Uint32Array(this.#numbers.length);
   }
 
   /** Adds up the new checksums. Call this before `spaces`. Errors: `store-damaged`. */
   async sum(): Promise<void> {
     for (const kind of OF_SPACE) {
       if (kind === 'entry') continue;
-      for await (const records of recordsOf(this.#picture, kind)) {
+      for await (const records of this.#state.records(kind)) {
         for (const { key, value } of records) {
           const copy = this.#copy(key, value);
           if (copy === undefined) continue;
           const number = spaceNumberOf(key);
           this.#sums[number] = (this.#sums[number] ?? 0) + sealOfBytes(copy.value);
+          this.#counts[number] = (this.#counts[number] ?? 0) + 1;
         }
       }
     }
@@ -119,19 +148,21 @@ class Part {
 
   /** The records that describe the spaces, in the order of their names. */
   async *spaces(): AsyncGenerator<TravellingRecord> {
-    for await (const records of recordsOf(this.#picture, 'space')) {
+    for await (const records of this.#state.records('space')) {
       for (const { key, value } of records) {
         const record = readSpaceRecord(key, value.toString());
         const number = this.#numbers[record.number] ?? 0;
         const sum = this.#sums[record.number] ?? 0;
         if (number === 0) continue;
-        yield { key, value: sealBytes(key, JSON.stringify({ ...record, number, sum })) };
+        // A stored count is kept, because it shows if the snapshot has lost records.
+        const count = this.#state.isCounted ? record.count : this.#counts[record.number];
+        yield { key, value: sealBytes(key, JSON.stringify({ ...record, number, count, sum })) };
       }
     }
   }
 
   async *records(kind: SpaceRecordKind): AsyncGenerator<readonly TravellingRecord[]> {
-    for await (const records of recordsOf(this.#picture, kind)) {
+    for await (const records of this.#state.records(kind)) {
       yield records.flatMap(({ key, value }) => this.#copy(key, value) ?? []);
     }
   }
@@ -140,7 +171,7 @@ class Part {
     const number = this.#numbers[spaceNumberOf(key)] ?? 0;
     if (number === 0) return undefined;
     const copy = renumbered(key, number);
-    return { key: copy, value: sealBytes(copy, value.toString('utf8', SEAL_CHARS)) };
+    return { key: copy, value: sealBytes(copy, textOf(value)) };
   }
 }
 
@@ -192,19 +223,4 @@ async function* byKey(
     yield head.record;
     await advance(head.source);
   }
-}
-
-/** All records of one kind, in key order. Errors: `store-damaged`. */
-async function* recordsOf(
-  picture: Picture, kind: SpaceRecordKind,
-): AsyncGenerator<readonly TravellingRecord[]> {
-  let cursor: Uint8Array | undefined = startOf(kind);
-  do {
-    const chunk = await readChunk(picture, cursor);
-    const records = decodeRecords(chunk.bytes, undefined);
-    const own = records.filter(({ key }) => isOfKind(key, kind));
-    if (own.length > 0) yield own;
-    if (own.length < records.length) return;
-    cursor = chunk.next;
-  } while (cursor !== undefined);
 }

@@ -45,7 +45,7 @@ async function amountsInBackups(isQuiet: boolean): Promise<readonly number[]> {
 
 async function amountsIn([first, ...others]: readonly StateExport[]): Promise<readonly unknown[]> {
   if (first === undefined) throw new Error('no group was copied');
-  const merged = await mergeStates([first, ...others]);
+  const { picture: merged } = await mergeStates([first, ...others]);
   const records = new MemoryRecords();
   let cursor: Uint8Array | undefined;
   do {

@@ -16,7 +16,7 @@ import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
 import type { Committed, Prepared, TransactionWord } from '../transactions/log-words.js';
 import { keyOf } from '../transactions/message.js';
 import { decodeRecords, encodeRecords, type TravellingRecord } from '../store/records/state-chunks.js';
-import { keyBefore, ledgerKey, metaKey, rowKey, spaceKey, WORDS } from '../store/records/store-keys.js';
+import { isWordKey, ledgerKey, metaKey, rowKey, spaceKey, WORDS } from '../store/records/store-keys.js';
 import {
   openRecord, readSpaceRecord, sealOf, type RecordView, type SpaceRecord,
 } from '../store/records/store-records.js';
@@ -24,16 +24,21 @@ import { writeRun, type Former } from '../store/records/store-writes.js';
 import { readUnsettled } from '../store/records/unsettled-records.js';
 import { readChunk } from './backup-file.js';
 import { inParallel } from './in-parallel.js';
+import { valueOf, type Picture } from './state-records.js';
 
-export type Picture = Pick<StateExport, 'head' | 'read' | 'close'>;
-
-/** Returns the snapshots in the same order. Errors: `store-damaged`. */
-export async function settleStates(pictures: readonly Picture[]): Promise<readonly Picture[]> {
+/**
+ * Returns the snapshots in the same order. `atUs`: the moment to which they will be taken back. An
+ * update with a later timestamp gets no parts, because these would have no former values. Errors:
+ * `store-damaged`.
+ */
+export async function settleStates(
+  pictures: readonly Picture[], atUs?: number,
+): Promise<readonly Picture[]> {
   const words = await inParallel(pictures, wordsIn);
   const homes = new Map<string, { readonly committed: Committed; readonly picture: Picture }>();
   for (const [at, picture] of pictures.entries()) {
     for (const word of words[at] ?? []) {
-      if (word.word !== 'committed') continue;
+      if (word.word !== 'committed' || word.timestamp > (atUs ?? Infinity)) continue;
       homes.set(keyOf(word.transaction), { committed: word, picture });
     }
   }
@@ -43,7 +48,8 @@ export async function settleStates(pictures: readonly Picture[]): Promise<readon
       const home = word.word === 'prepared' ? homes.get(keyOf(word.transaction)) : undefined;
       if (word.word !== 'prepared' || home?.committed.parts[word.space] !== word.csn) continue;
       const { at: atMs = 0 } = await spaceIn(home.picture, word.transaction.home) ?? {};
-      parts.push({ prepared: word, atMs });
+      const timestampUs = atUs === undefined ? undefined : home.committed.timestamp;
+      parts.push({ prepared: word, atMs, timestampUs });
     }
     if (parts.length === 0) return picture;
     return new CompletedState(picture, await recordsFor(picture, parts));
@@ -54,6 +60,8 @@ interface Part {
   readonly prepared: Prepared;
   /** The time of the last commit in the home. */
   readonly atMs: number;
+  /** Only for a backup of the past, which compares it with the moment. */
+  readonly timestampUs: number | undefined;
 }
 
 async function wordsIn(picture: Picture): Promise<readonly TransactionWord[]> {
@@ -63,20 +71,13 @@ async function wordsIn(picture: Picture): Promise<readonly TransactionWord[]> {
   const records: { readonly key: Buffer; readonly value: string }[] = [];
   for (let cursor: Uint8Array | undefined = WORDS.start; cursor !== undefined;) {
     const chunk: StateChunk = await readChunk(picture, cursor);
-    for (const { key, value } of decodeRecords(chunk.bytes, undefined)) {
-      records.push({ key, value: value.toString() });
-    }
-    cursor = chunk.next;
+    const found = decodeRecords(chunk.bytes, undefined);
+    const words = found.filter(({ key }) => isWordKey(key));
+    for (const { key, value } of words) records.push({ key, value: value.toString() });
+    cursor = words.length < found.length ? undefined : chunk.next;
   }
   const view: RecordView = { get: () => count, range: () => records };
   return readUnsettled(view);
-}
-
-/** The value of the record with this key. */
-async function valueOf(picture: Picture, key: Buffer): Promise<string | undefined> {
-  const { bytes } = await readChunk(picture, keyBefore(key), 1);
-  const [first] = decodeRecords(bytes, undefined);
-  return first?.key.equals(key) === true ? first.value.toString() : undefined;
 }
 
 async function spaceIn(picture: Picture, space: Prepared['space']): Promise<SpaceRecord | undefined> {
@@ -97,7 +98,7 @@ async function recordsFor(picture: Picture, parts: readonly Part[]): Promise<Cha
     return value;
   };
   const batches: SpaceEntries[] = [];
-  for (const { prepared, atMs } of parts) {
+  for (const { prepared, atMs, timestampUs } of parts) {
     const { space, effects } = prepared;
     const key = spaceKey(space);
     const value = await look(key);
@@ -110,7 +111,8 @@ async function recordsFor(picture: Picture, parts: readonly Part[]): Promise<Cha
       line = text === undefined ? undefined : JSON.parse(openRecord(own, text)) as LedgerLine;
       for (const { table, key: row } of effects) await look(rowKey(before.number, table, row));
     }
-    batches.push({ space, entries: [partEntry(prepared, { before, line, at: atMs })] });
+    const entry = { ...partEntry(prepared, { before, line, at: atMs }), timestampUs };
+    batches.push({ space, entries: [entry] });
   }
   const spaces = metaKey('spaces');
   const count = await valueOf(picture, spaces);

@@ -1,15 +1,15 @@
 /** Counts the rows and bytes of each space, for operators. */
-import { encodeRow, type Row, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeRows, encodeRow, type Row, type SpaceId } from '@oxbow/sdk/protocol';
 import { LIFTER } from '../space/lift.js';
 import type { StateStore, StoredSpace } from '../space/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { readChunk } from './backup-file.js';
-import { decodeRecords } from '../store/records/state-chunks.js';
+import { decodeRecords, type TravellingRecord } from '../store/records/state-chunks.js';
 import {
   isEntryKey, isLedgerKey, isRowKey, isSpaceKey, isWordKey, ledgerKey, spaceNumberOf, spaceOf,
   tableOf,
 } from '../store/records/store-keys.js';
-import { readSpaceRecord } from '../store/records/store-records.js';
+import { readSpaceRecord, textOf } from '../store/records/store-records.js';
 
 export interface SpaceFigures {
   readonly space: string;
@@ -139,10 +139,19 @@ export function detailsOf(space: SpaceId, stored: StoredSpace): SpaceDetails {
  * lists.
  */
 export function* rowLines(stored: StoredSpace): Generator<string> {
-  for (const { table, row } of rowsOf(stored)) {
-    yield `${JSON.stringify({ table, row: readable(row) })}\n`;
-  }
+  for (const { table, row } of rowsOf(stored)) yield rowLine(table, row);
 }
+
+/** The same for the rows among these records. */
+export function rowLinesIn(records: readonly TravellingRecord[]): string {
+  return records.filter(({ key }) => isRowKey(key) && isOfApp(tableOf(key)))
+    .flatMap(({ key, value }) =>
+      decodeRows(`[${textOf(value)}]`).map(([, row]) => rowLine(tableOf(key), row)))
+    .join('');
+}
+
+const rowLine = (table: string, row: Row): string =>
+  `${JSON.stringify({ table, row: readable(row) })}\n`;
 
 const rowsOf = ({ rows }: StoredSpace): StoredSpace['rows'] =>
   rows.filter(({ table }) => isOfApp(table));

@@ -1,26 +1,41 @@
 /** The commands `oxbow backup` and `oxbow restore`. */
 import { Command } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
-import { backupData, restoreData } from '../backup/backup-data.js';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { backupData, restoreData, UNCLEAN, withStoppedStore } from '../backup/backup-data.js';
 import {
-  backupName, saveBackup, verifyBackup, type BackupReport, type SavedBackup,
+  backupBytes, backupName, BackupReader, saveBackup, verifyBackup,
+  type BackupInput, type BackupReport, type SavedBackup,
 } from '../backup/backup-file.js';
-import type { ProofFlags } from './admin-token.js';
-import { readNode, URL_FLAG } from './ask-node.js';
+import { momentText, pastWanted } from '../backup/past-state.js';
+import { rowLinesIn, spaceUnknown } from '../backup/space-figures.js';
+import { restoreDatabase } from '../engine/postgres/backup/restore.js';
+import { readDatabaseUrl } from '../engine/postgres/sql/url.js';
+import { timeLimits } from '../time/limits.js';
+import { readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
+import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './engine-flags.js';
+import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
 import { complain, say } from './program/terminal.js';
+import { withProgress } from './progress.js';
 
 interface BackupFlags {
-  readonly to: string;
+  readonly to?: string;
+  readonly gzip?: true;
+  readonly at?: string;
   readonly data?: string;
   readonly url?: string;
   readonly adminTokenFile?: string;
   readonly clusterSecretFile?: string;
 }
 
-interface RestoreFlags {
+interface RestoreFlags extends DatabaseFlags {
   readonly from: string;
-  readonly data: string;
+  readonly data?: string;
 }
+
+/** In place of a path: standard input or output. */
+const PIPE = '-';
+const BACKUP_STEPS = { waiting: 'Taking the snapshot', writing: 'Writing', reading: 'Checking' };
+const RESTORE_STEPS = { waiting: 'Restoring' };
 
 /** The exit code for a backup that was made, but may lack the last commits. */
 const EXIT_CAREFUL = 2;
@@ -28,7 +43,9 @@ const EXIT_CAREFUL = 2;
 export function backupCommand(): Command {
   return new Command('backup')
     .description('Writes all state into one file, checked by reading it back: of a running server (--url) or a stopped one (--data).')
-    .option('--to <path>', 'file to write (its name has an ending), or a folder to make one in; nothing is overwritten')
+    .option('--to <path>', 'file to write (its name has an ending), a folder to make one in, or - for standard output; nothing is overwritten')
+    .option('--gzip', 'compresses it (default: if the name of the file ends with .gz)')
+    .option(AT_FLAG, AT_HELP)
     .option('--data <folder>', 'data directory of a server that is stopped')
     .option(URL_FLAG, 'a running server: http://127.0.0.1:8787')
     .option('--admin-token-file <file>', 'the token of its operators, for --url')
@@ -36,49 +53,93 @@ export function backupCommand(): Command {
     .action((flags: BackupFlags) => backup(flags))
     .addCommand(new Command('verify')
       .description('Reads a backup to its end and checks all of it.')
-      .argument('<file>', 'the backup')
-      .action(async (file: string) => say(sentence(await verifyBackup(file)))));
+      .argument('<file>', 'the backup, compressed or not; - for standard input')
+      .action((file: string) => verify(file)));
 }
 
 export function restoreCommand(): Command {
-  return new Command('restore')
-    .description('Fills a new data directory from a backup. The server that starts on it founds a new cluster; clients notice.')
-    .requiredOption('--from <file>', 'the backup')
-    .requiredOption('--data <folder>', 'a data directory without state; created if missing')
-    .action(async (flags: RestoreFlags) => {
-      const report = await restoreData(flags.from, flags.data);
-      say(`${sentence(report)}\nRestored into '${flags.data}'. Start one node on it; others join with empty directories.`);
-    });
+  const command = new Command('restore')
+    .description('Fills a new data directory or an empty schema from a backup. This begins a new history; clients notice.')
+    .requiredOption('--from <file>', 'the backup, compressed or not; - for standard input')
+    .option('--data <folder>', 'a data directory without state; created if missing');
+  return withDatabaseOptions(command, 'instead of --data, a database')
+    .action((flags: RestoreFlags) => restore(flags));
+}
+
+async function restore(flags: RestoreFlags): Promise<void> {
+  const { data } = flags;
+  const database = databaseOf(flags);
+  const from = inputOf(flags.from);
+  if (data !== undefined && database === undefined) {
+    const report = await withProgress(RESTORE_STEPS, (progress) => restoreData(from, data, progress));
+    say(`${sentence(report)}\nRestored into '${data}'. Start one node on it; others join with empty directories.`);
+  } else if (database !== undefined && data === undefined) {
+    const url = readDatabaseUrl(database);
+    const report = await withProgress(RESTORE_STEPS, (progress) => restoreDatabase(from, url, progress));
+    say(`${sentence(report)}\nRestored into ${url.description}. Start any number of nodes on it.`);
+    if (report.highestUs <= Date.now() * 1_000 + timeLimits.wrongDateUs) return;
+    process.exitCode = EXIT_CAREFUL;
+    complain(`CAREFUL: the backup has commits with the date ${momentText(report.highestUs)}. New commits get later ` +
+      'timestamps, so the past cannot be read before then.');
+  } else {
+    throw new OxbowError('config-invalid', 'Cannot restore: give either --data (a folder) or --engine (a database).');
+  }
+}
+
+async function verify(file: string): Promise<void> {
+  say(sentence(await withProgress(
+    { waiting: 'Checking' }, (progress) => verifyBackup(inputOf(file), progress))));
+}
+
+function inputOf(path: string): BackupInput {
+  if (path !== PIPE) return path;
+  if (!process.stdin.isTTY) return { name: 'standard input', bytes: process.stdin };
+  throw new OxbowError('config-invalid', 'Cannot read a backup from a terminal: name a file, or pipe one in.');
 }
 
 async function backup(flags: BackupFlags): Promise<void> {
+  const { data, url, gzip: isCompressed } = flags;
   if (flags.to === undefined) throw invalid('say where to write it: --to <path>');
-  const takenAt = new Date().toISOString();
-  if (flags.data !== undefined && flags.url === undefined) {
-    const saved = await backupData(flags.data, flags.to, takenAt);
+  if (flags.to === PIPE && process.stdout.isTTY) {
+    throw invalid('standard output is a terminal. Pipe it into a program, or name a file');
+  }
+  const to = flags.to === PIPE ? process.stdout : flags.to;
+  const now = Date.now();
+  const takenAt = new Date(now).toISOString();
+  const atUs = flags.at === undefined ? undefined : readMoment(flags.at, now);
+  if (data !== undefined && url === undefined) {
+    const past = atUs === undefined ? undefined : pastWanted(atUs, now);
+    const saved = await withProgress(BACKUP_STEPS, (progress) =>
+      backupData(data, to, takenAt, { isCompressed, progress, past }));
     tell(saved);
     for (const name of saved.lost) complain(`missing: ${name}`);
-    if (saved.report.caution === undefined) return;
     if (saved.partitionsElsewhere > 0) {
       complain('Start the nodes of the cluster, and make another backup with --url. It has all partitions.');
-    } else complain('If the server still starts on these data, start it, stop it, and make another backup, which has all.');
-  } else if (flags.url !== undefined && flags.data === undefined) {
-    const bytes = await fetchBackup(flags.url, flags);
-    tell(await saveBackup(bytes, flags.to, backupName(takenAt)));
+    } else if (saved.mayLackCommits) {
+      complain('If the server still starts on these data, start it, stop it, and make another backup, which has all.');
+    }
+  } else if (url !== undefined && data === undefined) {
+    const node = { ...flags, url };
+    tell(await withProgress(BACKUP_STEPS, async (progress) => {
+      const bytes = atUs === undefined
+        ? await fetchBackup(node, '') : (await fetchPast(node, atUs)).bytes();
+      return saveBackup(bytes, to, backupName(takenAt), { isCompressed, progress });
+    }));
   } else {
     throw invalid('give either --data (a stopped server) or --url (a running one)');
   }
 }
 
 function tell({ path, report }: SavedBackup): void {
-  say(`${sentence(report)}\n${path}`);
+  if (path === PIPE) complain(sentence(report));
+  else say(`${sentence(report)}\n${path}`);
   if (report.caution !== undefined) process.exitCode = EXIT_CAREFUL;
 }
 
 /** Errors: `backup-failed`, and those of the server, such as `backup-incomplete`. */
-async function fetchBackup(url: string, proof: ProofFlags): Promise<AsyncIterable<Uint8Array>> {
+async function fetchBackup(node: NodeFlags, query: string): Promise<AsyncIterable<Uint8Array>> {
   try {
-    return await readNode({ ...proof, url }, { path: '/cluster/backup', waitMs: Infinity });
+    return await readNode(node, { path: `/cluster/backup${query}`, waitMs: Infinity });
   } catch (cause) {
     // No node has answered. Released programs know only one code for that.
     const isAway = cause instanceof OxbowError && ['node-unreachable', 'not-found'].includes(cause.code);
@@ -86,9 +147,68 @@ async function fetchBackup(url: string, proof: ProofFlags): Promise<AsyncIterabl
   }
 }
 
+/** An older server ignores the query and sends the present. The first line shows that. */
+async function fetchPast(node: NodeFlags, atUs: number, space?: SpaceId): Promise<BackupReader> {
+  const name = space === undefined ? '' : `&name=${encodeURIComponent(space)}`;
+  const bytes = await fetchBackup(node, `?at=${atUs}${name}`);
+  const backup = await BackupReader.open({ name: node.url, bytes });
+  if (backup.head.atUs === atUs) return backup;
+  await backup.close();
+  throw new OxbowError(
+    'backup-failed',
+    'The server runs an older version, which does not know --at. Nothing was written. Update the server.',
+  );
+}
+
+/**
+ * For `oxbow space export --at`: reads a backup that has only this space. `write` gets the lines of
+ * its rows. Errors: `space-unknown`, and those of a backup.
+ */
+export async function exportPast(
+  place: { readonly data: string } | { readonly node: NodeFlags }, space: SpaceId, at: string,
+  write: (lines: AsyncIterable<string>) => Promise<void>,
+): Promise<void> {
+  const now = Date.now();
+  const atUs = readMoment(at, now);
+  if ('node' in place) return exportFrom(await fetchPast(place.node, atUs, space), space, write);
+  return withStoppedStore(place.data, async ({ picture, isWhole }) => {
+    const caution = isWhole ? undefined : UNCLEAN;
+    const taking = { takenAt: new Date(now).toISOString(), atUs, caution };
+    const bytes = backupBytes(await picture(pastWanted(atUs, now, space)), taking);
+    await exportFrom(await BackupReader.open({ name: place.data, bytes }), space, write);
+  });
+}
+
+async function exportFrom(
+  backup: BackupReader, space: SpaceId, write: (lines: AsyncIterable<string>) => Promise<void>,
+): Promise<void> {
+  const { atUs = 0, caution } = backup.head;
+  const chunks = backup.chunks();
+  try {
+    // Nothing is written before the space is known to have existed.
+    let first = await chunks.next();
+    while (first.done !== true && backup.report().spaces === 0) first = await chunks.next();
+    if (first.done === true) {
+      const message = `There was no space '${space}' at ${momentText(atUs)}. Check the name and the moment.`;
+      throw new OxbowError(spaceUnknown(space).code, message);
+    }
+    const { records } = first.value;
+    await write((async function* lines() {
+      yield rowLinesIn(records);
+      for await (const chunk of chunks) yield rowLinesIn(chunk.records);
+    })());
+  } finally {
+    await backup.close();
+  }
+  if (caution === undefined) return;
+  process.exitCode = EXIT_CAREFUL;
+  complain(`CAREFUL: ${caution}`);
+}
+
 function sentence(report: BackupReport): string {
-  const { slot, takenAt, records, spaces, bytes, digest, caution } = report;
-  return `${caution === undefined ? 'Whole' : 'Perhaps not complete'}: slot ${slot}, taken ${takenAt}, ${spaces} spaces, ${records} records, ` +
+  const { slot, takenAt, atUs, records, spaces, bytes, digest, caution } = report;
+  const moment = atUs === undefined ? '' : ` as of ${momentText(atUs)}`;
+  return `${caution === undefined ? 'Whole' : 'Perhaps not complete'}${moment}: slot ${slot}, taken ${takenAt}, ${spaces} spaces, ${records} records, ` +
     `${bytes} bytes, SHA-256 ${digest}${caution === undefined ? '' : `\nCAREFUL: ${caution}`}`;
 }
 

@@ -20,6 +20,8 @@ import { isOnDatabase, type ServerStatus } from '../cluster/status/database-stat
 import { setAsideIn } from '../engine/embedded/open.js';
 import { eraseOffline } from '../host/lone-node.js';
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
+import { exportPast } from './backup.js';
+import { AT_FLAG, AT_HELP } from './moment.js';
 import { table } from './table.js';
 import { complain, say } from './program/terminal.js';
 
@@ -30,6 +32,7 @@ interface SpaceFlags {
   readonly clusterSecretFile?: string;
   readonly json?: boolean;
   readonly to?: string;
+  readonly at?: string;
   readonly yes?: boolean;
 }
 
@@ -58,6 +61,7 @@ export function spaceCommand(): Command {
   command.addCommand(part('export', 'Writes all rows of a space, one line of JSON for each.')
     .argument('<space>', 'its name')
     .option('--to <file>', 'file to write; nothing is overwritten (default: standard output)')
+    .option(AT_FLAG, AT_HELP)
     .action((name: string, flags: SpaceFlags) => exportRows(mustName(name), flags)));
   command.addCommand(erasing('delete', 'Deletes a space for good: here, on all nodes, and on the devices that hold it.')
     .action((name: string, flags: SpaceFlags) => erase({ kind: 'delete-space', name: mustName(name) }, flags)));
@@ -111,6 +115,9 @@ function detailsIn(place: Place, space: SpaceId): Promise<SpaceDetails> {
 
 async function exportRows(space: SpaceId, flags: SpaceFlags): Promise<void> {
   const place = placeOf(flags);
+  if (flags.at !== undefined) {
+    return exportPast(place, space, flags.at, (lines) => write(lines, flags.to));
+  }
   if ('node' in place) {
     await write(await readNode(place.node, { path: pathOf('/rows', space), waitMs: Infinity }), flags.to);
     return;
@@ -216,7 +223,7 @@ function placeOf({ data, url, adminTokenFile, clusterSecretFile }: SpaceFlags): 
   throw invalid('give either --data (a stopped server) or --url (a running one)');
 }
 
-type Lines = AsyncIterable<Uint8Array> | Iterable<string>;
+type Lines = AsyncIterable<Uint8Array | string> | Iterable<string>;
 
 async function write(lines: Lines, to: string | undefined): Promise<void> {
   if (to === undefined) return print(lines);

@@ -5,6 +5,7 @@
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { WholePicture } from '../backup/cluster-data.js';
+import type { PastWanted } from '../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../backup/space-figures.js';
 import type { Contact } from '../clients/connection.js';
 import type { StatusView } from '../cluster/status/cluster-status.js';
@@ -144,8 +145,8 @@ export interface Engine extends ServingEngine {
   /** Undefined: the node runs without partitions. */
   partitions(): PartitionsStatus | undefined;
   gauges(): ClusterGauges | undefined;
-  /** Takes a snapshot of all spaces. */
-  backup(figures: ServerFigures): Promise<WholePicture>;
+  /** Takes a snapshot of all spaces, or of their past. Errors: those of `statesAt`. */
+  backup(figures: ServerFigures, past?: PastWanted): Promise<WholePicture>;
   listSpaces(): Promise<readonly SpaceFigures[]>;
   /** Undefined: there is no such space. */
   readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined>;

@@ -9,6 +9,7 @@ import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.
 import { mustBeOrigin } from '../drivers/client-links/origins.js';
 import { resolveAdminToken, type AdminOptions } from '../admin/admin-http.js';
 import { answerBackup } from '../admin/backup-http.js';
+import type { PastWanted } from '../backup/past-state.js';
 import type { HttpServer, Readiness, SharedPort } from '../admin/http.js';
 import { asApp } from '../drivers/process/app-work.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
@@ -323,7 +324,7 @@ export class NodeServer implements OxbowServer {
       token: this.#adminToken,
       status: () => this.#status(),
       doctor: () => this.#doctor(),
-      backup: (response) => this.#backup(response),
+      backup: (response, past) => this.#backup(response, past),
       listSpaces: async () => this.#engine.listSpaces(),
       readSpace: async (space, part) => this.#engine.readSpace(space, part),
       order: (order, done) => this.order(order, done),
@@ -418,13 +419,14 @@ export class NodeServer implements OxbowServer {
     throw new OxbowError('server-starting', `This node is starting. ${message}`);
   }
 
-  async #backup(response: ServerResponse): Promise<Advice | undefined> {
+  async #backup(response: ServerResponse, past?: PastWanted): Promise<Advice | undefined> {
     const takenAt = new Date(systemClock.now()).toISOString();
     // The port opens before the files. If they cannot be opened, `listen` reports it.
     await Promise.allSettled([this.#opening]);
-    const whole = await this.#engine.backup(this.#figures());
+    const whole = await this.#engine.backup(this.#figures(), past);
     if (whole.kind === 'refused') return whole.why;
-    await answerBackup(response, whole.picture, { takenAt, caution: whole.caution });
+    const { picture, caution } = whole;
+    await answerBackup(response, picture, { takenAt, caution, atUs: past?.atUs });
     return undefined;
   }
 

@@ -92,7 +92,7 @@ export const isErasure = (payload: Uint8Array): boolean =>
  * `line` says how many commits the server itself has made in this space.
  */
 export function erasureEntry(
-  { what, at }: Erasure, before: Pick<CommitEntry, 'csn' | 'at' | 'lamport'>,
+  { what, at }: Omit<Erasure, 'space'>, before: Pick<CommitEntry, 'csn' | 'at' | 'lamport'>,
   line: LedgerLine | undefined,
 ): CommitEntry {
   const csn = before.csn + (what === 'space' ? 2 : 1);

@@ -11,8 +11,8 @@
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { ClusterStatus } from '../../cluster/status/cluster-status.js';
 import type { PartitionsStatus } from '../../cluster/status/partitions-status.js';
-import { backupSource } from '../../backup/backup-source.js';
-import { ClusterData, type WholePicture } from '../../backup/cluster-data.js';
+import { backupOfOneGroup, ClusterData, type WholePicture } from '../../backup/cluster-data.js';
+import type { PastWanted } from '../../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../../backup/space-figures.js';
 import type { NodeLinks } from '../../cluster/node-links.js';
 import type {
@@ -54,7 +54,7 @@ export interface PartitionParts extends Pick<MapFollowerParts, 'count' | 'togeth
   readonly share: LogShare;
   readonly states: PartitionFiles['states'] & {
     bytes(): number;
-    exportAll(groups: readonly number[]): Promise<readonly StateExport[]>;
+    exportAll(groups: readonly number[], withPast?: boolean): Promise<readonly StateExport[]>;
     purge(done: (error?: Error) => void): void;
     close(done: () => void): void;
   };
@@ -330,10 +330,13 @@ export class EmbeddedEngine implements Engine {
     return this.system.gauges();
   }
 
-  backup(figures: ServerFigures): Promise<WholePicture> {
+  backup(figures: ServerFigures, past?: PastWanted): Promise<WholePicture> {
     const { system } = this;
-    const node = { exportState: () => system.exportState(), status: () => system.status(figures) };
-    return this.map === undefined ? backupSource(node) : this.#data.backup(node);
+    const node = {
+      exportState: (withPast: boolean) => system.exportState(withPast),
+      status: () => system.status(figures),
+    };
+    return this.map === undefined ? backupOfOneGroup(node, past) : this.#data.backup(node, past);
   }
 
   async listSpaces(): Promise<readonly SpaceFigures[]> {

@@ -1,12 +1,14 @@
 /** Adds to the PostgreSQL engine what operators ask of a node: status, commands and backups. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { WholePicture } from '../../backup/cluster-data.js';
-import type { Lines, SpaceFigures } from '../../backup/space-figures.js';
+import type { PastWanted } from '../../backup/past-state.js';
+import type { Lines, SpaceFigures, SpacePart } from '../../backup/space-figures.js';
 import type { NodeErased, Order, OrderResult, SpaceOrder } from '../../cluster/order.js';
 import type { DatabaseNode, DatabaseStatus } from '../../cluster/status/database-status.js';
 import { withoutKey } from '../../drivers/node-links/node-keys.js';
 import { RecentSamples } from '../../drivers/process/recent-samples.js';
 import type { Engine, EngineHost, Repair, ServerFigures } from '../engine.js';
+import { DatabaseData } from './backup/database-data.js';
 import type { Member, TermId } from './database.js';
 import { PostgresEngine, type PostgresParts } from './engine.js';
 import { SILENT_MS } from './owners.js';
@@ -27,6 +29,7 @@ const INSTEAD: Readonly<Record<Order['kind'], string>> = {
 export class OperatedEngine extends PostgresEngine implements Engine {
   readonly #parts: OperatedParts;
   readonly #batches: RecentSamples;
+  readonly #data: DatabaseData;
 
   constructor(parts: OperatedParts, host: EngineHost) {
     const { meter } = parts;
@@ -44,6 +47,12 @@ export class OperatedEngine extends PostgresEngine implements Engine {
     }, host);
     this.#parts = parts;
     this.#batches = batches;
+    this.#data = new DatabaseData(parts.url);
+  }
+
+  override stop(done: () => void): void {
+    this.#data.close();
+    super.stop(done);
   }
 
   /** A node has no data of its own that it could set aside. */
@@ -112,16 +121,16 @@ export class OperatedEngine extends PostgresEngine implements Engine {
     }).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  backup(): Promise<WholePicture> {
-    return Promise.reject(unread());
+  backup(_figures: ServerFigures, past?: PastWanted): Promise<WholePicture> {
+    return this.#data.backup(past);
   }
 
   listSpaces(): Promise<readonly SpaceFigures[]> {
-    return Promise.reject(unread());
+    return this.#data.listSpaces();
   }
 
-  readSpace(): Promise<Lines | undefined> {
-    return Promise.reject(unread());
+  readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined> {
+    return this.#data.readSpace(space, part);
   }
 
   /** These are figures of Paxos groups. */
@@ -133,9 +142,6 @@ export class OperatedEngine extends PostgresEngine implements Engine {
     return undefined;
   }
 }
-
-const unread = (): OxbowError =>
-  new OxbowError('config-invalid', 'A node on a database cannot read whole spaces yet. Use SQL.');
 
 const isAboutSpace = (order: Order | SpaceOrder): order is SpaceOrder =>
   order.kind === 'delete-space' || order.kind === 'forget-history';

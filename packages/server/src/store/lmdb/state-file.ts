@@ -145,7 +145,9 @@ export class StateFile implements FileOfStore {
    * snapshot. Default: all groups whose states are open. Errors: `snapshot-given-up` if this node
    * has just left one of the groups.
    */
-  exportAll(groups: readonly number[] = [...this.#groups.keys()]): Promise<readonly StateExport[]> {
+  exportAll(
+    groups: readonly number[] = [...this.#groups.keys()], withPast = false,
+  ): Promise<readonly StateExport[]> {
     return this.inTurn(() => {
       const stores = groups.flatMap((group) => this.#groups.get(group) ?? []);
       if (stores.length < groups.length) throw new OxbowError('snapshot-given-up', 'A partition has just moved to other nodes. Try again.');
@@ -157,7 +159,7 @@ export class StateFile implements FileOfStore {
       };
       try {
         if (open === 0) release();
-        return stores.map((store) => store.exportFrom({ file, release: releaseOne }));
+        return stores.map((store) => store.exportFrom({ file, release: releaseOne }, withPast));
       } catch (error) {
         release();
         throw error;

@@ -113,10 +113,7 @@ export class FormerRows {
 
   /** Call this when the store has opened its file. Errors: `store-damaged`. */
   open(view: RecordView, { appliedSlot, timestampUs = 0, base }: StorePlace): void {
-    const value = view.get(COVERED);
-    const text = value === undefined ? undefined : openRecord(COVERED, value);
-    // reason: the checksum proves that the store wrote this text.
-    const covered = text === undefined ? undefined : JSON.parse(text) as Covered;
+    const covered = coveredIn(view.get(COVERED));
     if (!this.isKept) {
       // A former run has kept records that nobody needs now.
       this.#sweepFrom = covered === undefined ? undefined : FORMER.start;
@@ -243,6 +240,20 @@ export class FormerRows {
     }
     this.#sweepFrom = undefined;
   }
+}
+
+/** Errors: `store-damaged`. */
+const coveredIn = (value: string | undefined): Covered | undefined =>
+  // reason: the checksum proves that the store wrote this text.
+  (value === undefined ? undefined : JSON.parse(openRecord(COVERED, value)) as Covered);
+
+/**
+ * The timeline of a snapshot at this slot. `value`: its record `past`. Undefined: the store has
+ * written the last commits without former values. Errors: `store-damaged`.
+ */
+export function timelineIn(value: string | undefined, slot: number): PastTimeline | undefined {
+  const covered = coveredIn(value);
+  return covered?.slot === slot ? new PastTimeline(covered) : undefined;
 }
 
 interface Change {

@@ -63,7 +63,7 @@ const PAST_META = metaKey('past');
 
 /** The kinds of records that belong to one space, in the order of their keys. */
 export const OF_SPACE = ['ledger', 'entry', 'row'] as const;
-export type SpaceRecordKind = 'space' | (typeof OF_SPACE)[number];
+export type SpaceRecordKind = 'space' | (typeof OF_SPACE)[number] | 'former';
 
 /**
  * Lower than the keys of all records of this kind, and higher than those of the kinds before it.
@@ -107,6 +107,9 @@ export function ledgerKey(spaceNumber: number, replica: string): Buffer {
   return key;
 }
 
+/** The replica in a key that `ledgerKey` made. */
+export const replicaOf = (key: Buffer): string => key.toString('utf8', PREFIX_BYTES);
+
 export function entryKey(spaceNumber: number, csn: number): Buffer {
   const key = prefixed(KIND.entry, spaceNumber, 6);
   key.writeUIntBE(csn, PREFIX_BYTES, 6);
@@ -137,6 +140,13 @@ function longRowKey(spaceNumber: number, table: string, row: KeyText): Buffer {
     createHash('sha256').update(row).digest(),
   ]);
 }
+
+/** The end of a key that `rowKey` made, after the table. PostgreSQL stores the same bytes. */
+export const rowBytesOf = (key: Buffer): Buffer => key.subarray(key.indexOf(0, PREFIX_BYTES) + 1);
+
+/** The key for which `rowBytesOf` gave these bytes. */
+export const storedRowKey = (spaceNumber: number, table: string, bytes: Buffer): Buffer =>
+  Buffer.concat([prefixed(KIND.row, spaceNumber, 0), Buffer.from(`${table}\0`), bytes]);
 
 /** What follows the key of a row in the key of a former value: a zero and a 64-bit float. */
 const MOMENT_BYTES = 9;

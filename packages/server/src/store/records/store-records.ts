@@ -85,6 +85,9 @@ export function openRecord(key: Uint8Array, value: string): string {
   return text;
 }
 
+/** The text of a record that was checked before. */
+export const textOf = (value: Buffer): string => value.toString('utf8', SEAL_CHARS);
+
 /** Checks a record without decoding its text. */
 export function isSound(key: Uint8Array, value: Buffer): boolean {
   if (value.length < SEAL_CHARS) return false;

@@ -181,22 +181,22 @@ export class SystemGroup {
   }
 
   /** Takes a snapshot, with the read index that it should have reached. */
-  async exportState(): Promise<BackupPicture> {
+  async exportState(withPast = false): Promise<BackupPicture> {
     const committedSlot = await new Promise<number | undefined>((done) => {
       const { leadership } = this.group.paxos.member ?? {};
       const leader = leadership?.kind === 'following' ? leadership.leader : undefined;
       if (leader === undefined) this.group.barrier(done);
       else this.#cluster.barrierOf(leader, done);
     });
-    return { committedSlot, picture: await this.picture() };
+    return { committedSlot, picture: await this.picture(withPast) };
   }
 
-  picture(): Promise<StateExport> {
+  picture(withPast = false): Promise<StateExport> {
     return new Promise((resolve, reject) => {
       this.#parts.store.exportState((picture, error) => {
         if (picture !== undefined) resolve(picture);
         else reject(error ?? new OxbowError('invariant', 'a database returns a snapshot or an error'));
-      });
+      }, withPast);
     });
   }
 

@@ -146,7 +146,7 @@ export async function mustBeReady(connection: Connection, schema: string): Promi
   }
   if (state === 'unfinished') {
     throw new OxbowError('database-schema-unfinished', `${start} is from a restore that has not ` +
-      'finished. Wait for the restore. If it has failed, drop the schema and restore again.');
+      'finished. Wait for the restore. If it has failed, restore again.');
   }
 }
 
