@@ -41,7 +41,7 @@ module.exports = {
     ...serverRooms('group', ['peers', '.']),
     ...serverRooms('drivers', ['process', 'settings', 'disk', 'tokens', 'peers', 'client-links', 'node-links']),
     ...serverRooms('store', ['records', 'lmdb']),
-    ...serverRooms('engine', ['.', 'embedded']),
+    ...serverRooms('engine', ['.', 'embedded', 'postgres']),
     ...serverRooms('engine/embedded', ['member', 'groups', 'system', '.']),
     ...serverRooms('paxos', ['data', 'codec', 'slots', 'following', 'leading', '.']),
     { name: 'no-cycles', severity: 'error', from: { pathNot: test }, to: { circular: true } },
