@@ -86,7 +86,7 @@ async function restoredAt(step: number, [zero, ...others]: [Group, ...Group[]], 
     [await zero.picture(), ...await Promise.all(others.map((group) => group.picture()))], { past });
   const data = fs.mkdtempSync(join(folder, 'restored-'));
   await restoreData({ name: 'past', bytes: backupBytes(picture, { takenAt: '' }) }, data);
-  return { caution, store: storeIn(join(data, 'state'), { checkBytesMax: Infinity }) };
+  return { caution, store: storeIn(join(data, 'state')) };
 }
 
 const rowsIn = async (store: StateStore, name: SpaceId): Promise<string> =>
