@@ -42,6 +42,7 @@ test.each<[string, Changes, string[]]>([
   ['a running node has no link', { b: { isUp: false } }, ['error node-unreachable']],
   ['a link is relayed', { b: { via: 'c' } }, ['warning link-broken']],
   ['a node has died', { b: { isUp: false, isSilent: true } }, ['warning node-silent']],
+  ['two nodes have one name', { b: { name: 'a', isUp: false } }, ['error peer-name-taken']],
   ['versions differ', { b: { version: '2' } }, ['warning versions-differ']],
   ['the database is away', {
     b: { isUp: false }, settings: { error: 'away' }, database: { problem: { code: 'database-away', message: '' } },

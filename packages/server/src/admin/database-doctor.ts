@@ -21,7 +21,7 @@ export function diagnoseDatabase(
     speedOf(status),
     toleranceOf(status),
     ...sharesOf(status),
-    ...status.nodes.flatMap(linkOf),
+    ...(namesakesOf(status) ?? status.nodes.flatMap(linkOf)),
     ...lineageOf(status),
     ...(checkup !== undefined && 'error' in checkup ? [unreadable(checkup.error)] : []),
     ...(settings === undefined ? [] : [...failoverOf(status, settings), ...settingsOf(settings)]),
@@ -63,6 +63,16 @@ function sharesOf({ partitions, nodes }: DatabaseStatus): Finding[] {
   const message = `'${most.name}' owns ${most.partitions} partitions and '${least.name}' ${least.partitions}. The nodes ` +
     `even this out by themselves. If the numbers do not move, restart '${most.name}'.`;
   return [warning('shares-uneven', message)];
+}
+
+/** Links go by name, so their state says nothing while two nodes have the same one. */
+function namesakesOf({ nodes }: DatabaseStatus): Finding[] | undefined {
+  const names = nodes.filter(({ isSilent }) => !isSilent).map(({ name }) => name);
+  const twice = names.find((name, at) => names.indexOf(name) !== at);
+  if (twice === undefined) return undefined;
+  const message = `Two nodes have the name '${twice}', so the spaces of one cannot be reached. Unless that node was ` +
+    'started again a moment ago, give each node its own --node, or leave the flag out.';
+  return [{ level: 'error', code: 'peer-name-taken', message }];
 }
 
 function linkOf({ name, isUp, isSilent, via, problem, peerAddress = '' }: DatabaseNode): Finding[] {

@@ -282,7 +282,7 @@ function drawDatabase(status) {
     ['history', history || '–'],
     ['origin', lineage.origin || '–'],
     ['timeline', lineage.timeline || '–'],
-    ['failovers', isSynchronous ? 'promised to lose nothing' : 'not trusted to keep all commits'],
+    ['synchronous', isSynchronous ? 'promised' : 'not promised'],
   ]));
   find('nodes').replaceChildren(...nodes.map((node) => cardOf(node, node.isSilent ? [make('span', 'badge drained', 'silent')] : [], node.clientUrl, [
     ['partitions', number(node.partitions)],
@@ -295,7 +295,7 @@ function drawDatabase(status) {
   find('spread-title').textContent = 'Partitions that each node owns';
   find('shares').replaceChildren(...nodes.map(({ name, partitions }) =>
     lane(name, [['applied', 100 * partitions / most]], number(partitions))));
-  find('charts').replaceChildren(...commitCharts(), spreadChart('Round trip of a batch', (one) => one.fsync));
+  find('charts').replaceChildren(...commitCharts(), spreadChart('Batch', (one) => one.fsync));
 }
 
 function draw(status) {

@@ -57,6 +57,7 @@ dd { margin: 0; text-align: right; font-variant-numeric: tabular-nums; overflow-
 .lane .label { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
 #on-database:not([hidden]) ~ #spread .lane { grid-template-columns: minmax(0, 14em) minmax(40%, 1fr) 3em; }
 #on-database:not([hidden]) ~ #spread .figures { grid-column: auto; text-align: right; }
+#database { max-width: 560px; }
 .strip { display: flex; height: 18px; border-radius: 4px; overflow: hidden; background: var(--chart); }
 .strip i { flex: 1; }
 .legend { display: flex; flex-wrap: wrap; gap: 4px 14px; font-size: 12.5px; color: var(--soft); margin-top: 6px; }

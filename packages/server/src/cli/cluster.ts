@@ -119,7 +119,7 @@ export function statusText(seen: ClusterStatus): string {
 
 function databaseText({ node, state, database, partitions, nodes }: DatabaseStatus): string {
   const { url, schema, isSynchronous, history, lineage, roundTrip, problem } = database;
-  const text = [`Nodes on ${url}, schema '${schema}', as '${node}' sees them (${state}).`];
+  const text = [`Nodes on ${url}, schema '${schema}', as '${node}' sees them (${problem === undefined ? state : 'not ready'}).`];
   if (problem !== undefined) text.push(`${problem.code}: ${problem.message}`, 'What follows is out of date.');
   if (roundTrip.count > 0) {
     text.push(`A batch takes ${roundTrip.p50.toFixed(2)} ms (median), ${roundTrip.p99.toFixed(2)} ms (99th percentile).`);
@@ -127,7 +127,8 @@ function databaseText({ node, state, database, partitions, nodes }: DatabaseStat
   if (history !== undefined && lineage !== undefined) {
     text.push(`History ${history}, origin ${lineage.origin}, timeline ${lineage.timeline ?? 'not known'}.`);
   }
-  text.push(`Failovers of the database are ${isSynchronous ? 'promised to lose nothing (--engine-synchronous)' : 'not trusted to keep all commits'}.`);
+  text.push(isSynchronous ? 'With --engine-synchronous: a failover of the database is trusted to lose nothing.'
+    : 'Without --engine-synchronous: a failover of the database may lose commits.');
   if (partitions !== undefined) {
     const { count, unowned } = partitions;
     text.push(`${count} partitions, ${unowned === 0 ? 'each with an owner' : `${unowned} without an owner`}.`);

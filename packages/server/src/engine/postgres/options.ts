@@ -56,7 +56,7 @@ export const NODES_MAX = 128;
 
 /** Errors: `config-invalid`, `database-url`. */
 export function resolveEngine(given: string | EngineOptions): ResolvedEngine {
-  const options = typeof given === 'string' ? { url: given } : given;
+  const options = typeof given === 'string' ? { url: given } : { ...given };
   // A JavaScript program may pass a missing environment variable.
   if (typeof options.url !== 'string') throw invalid('`engine` has no `url`');
   const { node = newNodeName(), peer = ':0', clientUrl } = options;
