@@ -9,6 +9,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
+import { json as readJson } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { isSpaceId, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { isNodeName } from '../cluster/node-name.js';
@@ -17,7 +18,7 @@ import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.
 import { socketLimits } from '../clients/limits.js';
 import { pastWanted, type PastWanted } from '../backup/past-state.js';
 import {
-  spaceUnknown, type Lines, type SpaceFigures, type SpacePart,
+  spaceUnknown, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
 } from '../backup/space-figures.js';
 import { statusPage } from './status-page.js';
 
@@ -32,6 +33,8 @@ export interface AdminOptions {
   listSpaces(): Promise<readonly SpaceFigures[]>;
   /** Reads a part of a space. Undefined: there is no such space. Errors: as `listSpaces`. */
   readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined>;
+  /** The node that leads the space, as far as this node knows. Errors: `server-starting`. */
+  leaderOf(space: SpaceId): string | undefined;
   order(order: Order | SpaceOrder, done: (result: OrderResult) => void): void;
   /** Says which partitions the order would move. It changes nothing. */
   preview(order: Order): OrderResult;
@@ -151,9 +154,12 @@ function answerSpace(
     options.order({ kind, name: space }, (result) => json(response, result.code === 'done' ? 200 : 409, result));
   } else {
     const part = pathname === '/cluster/space' ? 'details' : 'rows';
-    options.readSpace(space, part).then((lines) => {
-      if (lines === undefined) json(response, 404, spaceUnknown(space));
-      else sendLines(response, lines, part === 'details' ? 'application/json' : undefined);
+    options.readSpace(space, part).then(async (lines) => {
+      if (lines === undefined) return json(response, 404, spaceUnknown(space));
+      if (part === 'rows') return sendLines(response, lines);
+      // reason: these lines are `SpaceDetails`, perhaps from another node.
+      const details = await readJson(Readable.from(lines)) as SpaceDetails;
+      return json(response, 200, { ...details, leader: options.leaderOf(space) ?? null });
     }).catch((error: unknown) => json(response, 500, failure(error)));
   }
 }
@@ -166,10 +172,10 @@ function* linesOf(items: readonly object[]): Generator<string> {
  * Sends lines of JSON in chunks. If the connection ends early, the client notices it, because the
  * last chunk is missing.
  */
-function sendLines(response: ServerResponse, lines: Lines, type = 'application/x-ndjson'): void {
+function sendLines(response: ServerResponse, lines: Lines): void {
   response.setTimeout(socketLimits.unreadMs, () => response.destroy());
   response.writeHead(200, {
-    'Content-Type': type, 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff',
+    'Content-Type': 'application/x-ndjson', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff',
   });
   // This fails if the client has left, or if the state cannot be read. Cut the connection then, so
   // that the client does not take the answer for complete.

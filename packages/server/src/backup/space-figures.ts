@@ -28,6 +28,8 @@ export interface SpaceDetails extends SpaceFigures {
   readonly commits: number;
   readonly keptCommits: number;
   readonly tables: Readonly<Record<string, { readonly rows: number; readonly bytes: number }>>;
+  /** The node that leads the space. Null: none does now. Only a running server tells it. */
+  readonly leader?: string | null;
 }
 
 type Counted = { -readonly [Name in keyof SpaceFigures]: SpaceFigures[Name] } & {

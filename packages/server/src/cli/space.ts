@@ -54,7 +54,7 @@ export function spaceCommand(): Command {
   command.addCommand(part('list', 'Prints all spaces: rows, size, last change.')
     .option('--json', 'prints one line of JSON for each')
     .action((flags: SpaceFlags) => list(flags)));
-  command.addCommand(part('show', 'Prints what is in one space, by table.')
+  command.addCommand(part('show', 'Prints what is in one space, by table, and which node leads it.')
     .argument('<space>', 'its name')
     .option('--json', 'prints it as JSON')
     .action((name: string, flags: SpaceFlags) => show(mustName(name), flags)));
@@ -265,8 +265,14 @@ function textOf(details: SpaceDetails): string {
   return [
     `'${space}': ${rows} rows, ${bytes} bytes. ${replicas} replicas have written to it.`,
     `Last change: ${changedAt}. Of ${commits} commits the newest ${keptCommits} are kept: ${keptBytes} bytes.`,
+    ...leaderText(details),
     '', table(['table', 'rows', 'bytes'], byTable),
   ].join('\n');
+}
+
+function leaderText({ leader }: SpaceDetails): string[] {
+  if (leader === undefined) return [];
+  return [leader === null ? 'No node leads it at the moment.' : `The node '${leader}' leads it.`];
 }
 
 function mustName(name: string): SpaceId {

@@ -327,6 +327,7 @@ export class NodeServer implements OxbowServer {
       backup: (response, past) => this.#backup(response, past),
       listSpaces: async () => this.#engine.listSpaces(),
       readSpace: async (space, part) => this.#engine.readSpace(space, part),
+      leaderOf: (space) => this.#engine.leaderOf(this.#engine.groupOf(space)),
       order: (order, done) => this.order(order, done),
       preview: (order) => this.#node?.engine.preview(order) ?? STARTING,
       erasedBy: async (place) => this.#node?.engine.erasedBy(place) ?? [],
