@@ -15,7 +15,6 @@ import type {
   ErasedPlace, NodeErased, Order, OrderResult, SpaceOrder,
 } from '../cluster/order.js';
 import type { Logger } from '../drivers/process/log.js';
-import type { ClusterGauges } from '../drivers/process/metrics.js';
 import type { MapChange } from '../group/map-writer.js';
 import type { CommitLog } from '../log/commit-log.js';
 import type { GroupStore, SpaceEntries } from '../space/state-store.js';
@@ -144,7 +143,6 @@ export interface Engine extends ServingEngine {
   status(figures: ServerFigures): ServerStatus;
   /** Undefined: the node runs without partitions. */
   partitions(): PartitionsStatus | undefined;
-  gauges(): ClusterGauges | undefined;
   /** Takes a snapshot of all spaces, or of their past. Errors: those of `statesAt`. */
   backup(figures: ServerFigures, past?: PastWanted): Promise<WholePicture>;
   listSpaces(): Promise<readonly SpaceFigures[]>;

@@ -9,6 +9,7 @@ import type { ListeningNodeLinks } from '../drivers/node-links/node-links.js';
 import type { DiskLevel } from '../drivers/process/disk-room.js';
 import type { DiskUse } from '../drivers/process/disk-use.js';
 import type { Logger } from '../drivers/process/log.js';
+import type { EngineFigures } from '../drivers/process/metric-list.js';
 import type { Metrics } from '../drivers/process/metrics.js';
 import type { Engine, EngineHost } from './engine.js';
 
@@ -70,8 +71,8 @@ export interface PreparedEngine {
   readonly obstacle: Advice | undefined;
   /** Undefined: the server runs alone, or is not connected yet. */
   readonly links: ListeningNodeLinks | undefined;
-  /** Undefined: it is not known, or the node has no disk. */
-  readonly diskUse: DiskUse | undefined;
+  /** For the metrics. */
+  figures(): EngineFigures;
   /** Measures what `oxbow cluster doctor` judges. */
   checkup(): Promise<EngineCheckup>;
   /** Call this last, after the engine has stopped. */

@@ -15,7 +15,8 @@ import { asApp } from '../drivers/process/app-work.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
 import { systemClock } from '../drivers/process/host-clock.js';
 import { createLogger, type Logger } from '../drivers/process/log.js';
-import { createMetrics, type Gauges, type Metrics } from '../drivers/process/metrics.js';
+import type { Gauges } from '../drivers/process/metric-list.js';
+import { createMetrics, type Metrics } from '../drivers/process/metrics.js';
 import { processBytes } from '../drivers/process/process-memory.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { certifierOf } from '../drivers/peers/peers-file.js';
@@ -175,9 +176,10 @@ export class NodeServer implements OxbowServer {
     this.#chosen = chooseEngine(options);
     this.#adminToken = resolveAdminToken(options.adminToken, this.#chosen.trust);
     this.#origins = options.origins?.map(mustBeOrigin);
-    const metrics = createMetrics(
-      () => this.#gauges(), () => this.#node?.engine.gauges(), () => this.#prepared?.diskUse,
-      () => this.#node?.engine.partitions());
+    const metrics = createMetrics({
+      engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
+      figures: () => ({ ...this.#prepared?.figures(), node: this.#gauges() }),
+    });
     this.#metrics = {
       ...metrics,
       barrier: (durationMs) => {

@@ -11,7 +11,7 @@
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../clients/limits.js';
 import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
-import type { Gauges } from '../drivers/process/metrics.js';
+import type { Gauges } from '../drivers/process/metric-list.js';
 import {
   SYSTEM_GROUP, type Engine, type EngineHost, type OpenGroup, type ServingEngine,
 } from '../engine/engine.js';

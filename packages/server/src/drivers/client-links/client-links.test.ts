@@ -53,7 +53,7 @@ async function start(
       return true;
     },
   };
-  const metrics = createMetrics(() => gauges);
+  const metrics = createMetrics({ engine: 'embedded', version: '1', figures: () => ({ node: gauges }) });
   metrics.count('frames_received', 5);
   metrics.observe('commit_ms', 1.5);
   metrics.barrier(0.1);

@@ -71,7 +71,8 @@ test('the log, the metrics and `oxbow cluster doctor` say how full the disk is, 
       freeBytes, logBytes: 3 * MI, stateBytes: 2 * MI,
       message: expect.stringMatching(/5.0 GiB of 100.0 GiB are free; the log takes 3 MiB, the state 2 MiB\. .*old backups/) as string,
     })]);
-    const { text } = await createMetrics(() => GAUGES, undefined, () => watch.use).render();
+    const figures = () => ({ node: GAUGES, disk: watch.use });
+    const { text } = await createMetrics({ engine: 'embedded', version: '1', figures }).render();
     expect(text).toContain(`oxbow_disk_free_bytes ${freeBytes}`);
     expect(text).toContain(`oxbow_log_size_bytes ${3 * MI}`);
     expect(roomOf({ room })).toMatchObject([{ level: 'warning', code: 'disk-low' }]);

@@ -22,7 +22,6 @@ import { isMap } from '../../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import { RelayedLinks } from '../../cluster/relayed-links.js';
 import type { PurgeNote } from '../../drivers/disk/purge-note.js';
-import type { ClusterGauges } from '../../drivers/process/metrics.js';
 import { isLoss } from '../../log/wal/log-errors.js';
 import type { LogShare } from '../../log/wal/log-share.js';
 import type { MovingSpaces } from '../../resharding/division.js';
@@ -324,10 +323,6 @@ export class EmbeddedEngine implements Engine {
 
   partitions(): PartitionsStatus | undefined {
     return this.map?.status();
-  }
-
-  gauges(): ClusterGauges {
-    return this.system.gauges();
   }
 
   backup(figures: ServerFigures, past?: PastWanted): Promise<WholePicture> {

@@ -19,15 +19,18 @@ import { listenNodeLinks, type ListeningNodeLinks } from '../../drivers/node-lin
 import { DiskWatch } from '../../drivers/process/disk-watch.js';
 import { systemClock } from '../../drivers/process/host-clock.js';
 import type { Logger } from '../../drivers/process/log.js';
+import type { EngineFigures } from '../../drivers/process/metric-list.js';
 import type { Metrics } from '../../drivers/process/metrics.js';
 import { sharedSleepWatch, sleepMeter, sleepWatch } from '../../drivers/process/sleep-watch.js';
+import { slowFigure } from '../../drivers/process/slow-figure.js';
 import { TimeService } from '../../drivers/process/time-service.js';
 import { LogShare } from '../../log/wal/log-share.js';
 import { SegmentLog } from '../../log/wal/segment-log.js';
 import { groupOfRecord } from '../../paxos/codec/record-codec.js';
 import { paxosLimits } from '../../paxos/data/limits.js';
 import { movingSpaces } from '../../resharding/moving-states.js';
-import { openLmdbStore, partitionsIn, StateFile } from '../../store/lmdb/state-file.js';
+import { pastBytesIn } from '../../store/lmdb/past-size.js';
+import { partitionsIn, StateFile } from '../../store/lmdb/state-file.js';
 import { SYSTEM_GROUP, type EngineHost } from '../engine.js';
 import type { EngineContext, PreparedEngine } from '../prepared-engine.js';
 import { resolveCluster, type ClusterOptions, type ResolvedCluster } from './cluster-options.js';
@@ -58,20 +61,19 @@ export async function prepareEmbedded(
     throw error;
   }
   const disk = new DiskWatch(data, context.logger);
-  let links: ListeningNodeLinks | undefined;
+  let parts: OpenParts | undefined;
   return {
     node: cluster.node,
     obstacle: undefined,
-    get links() { return links; },
-    get diskUse() { return disk.use; },
+    get links() { return parts?.links; },
+    figures: () => ({ ...parts?.figures(), disk: disk.use }),
     connect: async (port) => {
       // Write the name of the app into the data directory only now. A start that has failed earlier
       // then leaves the directory free for another app.
       mustBelongTo(context.app, data);
       const clientUrl = cluster.clientUrl ??
         port.urlAt(cluster.door && splitAddress(cluster.peerAddress).host);
-      const parts = await openParts({ ...context, data, cluster, resetTime, clientUrl });
-      links = parts.links;
+      parts = await openParts({ ...context, data, cluster, resetTime, clientUrl });
       return parts.open;
     },
     checkup: async () => ({
@@ -103,7 +105,7 @@ interface PartsOptions {
   readonly clientUrl: string;
   readonly version: string;
   readonly logger: Logger;
-  readonly metrics?: Pick<Metrics, 'barrier' | 'storeApplied'>;
+  readonly metrics?: Pick<Metrics, 'barrier' | 'record'>;
 }
 
 interface OpenParts {
@@ -111,7 +113,10 @@ interface OpenParts {
   readonly links: ListeningNodeLinks | undefined;
   /** Call this once. */
   readonly open: (host: EngineHost) => EmbeddedEngine;
+  readonly figures: () => EngineFigures;
 }
+
+const PAST_MEASURED_MS = 1_000;
 
 const monotonicMs = (): number => performance.now();
 
@@ -139,21 +144,27 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
   const channels = isPartitioned ? nodeChannels : oldChannels;
   const links = door && await listenNodeLinks({ node, logger, channels, ...door });
 
+  const files: StateFile[] = [];
+  let opened: EmbeddedEngine | undefined;
   const open = (host: EngineHost): EmbeddedEngine => {
     const kept = {
       monotonicMs, keptEntriesMax, keptCharsMax, historyMs,
-      observeApply: (durationMs: number) => metrics?.storeApplied(durationMs),
+      observeApply: (durationMs: number) => metrics?.record('store_apply_seconds', durationMs / 1_000),
     };
-    const store = openLmdbStore({
-      ...kept, path: join(data, 'state'), isTimed: door !== undefined, sharesLog: isPartitioned,
+    const state = new StateFile({
+      ...kept, kind: 'state', path: join(data, 'state'), isTimed: door !== undefined,
+      sharesLog: isPartitioned,
       onDamaged: (error) => engine.damaged(error, 'state'),
     });
+    files.push(state);
+    const store = state.store(SYSTEM_GROUP);
     const openPartitions = (log: LogShare): PartitionParts => {
       const states = new StateFile({
         ...kept, kind: 'partitions', path: partitionsIn(data),
         onDamaged: (error) => engine.damaged(error, 'partitions'),
         abandoned: () => engine.abandoned(),
       });
+      files.push(states);
       return {
         states, share: log, together: together ?? [],
         purgeNote: purgeNote(data, 'partitions'),
@@ -187,9 +198,15 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
       randomCluster: () => randomUUID(),
       limits: { paxos: { ...paxosLimits, leaseReads: !cluster.quorumReads } },
     }, host);
+    opened = engine;
     return engine;
   };
-  return { links, open };
+  const pastBytes = slowFigure({
+    logger, monotonicMs, pauseMs: PAST_MEASURED_MS, measure: () => pastBytesIn(files),
+  });
+  const figures = (): EngineFigures =>
+    ({ cluster: opened?.system.gauges(), partitions: opened?.partitions(), pastBytes: pastBytes() });
+  return { links, open, figures };
 }
 
 const ASIDE = 'set-aside-';

@@ -7,11 +7,14 @@ import { nodeLinkLimits } from '../../drivers/node-links/limits.js';
 import { listenNodeLinks, type ListeningNodeLinks } from '../../drivers/node-links/node-links.js';
 import { addressTowards, isLoopback, ownAddress } from '../../drivers/node-links/own-address.js';
 import { systemClock } from '../../drivers/process/host-clock.js';
+import type { EngineFigures } from '../../drivers/process/metric-list.js';
+import { slowFigure } from '../../drivers/process/slow-figure.js';
 import type { Engine, EngineHost } from '../engine.js';
 import type {
   ClientPort, EngineCheckup, EngineContext, PreparedEngine,
 } from '../prepared-engine.js';
 import { pauseMs } from './calls.js';
+import { gaugesOf, meterOf } from './meter.js';
 import { OperatedEngine } from './operations.js';
 import { NODES_MAX, peerText, type ResolvedEngine } from './options.js';
 import { checkUp } from './sql/checkup.js';
@@ -21,17 +24,22 @@ import { SqlDatabase } from './sql/sql-database.js';
 /** How often a node that waits for its database says so. */
 const WAITING_LOG_MS = 10_000;
 
+const SIZES_MEASURED_MS = 30_000;
+
+const monotonicMs = (): number => performance.now();
+
 const LINK_LIMITS = {
   ...nodeLinkLimits, peersMax: NODES_MAX, unprovenMax: NODES_MAX * nodeChannels.length,
 };
 
 export class PreparedPostgres implements PreparedEngine {
   readonly node: string;
-  readonly diskUse = undefined;
   obstacle: Advice | undefined;
   links: ListeningNodeLinks | undefined;
   readonly #options: ResolvedEngine;
   readonly #context: EngineContext;
+  #engine: OperatedEngine | undefined;
+  #tables: (() => EngineFigures['tables']) | undefined;
 
   constructor(options: ResolvedEngine, context: EngineContext) {
     this.node = options.node;
@@ -42,7 +50,7 @@ export class PreparedPostgres implements PreparedEngine {
   /** Waits while the database is away. Errors: `database-…`, and those of `listenNodeLinks`. */
   async connect(port: ClientPort): Promise<(host: EngineHost) => Engine> {
     const { node, url, trust, peer, together = [], synchronous = false } = this.#options;
-    const { app, version, logger, limits } = this.#context;
+    const { app, version, logger, limits, metrics } = this.#context;
     // It has no connection before its first statement, so a failure below leaves nothing open.
     const database = await this.#openDatabase();
     const host = peer.host ?? ownAddress({ routed: await this.#routed(), listening: port.host });
@@ -54,10 +62,13 @@ export class PreparedPostgres implements PreparedEngine {
     this.links = links;
     const address = peerText({ host, port: links.address.port });
     logger.log('info', 'database-opened', { database: url.description, node, peerAddress: address });
-    return (engineHost) => new OperatedEngine({
-      database, url, links, logger,
+    this.#tables = slowFigure({
+      logger, monotonicMs, pauseMs: SIZES_MEASURED_MS, measure: () => database.sizes(),
+    });
+    return (engineHost) => (this.#engine = new OperatedEngine({
+      database, url, links, logger, monotonicMs,
       clock: systemClock,
-      monotonicMs: () => performance.now(),
+      meter: meterOf(metrics),
       randomText: () => randomBytes(16).toString('hex'),
       member: {
         node, version,
@@ -67,11 +78,15 @@ export class PreparedPostgres implements PreparedEngine {
       settings: { app, together, historyMs: limits.historyMs },
       isSynchronous: synchronous,
       kept: { entries: limits.keptEntriesMax, chars: limits.keptCharsMax },
-    }, engineHost);
+    }, engineHost));
+  }
+
+  figures(): EngineFigures {
+    return { database: this.#engine && gaugesOf(this.#engine), tables: this.#tables?.() };
   }
 
   async #openDatabase(): Promise<SqlDatabase> {
-    const { logger, closing: signal } = this.#context;
+    const { logger, metrics, closing: signal } = this.#context;
     let loggedMs = -Infinity;
     for (let failures = 0; ; failures++) {
       try {
@@ -83,6 +98,7 @@ export class PreparedPostgres implements PreparedEngine {
         const { kind, error } = failureOf(thrown);
         if (kind === 'fatal') throw error;
         const { code, message } = error;
+        metrics.add('database_failures_total', 1, { code });
         if (code !== this.obstacle?.code || performance.now() - loggedMs >= WAITING_LOG_MS) {
           logger.log('warn', 'database-awaited', { code, message });
           loggedMs = performance.now();

@@ -137,10 +137,6 @@ export class OperatedEngine extends PostgresEngine implements Engine {
   partitions(): undefined {
     return undefined;
   }
-
-  gauges(): undefined {
-    return undefined;
-  }
 }
 
 const isAboutSpace = (order: Order | SpaceOrder): order is SpaceOrder =>

@@ -12,7 +12,7 @@ import type { NodeLabels } from '../../../cluster/node-labels.js';
 import { nameOfMember } from '../../../cluster/node-name.js';
 import type { Belonging, Order, OrderResult, SpaceOrder } from '../../../cluster/outputs.js';
 import type { PurgeNote } from '../../../drivers/disk/purge-note.js';
-import type { ClusterGauges } from '../../../drivers/process/metrics.js';
+import type { ClusterGauges } from '../../../drivers/process/metric-list.js';
 import type { LogLeadership } from '../../../log/commit-log.js';
 import { isLoss } from '../../../log/wal/log-errors.js';
 import type { Configuration, Member } from '../../../paxos/data/configuration.js';

@@ -30,6 +30,19 @@ const OTHER_SESSION = ['26000', '42P05'];
 /** Erasing a large space takes long. TCP's keepalive still notices a database that is away. */
 const ERASING = { silenceMs: 600_000 };
 
+const SIZES = `select coalesce(sum(bytes), 0)::bigint as bytes,
+  coalesce(sum(bytes) filter (where relname = 'former'), 0)::bigint as "pastBytes"
+  from (
+    select c.relname, pg_catalog.pg_total_relation_size(c.oid) as bytes
+    from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
+    where n.nspname = $1 and c.relkind = 'r'
+  ) as tables`;
+
+interface Sizes {
+  readonly bytes: number;
+  readonly pastBytes: number;
+}
+
 type Line = Pick<CommitRecord, 'replica' | 'line'>;
 
 interface PagedRow {
@@ -277,6 +290,11 @@ export class SqlDatabase implements Database {
     const gone = this.#change<{ count: number }>(
       this.#readers, this.#sql.trimPast, [whole(untilUs)]);
     this.#answer(done, gone.then(([row]) => row?.count === TRIMMED_FORMER_MAX));
+  }
+
+  /** The room that the tables of the schema take, with their indexes. Errors: `database-…`. */
+  async sizes(): Promise<Sizes> {
+    return only(this.url, await this.#select<Sizes>(this.#readers, SIZES, [this.url.schema]));
   }
 
   close(done: () => void): void {
