@@ -47,6 +47,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   // The disk.
   'disk-roomy': 'After `disk-low`: there is [enough room](monitoring.md#disk-space) again.',
   'disk-unreadable': 'The free room on the disk cannot be measured, so there is no warning before it is full.',
+  'size-not-measured': 'The size of the past or of the schema could not be measured. Its metric is NaN until the next try.',
   'disk-silent': "The leader's disk did not answer for two seconds, so another node takes over. Check that disk.",
   'state-in-doubt': 'The last run did not end cleanly, so the whole state is checked. Until then the node votes, but does not lead.',
   'state-proven': 'After `state-in-doubt`: the state is whole.',
@@ -102,6 +103,17 @@ export const logEvents: Readonly<Record<string, string>> = {
   'partitions-stay': 'These spaces could not leave the system group in time, and are served there again until the next try.',
   'spaces-not-moved': 'Spaces could not be copied into their partitions. The node tries again.',
   'old-copies-deleted': 'The system group deletes its copies of spaces that are in partitions now.',
+
+  // Nodes on PostgreSQL.
+  'term-begun': 'The node has got a new fence in the database, and takes its share of the partitions.',
+  'term-ended': 'The node has lost its fence, and joins again. `why` is `taken-over`, `new-timeline` or `commits-lost`.',
+  'taking-over': 'The other `node` has written nothing for 5 s. This node deletes its fence, and frees its partitions.',
+  'history-renewed': 'The database may have lost commits, in a failover or a restore. A new history begins, and the authors of lost commits are told.',
+  'settings-changed': 'This node was started with another `--together` or `--history` than the others, which now follow it.',
+  'settings-differ': 'This node follows the `--together` and `--history` of a node that was started later. Give all nodes the same.',
+  'database-trouble': 'A statement has failed with this `code`, and is tried again. The same code is logged at most every 10 s.',
+  'database-back': 'After `database-trouble`: the node can write again.',
+  'loan-lost': 'A batch has failed, because another node had taken back a space that it had lent. Clients send their updates again.',
 
   // Time.
   'clock-bound': 'After `clock-unbound`: timestamps are in the right order again.',

@@ -90,6 +90,13 @@ test('every npm command of the docs exists', () => {
   expect(unknown).toEqual([]);
 });
 
+test('every metric that the docs name is in their reference', () => {
+  const known: readonly string[] = read('docs/metrics.md').match(/(?<=`)oxbow_\w+/g) ?? [];
+  const unknown = pages.flatMap((page) => (read(page).match(/(?<=`(\w+\()?)oxbow_\w+(?=[`){])/g) ?? [])
+    .filter((name) => !known.includes(name.replace(/_(sum|count|bucket)$/, ''))).map((name) => `${page}: ${name}`));
+  expect(unknown).toEqual([]);
+});
+
 test.each(generatedPages)('%s is what `npm run docs` would write', (page, text) => {
   expect(read(page)).toBe(text());
 }, 60_000);
