@@ -10,6 +10,8 @@ const NEEDS = {
   postgres: ['postgres', 'pgbouncer'],
   patroni: ['postgres', 'patroni', 'etcd'],
   promtool: ['promtool'],
+  deploy: ['docker-compose', 'helm', 'shellcheck', 'systemd-analyze', 'unshare'],
+  containers: ['buildah', 'bwrap', 'docker-compose', 'helm', 'ip', 'postgres'],
 };
 
 /** Where `.ci/run` installs programs that Debian does not have. */

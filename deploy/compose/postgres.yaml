@@ -1,0 +1,44 @@
+# Two nodes on PostgreSQL. See docs/deploy.md.
+name: oxbow-postgres
+
+x-engine: &engine
+  OXBOW_ENGINE: postgres://oxbow@database:5432/oxbow
+  OXBOW_ENGINE_PASSWORD_FILE: /run/secrets/database-password
+
+services:
+  a:
+    extends: { file: node.yaml, service: node }
+    environment: *engine
+    secrets: [database-password]
+    ports: ["127.0.0.1:8787:8787"]
+    depends_on:
+      database: { condition: service_healthy }
+  b:
+    extends: { file: node.yaml, service: node }
+    environment: *engine
+    secrets: [database-password]
+    ports: ["127.0.0.1:8788:8787"]
+    depends_on:
+      database: { condition: service_healthy }
+  database:
+    image: postgres:17
+    restart: unless-stopped
+    environment:
+      POSTGRES_USER: oxbow
+      POSTGRES_DB: oxbow
+      POSTGRES_PASSWORD_FILE: /run/secrets/database-password
+    secrets: [database-password]
+    volumes: ["database:/var/lib/postgresql/data"]
+    healthcheck:
+      # Over TCP, because the server that sets up a new database listens only on a Unix socket.
+      test: [CMD, pg_isready, --host=127.0.0.1, --username=oxbow]
+      interval: 2s
+      retries: 30
+
+volumes:
+  database:
+
+secrets:
+  jwt-secret: { file: secrets/jwt-secret }
+  admin-token: { file: secrets/admin-token }
+  database-password: { file: secrets/database-password }

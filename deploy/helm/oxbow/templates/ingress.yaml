@@ -1,0 +1,27 @@
+{{- if .Values.ingress.enabled }}
+{{- $host := required "Set ingress.host." .Values.ingress.host }}
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: {{ include "oxbow.name" . }}
+  labels: {{- include "oxbow.labels" . | nindent 4 }}
+  annotations: {{ toJson .Values.ingress.annotations }}
+spec:
+  {{- with .Values.ingress.className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
+  {{- with .Values.ingress.tlsSecretName }}
+  tls:
+    - { hosts: [{{ quote $host }}], secretName: {{ quote . }} }
+  {{- end }}
+  rules:
+    - host: {{ quote $host }}
+      http:
+        paths:
+          - path: /sync
+            pathType: Exact
+            backend:
+              service:
+                name: {{ include "oxbow.name" . }}
+                port: { name: http }
+{{- end }}

@@ -1,0 +1,80 @@
+# docs/deploy.md has examples.
+
+# embedded: a StatefulSet with a volume for each node. postgres: a Deployment without volumes.
+engine: embedded
+# On the embedded engine, read docs/deploy.md before you change this for a running cluster.
+replicas: 3
+
+image:
+  # Required: where you have pushed the image of deploy/Dockerfile, or one that adds your app.
+  repository: ""
+  # Default: the version of the chart's app.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# A ConfigMap with the key app.js. Default: the image contains /app/app.js.
+appConfigMap: ""
+
+# Flags of `oxbow serve`, without the dashes: { history: 30d, origin: [https://calendar.example] }
+flags: {}
+
+# Flags that name a file, each with a key of a Secret that you have made. Give one way to check
+# tokens, here or in `flags`. The embedded engine also needs cluster-secret-file.
+#   jwt-secret-file: { name: oxbow, key: jwt-secret }
+secretFiles: {}
+
+postgres:
+  # Without the password, which is engine-password-file in `secretFiles`.
+  url: ""
+  # Instead: a key of a Secret that has the whole URL, as { name: …, key: … }.
+  urlFrom: {}
+  # A key of a Secret, mounted as /etc/oxbow/database-ca for `sslrootcert` in the URL.
+  ca: {}
+
+# For each node of the embedded engine. Take a block device, and no shared file system such as NFS.
+storage:
+  size: 10Gi
+  className: ""
+
+service:
+  type: ClusterIP
+  port: 8787
+
+# Forwards only /sync. The other paths are for operators.
+ingress:
+  enabled: false
+  className: ""
+  host: ""
+  tlsSecretName: ""
+  annotations: {}
+
+# Needs the Prometheus operator.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+resources:
+  requests: { cpu: 500m, memory: 1Gi }
+  limits: { memory: 2Gi }
+
+# More variables, such as NODE_OPTIONS, as in the `env` of a container.
+env: []
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+# Default: the pods prefer different machines.
+affinity: {}
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }

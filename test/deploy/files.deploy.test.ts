@@ -1,0 +1,80 @@
+/** Checks each file of deploy/ with the linter of its kind. No test here starts a server. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { SERVER_VERSION } from '../../packages/server/src/host/version.js';
+import {
+  ALL_OPTIONS, CHART, composeProject, DEPLOY, offline, rendered, ROOT, run, valuesOf, type Engine,
+} from './tools.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'oxbow-deploy-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+test.each(['one-server', 'three-nodes', 'postgres'])('%s.yaml is valid, names its volumes and publishes only on loopback', async (name) => {
+  const services = Object.values((await composeProject(join(DEPLOY, `compose/${name}.yaml`))).services);
+  // Compose takes `a:/data` for a path on a Windows drive, and makes an anonymous volume of it.
+  expect(services.flatMap(({ volumes }) => volumes).filter(({ source }) => source === undefined)).toEqual([]);
+  expect(new Set(services.flatMap(({ ports = [] }) => ports.map((port) => port.host_ip)))).toEqual(new Set(['127.0.0.1']));
+});
+
+test.each(['embedded', 'postgres'] as const)('Helm finds no fault in the chart for the engine %s', async (engine) => {
+  await offline('helm', ['lint', '--strict', CHART, ...valuesOf(engine, ALL_OPTIONS)]);
+});
+
+test('the chart has the version of the server', () => {
+  expect(readFileSync(join(CHART, 'Chart.yaml'), 'utf8')).toContain(`appVersion: ${SERVER_VERSION.split('+')[0]}\n`);
+});
+
+test('the chart refuses values with which the pods would not start, or would show a password', async () => {
+  const cases: [Engine, string, RegExp][] = [
+    ['embedded', 'replica=3', /replica.*not allowed/],
+    ['embedded', 'replicas=15', /at most 14 nodes/],
+    ['embedded', 'flags.port=80', /sets --port itself/],
+    ['embedded', 'flags.jwks="keys.json"', /exactly one way to check tokens/],
+    ['embedded', 'postgres.url="postgres://database"', /Set engine=postgres/],
+    ['postgres', 'postgres.url=""', /either postgres.url or/],
+    ['postgres', 'postgres.url="postgres://ann:hunter2@database"', /contains a password/],
+  ];
+  await Promise.all([
+    ...cases.map(([engine, value, message]) => expect(rendered(engine, [value])).rejects
+      .toHaveProperty('stderr', expect.stringMatching(message))),
+    expect(rendered('embedded', [], 'x'.repeat(24))).rejects.toThrow(/at most 23 characters/),
+  ]);
+});
+
+test('the chart passes numbers, lists and special characters on as they were meant', async () => {
+  const text = await rendered('embedded', ['flags={"user-quota":1000000,"origin":["a","b"],"issuer":"$(X): \\"y\\""}']);
+  for (const value of ['"1000000"', '"a b"', '"$$(X): \\"y\\""']) expect(text).toContain(`value: ${value}\n`);
+});
+
+test.each([undefined, 'cluster.conf', 'postgres.conf'])('systemd accepts the units, with the drop-in %s', async (dropIn) => {
+  const units = mkdtempSync(join(folder, 'units-'));
+  const names = readdirSync(join(DEPLOY, 'systemd')).filter((name) => !name.endsWith('.conf'));
+  // systemd checks that the programs exist.
+  const read = (name: string): string => readFileSync(join(DEPLOY, 'systemd', name), 'utf8')
+    .replaceAll('/srv/oxbow/node_modules/.bin/oxbow', join(ROOT, 'packages/server/bin/oxbow.js'));
+  for (const name of names) writeFileSync(join(units, name), read(name));
+  mkdirSync(join(units, 'oxbow.service.d'));
+  if (dropIn !== undefined) writeFileSync(join(units, 'oxbow.service.d', dropIn), read(dropIn));
+  // An unknown setting is only a warning.
+  expect(await offline('systemd-analyze', ['verify', ...names.map((name) => join(units, name))]))
+    .toEqual({ stdout: '', stderr: '' });
+});
+
+test.each(['oxbow', 'oxbow-backup'])('systemd rates the exposure of %s.service at 2 of 10 at most', async (name) => {
+  await offline('systemd-analyze', ['security', '--offline=true', '--threshold=20', join(DEPLOY, `systemd/${name}.service`)]);
+});
+
+test('make-secrets.sh makes different secrets in a private folder, and keeps those that exist', async () => {
+  const [script, secrets] = [join(DEPLOY, 'make-secrets.sh'), join(folder, 'my secrets')];
+  await offline('shellcheck', [script]);
+  const made = async (): Promise<string[]> => {
+    await run(script, [secrets]);
+    return readdirSync(secrets).map((name) => readFileSync(join(secrets, name), 'utf8'));
+  };
+  const first = await made();
+  expect(new Set(first.filter((secret) => /^[0-9a-f]{64}$/.test(secret))).size).toBe(4);
+  expect(statSync(secrets).mode & 0o777).toBe(0o700);
+  expect(await made()).toEqual(first);
+});
