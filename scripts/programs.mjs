@@ -10,6 +10,7 @@ const NEEDS = {
   postgres: ['postgres', 'pgbouncer'],
   patroni: ['postgres', 'patroni', 'etcd'],
   promtool: ['promtool'],
+  prometheus: ['prometheus', 'promtool', 'postgres'],
   deploy: ['docker-compose', 'helm', 'shellcheck', 'systemd-analyze', 'unshare'],
   containers: ['buildah', 'bwrap', 'docker-compose', 'helm', 'ip', 'postgres'],
 };
