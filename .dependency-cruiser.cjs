@@ -42,6 +42,7 @@ module.exports = {
     ...serverRooms('drivers', ['process', 'settings', 'disk', 'tokens', 'peers', 'client-links', 'node-links']),
     ...serverRooms('store', ['records', 'lmdb']),
     ...serverRooms('engine', ['.', 'embedded', 'postgres']),
+    ...serverRooms('engine/postgres', ['.', 'laws', 'sql', '(backup|views)', 'operating']),
     ...serverRooms('engine/embedded', ['member', 'groups', 'system', '.']),
     ...serverRooms('paxos', ['data', 'codec', 'slots', 'following', 'leading', '.']),
     { name: 'no-cycles', severity: 'error', from: { pathNot: test }, to: { circular: true } },

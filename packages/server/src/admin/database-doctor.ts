@@ -59,7 +59,8 @@ function sharesOf({ partitions, nodes }: DatabaseStatus): Finding[] {
   }
   const sorted = [...nodes].sort((a, b) => a.partitions - b.partitions);
   const [least, most] = [sorted[0], sorted.at(-1)];
-  if (least === undefined || most === undefined || most.partitions - least.partitions <= 1) return [];
+  if (least === undefined || most === undefined) return [];
+  if (most.partitions - least.partitions <= 1) return [];
   const message = `'${most.name}' owns ${most.partitions} partitions and '${least.name}' ${least.partitions}. The nodes ` +
     `even this out by themselves. If the numbers do not move, restart '${most.name}'.`;
   return [warning('shares-uneven', message)];

@@ -148,8 +148,10 @@ type Linked = Pick<NodeStatus, 'name' | 'isSelf' | 'isUp' | 'problem'>;
 
 const linkText = ({ isSelf, isUp }: Linked): string => (isSelf ? 'self' : isUp ? 'up' : 'DOWN');
 
-const linkProblems = (nodes: readonly Linked[]): string[] => nodes.flatMap(({ name, problem, isUp }) =>
-  (isUp || problem === undefined ? [] : ['', `${name}: ${problem.code}: ${problem.message}`]));
+function linkProblems(nodes: readonly Linked[]): string[] {
+  return nodes.flatMap(({ name, problem, isUp }) =>
+    (isUp || problem === undefined ? [] : ['', `${name}: ${problem.code}: ${problem.message}`]));
+}
 
 function timeText(
   { widthMs, waitP99Ms, isUnbound, isStrict, clocksOff, civil }: ClusterTimeStatus,

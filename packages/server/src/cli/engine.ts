@@ -33,7 +33,8 @@ export function engineCommand(): Command {
       .action((flags: ViewsFlags) => views(flags)))
     .addCommand(part('new-history', 'Makes all clients load their spaces again, after the database was set back unnoticed.')
       .option('--yes', 'confirms it')
-      .action((flags: DatabaseFlags & { readonly yes?: boolean }) => newHistory(urlOf(flags), flags.yes)));
+      .action((flags: DatabaseFlags & { readonly yes?: boolean }) =>
+        newHistory(urlOf(flags), flags.yes)));
 }
 
 function urlOf(flags: DatabaseFlags): DatabaseUrl {

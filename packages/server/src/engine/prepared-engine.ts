@@ -1,7 +1,7 @@
 /**
  * What a server needs of an engine besides the `Engine` itself: the real parts that must be opened
- * before it and closed after it. `embedded/open.ts` and `postgres/open.ts` implement this, so
- * `host/create-server.ts` knows neither of them.
+ * before it and closed after it. Each engine implements this in its `open.ts`, so
+ * `host/create-server.ts` wires both in one way.
  */
 import type { NodeLimits } from '../clients/limits.js';
 import type { Advice } from '../cluster/outputs.js';

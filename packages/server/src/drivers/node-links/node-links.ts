@@ -445,7 +445,7 @@ class TcpNodeLinks implements ListeningNodeLinks {
   }
 
   #logRefusal(problem: Problem): void {
-    // A new node often dials before this one has heard of it. If that lasts, the dialler reports it.
+    // A new node often dials before this one has heard of it. The dialler reports this itself.
     if (problem.code === 'peer-unlisted') return;
     this.#refusals.refused(problem, performance.now());
   }

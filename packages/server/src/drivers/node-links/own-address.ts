@@ -17,7 +17,9 @@ export interface AddressHints {
  * The network of a common service is the best guess. If the service is on this machine, it may be a
  * proxy for one elsewhere, so the interface for clients decides.
  */
-export function ownAddress({ routed, listening }: AddressHints, interfaces = networkInterfaces()): string {
+export function ownAddress(
+  { routed, listening }: AddressHints, interfaces = networkInterfaces(),
+): string {
   if (routed !== undefined && !isLoopback(routed)) return routed;
   if (listening !== '0.0.0.0' && listening !== '::') return listening;
   const outer = Object.values(interfaces).flatMap((list = []) => list)

@@ -1,7 +1,7 @@
 /**
  * The engine that keeps everything in PostgreSQL. The database is log and state at once, so nodes
  * have no disk, and need no agreement among themselves. Database, links and clocks are passed in
- * (open.ts has the real ones), so the simulation runs the same wiring.
+ * (operating/open.ts has the real ones), so the simulation runs the same wiring.
  *
  *   PostgresEngine ── joining.ts ── Term ─┬─ Batches        writes commits under the term's fence
  *         │                               ├─ DatabaseStore  reads spaces

@@ -37,7 +37,8 @@ export interface Joined {
 /** Errors, through `Calls`: `data-other-app`. */
 export function join(parts: JoiningParts, then: (joined: Joined) => void, failures = 0): void {
   const { database, calls, randomText } = parts;
-  const again = (): void => void calls.after(pauseMs(failures), () => join(parts, then, failures + 1));
+  const again = (): void =>
+    void calls.after(pauseMs(failures), () => join(parts, then, failures + 1));
   calls.once<{ readonly meta: Meta; readonly present: Lineage }>(
     (done) => database.meta(done), ({ meta, present }) => {
       const next = nextMeta(meta, present, parts);

@@ -16,7 +16,8 @@ export async function beginNewHistory(url: DatabaseUrl): Promise<string> {
   try {
     // `endTerms` does nothing if a node has ended all terms in between.
     for (;;) {
-      const { meta, present } = await ask<{ meta: Meta; present: Lineage }>((done) => database.meta(done));
+      const { meta, present } =
+        await ask<{ meta: Meta; present: Lineage }>((done) => database.meta(done));
       if (meta.history === history) return history;
       await ask((done) => database.endTerms({ ...meta, history, lineage: present }, done));
     }

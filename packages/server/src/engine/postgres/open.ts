@@ -55,9 +55,11 @@ export class PreparedPostgres implements PreparedEngine {
     const database = await this.#openDatabase();
     const host = peer.host ?? ownAddress({ routed: await this.#routed(), listening: port.host });
     // A host that the operator names may belong to a router or a service, and not to this machine.
-    const { peerHost = peer.host === undefined || isLoopback(host) ? host : undefined } = this.#options;
+    const isOwn = peer.host === undefined || isLoopback(host);
+    const { peerHost = isOwn ? host : undefined } = this.#options;
     const links = await listenNodeLinks({
-      node, trust, logger, host: peerHost, port: peer.port, channels: nodeChannels, limits: LINK_LIMITS,
+      node, trust, logger, host: peerHost, port: peer.port, channels: nodeChannels,
+      limits: LINK_LIMITS,
     });
     this.links = links;
     const address = peerText({ host, port: links.address.port });

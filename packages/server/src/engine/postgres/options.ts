@@ -81,7 +81,8 @@ export function newNodeName(machine = hostname()): string {
 
 /** Errors: `config-invalid`. */
 export function parsePeer(text: string): PeerAddress {
-  const [, six, name, port] = /^(?:\[([0-9a-fA-F:.]+)\]|([^\s:/@[\]]+))?:(\d{1,5})$/.exec(text) ?? [];
+  const [, six, name, port] =
+    /^(?:\[([0-9a-fA-F:.]+)\]|([^\s:/@[\]]+))?:(\d{1,5})$/.exec(text) ?? [];
   const host = six ?? name;
   if (host === '0.0.0.0' || host === '::') {
     throw invalid(`other nodes cannot dial '${text}'. Give --peer :${port ?? ''}, or an address of this machine`);
