@@ -4,7 +4,7 @@
  */
 export { createServer } from './host/create-server.js';
 export type { OxbowServer, ServerOptions } from './host/server-options.js';
-export type { EngineOptions } from './engine/postgres/options.js';
+export type { EngineOptions } from './engine/postgres/operating/options.js';
 export type { AuthOptions, KeyOptions, TokenRules } from './drivers/tokens/auth.js';
 export type { Authorize, Authorized } from './drivers/tokens/authorize.js';
 export { createLogger, silentLogger } from './drivers/process/log.js';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { isNodeName } from '../cluster/node-name.js';
 import { app } from '../drivers/testing/test-app.js';
-import { newNodeName, parsePeer, resolveEngine } from '../engine/postgres/options.js';
+import { newNodeName, parsePeer, resolveEngine } from '../engine/postgres/operating/options.js';
 import { createServer } from '../host/create-server.js';
 import { engineOf, type EngineFlags } from './engine-flags.js';
 

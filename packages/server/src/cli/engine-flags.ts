@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { readSecret } from '../drivers/settings/settings-file.js';
-import type { EngineOptions } from '../engine/postgres/options.js';
+import type { EngineOptions } from '../engine/postgres/operating/options.js';
 import type { DatabasePlace } from '../engine/postgres/sql/url.js';
 import { clusterFlagsIn, trustOf, type ClusterFlags } from './cluster-flags.js';
 

@@ -1,7 +1,7 @@
 /** `oxbow engine …`: commands for the database of `oxbow serve --engine`. They need no node. */
 import { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { beginNewHistory } from '../engine/postgres/new-history.js';
+import { beginNewHistory } from '../engine/postgres/operating/new-history.js';
 import { checkDatabase } from '../engine/postgres/sql/check.js';
 import { DEFAULT_SCHEMA, readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js';
 import { applyViews } from '../engine/postgres/views/apply.js';

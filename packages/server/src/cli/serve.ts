@@ -6,7 +6,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import { createLogger, logWritten } from '../drivers/process/log.js';
 import { readPem, readSecret } from '../drivers/settings/settings-file.js';
 import { createVerifier, type AuthOptions, type TokenRules } from '../drivers/tokens/auth.js';
-import { NODES_MAX } from '../engine/postgres/options.js';
+import { NODES_MAX } from '../engine/postgres/operating/options.js';
 import { createServer } from '../host/create-server.js';
 import type { OxbowServer } from '../host/server-options.js';
 import type { NodeLimits } from '../clients/limits.js';

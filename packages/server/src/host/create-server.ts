@@ -30,8 +30,8 @@ import type { ServerStatus, StartingStatus } from '../cluster/status/database-st
 import { datedClock } from '../engine/embedded/system/machine-time.js';
 import { prepareEmbedded } from '../engine/embedded/open.js';
 import { SYSTEM_GROUP, type Engine, type ServerFigures } from '../engine/engine.js';
-import { PreparedPostgres } from '../engine/postgres/open.js';
-import { resolveEngine } from '../engine/postgres/options.js';
+import { PreparedPostgres } from '../engine/postgres/operating/open.js';
+import { resolveEngine } from '../engine/postgres/operating/options.js';
 import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js';
 import { openPort, urlOf } from './client-port.js';
 import { EMPTY_GAUGES } from './group-host.js';

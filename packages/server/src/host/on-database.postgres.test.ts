@@ -6,7 +6,7 @@ import type { DatabaseStatus } from '../cluster/status/database-status.js';
 import type { Logger } from '../drivers/process/log.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { app } from '../drivers/testing/test-app.js';
-import type { EngineOptions } from '../engine/postgres/options.js';
+import type { EngineOptions } from '../engine/postgres/operating/options.js';
 import { PostgresServer } from '../engine/postgres/testing/postgres-server.js';
 import { createServer } from './create-server.js';
 import type { OxbowServer, ServerOptions } from './server-options.js';

@@ -5,7 +5,7 @@ import type { NodeLimits } from '../clients/limits.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { AuthOptions } from '../drivers/tokens/auth.js';
 import type { ClusterOptions } from '../engine/embedded/cluster-options.js';
-import type { EngineOptions } from '../engine/postgres/options.js';
+import type { EngineOptions } from '../engine/postgres/operating/options.js';
 
 export interface ServerOptions {
   /** The app, as returned by `defineApp`. Import it from the same module that the clients load. */

@@ -4,7 +4,7 @@
  */
 import type { AddressInfo } from 'node:net';
 import type { Order } from '../../cluster/order.js';
-import type { EngineOptions } from '../../engine/postgres/options.js';
+import type { EngineOptions } from '../../engine/postgres/operating/options.js';
 import type { ServerOptions } from '../../host/server-options.js';
 import type { Spent } from '../../clients/user-quotas.js';
 import type { LoggerOptions } from '../../drivers/process/log.js';

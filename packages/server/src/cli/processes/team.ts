@@ -28,7 +28,7 @@ import { clearProcess, dataOfProcess, otherProcesses } from '../../drivers/disk/
 import { listenError } from '../../admin/http.js';
 import type { Logger } from '../../drivers/process/log.js';
 import { resolveCluster } from '../../engine/embedded/cluster-options.js';
-import { parsePeer, peerText, resolveEngine, type EngineOptions } from '../../engine/postgres/options.js';
+import { parsePeer, peerText, resolveEngine, type EngineOptions } from '../../engine/postgres/operating/options.js';
 import type { OxbowServer } from '../../host/server-options.js';
 import { MetricsRound } from './joined-metrics.js';
 import type { CommonOptions, FromProcess, Task, ToProcess } from './messages.js';

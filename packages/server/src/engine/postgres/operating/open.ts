@@ -1,25 +1,25 @@
 /** Gives the PostgreSQL engine its real parts: the database, the links and the clocks. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nodeChannels } from '../../cluster/node-links.js';
-import type { Advice } from '../../cluster/outputs.js';
-import { nodeLinkLimits } from '../../drivers/node-links/limits.js';
-import { listenNodeLinks, type ListeningNodeLinks } from '../../drivers/node-links/node-links.js';
-import { addressTowards, isLoopback, ownAddress } from '../../drivers/node-links/own-address.js';
-import { systemClock } from '../../drivers/process/host-clock.js';
-import type { EngineFigures } from '../../drivers/process/metric-list.js';
-import { slowFigure } from '../../drivers/process/slow-figure.js';
-import type { Engine, EngineHost } from '../engine.js';
+import { nodeChannels } from '../../../cluster/node-links.js';
+import type { Advice } from '../../../cluster/outputs.js';
+import { nodeLinkLimits } from '../../../drivers/node-links/limits.js';
+import { listenNodeLinks, type ListeningNodeLinks } from '../../../drivers/node-links/node-links.js';
+import { addressTowards, isLoopback, ownAddress } from '../../../drivers/node-links/own-address.js';
+import { systemClock } from '../../../drivers/process/host-clock.js';
+import type { EngineFigures } from '../../../drivers/process/metric-list.js';
+import { slowFigure } from '../../../drivers/process/slow-figure.js';
+import type { Engine, EngineHost } from '../../engine.js';
 import type {
   ClientPort, EngineCheckup, EngineContext, PreparedEngine,
-} from '../prepared-engine.js';
-import { pauseMs } from './calls.js';
-import { gaugesOf, meterOf } from './meter.js';
+} from '../../prepared-engine.js';
+import { pauseMs } from '../calls.js';
+import { gaugesOf, meterOf } from '../meter.js';
 import { OperatedEngine } from './operations.js';
 import { NODES_MAX, peerText, type ResolvedEngine } from './options.js';
-import { checkUp } from './sql/checkup.js';
-import { failureOf } from './sql/failures.js';
-import { SqlDatabase } from './sql/sql-database.js';
+import { checkUp } from '../sql/checkup.js';
+import { failureOf } from '../sql/failures.js';
+import { SqlDatabase } from '../sql/sql-database.js';
 
 /** How often a node that waits for its database says so. */
 const WAITING_LOG_MS = 10_000;

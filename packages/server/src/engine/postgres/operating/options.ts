@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { checkClientUrl } from '../../cluster/node-list.js';
-import { isNodeName } from '../../cluster/node-name.js';
-import { NodeKeys } from '../../drivers/node-links/node-keys.js';
-import type { NodeTrust } from '../../drivers/node-links/node-links.js';
-import { readDatabaseUrl, type DatabasePlace, type DatabaseUrl } from './sql/url.js';
+import { checkClientUrl } from '../../../cluster/node-list.js';
+import { isNodeName } from '../../../cluster/node-name.js';
+import { NodeKeys } from '../../../drivers/node-links/node-keys.js';
+import type { NodeTrust } from '../../../drivers/node-links/node-links.js';
+import { readDatabaseUrl, type DatabasePlace, type DatabaseUrl } from '../sql/url.js';
 
 export interface EngineOptions extends DatabasePlace {
   /**

@@ -1,18 +1,18 @@
 /** Adds to the PostgreSQL engine what operators ask of a node: status, commands and backups. */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
-import type { WholePicture } from '../../backup/cluster-data.js';
-import type { PastWanted } from '../../backup/past-state.js';
-import type { Lines, SpaceFigures, SpacePart } from '../../backup/space-figures.js';
-import type { NodeErased, Order, OrderResult, SpaceOrder } from '../../cluster/order.js';
-import type { DatabaseNode, DatabaseStatus } from '../../cluster/status/database-status.js';
-import { withoutKey } from '../../drivers/node-links/node-keys.js';
-import { RecentSamples } from '../../drivers/process/recent-samples.js';
-import type { Engine, EngineHost, Repair, ServerFigures } from '../engine.js';
-import { DatabaseData } from './backup/database-data.js';
-import type { Member, TermId } from './database.js';
-import { PostgresEngine, type PostgresParts } from './engine.js';
-import { SILENT_MS } from './owners.js';
-import type { DatabaseUrl } from './sql/url.js';
+import type { WholePicture } from '../../../backup/cluster-data.js';
+import type { PastWanted } from '../../../backup/past-state.js';
+import type { Lines, SpaceFigures, SpacePart } from '../../../backup/space-figures.js';
+import type { NodeErased, Order, OrderResult, SpaceOrder } from '../../../cluster/order.js';
+import type { DatabaseNode, DatabaseStatus } from '../../../cluster/status/database-status.js';
+import { withoutKey } from '../../../drivers/node-links/node-keys.js';
+import { RecentSamples } from '../../../drivers/process/recent-samples.js';
+import type { Engine, EngineHost, Repair, ServerFigures } from '../../engine.js';
+import { DatabaseData } from '../backup/database-data.js';
+import type { Member, TermId } from '../database.js';
+import { PostgresEngine, type PostgresParts } from '../engine.js';
+import { SILENT_MS } from '../owners.js';
+import type { DatabaseUrl } from '../sql/url.js';
 
 export interface OperatedParts extends PostgresParts {
   readonly url: DatabaseUrl;

@@ -1,11 +1,11 @@
 /** Begins a new history after a loss of commits that the nodes cannot notice by themselves. */
 import { randomBytes } from 'node:crypto';
-import type { Lineage, Meta } from './database.js';
-import { ask } from './laws/trial.js';
-import { Connection } from './sql/connection.js';
-import { mustBeReady } from './sql/schema.js';
-import { SqlDatabase } from './sql/sql-database.js';
-import type { DatabaseUrl } from './sql/url.js';
+import type { Lineage, Meta } from '../database.js';
+import { ask } from '../laws/trial.js';
+import { Connection } from '../sql/connection.js';
+import { mustBeReady } from '../sql/schema.js';
+import { SqlDatabase } from '../sql/sql-database.js';
+import type { DatabaseUrl } from '../sql/url.js';
 
 /** Returns the id of the history. Running nodes begin new terms. Errors: `database-…`. */
 export async function beginNewHistory(url: DatabaseUrl): Promise<string> {
