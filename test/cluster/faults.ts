@@ -65,12 +65,23 @@ const killInTurn: Fault = {
   },
 };
 
-const killAll: Fault = {
+export const killAll: Fault = {
   name: 'kill all at once',
   async run(nodes, random) {
     await Promise.all(nodes.numbers.map((node) => nodes.signal(node, 'SIGKILL')));
     await sleep(OUTAGE_MS * random());
     for (const node of nodes.numbers) nodes.spawn(node);
+  },
+};
+
+export const restartInTurn: Fault = {
+  name: 'restart one after the other',
+  async run(nodes) {
+    for (const node of nodes.numbers) {
+      await nodes.signal(node, 'SIGTERM');
+      nodes.spawn(node);
+      await nodes.ready();
+    }
   },
 };
 
@@ -98,16 +109,7 @@ export const faults: readonly Fault[] = [
       nodes.spawn(node);
     },
   },
-  {
-    name: 'restart one after the other',
-    async run(nodes) {
-      for (const node of nodes.numbers) {
-        await nodes.signal(node, 'SIGTERM');
-        nodes.spawn(node);
-        await nodes.ready();
-      }
-    },
-  },
+  restartInTurn,
 ];
 
 type Misfortune = (hosts: Hosts, struck: number, others: readonly number[]) => void;

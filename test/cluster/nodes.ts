@@ -22,6 +22,8 @@ export interface NodesOptions {
   readonly count?: number;
   /** Starts the only node without the flags of a cluster. */
   readonly isAlone?: boolean;
+  /** The URL of a database. The nodes then have no data of their own, and find each other there. */
+  readonly engine?: string | undefined;
   /** How many of the nodes begin the cluster. The others are started by the test. Default: all. */
   readonly founders?: number;
   /** Options of Node.js itself, such as `--max-semi-space-size=128`. */
@@ -183,7 +185,7 @@ export class Nodes {
   spawn(node: number, program: Partial<Pick<NodesOptions, 'app' | 'command'>> = {}): void {
     const {
       app, command: oxbow = 'packages/server/bin/oxbow.js', execArgv = [], logLevel = 'warn', flags = [],
-      auth = ['--dev-auth'], isAlone = false, env, hosts,
+      auth = ['--dev-auth'], isAlone = false, engine, env, hosts,
     } = { ...this.#options, ...program };
     // A node that joins later has itself on its list. The lists of the other nodes do not name it.
     const listed = [...new Set([...this.#founders, node])];
@@ -191,11 +193,13 @@ export class Nodes {
       `${nameOf(other)}=${this.#address(other)}:${this.#wire(node, other)?.port ?? this.#peerPorts[other] ?? 0}`);
     const cluster = isAlone
       ? [] : ['--cluster', peers.join(','), '--node', nameOf(node), '--cluster-secret-file', this.#secretFile];
+    const storage = engine === undefined
+      ? ['--data', this.data(node), ...cluster] : ['--engine', engine, '--node', nameOf(node)];
     const [command, ...args] = [
       ...(hosts?.prefix(node) ?? []), process.execPath,
       ...execArgv, oxbow, 'serve', ...flags, '--app', app,
-      '--data', this.data(node), '--host', this.#address(node),
-      '--port', String(this.#clientPorts[node] ?? 0), ...auth, ...cluster, '--log-level', logLevel,
+      ...storage, '--host', this.#address(node),
+      '--port', String(this.#clientPorts[node] ?? 0), ...auth, '--log-level', logLevel,
     ] as const;
     const child = spawn(command, args, {
       cwd: root, stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env },

@@ -1,0 +1,118 @@
+/** Nodes on a database with the accounts of account-app.ts, and what SQL tells about them. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import { expect, onTestFailed, onTestFinished } from 'vitest';
+import { partitionOf } from '../../packages/server/src/cluster/placement/space-hash.js';
+import { failureOf } from '../../packages/server/src/engine/postgres/sql/failures.js';
+import { PARTITIONS } from '../../packages/server/src/engine/postgres/sql/schema.js';
+import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { findWrongSum } from '../checkers/snapshots.js';
+import { app, FIRST_EUROS } from '../cluster/account-app.js';
+import { bundledApp } from '../cluster/bundled-app.js';
+import type { Fault } from '../cluster/faults.js';
+import { nameOf, Nodes, type NodesOptions } from '../cluster/nodes.js';
+import { Books, Teller } from '../cluster/teller.js';
+import { CLIENTS, underFire, urlsFor } from '../cluster/trial.js';
+import { Random } from '../sim/world/random.js';
+import { DatabaseProxy } from './database-proxy.js';
+import { evenlyShared, sql } from './tables.js';
+
+export const PATIENT = { timeout: 90_000, interval: 100 };
+const SEED = Number(process.env.OXBOW_FAULT_SEED ?? 1);
+export const ACCOUNTS = ['ann', 'bob', 'cem', 'dia', 'eve', 'fay'].map((person) => `account/${person}`);
+
+export type Client = Replica<typeof app>;
+
+/** Closes what has started when the test ends, the last one first. */
+export async function forThisTest<T extends { close(): Promise<unknown> }>(starting: Promise<T>): Promise<T> {
+  const one = await starting;
+  onTestFinished(async () => void await one.close());
+  return one;
+}
+
+export const startDatabase = (): Promise<PostgresServer> => forThisTest(PostgresServer.start());
+
+export const startProxy = (port: number): Promise<DatabaseProxy> => forThisTest(DatabaseProxy.start(port));
+
+export class Accounts {
+  private constructor(readonly nodes: Nodes, readonly url: string) {}
+
+  /** `url` is the test's own way to the database. The nodes use `engine`, by default the same. */
+  static async start(url: string, options: Partial<NodesOptions> = {}): Promise<Accounts> {
+    const folder = mkdtempSync(join(tmpdir(), 'oxbow-on-postgres-'));
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const nodes = await Nodes.start({ folder, app: await bundledApp(folder, 'account-app'), engine: url, ...options });
+    onTestFailed(() => void process.stderr.write(nodes.logs.join('\n')));
+    onTestFinished(() => nodes.stop());
+    const accounts = new Accounts(nodes, url);
+    await accounts.atRest();
+    return accounts;
+  }
+
+  /** Waits until the running nodes share all partitions evenly. */
+  atRest(): Promise<void> {
+    return evenlyShared(this.url, this.nodes.numbers.filter((node) => this.nodes.isRunning(node)).map(nameOf));
+  }
+
+  client(user: string, urls: readonly string[] = this.nodes.urls): Promise<Client> {
+    const sync = [server(urls, { token: `dev:${user}`, preferFirst: true })];
+    return forThisTest(openReplica({ app, storage: memory(), sync, onReport: () => undefined }));
+  }
+
+  /** The node that owns each of the spaces. */
+  async ownersOf(spaces: readonly string[]): Promise<number[]> {
+    const owners = await sql<{ node: string | null }>(this.url,
+      'select node from oxbow.partition p left join oxbow.fence f on f.id = p.owner order by number');
+    // reason: the name of a space is text, and those of the tests are valid.
+    return spaces.map((space) => owners[partitionOf(space as SpaceId, PARTITIONS)]?.node)
+      .map((name) => this.nodes.numbers.findIndex((node) => nameOf(node) === name));
+  }
+
+  /** The money of the accounts, read by one statement of SQL. */
+  async money(accounts: readonly string[] = ACCOUNTS): Promise<Record<string, number>> {
+    const rows = await sql<{ space: string; euros: number }>(this.url,
+      "select space, (data ->> 'euros')::int as euros from oxbow.rows where tbl = 'purse'");
+    return Object.fromEntries(accounts.map((account) =>
+      [account, rows.find(({ space }) => space === account)?.euros ?? FIRST_EUROS]));
+  }
+
+  /**
+   * Causes each fault once, while clients make updates over several accounts and SQL reads all
+   * money. Every update must be whole and done once, and all must have one order. The nodes need
+   * `--history`.
+   */
+  async holdThrough(faults: readonly Fault[]): Promise<void> {
+    const { nodes } = this;
+    expect(new Set(await this.ownersOf(ACCOUNTS)).size, 'nodes with accounts').toBeGreaterThan(1);
+    const books = new Books(ACCOUNTS);
+    const tellers = await Promise.all(CLIENTS.map((name, i) =>
+      forThisTest(Teller.open(name, urlsFor(i, nodes.urls), { books, random: new Random(SEED).fork(name) }))));
+    const sums: { name: string; money: Record<string, number> }[] = [];
+    let isOver = false;
+    const audit = async (): Promise<void> => {
+      for (; !isOver; await sleep(200)) {
+        try {
+          sums.push({ name: `SQL at ${new Date().toISOString()}`, money: await this.money() });
+        } catch (error) {
+          if (failureOf(error).kind !== 'passing') throw error;
+        }
+      }
+    };
+    const rounds = faults.length * Number(process.env.OXBOW_FAULT_ROUNDS ?? 1);
+    await Promise.all([audit(), underFire({ nodes, faults, rounds, seed: SEED }, tellers).finally(() => (isOver = true))]);
+
+    expect(nodes.numbers.filter((node) => !nodes.isRunning(node)), 'nodes that have ended').toEqual([]);
+    expect(new Set(sums.map(({ money }) => JSON.stringify(money))).size).toBeGreaterThan(faults.length);
+    expect(findWrongSum(sums, ACCOUNTS.length * FIRST_EUROS)).toBeUndefined();
+    expect(await this.money()).toEqual(Object.fromEntries(books.money));
+    const at = books.pasts[0]?.at ?? Date.now();
+    for (const teller of tellers) await teller.readPast(at);
+    const found = books.pasts.filter((past) => past.at === at).map(({ money }) => money);
+    expect(found, 'everybody sees the same past').toEqual(found.map(() => found[0]));
+    for (const teller of tellers) expect(await teller.findFault()).toBeUndefined();
+  }
+}

@@ -1,0 +1,24 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { Accounts, forThisTest } from './accounts.js';
+import { Patroni } from './patroni.js';
+import { sql } from './tables.js';
+
+test('no acknowledged update is lost when the primary of a synchronous database is killed under load', async () => {
+  const patroni = await forThisTest(Patroni.start());
+  const accounts = await Accounts.start(patroni.url, { flags: ['--history', '1h', '--engine-synchronous'] });
+  const meta = async () => (await sql<{ history: string; timeline: string }>(patroni.url, 'table oxbow.meta'))[0];
+  const before = await meta();
+  await accounts.holdThrough([{
+    name: 'kill the primary',
+    async run(_, random) {
+      await sleep(3_000 + 1_000 * random());
+      const killed = await patroni.killPrimary();
+      await expect.poll(meta, { timeout: 120_000, interval: 200 }).toBeDefined();
+      expect((await patroni.whole()).name).not.toBe(killed);
+    },
+  }]);
+  const after = await meta();
+  expect(after?.timeline).not.toBe(before?.timeline);
+  expect(after?.history).toBe(before?.history);
+}, 400_000 * Number(process.env.OXBOW_FAULT_ROUNDS ?? 1));

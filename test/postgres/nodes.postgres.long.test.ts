@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { FIRST_EUROS } from '../cluster/account-app.js';
+import { Nodes } from '../cluster/nodes.js';
+import { buildsWithAccounts, Scene, settled } from '../released/accounts-scene.js';
+import { bundledAccounts } from '../released/accounts-servers.js';
+import { balancesAfter, balancesAt, COMMITTED, EARNED, fill, grant, make, WAITING } from '../released/payments.js';
+import { Accounts, forThisTest, startDatabase } from './accounts.js';
+
+test('20 nodes start at once on an empty database, share the partitions evenly, and commit', async () => {
+  const database = await forThisTest(PostgresServer.start({ settings: { max_connections: 200 } }));
+  const accounts = await Accounts.start(database.url, { count: 20 });
+  const { nodes } = accounts;
+  const spaces = Array.from({ length: 400 }, (_, i) => `account/${i}`);
+  const owners = await accounts.ownersOf(spaces);
+  const ring = nodes.numbers.map((node) => spaces[owners.indexOf(node)] ?? '');
+  // Each gift comes through one node, has its home on a second one, and goes to a third one.
+  await Promise.all(ring.map(async (from, i) => {
+    const client = await accounts.client(`owner-${i}`, [nodes.url((i + 7) % ring.length)]);
+    const gift = (await client.open(from)).mutate.give({ to: [ring[(i + 1) % ring.length] ?? ''], euros: i + 1 });
+    expect(await gift.until('committed')).toEqual({ kind: 'applied' });
+  }));
+  expect(Object.values(await accounts.money(ring))).toEqual(ring.map((_, i) => FIRST_EUROS + (i === 0 ? 19 : -1)));
+}, 300_000);
+
+test.each(buildsWithAccounts)('a client of build %s writes to spaces on several nodes, and reads their past', async (build) => {
+  const { url } = await startDatabase();
+  const scene = new Scene(build);
+  const nodes = await Nodes.start({
+    folder: scene.folder, app: await bundledAccounts(scene.folder), count: 2, engine: url, flags: ['--history', '1d'],
+  });
+  scene.atEnd(() => nodes.stop());
+  const bank = await scene.client(nodes.urls, { isReleased: true });
+  const earnedAt = await fill(bank);
+  bank.goOffline();
+  for (const payment of WAITING) await make(bank, payment);
+  await nodes.signal(0, 'SIGTERM');
+  await settled(bank);
+  expect(await grant(bank)).toBe('repeated');
+  expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...WAITING]));
+  expect(await balancesAt(bank, earnedAt)).toEqual(balancesAfter(EARNED));
+});
