@@ -1,14 +1,15 @@
 // npm run cluster: starts three servers that form a cluster with 256 partitions, and the calendar,
 // all on this machine. Each server is a process of its own. So you can kill one, and watch the
-// others continue.
+// others continue. With `-- --engine postgres`, it starts a PostgreSQL and two servers on it.
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from './build.mjs';
+import { findProgram } from './programs.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { values: flags } = parseArgs({
@@ -19,10 +20,18 @@ const { values: flags } = parseArgs({
     'page-port': { type: 'string', default: process.env.OXBOW_PAGE_PORT ?? '5173' },
     data: { type: 'string', default: process.env.OXBOW_DATA ?? join(root, '.tmp', 'cluster') },
     'log-level': { type: 'string', default: 'warn' },
+    engine: { type: 'string', default: 'embedded' },
+    'skip-build': { type: 'boolean', default: false },
   },
 });
+const isOnPostgres = flags.engine === 'postgres';
+if (!isOnPostgres && flags.engine !== 'embedded') fail('--engine is either embedded or postgres. This script starts its own database.');
+if (isOnPostgres && findProgram('postgres') === undefined) {
+  fail(`PostgreSQL is not installed: the program postgres is neither on the PATH nor where pg_config says.
+Install it (Debian and Ubuntu: apt install postgresql; macOS: brew install postgresql), or leave out --engine.`);
+}
 const first = Number(flags.port);
-const names = ['a', 'b', 'c'];
+const names = isOnPostgres ? ['a', 'b'] : ['a', 'b', 'c'];
 const clientPort = (name) => first + names.indexOf(name);
 const list = names.map((name) => `${name}=127.0.0.1:${clientPort(name) + 100}`).join(',');
 const urls = names.map((name) => `ws://localhost:${clientPort(name)}/sync`);
@@ -31,11 +40,12 @@ const RESTART_MS = 2_000;
 /** When the script ends, it kills processes that have not reacted to SIGTERM after this time. */
 const PATIENCE_MS = 15_000;
 
-build();
+if (!flags['skip-build']) build();
 const secretFile = join(flags.data, 'secret');
 mkdirSync(flags.data, { recursive: true });
 if (!existsSync(secretFile)) writeFileSync(secretFile, randomBytes(32).toString('hex'), { mode: 0o600 });
 
+const database = isOnPostgres ? await startDatabase() : undefined;
 const running = new Map();
 let isStopping = false;
 for (const name of names) startNode(name);
@@ -46,13 +56,30 @@ start('page', [
 await Promise.all(names.map(ready));
 await tellWhere();
 
+function fail(message) {
+  console.error(message);
+  process.exit(1);
+}
+
+async function startDatabase() {
+  const { tsImport } = await import('tsx/esm/api');
+  const { PostgresServer } = await tsImport('../packages/server/src/engine/postgres/testing/postgres-server.ts', import.meta.url);
+  const data = resolve(flags.data, 'postgres');
+  // PostgreSQL refuses to run as root, and another user may be unable to enter the folder.
+  const isOpenToAll = (folder) => (statSync(folder).mode & 0o001) !== 0 && (folder === dirname(folder) || isOpenToAll(dirname(folder)));
+  const isKept = process.getuid() !== 0 || isOpenToAll(dirname(data));
+  if (!isKept) console.log(`Only root can enter ${flags.data}, so the database is temporary. To keep it, give another --data.`);
+  return PostgresServer.start({ settings: { fsync: 'on' }, ...(isKept && { data }) });
+}
+
 function startNode(name) {
+  const storage = database === undefined
+    ? ['--data', join(flags.data, name), '--cluster', list, '--partitions'] : ['--engine', database.url];
   start(name, [
     'packages/server/bin/oxbow.js', 'serve', '--app', 'packages/examples/calendar/dist-app/app.js',
-    '--data', join(flags.data, name), '--port', String(clientPort(name)), '--dev-auth',
-    '--cluster', list, '--node', name, '--cluster-secret-file', secretFile,
+    ...storage, '--port', String(clientPort(name)), '--dev-auth',
+    '--node', name, '--cluster-secret-file', secretFile,
     '--client-url', `ws://localhost:${clientPort(name)}/sync`, '--log-level', flags['log-level'],
-    '--partitions',
   ]);
 }
 
@@ -93,7 +120,8 @@ async function tellWhere() {
   The cluster, live:    ${names.map((name) => `http://localhost:${clientPort(name)}/cluster#token=${token}`).join('\n                        ')}
   Nodes (process ids):  ${names.map((name) => `${name} ${running.get(name)?.pid}`).join(', ')} (end one with kill -9, and it is started again)
   At the command line:  ${oxbow} status ${admin}
-                        ${oxbow} doctor ${admin}
+                        ${oxbow} doctor ${admin}${database === undefined ? '' : `
+  The rows, in SQL:     psql ${database.url} -c 'select space, tbl, data from oxbow.rows'`}
   (Ctrl-C stops all)
 `);
 }
@@ -105,10 +133,12 @@ function stop() {
   const patience = setTimeout(() => {
     for (const child of running.values()) child.kill('SIGKILL');
   }, PATIENCE_MS);
-  const look = setInterval(() => {
+  const look = setInterval(async () => {
     if (running.size > 0) return;
     clearInterval(look);
     clearTimeout(patience);
+    await database?.stop();
+    await database?.close();
     process.exit(0);
   }, 50);
 }

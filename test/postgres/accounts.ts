@@ -34,6 +34,12 @@ export async function forThisTest<T extends { close(): Promise<unknown> }>(start
   return one;
 }
 
+export function temporaryFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'oxbow-on-postgres-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
 export const startDatabase = (): Promise<PostgresServer> => forThisTest(PostgresServer.start());
 
 export const startProxy = (port: number): Promise<DatabaseProxy> => forThisTest(DatabaseProxy.start(port));
@@ -43,8 +49,7 @@ export class Accounts {
 
   /** `url` is the test's own way to the database. The nodes use `engine`, by default the same. */
   static async start(url: string, options: Partial<NodesOptions> = {}): Promise<Accounts> {
-    const folder = mkdtempSync(join(tmpdir(), 'oxbow-on-postgres-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = temporaryFolder();
     const nodes = await Nodes.start({ folder, app: await bundledApp(folder, 'account-app'), engine: url, ...options });
     onTestFailed(() => void process.stderr.write(nodes.logs.join('\n')));
     onTestFinished(() => nodes.stop());

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { Accounts, forThisTest } from './accounts.js';
+import { Accounts, forThisTest, PATIENT } from './accounts.js';
 import { Patroni } from './patroni.js';
 import { sql } from './tables.js';
 
@@ -13,12 +13,11 @@ test('no acknowledged update is lost when the primary of a synchronous database 
     name: 'kill the primary',
     async run(_, random) {
       await sleep(3_000 + 1_000 * random());
+      const timeline = (await meta())?.timeline;
       const killed = await patroni.killPrimary();
-      await expect.poll(meta, { timeout: 120_000, interval: 200 }).toBeDefined();
+      await expect.poll(meta, PATIENT).not.toMatchObject({ timeline });
       expect((await patroni.whole()).name).not.toBe(killed);
     },
   }]);
-  const after = await meta();
-  expect(after?.timeline).not.toBe(before?.timeline);
-  expect(after?.history).toBe(before?.history);
+  expect((await meta())?.history).toBe(before?.history);
 }, 400_000 * Number(process.env.OXBOW_FAULT_ROUNDS ?? 1));

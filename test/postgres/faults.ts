@@ -39,10 +39,12 @@ let loans = 0;
 
 /**
  * Strikes a node while the statement of a gift between two nodes runs in the database. That
- * statement waits for a row that the test has inserted and not committed. It goes on either at once
- * or when the other nodes have begun to take over.
+ * statement waits for a row that the test has inserted and not committed. It goes on after
+ * `heldMs`: by default either at once, or when the other nodes have begun to take over.
  */
-export const strikeInLoan = (accounts: Accounts, how: Strike, whom: 'home' | 'lender'): Fault => ({
+export const strikeInLoan = (
+  accounts: Accounts, how: Strike, whom: 'home' | 'lender', heldMs?: number,
+): Fault => ({
   name: `${how} the ${whom} of a loan`,
   async run(nodes, random) {
     await accounts.atRest();
@@ -63,7 +65,7 @@ export const strikeInLoan = (accounts: Accounts, how: Strike, whom: 'home' | 'le
     const waiting = "select from pg_locks where not granted and pg_backend_pid() = any (pg_blocking_pids(pid))";
     await expect.poll(async () => (await blocker.query(waiting)).rowCount, PATIENT).toBeGreaterThan(0);
     const repair = await strike(nodes, victim, how);
-    await sleep(random() < 0.5 ? 0 : 6_500);
+    await sleep(heldMs ?? (random() < 0.5 ? 0 : 6_500));
     await blocker.end();
     await takenOver(accounts, victim);
     await repair();

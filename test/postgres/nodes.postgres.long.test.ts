@@ -1,11 +1,22 @@
-import { expect, test } from 'vitest';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type * as sdk from '@oxbow/sdk/node';
+import { expect, onTestFinished, test } from 'vitest';
 import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { FIRST_EUROS } from '../cluster/account-app.js';
+import { bundledApp } from '../cluster/bundled-app.js';
 import { Nodes } from '../cluster/nodes.js';
 import { buildsWithAccounts, Scene, settled } from '../released/accounts-scene.js';
 import { bundledAccounts } from '../released/accounts-servers.js';
+import type { app } from '../released/app.js';
+import { Author } from '../released/author.js';
+import { rowsOf } from '../released/contents.js';
 import { balancesAfter, balancesAt, COMMITTED, EARNED, fill, grant, make, WAITING } from '../released/payments.js';
-import { Accounts, forThisTest, startDatabase } from './accounts.js';
+import { Accounts, forThisTest, PATIENT, startDatabase, temporaryFolder } from './accounts.js';
+
+const RELEASED = join(import.meta.dirname, '../released');
+const builds = readdirSync(RELEASED, { withFileTypes: true })
+  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
 
 test('20 nodes start at once on an empty database, share the partitions evenly, and commit', async () => {
   const database = await forThisTest(PostgresServer.start({ settings: { max_connections: 200 } }));
@@ -22,6 +33,27 @@ test('20 nodes start at once on an empty database, share the partitions evenly, 
   }));
   expect(Object.values(await accounts.money(ring))).toEqual(ring.map((_, i) => FIRST_EUROS + (i === 0 ? 19 : -1)));
 }, 300_000);
+
+test.each(builds)('clients of build %s sync through different nodes, also after one of them has stopped', async (build) => {
+  const { url } = await startDatabase();
+  const folder = temporaryFolder();
+  const nodes = await Nodes.start({ folder, app: await bundledApp(folder, '../released/app'), count: 2, engine: url });
+  onTestFinished(() => nodes.stop());
+  const old = await import(join(RELEASED, build, 'client.mjs')) as typeof sdk & { readonly app: typeof app };
+  const open = (user: string, urls: readonly string[]) => forThisTest(old.openReplica({
+    app: old.app, storage: old.memory(), sync: [old.server(urls, { token: `dev:${user}`, preferFirst: true })],
+  }));
+  const [eve, bob] = [await open('eve', nodes.urls), await open('bob', [nodes.url(1)])];
+  const author = await Author.open('eve', eve);
+  const bookEverywhere = (hour: number) => Promise.all(Array.from({ length: 8 }, async (_, i) => {
+    const [hers, his] = [await eve.open(`team-${i}`), await bob.open(`team-${i}`)];
+    expect(await author.book(hers, { id: `eve-${hour}`, hour }).until('committed')).toEqual({ kind: 'applied' });
+    await expect.poll(() => rowsOf(his, 'committed'), PATIENT).toHaveLength(hour);
+  }));
+  await bookEverywhere(1);
+  await nodes.signal(0, 'SIGTERM');
+  await bookEverywhere(2);
+});
 
 test.each(buildsWithAccounts)('a client of build %s writes to spaces on several nodes, and reads their past', async (build) => {
   const { url } = await startDatabase();

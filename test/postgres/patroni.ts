@@ -74,12 +74,16 @@ export class Patroni {
   /** Kills the primary together with its Patroni, so the others must wait for its lease to end. */
   async killPrimary(): Promise<string> {
     const primary = await this.whole();
-    await kill(primary);
+    const [pid] = readFileSync(join(primary.folder.path, 'data/postmaster.pid'), 'utf8').split('\n');
+    await primary.daemon?.end('SIGKILL');
+    // PostgreSQL runs in a session of its own, so it outlives its Patroni.
+    process.kill(Number(pid), 'SIGQUIT');
     return primary.name;
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#members.map(kill), this.#etcd.end('SIGKILL')]);
+    await Promise.all(this.#members.map(async ({ daemon }) => daemon?.end('SIGTERM')));
+    await this.#etcd.end('SIGKILL');
     await Promise.all([this.#folder, ...this.#members.map(({ folder }) => folder)].map((each) => each.remove()));
   }
 
@@ -124,11 +128,3 @@ export class Patroni {
 /** Asks a health check of Patroni's REST API. */
 const hasRole = async ({ apiPort }: Member, role: string): Promise<boolean> =>
   (await fetch(`http://127.0.0.1:${apiPort}/${role}`, { method: 'OPTIONS' })).ok;
-
-/** PostgreSQL runs in a session of its own, so it would outlive its Patroni. */
-async function kill({ daemon, folder }: Member): Promise<void> {
-  if (daemon?.isRunning !== true) return;
-  const [pid] = readFileSync(join(folder.path, 'data/postmaster.pid'), 'utf8').split('\n');
-  await daemon.end('SIGKILL');
-  process.kill(Number(pid), 'SIGQUIT');
-}
