@@ -28,7 +28,7 @@ export async function freePort(): Promise<number> {
  * Waits until the process has printed something that matches `pattern`. If the process ends before,
  * throws an error with everything that it has printed.
  */
-function printed(child: ChildProcess, pattern: RegExp): Promise<RegExpExecArray> {
+export function printed(child: ChildProcess, pattern: RegExp): Promise<RegExpExecArray> {
   let text = '';
   return new Promise((resolve, reject) => {
     const read = (part: Buffer): void => {

@@ -4,11 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
-import type { SpaceId } from '@oxbow/sdk/protocol';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
-import { partitionOf } from '../../packages/server/src/cluster/placement/space-hash.js';
 import { failureOf } from '../../packages/server/src/engine/postgres/sql/failures.js';
-import { PARTITIONS } from '../../packages/server/src/engine/postgres/sql/schema.js';
 import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { findWrongSum } from '../checkers/snapshots.js';
 import { app, FIRST_EUROS } from '../cluster/account-app.js';
@@ -19,7 +16,7 @@ import { Books, Teller } from '../cluster/teller.js';
 import { CLIENTS, underFire, urlsFor } from '../cluster/trial.js';
 import { Random } from '../sim/world/random.js';
 import { DatabaseProxy } from './database-proxy.js';
-import { evenlyShared, sql } from './tables.js';
+import { evenlyShared, ownersOf, sql } from './tables.js';
 
 export const PATIENT = { timeout: 90_000, interval: 100 };
 const SEED = Number(process.env.OXBOW_FAULT_SEED ?? 1);
@@ -70,10 +67,7 @@ export class Accounts {
 
   /** The node that owns each of the spaces. */
   async ownersOf(spaces: readonly string[]): Promise<number[]> {
-    const owners = await sql<{ node: string | null }>(this.url,
-      'select node from oxbow.partition p left join oxbow.fence f on f.id = p.owner order by number');
-    // reason: the name of a space is text, and those of the tests are valid.
-    return spaces.map((space) => owners[partitionOf(space as SpaceId, PARTITIONS)]?.node)
+    return (await ownersOf(this.url, spaces))
       .map((name) => this.nodes.numbers.findIndex((node) => nameOf(node) === name));
   }
 

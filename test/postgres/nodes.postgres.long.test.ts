@@ -34,6 +34,32 @@ test('20 nodes start at once on an empty database, share the partitions evenly, 
   expect(Object.values(await accounts.money(ring))).toEqual(ring.map((_, i) => FIRST_EUROS + (i === 0 ? 19 : -1)));
 }, 300_000);
 
+test.for(['SIGTERM', 'SIGKILL'] as const)('commits go on in all spaces after one of two nodes gets %s', async (signal) => {
+  const accounts = await Accounts.start((await startDatabase()).url, { count: 2 });
+  const spaces = Array.from({ length: 12 }, (_, i) => `account/${i}`);
+  expect(await accounts.ownersOf(spaces)).toContain(0);
+  const client = await accounts.client('ann');
+  const opened = await Promise.all(spaces.map((space) => client.open(space)));
+  let [round, longestMs, isOver] = [0, 0, false];
+  const writing = (async () => {
+    for (; !isOver; round++) {
+      const sinceMs = performance.now();
+      await Promise.all(opened.map((space) =>
+        space.mutate.append({ to: [space.id], from: [], list: `${round}`, value: `${round}` }).until('committed')));
+      if (round > 0) longestMs = Math.max(longestMs, performance.now() - sinceMs);
+    }
+  })();
+  await expect.poll(() => round, PATIENT).toBeGreaterThan(10);
+  await accounts.nodes.signal(0, signal);
+  await accounts.atRest();
+  isOver = true;
+  await writing;
+  console.log(`After ${signal}, the longest wait for a commit was ${Math.round(longestMs)} ms.`);
+  for (const space of opened) {
+    expect((await space.read((tx) => tx.list.all())).map(({ values }) => values.length)).toEqual(Array(round).fill(1));
+  }
+});
+
 test.each(builds)('clients of build %s sync through different nodes, also after one of them has stopped', async (build) => {
   const { url } = await startDatabase();
   const folder = temporaryFolder();

@@ -1,5 +1,7 @@
 /** Looks into the tables of the PostgreSQL engine, as an operator does with SQL. */
+import type { SpaceId } from '@oxbow/sdk/protocol';
 import { expect } from 'vitest';
+import { partitionOf } from '../../packages/server/src/cluster/placement/space-hash.js';
 import { Connection } from '../../packages/server/src/engine/postgres/sql/connection.js';
 import { PARTITIONS, quoted } from '../../packages/server/src/engine/postgres/sql/schema.js';
 import { readDatabaseUrl } from '../../packages/server/src/engine/postgres/sql/url.js';
@@ -12,6 +14,14 @@ export async function sql<Row extends object>(url: string, text: string, values?
   } finally {
     await connection.close();
   }
+}
+
+/** The name of the node that owns each of the spaces. */
+export async function ownersOf(url: string, spaces: readonly string[]): Promise<(string | undefined)[]> {
+  const owners = await sql<{ node: string | null }>(url,
+    'select node from oxbow.partition p left join oxbow.fence f on f.id = p.owner order by number');
+  // reason: the name of a space is text, and those of the tests are valid.
+  return spaces.map((space) => owners[partitionOf(space as SpaceId, PARTITIONS)]?.node ?? undefined);
 }
 
 /** Waits until only these nodes have a term, and their shares differ by one partition at most. */

@@ -12,14 +12,17 @@ import { SignJWT } from 'jose';
 import { expect } from 'vitest';
 import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
 import { saveBackup } from '../../packages/server/src/backup/backup-file.js';
+import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { bundledApp } from '../cluster/bundled-app.js';
-import { Nodes } from '../cluster/nodes.js';
+import { nameOf, Nodes } from '../cluster/nodes.js';
+import { evenlyShared } from '../postgres/tables.js';
 import { app } from '../spaces/cards-app.js';
 import type { Way } from './ways.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const ADMIN_TOKEN = 'a-token-for-the-operators-of-this-test';
 const JWT_SECRET = 'a-secret-that-signs-the-tokens-of-this-test';
+const DATABASE_PASSWORD = 'a-password-of-the-database-of-this-test';
 export const SPACE_QUOTA_MB = 1;
 export const USER_QUOTA = 1_000;
 export const PATIENT = { timeout: 60_000, interval: 100 };
@@ -35,6 +38,9 @@ interface DeviceOptions extends Partial<Omit<OpenOptions<typeof app>, 'app' | 'u
 
 export class Site {
   folder = '';
+  /** The URL of the database. Undefined: the nodes use the embedded engine. */
+  engine: string | undefined;
+  #database: PostgresServer | undefined;
   #nodes: Nodes | undefined;
   #test = 0;
   readonly #devices: Device[] = [];
@@ -52,13 +58,17 @@ export class Site {
     writeFileSync(this.path('jwt-secret'), JWT_SECRET, { mode: 0o600 });
     await this.must('peers-key', this.path('peers.json'));
     await bundledApp(this.folder, '../spaces/cards-app');
-    this.#nodes = await this.start(this.way, this.folder);
+    if (this.way.database !== undefined) {
+      this.#database = await PostgresServer.start({ password: DATABASE_PASSWORD });
+      this.engine = (this.way.database === 'directly' ? this.#database : await this.#database.startPgBouncer()).url;
+    }
+    this.#nodes = await this.start(this.way, this.folder, this.engine);
   }
 
-  /** Starts servers with the app and the keys of this site. Their data is in `folder`. */
-  start({ nodes, flags }: Pick<Way, 'nodes' | 'flags'>, folder: string): Promise<Nodes> {
+  /** Starts servers with the app and the keys of this site. Their data is in `folder` or `engine`. */
+  start({ nodes, flags }: Pick<Way, 'nodes' | 'flags'>, folder: string, engine?: string): Promise<Nodes> {
     return Nodes.start({
-      folder, app: this.path('cards-app.mjs'), count: nodes, isAlone: nodes === 1,
+      folder, engine, app: this.path('cards-app.mjs'), count: nodes, isAlone: nodes === 1,
       auth: ['--jwt-secret-file', this.path('jwt-secret')],
       flags: [
         ...flags, '--admin-token-file', this.path('admin-token'), '--peers', this.path('peers.json'),
@@ -69,6 +79,7 @@ export class Site {
 
   async remove(): Promise<void> {
     if (this.#nodes !== undefined) await this.stop();
+    await this.#database?.close();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
@@ -104,6 +115,10 @@ export class Site {
   async resume(): Promise<void> {
     const { nodes, partitionedOver } = this.way;
     this.spawn();
+    if (this.engine !== undefined) {
+      await this.nodes.ready();
+      return evenlyShared(this.engine, this.nodes.numbers.map(nameOf));
+    }
     const partitions = partitionedOver !== undefined && {
       isDivided: true, leaderless: 0, lacking: 0,
       moves: { isAtRest: true, nodes: { length: partitionedOver } },

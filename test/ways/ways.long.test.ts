@@ -7,4 +7,4 @@ import { ways } from './ways.js';
 // Its threads would keep the process alive.
 afterAll(() => cleanup());
 
-for (const way of ways) if (way.isQuick !== true) suite(way);
+for (const way of ways) if (way.isQuick !== true && way.database === undefined) suite(way);

@@ -8,7 +8,9 @@ export interface Way {
   /** How often the operator runs `oxbow serve`. More than one node form a cluster. */
   readonly nodes: number;
   readonly flags: readonly string[];
-  /** How many disks have each row. */
+  /** How the nodes reach their PostgreSQL. Undefined: they use the embedded engine. */
+  readonly database?: 'directly' | 'through PgBouncer';
+  /** How many disks have each row. A database counts as one. */
   readonly copies: number;
   /** Over how many processes the partitions are spread. Undefined: there are no partitions. */
   readonly partitionedOver?: number;
@@ -21,4 +23,6 @@ export const ways: readonly Way[] = [
   { name: 'several processes', nodes: 1, flags: ['--processes', '2'], copies: 1, partitionedOver: 2 },
   { name: 'a cluster', nodes: 3, flags: [], copies: 3 },
   { name: 'partitions', nodes: 3, flags: ['--partitions'], copies: 3, partitionedOver: 3 },
+  { name: 'PostgreSQL', nodes: 1, flags: [], copies: 1, database: 'directly' },
+  { name: 'PgBouncer', nodes: 3, flags: [], copies: 1, database: 'through PgBouncer' },
 ];

@@ -2,6 +2,7 @@ import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { nameOf } from '../../cluster/nodes.js';
+import { sql } from '../../postgres/tables.js';
 import { Bank, sumOf } from '../bank.js';
 import { endsOf, PATIENT, put, titlesIn, type Device, type Site } from '../site.js';
 
@@ -117,9 +118,14 @@ export function backups(site: Site): void {
     await put(ann, team, '6 with the nodes that are left');
   }, 300_000);
 
-  /** The steps of docs/cluster.md, "Restore a cluster". */
+  /** The steps of docs/cluster.md, "Restore a cluster", or those for a database. */
   async function restoreAll(file: string): Promise<void> {
-    const { nodes } = site;
+    const { nodes, engine } = site;
+    if (engine !== undefined) {
+      await sql(engine, 'drop schema oxbow cascade');
+      await site.must('restore', '--from', file, '--engine', engine);
+      return site.resume();
+    }
     for (const node of nodes.numbers) renameSync(nodes.data(node), site.own(`${nodes.data(node)}-lost`));
     // Not the first node: among empty nodes, that one would found a cluster even without a backup.
     const restored = nodes.numbers.length - 1;

@@ -1,8 +1,9 @@
-/** Bits of stored rows flip on the disk of one node. */
+/** Bits of stored rows flip on the disk of one node, or somebody spoils rows in the database. */
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
 import { relative } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { holds } from '../../cluster/files-with-text.js';
+import { sql } from '../../postgres/tables.js';
 import { PATIENT, put, titlesIn, type Site } from '../site.js';
 
 /** So many that each node leads some of them, and each process has some. */
@@ -46,6 +47,34 @@ export function damage(site: Site): void {
       expect(await Promise.all(spaces.map((space) => titlesIn(bob, space)))).toEqual(spaces.map(() => [good]));
     };
     return { good, bad, spaces, spared, spoil, expectAllRows };
+  }
+
+  /** Bob finds the damaged spaces stalled and empty, and goes on in another space. */
+  async function expectRefused({ spaces, spared }: { readonly spaces: readonly string[]; readonly spared: string }) {
+    const bob = await site.device('bob');
+    const opened = await Promise.all(spaces.map((space) => bob.open(space)));
+    await expect.poll(() => opened.map(({ health }) => health.stalled?.code), PATIENT)
+      .toEqual(opened.map(() => 'space-unreadable'));
+    expect(opened.flatMap((space) => space.query((tx) => tx.card.all()))).toEqual([]);
+    await put(bob, spared, 'more');
+    expect(await titlesIn(bob, spared)).toEqual(['more', 'whole']);
+  }
+
+  if (site.way.database !== undefined) {
+    it('spaces with a row that SQL has made unreadable are refused until it is mended, and the others are served', async () => {
+      const rows = await scene();
+      const change = (value: string) =>
+        sql(site.engine ?? '', `update oxbow.row set value = ${value} where strpos(value, $1) > 0`, [rows.good]);
+      await change("'x' || value");
+      await site.resume();
+      try {
+        await expectRefused(rows);
+      } finally {
+        await change('substr(value, 2)');
+      }
+      await rows.expectAllRows();
+    }, 240_000);
+    return;
   }
 
   if (site.way.copies > 1) {
@@ -94,13 +123,7 @@ export function damage(site: Site): void {
     onTestFinished(() => repair(rows));
     await site.resume();
     rows.spoil(0);
-    const bob = await site.device('bob');
-    const opened = await Promise.all(rows.spaces.map((space) => bob.open(space)));
-    await expect.poll(() => opened.map(({ health }) => health.stalled?.code), PATIENT)
-      .toEqual(opened.map(() => 'space-unreadable'));
-    expect(opened.flatMap((space) => space.query((tx) => tx.card.all()))).toEqual([]);
-    await put(bob, rows.spared, 'more');
-    expect(await titlesIn(bob, rows.spared)).toEqual(['more', 'whole']);
+    await expectRefused(rows);
     expect(site.nodes.logs[0]).toContain('store-damaged');
     expect(setAside(0)).toEqual([]);
 

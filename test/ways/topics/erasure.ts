@@ -1,13 +1,20 @@
-/** After `oxbow space delete`, no file and no client may have a byte of the space. */
+/**
+ * After `oxbow space delete`, no file and no client may have a byte of the space. Oxbow cannot
+ * scrub the files of a database, so there it is enough that no query finds one.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { holds } from '../../cluster/files-with-text.js';
 import { nameOf } from '../../cluster/nodes.js';
+import { tablesWith } from '../../postgres/tables.js';
 import { endsOf, PATIENT, put, titlesIn, type Site } from '../site.js';
 
 export function erasure(site: Site): void {
-  const holders = (text: string): number[] =>
-    site.nodes.numbers.filter((node) => holds(site.nodes.data(node), text).length > 0);
+  /** The nodes whose disks have the text. A database counts as the disk of the first node. */
+  async function holders(text: string): Promise<number[]> {
+    if (site.engine !== undefined) return (await tablesWith(site.engine, text)).length > 0 ? [0] : [];
+    return site.nodes.numbers.filter((node) => holds(site.nodes.data(node), text).length > 0);
+  }
 
   it('a deleted space is gone from all disks and clients, also from those that were down or offline', async () => {
     const { nodes, way } = site;
@@ -28,14 +35,14 @@ export function erasure(site: Site): void {
     expect(await site.must('space', 'list', ...site.door())).toContain(home);
     expect(await site.must('space', 'export', home, ...site.door())).toContain(`${secret}/19`);
     expect(await site.oxbow('space', 'delete', home, ...site.door())).toMatchObject({ code: 1 });
-    expect(holders(secret)).toHaveLength(way.copies);
+    expect(await holders(secret)).toHaveLength(way.copies);
 
     const down = way.copies === 1 ? [] : [(await nodes.mustLeader()) === 2 ? 1 : 2];
     for (const node of down) await nodes.signal(node, 'SIGKILL');
     const { code, out } = await site.oxbow('space', 'delete', home, '--yes', ...site.door());
     expect(code, out).toBe(down.length === 0 ? 0 : 2);
     for (const node of down) expect(out).toContain(`${nameOf(node)} is down`);
-    expect(holders(secret)).toEqual(down);
+    expect(await holders(secret)).toEqual(down);
     await site.resume();
     await expect.poll(() => holders(secret), PATIENT).toEqual([]);
     await site.must('space', 'forget-history', team, '--yes', ...site.door());
@@ -51,7 +58,7 @@ export function erasure(site: Site): void {
     const backup = site.path(`${site.own('erased')}.backup`);
     await site.must('backup', '--to', backup, ...site.door());
     expect(readFileSync(backup).includes('shared/19')).toBe(true);
-    expect(holds(site.folder, secret)).toEqual([]);
+    expect([...holds(site.folder, secret), ...await holders(secret)]).toEqual([]);
 
     await put(bob, home, 'again');
     await expect.poll(() => count(annHome), PATIENT).toBe(1);
@@ -69,7 +76,7 @@ export function erasure(site: Site): void {
     });
     expect(await endsOf([send(`${secret}/visit`)])).toEqual(['applied']);
     expect(await bill()).toMatchObject({ kind: 'applied' });
-    expect(holders(secret)).not.toEqual([]);
+    expect(await holders(secret)).not.toEqual([]);
 
     nurse.goOffline();
     const late = send(`${secret}/late`);
@@ -78,7 +85,7 @@ export function erasure(site: Site): void {
     expect(await late.until('committed')).toMatchObject({ code: 'space-deleted', detail: { space: patient } });
     expect(await bill()).toMatchObject({ kind: 'repeated' });
     expect([await titlesIn(backend, patient), await titlesIn(backend, ward.id)]).toEqual([[], ['paid']]);
-    expect(holds(site.folder, secret)).toEqual([]);
+    expect([...holds(site.folder, secret), ...await holders(secret)]).toEqual([]);
     expect(await endsOf([send('new')])).toEqual(['applied']);
   });
 }
