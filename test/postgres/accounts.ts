@@ -20,7 +20,7 @@ import { evenlyShared, ownersOf, sql } from './tables.js';
 
 export const PATIENT = { timeout: 90_000, interval: 100 };
 const SEED = Number(process.env.OXBOW_FAULT_SEED ?? 1);
-export const ACCOUNTS = ['ann', 'bob', 'cem', 'dia', 'eve', 'fay'].map((person) => `account/${person}`);
+const ACCOUNTS = 6;
 
 export type Client = Replica<typeof app>;
 
@@ -42,6 +42,9 @@ export const startDatabase = (): Promise<PostgresServer> => forThisTest(Postgres
 export const startProxy = (port: number): Promise<DatabaseProxy> => forThisTest(DatabaseProxy.start(port));
 
 export class Accounts {
+  /** At first, neighbours in this list are on different nodes. */
+  names: readonly string[] = [];
+
   private constructor(readonly nodes: Nodes, readonly url: string) {}
 
   /** `url` is the test's own way to the database. The nodes use `engine`, by default the same. */
@@ -52,6 +55,7 @@ export class Accounts {
     onTestFinished(() => nodes.stop());
     const accounts = new Accounts(nodes, url);
     await accounts.atRest();
+    accounts.names = await accounts.spread('account', ACCOUNTS);
     return accounts;
   }
 
@@ -71,8 +75,17 @@ export class Accounts {
       .map((name) => this.nodes.numbers.findIndex((node) => nameOf(node) === name));
   }
 
+  /** Finds names of spaces that the nodes own in turn: the first node owns the first one. */
+  async spread(prefix: string, count: number): Promise<string[]> {
+    const spaces = Array.from({ length: 1_000 }, (_, i) => `${prefix}/${i}`);
+    const owners = await this.ownersOf(spaces);
+    const { length } = this.nodes.numbers;
+    const owned = this.nodes.numbers.map((node) => spaces.filter((_, i) => owners[i] === node));
+    return Array.from({ length: count }, (_, i) => owned[i % length]?.shift() ?? expect.unreachable('a node owns no space'));
+  }
+
   /** The money of the accounts, read by one statement of SQL. */
-  async money(accounts: readonly string[] = ACCOUNTS): Promise<Record<string, number>> {
+  async money(accounts: readonly string[] = this.names): Promise<Record<string, number>> {
     const rows = await sql<{ space: string; euros: number }>(this.url,
       "select space, (data ->> 'euros')::int as euros from oxbow.rows where tbl = 'purse'");
     return Object.fromEntries(accounts.map((account) =>
@@ -86,8 +99,7 @@ export class Accounts {
    */
   async holdThrough(faults: readonly Fault[]): Promise<void> {
     const { nodes } = this;
-    expect(new Set(await this.ownersOf(ACCOUNTS)).size, 'nodes with accounts').toBeGreaterThan(1);
-    const books = new Books(ACCOUNTS);
+    const books = new Books(this.names);
     const tellers = await Promise.all(CLIENTS.map((name, i) =>
       forThisTest(Teller.open(name, urlsFor(i, nodes.urls), { books, random: new Random(SEED).fork(name) }))));
     const sums: { name: string; money: Record<string, number> }[] = [];
@@ -106,7 +118,7 @@ export class Accounts {
 
     expect(nodes.numbers.filter((node) => !nodes.isRunning(node)), 'nodes that have ended').toEqual([]);
     expect(new Set(sums.map(({ money }) => JSON.stringify(money))).size).toBeGreaterThan(faults.length);
-    expect(findWrongSum(sums, ACCOUNTS.length * FIRST_EUROS)).toBeUndefined();
+    expect(findWrongSum(sums, ACCOUNTS * FIRST_EUROS)).toBeUndefined();
     expect(await this.money()).toEqual(Object.fromEntries(books.money));
     const at = books.pasts[0]?.at ?? Date.now();
     for (const teller of tellers) await teller.readPast(at);

@@ -18,7 +18,9 @@ test.for(['kill', 'freeze'] as const)(
   'updates are whole and have one order after a %s of an owner, a home and a lender', { timeout: TIMEOUT_MS }, async (how) => {
     const accounts = await Accounts.start((await startDatabase()).url, { flags });
     await accounts.holdThrough([
-      strikeOwner(accounts, how), strikeInLoan(accounts, how, 'home'), strikeInLoan(accounts, how, 'lender'),
+      strikeOwner(accounts, how),
+      strikeInLoan(accounts, how, 'home', 'at once'), strikeInLoan(accounts, how, 'home', 'late'),
+      strikeInLoan(accounts, how, 'lender', 'at once'), strikeInLoan(accounts, how, 'lender', 'late'),
     ]);
   });
 

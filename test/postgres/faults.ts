@@ -6,7 +6,7 @@ import type { PostgresServer } from '../../packages/server/src/engine/postgres/t
 import { FIRST_EUROS } from '../cluster/account-app.js';
 import type { Fault } from '../cluster/faults.js';
 import { nameOf, type Nodes } from '../cluster/nodes.js';
-import { ACCOUNTS, PATIENT, type Accounts } from './accounts.js';
+import { PATIENT, type Accounts } from './accounts.js';
 import { DELIVERED, type DatabaseProxy, type Fate } from './database-proxy.js';
 import { sql } from './tables.js';
 
@@ -27,7 +27,7 @@ export const strikeOwner = (accounts: Accounts, how: Strike): Fault => ({
   name: `${how} the owner of an account`,
   async run(nodes) {
     await accounts.atRest();
-    const [owner = 0] = await accounts.ownersOf(ACCOUNTS);
+    const [owner = 0] = await accounts.ownersOf(accounts.names);
     const repair = await strike(nodes, owner, how);
     await takenOver(accounts, owner);
     await repair();
@@ -39,21 +39,18 @@ let loans = 0;
 
 /**
  * Strikes a node while the statement of a gift between two nodes runs in the database. That
- * statement waits for a row that the test has inserted and not committed. It goes on after
- * `heldMs`: by default either at once, or when the other nodes have begun to take over.
+ * statement waits for a row that the test has inserted and not committed. It goes on either at
+ * once, or `late`: after the time in which other nodes take over, and lenders take loans back.
  */
 export const strikeInLoan = (
-  accounts: Accounts, how: Strike, whom: 'home' | 'lender', heldMs?: number,
+  accounts: Accounts, how: Strike, whom: 'home' | 'lender', goesOn: 'at once' | 'late',
 ): Fault => ({
-  name: `${how} the ${whom} of a loan`,
-  async run(nodes, random) {
+  name: `${how} the ${whom} of a loan, whose statement goes on ${goesOn}`,
+  async run(nodes) {
     await accounts.atRest();
     loans += 1;
-    const spaces = Array.from({ length: 40 }, (_, i) => `loan-${loans}/${i}`);
-    const owners = await accounts.ownersOf(spaces);
-    const other = owners.findIndex((owner) => owner !== owners[0]);
-    const [from = '', to = ''] = [spaces[0], spaces[other]];
-    const victim = owners[whom === 'home' ? 0 : other] ?? 0;
+    const [from = '', to = ''] = await accounts.spread(`loan-${loans}`, 2);
+    const victim = whom === 'home' ? 0 : 1;
     const client = await accounts.client('giver');
     const home = await client.open(from);
 
@@ -65,7 +62,7 @@ export const strikeInLoan = (
     const waiting = "select from pg_locks where not granted and pg_backend_pid() = any (pg_blocking_pids(pid))";
     await expect.poll(async () => (await blocker.query(waiting)).rowCount, PATIENT).toBeGreaterThan(0);
     const repair = await strike(nodes, victim, how);
-    await sleep(heldMs ?? (random() < 0.5 ? 0 : 6_500));
+    await sleep(goesOn === 'late' ? 6_500 : 0);
     await blocker.end();
     await takenOver(accounts, victim);
     await repair();

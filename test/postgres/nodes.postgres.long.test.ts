@@ -22,9 +22,7 @@ test('20 nodes start at once on an empty database, share the partitions evenly, 
   const database = await forThisTest(PostgresServer.start({ settings: { max_connections: 200 } }));
   const accounts = await Accounts.start(database.url, { count: 20 });
   const { nodes } = accounts;
-  const spaces = Array.from({ length: 400 }, (_, i) => `account/${i}`);
-  const owners = await accounts.ownersOf(spaces);
-  const ring = nodes.numbers.map((node) => spaces[owners.indexOf(node)] ?? '');
+  const ring = await accounts.spread('ring', nodes.numbers.length);
   // Each gift comes through one node, has its home on a second one, and goes to a third one.
   await Promise.all(ring.map(async (from, i) => {
     const client = await accounts.client(`owner-${i}`, [nodes.url((i + 7) % ring.length)]);
@@ -36,10 +34,8 @@ test('20 nodes start at once on an empty database, share the partitions evenly, 
 
 test.for(['SIGTERM', 'SIGKILL'] as const)('commits go on in all spaces after one of two nodes gets %s', async (signal) => {
   const accounts = await Accounts.start((await startDatabase()).url, { count: 2 });
-  const spaces = Array.from({ length: 12 }, (_, i) => `account/${i}`);
-  expect(await accounts.ownersOf(spaces)).toContain(0);
   const client = await accounts.client('ann');
-  const opened = await Promise.all(spaces.map((space) => client.open(space)));
+  const opened = await Promise.all(accounts.names.map((space) => client.open(space)));
   let [round, longestMs, isOver] = [0, 0, false];
   const writing = (async () => {
     for (; !isOver; round++) {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { withPort } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { eurosIn } from '../cluster/account-app.js';
-import { ACCOUNTS, Accounts, PATIENT, startDatabase, startProxy } from './accounts.js';
+import { Accounts, PATIENT, startDatabase, startProxy } from './accounts.js';
 
 test.each([
   ['the nodes go on running', true], ['no node survives', false],
@@ -12,9 +12,9 @@ test.each([
   const proxy = await startProxy(primary.port);
   const url = withPort(primary.url, proxy.port);
   const accounts = await Accounts.start(url, { count: 2 });
-  const { nodes } = accounts;
-  const homes = await Promise.all(ACCOUNTS.map(async (account, i) => (await accounts.client(`owner-${i}`)).open(account)));
-  const next = (i: number): string => ACCOUNTS[(i + 1) % ACCOUNTS.length] ?? '';
+  const { nodes, names } = accounts;
+  const homes = await Promise.all(names.map(async (account, i) => (await accounts.client(`owner-${i}`)).open(account)));
+  const next = (i: number): string => names[(i + 1) % names.length] ?? '';
   /** Each account gives to the next one. The amounts differ, so each round changes all balances. */
   const giveRound = async (factor: number): Promise<void> => {
     for (const [i, home] of homes.entries()) {
