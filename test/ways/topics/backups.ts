@@ -2,7 +2,7 @@ import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { nameOf } from '../../cluster/nodes.js';
-import { sql } from '../../postgres/tables.js';
+import { ownersOf, sql } from '../../postgres/tables.js';
 import { Bank, sumOf } from '../bank.js';
 import { endsOf, PATIENT, put, titlesIn, type Device, type Site } from '../site.js';
 
@@ -25,6 +25,13 @@ export function backups(site: Site): void {
       await single.stop();
       rmSync(folder, { recursive: true });
     }
+  }
+
+  /** Nodes on a database have no leader, so there it is the owner of the space. */
+  async function leaderFor(space: string): Promise<number> {
+    if (site.engine === undefined) return site.nodes.mustLeader();
+    const [owner] = await ownersOf(site.engine, [space]);
+    return site.nodes.numbers.findIndex((node) => nameOf(node) === owner);
   }
 
   it('a backup that is taken while money moves between spaces has all of it', async () => {
@@ -61,7 +68,7 @@ export function backups(site: Site): void {
     const { nodes, way } = site;
     const title = site.own('before the election');
     await put(await site.device('ann'), site.own('team'), title);
-    const leader = await nodes.mustLeader();
+    const leader = await leaderFor(site.own('team'));
     await nodes.signal(leader, 'SIGKILL');
     nodes.spawn(leader);
     expect(readFileSync(await backUp('election', (leader + 1) % way.nodes)).includes(title)).toBe(true);
@@ -77,7 +84,7 @@ export function backups(site: Site): void {
     const inboxes = () => [annTeam, bobTeam].map(({ conflicts }) => conflicts.map(({ args, outcome }) => [args, outcome.kind]));
     await put(ann, team, '1 saved');
     await put(bob, team, '2 saved');
-    const file = await backUp('team', (await nodes.mustLeader() + 1) % way.nodes);
+    const file = await backUp('team', (await leaderFor(team) + 1) % way.nodes);
     await put(ann, team, '3 lost');
     await put(bob, team, '4 lost');
     await expect.poll(() => seenIn(annTeam), PATIENT).toHaveLength(4);
