@@ -1,8 +1,11 @@
-/** `replica.read` with `at`. */
+/** `replica.read` with `at`, and the commands with `--at`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { Bank } from '../bank.js';
-import { put, type Site } from '../site.js';
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import { withStoppedStore } from '../../../packages/server/src/backup/backup-data.js';
+import { readPart } from '../../../packages/server/src/backup/space-figures.js';
+import { Bank, sumOf } from '../bank.js';
+import { PATIENT, put, type Site } from '../site.js';
 
 /** The time of a cluster may differ a little from this machine's clock. */
 const APART_MS = 100;
@@ -31,6 +34,34 @@ export function past(site: Site): void {
     await site.resume();
     const bob = await site.device('bob');
     for (const { at, money } of seen) expect(await bank.read(bob, at.getTime())).toEqual(money);
+  });
+
+  it('is in a backup and an export with --at as clients read it, although money was moving', async () => {
+    const bank = new Bank(site);
+    const moveOn = async (): Promise<void> => {
+      const before = bank.moved;
+      await expect.poll(() => bank.moved, PATIENT).toBeGreaterThan(before + 2 * bank.accounts.length);
+    };
+    const file = site.path(`${site.own('past')}.backup.gz`);
+    const door = site.door(site.nodes.numbers.at(-1));
+    let at = new Date();
+    await bank.during(async () => {
+      await moveOn();
+      at = await moment();
+      await moveOn();
+      expect(await site.must('backup', '--to', file, '--at', at.toISOString(), ...door)).toMatch(/^Whole as of/u);
+    });
+    const money = await bank.read(await site.device('ann'), at);
+    expect(sumOf(money)).toBe(bank.total);
+    const data = site.path(site.own('restored'));
+    await site.must('restore', '--from', file, '--data', data);
+    const eurosIn = (lines: string): number => Number(/"euros":(\d+)/u.exec(lines)?.[1]);
+    const restored = await withStoppedStore(data, ({ store }) => Promise.all(bank.accounts.map(async (account) =>
+      // reason: these are valid names.
+      eurosIn([...await readPart(store, account as SpaceId, 'rows') ?? []].join('')))));
+    expect(restored).toEqual(money);
+    expect(eurosIn(await site.must('space', 'export', bank.accounts[0] ?? '', '--at', `${at.getTime()}`, ...door)))
+      .toBe(money[0]);
   });
 
   it('cannot be read after an operator has deleted it', async () => {

@@ -8,8 +8,9 @@ import {
 } from '../backup/backup-file.js';
 import { momentText, pastWanted } from '../backup/past-state.js';
 import { rowLinesIn, spaceUnknown } from '../backup/space-figures.js';
+import { DatabaseData } from '../engine/postgres/backup/database-data.js';
 import { restoreDatabase } from '../engine/postgres/backup/restore.js';
-import { readDatabaseUrl } from '../engine/postgres/sql/url.js';
+import { readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js';
 import { timeLimits } from '../time/limits.js';
 import { readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
 import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './engine-flags.js';
@@ -17,7 +18,7 @@ import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
 import { complain, say } from './program/terminal.js';
 import { withProgress } from './progress.js';
 
-interface BackupFlags {
+interface BackupFlags extends DatabaseFlags {
   readonly to?: string;
   readonly gzip?: true;
   readonly at?: string;
@@ -41,15 +42,16 @@ const RESTORE_STEPS = { waiting: 'Restoring' };
 const EXIT_CAREFUL = 2;
 
 export function backupCommand(): Command {
-  return new Command('backup')
-    .description('Writes all state into one file, checked by reading it back: of a running server (--url) or a stopped one (--data).')
+  const command = new Command('backup')
+    .description('Writes all state into one file, checked by reading it back: of a running server (--url), a stopped one (--data) or a database (--engine).')
     .option('--to <path>', 'file to write (its name has an ending), a folder to make one in, or - for standard output; nothing is overwritten')
     .option('--gzip', 'compresses it (default: if the name of the file ends with .gz)')
     .option(AT_FLAG, AT_HELP)
     .option('--data <folder>', 'data directory of a server that is stopped')
     .option(URL_FLAG, 'a running server: http://127.0.0.1:8787')
     .option('--admin-token-file <file>', 'the token of its operators, for --url')
-    .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token')
+    .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token');
+  return withDatabaseOptions(command, 'a database, with or without running nodes')
     .action((flags: BackupFlags) => backup(flags))
     .addCommand(new Command('verify')
       .description('Reads a backup to its end and checks all of it.')
@@ -68,15 +70,14 @@ export function restoreCommand(): Command {
 
 async function restore(flags: RestoreFlags): Promise<void> {
   const { data } = flags;
-  const database = databaseOf(flags);
+  const database = databaseIn(flags);
   const from = inputOf(flags.from);
   if (data !== undefined && database === undefined) {
     const report = await withProgress(RESTORE_STEPS, (progress) => restoreData(from, data, progress));
     say(`${sentence(report)}\nRestored into '${data}'. Start one node on it; others join with empty directories.`);
   } else if (database !== undefined && data === undefined) {
-    const url = readDatabaseUrl(database);
-    const report = await withProgress(RESTORE_STEPS, (progress) => restoreDatabase(from, url, progress));
-    say(`${sentence(report)}\nRestored into ${url.description}. Start any number of nodes on it.`);
+    const report = await withProgress(RESTORE_STEPS, (progress) => restoreDatabase(from, database, progress));
+    say(`${sentence(report)}\nRestored into ${database.description}. Start any number of nodes on it.`);
     if (report.highestUs <= Date.now() * 1_000 + timeLimits.wrongDateUs) return;
     process.exitCode = EXIT_CAREFUL;
     complain(`CAREFUL: the backup has commits with the date ${momentText(report.highestUs)}. New commits get later ` +
@@ -89,6 +90,12 @@ async function restore(flags: RestoreFlags): Promise<void> {
 async function verify(file: string): Promise<void> {
   say(sentence(await withProgress(
     { waiting: 'Checking' }, (progress) => verifyBackup(inputOf(file), progress))));
+}
+
+/** The variables of a node's container may name a schema, although `--url` or `--data` is given. */
+function databaseIn(flags: DatabaseFlags): DatabaseUrl | undefined {
+  const place = flags.engine === undefined ? undefined : databaseOf(flags);
+  return place && readDatabaseUrl(place);
 }
 
 function inputOf(path: string): BackupInput {
@@ -107,8 +114,25 @@ async function backup(flags: BackupFlags): Promise<void> {
   const now = Date.now();
   const takenAt = new Date(now).toISOString();
   const atUs = flags.at === undefined ? undefined : readMoment(flags.at, now);
-  if (data !== undefined && url === undefined) {
-    const past = atUs === undefined ? undefined : pastWanted(atUs, now);
+  const past = atUs === undefined ? undefined : pastWanted(atUs, now);
+  const database = databaseIn(flags);
+  const save = (take: () => Promise<AsyncIterable<Uint8Array>>): Promise<SavedBackup> =>
+    withProgress(BACKUP_STEPS, async (progress) =>
+      saveBackup(await take(), to, backupName(takenAt), { isCompressed, progress }));
+  if ([data, url, database].filter((source) => source !== undefined).length !== 1) {
+    throw invalid('give either --data (a stopped server) or --url (a running one) or --engine (a database)');
+  }
+  if (url !== undefined) {
+    const node = { ...flags, url };
+    tell(await save(async () =>
+      (atUs === undefined ? fetchBackup(node, '') : (await fetchPast(node, atUs)).bytes())));
+  } else if (database !== undefined) {
+    const source = new DatabaseData(database);
+    tell(await save(async () => {
+      const { picture, caution } = await source.backup(past);
+      return backupBytes(picture, { takenAt, caution, atUs });
+    }).finally(() => source.close()));
+  } else if (data !== undefined) {
     const saved = await withProgress(BACKUP_STEPS, (progress) =>
       backupData(data, to, takenAt, { isCompressed, progress, past }));
     tell(saved);
@@ -118,15 +142,6 @@ async function backup(flags: BackupFlags): Promise<void> {
     } else if (saved.mayLackCommits) {
       complain('If the server still starts on these data, start it, stop it, and make another backup, which has all.');
     }
-  } else if (url !== undefined && data === undefined) {
-    const node = { ...flags, url };
-    tell(await withProgress(BACKUP_STEPS, async (progress) => {
-      const bytes = atUs === undefined
-        ? await fetchBackup(node, '') : (await fetchPast(node, atUs)).bytes();
-      return saveBackup(bytes, to, backupName(takenAt), { isCompressed, progress });
-    }));
-  } else {
-    throw invalid('give either --data (a stopped server) or --url (a running one)');
   }
 }
 

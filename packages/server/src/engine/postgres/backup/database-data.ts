@@ -1,10 +1,9 @@
 /**
- * What operators read from the database through any node: backups, the list of spaces, and single
+ * What operators read from the database: backups, the list of spaces, and single
  * spaces. Each request has a snapshot of its own, and needs no owner of a space.
  */
 import { decodeEntry, invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import type { WholePicture } from '../../../backup/cluster-data.js';
-import { mergeRecords } from '../../../backup/merged-state.js';
+import { mergeRecords, type Merged } from '../../../backup/merged-state.js';
 import { pastWanted, type PastWanted } from '../../../backup/past-state.js';
 import {
   rowLinesIn, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
@@ -31,7 +30,7 @@ export class DatabaseData {
   }
 
   /** Errors: `database-…`, `store-busy`, `store-damaged`, and those of `statesAt`. */
-  async backup(wanted?: PastWanted): Promise<WholePicture> {
+  async backup(wanted?: PastWanted): Promise<Merged> {
     const { snapshot, close } = await this.#snapshot();
     try {
       // Timestamps come from the database's clock, and its transaction began before its snapshot.
@@ -43,7 +42,7 @@ export class DatabaseData {
       const records = await DatabaseRecords.open(snapshot, past?.space, past);
       // A database has no log, and so no slots.
       const head = { slot: 0, cluster: meta.history, bytes: 0 };
-      return { kind: 'given', ...await mergeRecords([records], { head, close, past }) };
+      return await mergeRecords([records], { head, close, past });
     } catch (error) {
       close();
       throw error;

@@ -121,8 +121,8 @@ export class OperatedEngine extends PostgresEngine implements Engine {
     }).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  backup(_figures: ServerFigures, past?: PastWanted): Promise<WholePicture> {
-    return this.#data.backup(past);
+  async backup(_figures: ServerFigures, past?: PastWanted): Promise<WholePicture> {
+    return { kind: 'given', ...await this.#data.backup(past) };
   }
 
   listSpaces(): Promise<readonly SpaceFigures[]> {

@@ -1,0 +1,87 @@
+import { exec } from 'node:child_process';
+import * as fs from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { memory, openReplica } from '@oxbow/sdk';
+import { server } from '@oxbow/sdk/node';
+import { silentLogger } from '../drivers/process/log.js';
+import { app } from '../drivers/testing/test-app.js';
+import { createServer } from '../host/create-server.js';
+import { backupCommand } from './backup.js';
+import { spaceCommand } from './space.js';
+import { serveCommand } from './testing/server-process.js';
+
+const TOKEN = 't'.repeat(40);
+let folder = '';
+beforeAll(() => {
+  folder = fs.mkdtempSync(join(tmpdir(), 'oxbow-backup-'));
+  fs.writeFileSync(join(folder, 'token'), TOKEN);
+});
+afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
+
+const door = (port: number): string[] => ['--url', `http://127.0.0.1:${port}`, '--admin-token-file', join(folder, 'token')];
+const exportTo = (name: string, ...args: string[]): Promise<unknown> =>
+  spaceCommand().parseAsync(['export', ...args, '--to', join(folder, name)], { from: 'user' });
+
+test('a server is set back to a moment through a pipe, and authors learn which of their updates that has undone', async () => {
+  const start = async (data: string, port: number) => {
+    const started = createServer({
+      app, data: join(folder, data), port, auth: { devAuth: true }, logger: silentLogger, adminToken: TOKEN,
+      limits: { historyMs: 3_600_000 },
+    });
+    return { ...await started.listen(), port: started.address?.port ?? 0, close: () => started.close() };
+  };
+  const first = await start('data', 0);
+  const replica = await openReplica({ app, storage: memory(), sync: [server(first.url, { token: 'dev:ann' })] });
+  const team = await replica.open('team');
+  const kept = team.mutate.put({ id: '1', text: 'then' });
+  await kept.until('committed');
+  const at = `${kept.timestamp}`;
+  await team.mutate.put({ id: '1', text: 'a mistake' }).until('committed');
+  await (await replica.open('later')).mutate.put({ id: '1', text: 'new' }).until('committed');
+  replica.goOffline();
+  const unsent = team.mutate.put({ id: '2', text: 'waiting' });
+
+  const [oxbow] = (await serveCommand('')).split(" 'serve' ");
+  const piped = await promisify(exec)(
+    `${oxbow} backup --to - --gzip --at ${at} ${door(first.port).join(' ')} | tee piped | ` +
+      `${oxbow} restore --from - --data restored`, { cwd: folder });
+  expect(piped.stderr).toMatch(/^Whole as of .* 1 spaces/m);
+  expect(piped.stdout).toMatch(/^Whole as of .*\nRestored into/);
+  expect(fs.readFileSync(join(folder, 'piped')).readUInt16BE()).toBe(0x1f8b);
+  await exportTo('running', 'team', '--at', at, ...door(first.port));
+  await expect(exportTo('none', 'later', '--at', at, ...door(first.port))).rejects.toMatchObject({ code: 'space-unknown' });
+  await expect(exportTo('none', 'team', '--at', '2099-01-01', ...door(first.port))).rejects.toMatchObject({ code: 'bad-moment' });
+  await first.close();
+  await exportTo('stopped', 'team', '--at', at, '--data', join(folder, 'data'));
+  for (const name of ['running', 'stopped']) {
+    expect(fs.readFileSync(join(folder, name), 'utf8')).toBe('{"table":"item","row":{"id":"1","text":"then"}}\n');
+  }
+  expect(fs.existsSync(join(folder, 'none'))).toBe(false);
+
+  const second = await start('restored', first.port);
+  replica.goOnline();
+  expect(await unsent.until('committed')).toMatchObject({ kind: 'applied' });
+  expect(team.query((tx) => tx.item.all().map(({ text }) => text), { view: 'committed' })).toEqual(['then', 'waiting']);
+  expect(team.conflicts).toMatchObject([{ args: { text: 'a mistake' }, outcome: { kind: 'rolled-back' } }]);
+  await replica.close();
+  await second.close();
+}, 60_000);
+
+test('nothing is written if an older server ignores --at and sends the present', async () => {
+  const present = fs.readFileSync(join(import.meta.dirname, '../../../../test/released/4166b556/node.backup'));
+  const older = createHttpServer((_request, response) => response.end(present));
+  await new Promise<void>((done) => older.listen(0, '127.0.0.1', done));
+  const address = older.address();
+  const flags = ['--at', '1h ago', ...door(typeof address === 'object' ? address?.port ?? 0 : 0)];
+  const refusal = { code: 'backup-failed', message: expect.stringContaining('does not know --at') as string };
+  await expect(backupCommand().parseAsync(['--to', join(folder, 'older'), ...flags], { from: 'user' }))
+    .rejects.toMatchObject(refusal);
+  await expect(exportTo('older', 'team', ...flags)).rejects.toMatchObject(refusal);
+  expect(fs.existsSync(join(folder, 'older'))).toBe(false);
+  older.closeAllConnections();
+  await new Promise((done) => older.close(done));
+});
