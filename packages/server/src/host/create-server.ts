@@ -15,7 +15,8 @@ import { asApp } from '../drivers/process/app-work.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
 import { systemClock } from '../drivers/process/host-clock.js';
 import { createLogger, type Logger } from '../drivers/process/log.js';
-import { createMetrics, type Gauges, type Metrics } from '../drivers/process/metrics.js';
+import type { Gauges } from '../drivers/process/metric-list.js';
+import { createMetrics, type Metrics } from '../drivers/process/metrics.js';
 import { processBytes } from '../drivers/process/process-memory.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { certifierOf } from '../drivers/peers/peers-file.js';
@@ -29,8 +30,8 @@ import type { ServerStatus, StartingStatus } from '../cluster/status/database-st
 import { datedClock } from '../engine/embedded/system/machine-time.js';
 import { prepareEmbedded } from '../engine/embedded/open.js';
 import { SYSTEM_GROUP, type Engine, type ServerFigures } from '../engine/engine.js';
-import { PreparedPostgres } from '../engine/postgres/open.js';
-import { resolveEngine } from '../engine/postgres/options.js';
+import { PreparedPostgres } from '../engine/postgres/operating/open.js';
+import { resolveEngine } from '../engine/postgres/operating/options.js';
 import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js';
 import { openPort, urlOf } from './client-port.js';
 import { EMPTY_GAUGES } from './group-host.js';
@@ -175,9 +176,10 @@ export class NodeServer implements OxbowServer {
     this.#chosen = chooseEngine(options);
     this.#adminToken = resolveAdminToken(options.adminToken, this.#chosen.trust);
     this.#origins = options.origins?.map(mustBeOrigin);
-    const metrics = createMetrics(
-      () => this.#gauges(), () => this.#node?.engine.gauges(), () => this.#prepared?.diskUse,
-      () => this.#node?.engine.partitions());
+    const metrics = createMetrics({
+      engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
+      figures: () => ({ ...this.#prepared?.figures(), node: this.#gauges() }),
+    });
     this.#metrics = {
       ...metrics,
       barrier: (durationMs) => {
@@ -327,6 +329,7 @@ export class NodeServer implements OxbowServer {
       backup: (response, past) => this.#backup(response, past),
       listSpaces: async () => this.#engine.listSpaces(),
       readSpace: async (space, part) => this.#engine.readSpace(space, part),
+      leaderOf: (space) => this.#engine.leaderOf(this.#engine.groupOf(space)),
       order: (order, done) => this.order(order, done),
       preview: (order) => this.#node?.engine.preview(order) ?? STARTING,
       erasedBy: async (place) => this.#node?.engine.erasedBy(place) ?? [],

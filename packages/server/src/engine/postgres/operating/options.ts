@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { checkClientUrl } from '../../cluster/node-list.js';
-import { isNodeName } from '../../cluster/node-name.js';
-import { NodeKeys } from '../../drivers/node-links/node-keys.js';
-import type { NodeTrust } from '../../drivers/node-links/node-links.js';
-import { readDatabaseUrl, type DatabasePlace, type DatabaseUrl } from './sql/url.js';
+import { checkClientUrl } from '../../../cluster/node-list.js';
+import { isNodeName } from '../../../cluster/node-name.js';
+import { NodeKeys } from '../../../drivers/node-links/node-keys.js';
+import type { NodeTrust } from '../../../drivers/node-links/node-links.js';
+import { readDatabaseUrl, type DatabasePlace, type DatabaseUrl } from '../sql/url.js';
 
 export interface EngineOptions extends DatabasePlace {
   /**
@@ -56,7 +56,7 @@ export const NODES_MAX = 128;
 
 /** Errors: `config-invalid`, `database-url`. */
 export function resolveEngine(given: string | EngineOptions): ResolvedEngine {
-  const options = typeof given === 'string' ? { url: given } : given;
+  const options = typeof given === 'string' ? { url: given } : { ...given };
   // A JavaScript program may pass a missing environment variable.
   if (typeof options.url !== 'string') throw invalid('`engine` has no `url`');
   const { node = newNodeName(), peer = ':0', clientUrl } = options;
@@ -81,7 +81,8 @@ export function newNodeName(machine = hostname()): string {
 
 /** Errors: `config-invalid`. */
 export function parsePeer(text: string): PeerAddress {
-  const [, six, name, port] = /^(?:\[([0-9a-fA-F:.]+)\]|([^\s:/@[\]]+))?:(\d{1,5})$/.exec(text) ?? [];
+  const [, six, name, port] =
+    /^(?:\[([0-9a-fA-F:.]+)\]|([^\s:/@[\]]+))?:(\d{1,5})$/.exec(text) ?? [];
   const host = six ?? name;
   if (host === '0.0.0.0' || host === '::') {
     throw invalid(`other nodes cannot dial '${text}'. Give --peer :${port ?? ''}, or an address of this machine`);

@@ -1,11 +1,11 @@
 /** Begins a new history after a loss of commits that the nodes cannot notice by themselves. */
 import { randomBytes } from 'node:crypto';
-import type { Lineage, Meta } from './database.js';
-import { ask } from './laws/trial.js';
-import { Connection } from './sql/connection.js';
-import { mustBeReady } from './sql/schema.js';
-import { SqlDatabase } from './sql/sql-database.js';
-import type { DatabaseUrl } from './sql/url.js';
+import type { Lineage, Meta } from '../database.js';
+import { ask } from '../laws/trial.js';
+import { Connection } from '../sql/connection.js';
+import { mustBeReady } from '../sql/schema.js';
+import { SqlDatabase } from '../sql/sql-database.js';
+import type { DatabaseUrl } from '../sql/url.js';
 
 /** Returns the id of the history. Running nodes begin new terms. Errors: `database-…`. */
 export async function beginNewHistory(url: DatabaseUrl): Promise<string> {
@@ -16,7 +16,8 @@ export async function beginNewHistory(url: DatabaseUrl): Promise<string> {
   try {
     // `endTerms` does nothing if a node has ended all terms in between.
     for (;;) {
-      const { meta, present } = await ask<{ meta: Meta; present: Lineage }>((done) => database.meta(done));
+      const { meta, present } =
+        await ask<{ meta: Meta; present: Lineage }>((done) => database.meta(done));
       if (meta.history === history) return history;
       await ask((done) => database.endTerms({ ...meta, history, lineage: present }, done));
     }
