@@ -115,8 +115,9 @@ export class Predecessors {
       keep(this.#asked, keyOf(space, asked.id), asked);
       this.#send(asked);
     }
+    // If a space has moved to this group, its update may be queued behind the one that waits.
     const open = (): Predecessor | undefined =>
-      all.find((one) => !this.#answers.has(keyOf(one.space, one)));
+      all.find((one) => !this.#answers.has(keyOf(one.space, one)) && !this.#hasSpace(one.space));
     const refusal = (one?: Predecessor): Wait['refusal'] => one && this.#refusal(update, one.space);
     return {
       get isOver() { return turn.elapsedMs >= untilMs || open() === undefined; },

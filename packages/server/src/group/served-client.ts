@@ -332,12 +332,14 @@ export class ServedClient implements ClientHandler, PastReader {
     });
   }
 
-  spaceRefused(space: SpaceId, code: string, message: string, isPassing: boolean): void {
+  spaceRefused(
+    space: SpaceId, code: string, message: string, isPassing: boolean,
+    pauseMs = this.#node.config.limits.retryMs,
+  ): void {
     this.#spaces.delete(space);
     this.#feeds.delete(space);
     this.#certified?.leave(space);
-    const retryMs = isPassing ? this.#node.config.limits.retryMs : undefined;
-    this.#exchanges.refuse(space, code, message, retryMs);
+    this.#exchanges.refuse(space, code, message, isPassing ? pauseMs : undefined);
   }
 
   #leave(space: SpaceId): void {

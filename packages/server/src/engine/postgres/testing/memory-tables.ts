@@ -83,10 +83,6 @@ export class MemoryTables {
       .map(([id]) => id);
   }
 
-  ownerOf(fence: string): TermId | undefined {
-    return this.#fences.get(fence)?.owner;
-  }
-
   /** What `select` would show of a space, in the order of tables and keys. */
   rows(space: SpaceId): RowRecord[] {
     const rows = [...this.#space(space).rows];
