@@ -10,6 +10,13 @@ import type { Outage } from './outage.js';
 import type { Restore, ServerSwarm, Swarm } from './swarm.js';
 import type { Random } from './world/random.js';
 
+/**
+ * What happens to the home or the lender of a loan. In the last two, the loan ends while the home
+ * still tries to write: the lender takes it back, or is taken over.
+ */
+const LOAN_FAULTS = ['crash', 'freeze', 'stop', 'cut', 'cut-off', 'taken-back', 'taken-over'] as const;
+export type LoanFault = (typeof LOAN_FAULTS)[number];
+
 /** Names that end in `EveryMs` give a mean time in ms. 0 means never. */
 export interface DatabaseSwarm {
   readonly partitions: number;
@@ -32,8 +39,13 @@ export interface DatabaseSwarm {
   readonly killsAll: number;
   /** How often one node cannot reach the database for a while. */
   readonly cutOffEveryMs: number;
-  /** Probability that a node is killed, frozen or cut off when it lends a space. */
+  /** How often a node is taken for dead although it runs. Safety must not depend on that guess. */
+  readonly suspectEveryMs: number;
+  /** Probability that a vote is followed by one of `loanFaults`. */
   readonly hitsLoans: number;
+  readonly loanFaults: readonly LoanFault[];
+  /** Probability that a node is frozen while it loads a space, or that an old `trim` arrives then. */
+  readonly hitsLoads: number;
 }
 
 /** What servers/database-outage.ts can cause. */
@@ -59,7 +71,10 @@ export function drawDatabase(random: Random, partitions: number): DatabaseSwarm 
     skewMs: random.maybe(0.5, 50, 2_000),
     killsAll: random.pick([0, 0.5]),
     cutOffEveryMs: random.maybe(0.3, 8_000),
-    hitsLoans: random.maybe(0.3, 0.3),
+    hitsLoans: random.maybe(0.5, 0.05, 0.3),
+    loanFaults: [random.pick(LOAN_FAULTS), random.pick(LOAN_FAULTS)],
+    suspectEveryMs: random.maybe(0.3, 1_500, 5_000),
+    hitsLoads: random.maybe(0.3, 0.2),
   };
 }
 

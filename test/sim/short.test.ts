@@ -1,5 +1,7 @@
 /** A short simulation, for every test run. `npm run sim -- --seeds A..B` runs more seeds. */
 import { describe, expect, test } from 'vitest';
+import { onDatabase } from './bugs/postgres.js';
+import { NO_MONEY } from './money.js';
 import { runSeed } from './run.js';
 import { mustHold } from './sweep.js';
 
@@ -39,5 +41,17 @@ describe('a simulation of servers and clients with faults', () => {
       expect(second.log).toEqual(first.log);
       expect(second.traceHash).toBe(first.traceHash);
     }
+  });
+});
+
+describe('a simulation of nodes on a database', () => {
+  test('keeps every guarantee with ten random seeds', async () => {
+    await mustHold(1, 10, { postgres: 1 });
+  });
+
+  // A run ends only when the shares are even, and all updates are committed.
+  test('lets 64 nodes start, share 1,024 partitions evenly, and commit', async () => {
+    const work = { turmoilMs: 4_000, money: { ...NO_MONEY, gifts: 0.3 } };
+    await mustHold(1, 1, onDatabase(work, { servers: 64, partitions: 1_024 }));
   });
 });

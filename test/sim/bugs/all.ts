@@ -12,6 +12,7 @@ import { ONE_SERVER_BUGS } from './one-server.js';
 import { PARTITION_BUGS } from './partitions.js';
 import { PAXOS_BUGS } from './paxos.js';
 import type { PlantedBug } from './planted-bug.js';
+import { POSTGRES_BUGS } from './postgres.js';
 import { SERVER_GROUP_BUGS } from './server-group.js';
 import { SERVICE_BUGS } from './service.js';
 import { SEVERAL_SPACES_BUGS } from './several-spaces.js';
@@ -22,7 +23,7 @@ import { TRANSACTION_BUGS } from './transactions.js';
 export const ALL_BUGS: readonly PlantedBug[] = [
   ...ONE_SERVER_BUGS, ...SERVER_GROUP_BUGS, ...TAB_BUGS, ...PAXOS_BUGS, ...SEVERAL_SPACES_BUGS,
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
-  ...SERVICE_BUGS,
+  ...SERVICE_BUGS, ...POSTGRES_BUGS,
 ];
 
 /**

@@ -523,7 +523,7 @@ export type RowsByTable = Readonly<Record<string, readonly (readonly [key: strin
 const INNER_TABLES: ReadonlySet<string> = new Set([FORM_TABLE, OUTCOME_TABLE, TRANSACTED_TABLE]);
 
 /** The rows that exist after these commits. */
-export function rowsAfter(entries: readonly CommitEntry[]): RowsByTable {
+export function rowsAfter(entries: readonly Pick<CommitEntry, 'effects'>[]): RowsByTable {
   const tables = new Map<string, Map<string, unknown>>();
   const apply = (effect: Effect): void => {
     // Leave out the server's own tables, which apps cannot read.

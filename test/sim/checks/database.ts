@@ -4,13 +4,15 @@
  * tells a client earlier is caught, even if no failover follows.
  */
 import { FORM_TABLE } from '@oxbow/sdk/model';
-import { decodeEntry, encodeRow, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeEntry, encodeRow, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
 import type { Batch, CommitRecord } from '../../../packages/server/src/engine/postgres/database.js';
 import type { MemoryTables } from '../../../packages/server/src/engine/postgres/testing/memory-tables.js';
+import type { StoredSpace } from '../../../packages/server/src/space/state-store.js';
+import type { Found, List } from '../../checkers/list-workload.js';
 import { EUROS, type Purse } from '../clients/app.js';
 import { spaceId } from '../clients/open-space.js';
 import { truthOf, type Setting } from '../setting.js';
-import { checkSum, Violation } from './checkers.js';
+import { checkEqualRows, checkSum, rowsAfter, Violation } from './checkers.js';
 import { ErasedData } from './erased-data.js';
 
 /** What the commits of a space have led to. */
@@ -20,6 +22,8 @@ interface Expected {
   /** The commits up to this one are in `rows`. */
   csn: number;
   euros: number;
+  /** How many values the list has. */
+  listed: number;
   timestampUs: number;
   /** The latest moment of the past that a node has shown. */
   shownUs: number;
@@ -38,6 +42,16 @@ export class DatabaseChecks {
   replicated(batches: readonly Batch[]): void {
     for (const batch of batches) if (batch.commits.length > 0) this.#chosen(batch);
     this.#checkRows(new Set(batches.flatMap(({ commits }) => commits.map(({ space }) => space))));
+  }
+
+  /** Call this when a node has loaded a space. It knows only the updates that the database keeps. */
+  loaded(space: SpaceId, history: string, { head: { csn }, rows }: StoredSpace): void {
+    const present = truthOf(this.#setting, space);
+    const { entries } = present.of(history);
+    const promise = 'a node loads a space as it was after one commit';
+    present.woke();
+    if (csn > entries.length) throw new Violation(promise, `the standby lacks commit ${csn} of ${space}`);
+    checkEqualRows(rowsAfter([{ effects: rows }]), rowsAfter(entries.slice(0, csn)), promise);
   }
 
   shown(space: SpaceId, atUs: number): void {
@@ -78,6 +92,7 @@ export class DatabaseChecks {
     parts.chosen({
       words: [], batches: decoded.map(({ commit: { space }, entry }) => ({ space, entries: [entry] })),
     }, slot);
+    for (const { entry } of decoded) this.#checkReads(entry, slot);
     for (const { commit, entry } of decoded) {
       const truth = truthOf(this.#setting, commit.space);
       if (entry.csn <= truth.entries.length) {
@@ -87,11 +102,25 @@ export class DatabaseChecks {
       truth.chosen(entry, world.now);
       if (erasure?.what === 'space') {
         // The truth deletes only the rows of the app.
-        const { rows } = this.#expectedOf(commit.space);
-        this.#catchUp(commit.space);
+        const { rows } = this.#catchUp(commit.space);
         for (const place of rows.keys()) if (!place.startsWith(`${FORM_TABLE} `)) rows.delete(place);
       }
       this.#checkTimestamp(commit);
+    }
+  }
+
+  /**
+   * Call this before the batch is added to the truths. Clients could hardly show such a fault, but
+   * a `select` or a backup would have the later commit without the update that came before it.
+   */
+  #checkReads({ effects }: CommitEntry, slot: string): void {
+    // reason: rows of the simulated app's table of what was found.
+    const found = effects.find(({ table }) => table === 'found')?.row as Found | null | undefined;
+    for (const [space, { count }] of Object.entries(found?.seen ?? {})) {
+      const { listed } = this.#catchUp(space);
+      if (count >= listed) continue;
+      throw new Violation('an update is committed only if what it has read is still there',
+        `${found?.id} in ${slot} has seen ${count} of the ${listed} values of ${space}`);
     }
   }
 
@@ -110,15 +139,12 @@ export class DatabaseChecks {
   /** Compares what an analyst would see now with the commits, and counts the money. */
   #checkRows(spaces: Iterable<string>): void {
     const { swarm, truths } = this.#setting;
-    for (const space of spaces) {
-      this.#catchUp(space);
-      this.#mustHave(space, this.#expectedOf(space).rows);
-    }
+    for (const space of spaces) this.#mustHave(space, this.#catchUp(space).rows);
     const isWhole = [...truths.values()].every(({ deletions }) => deletions.length === 0);
     if (isWhole) checkSum(swarm.spaces.map((space) => this.#expectedOf(space).euros));
   }
 
-  #catchUp(space: string): void {
+  #catchUp(space: string): Expected {
     const expected = this.#expectedOf(space);
     const { entries } = truthOf(this.#setting, space);
     for (const { table, key, row } of entries.slice(expected.csn).flatMap(({ effects }) => effects)) {
@@ -126,8 +152,11 @@ export class DatabaseChecks {
       else expected.rows.set(`${table} ${key}`, encodeRow([key, row]));
       // reason: rows of the simulated app's purse table.
       if (table === 'purse') expected.euros = (row as Purse | null)?.euros ?? EUROS;
+      // reason: rows of the simulated app's list table.
+      if (table === 'list') expected.listed = (row as List | null)?.values.length ?? 0;
     }
     expected.csn = entries.length;
+    return expected;
   }
 
   #mustHave(space: string, expected: ReadonlyMap<string, string>): void {
@@ -142,7 +171,7 @@ export class DatabaseChecks {
 
   #expectedOf(space: string): Expected {
     const expected = this.#expected.get(space) ??
-      { rows: new Map(), csn: 0, euros: EUROS, timestampUs: 0, shownUs: 0 };
+      { rows: new Map(), csn: 0, euros: EUROS, listed: 0, timestampUs: 0, shownUs: 0 };
     this.#expected.set(space, expected);
     return expected;
   }

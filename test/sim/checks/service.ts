@@ -37,6 +37,8 @@ export type Expectation = 'served' | 'unserved' | 'either';
 
 /** The servers of a run, with their outage. */
 export interface Service {
+  /** How long the servers wait before they act on the fault. It is added to the first bound. */
+  readonly patienceMs: number;
   begin(outage: Outage): void;
   end(): void;
   ofClient(client: string, space: string): Expectation;
@@ -105,7 +107,8 @@ export class ServiceCheck {
     const repair: Duty = {
       promise: 'a damaged state is replaced', failure: 'the node has no whole state', isMet: () => service.isRepaired,
     };
-    this.#await([...this.#write(), repair, ...truths], [], outage === 'proxy' ? HANDED_OVER_MS : SERVED_MS);
+    const boundMs = outage === 'proxy' ? HANDED_OVER_MS : service.patienceMs + SERVED_MS;
+    this.#await([...this.#write(), repair, ...truths], [], boundMs);
     // A client that connects now must find its way, too.
     const moved = new Set(this.#parts.customers.filter(() => this.#random.chance(0.5)).map(({ name }) => name));
     network.cutWhere((client) => moved.has(client), 'moved');

@@ -1,8 +1,8 @@
 /** One simulated server without a disk. It runs the real node with the real PostgreSQL engine. */
-import { appliedEntry } from '@oxbow/sdk/protocol';
+import { appliedEntry, type SpaceId } from '@oxbow/sdk/protocol';
 import type { OrderResult, SpaceOrder } from '../../../packages/server/src/cluster/order.js';
-import type { OpenGroup } from '../../../packages/server/src/engine/engine.js';
-import type { Database, TermId } from '../../../packages/server/src/engine/postgres/database.js';
+import type { OpenGroup, OtherGroups } from '../../../packages/server/src/engine/engine.js';
+import type { Database, Look, TermId } from '../../../packages/server/src/engine/postgres/database.js';
 import { PostgresEngine } from '../../../packages/server/src/engine/postgres/engine.js';
 import type { MemoryDatabase } from '../../../packages/server/src/engine/postgres/testing/memory-database.js';
 import { Node, type NodeReadiness } from '../../../packages/server/src/host/node.js';
@@ -32,8 +32,10 @@ export interface DatabaseNodeParts {
   readonly links: NodeNetwork<Uint8Array>;
   readonly passedEnds: PassedEnds;
   readonly checks: DatabaseChecks;
-  /** Called when the node sends a batch with spaces that it has borrowed under these fences. */
-  readonly borrows: (home: DatabaseNode, loans: readonly string[]) => void;
+  /** Called when the node votes, and so lends a space to the owner of `home`. */
+  readonly lends: (node: DatabaseNode, home: SpaceId) => void;
+  /** Called when the node asks for the commits of a space. */
+  readonly loads: (node: DatabaseNode, space: SpaceId) => void;
 }
 
 export class DatabaseNode {
@@ -50,12 +52,14 @@ export class DatabaseNode {
   #isStopping = false;
 
   constructor(name: string, parts: DatabaseNodeParts) {
-    const { world, swarm: { servers: { driftPpm } } } = parts.setting;
+    const { world, swarm: { mesh, servers: { driftPpm } } } = parts.setting;
     this.name = name;
     this.#parts = parts;
     this.#random = parts.random.fork(name);
     const rate = 1 + this.#random.int(-driftPpm, driftPpm + 1) / 1_000_000;
-    this.process = new Process(world, name, this.#random.maybe(0.2, -HOUR_MS, HOUR_MS), rate);
+    // The engine needs no date of the node, but the certificates of peers do.
+    const skewMs = this.#random.maybe(mesh === undefined ? 0.2 : 0, -HOUR_MS, HOUR_MS);
+    this.process = new Process(world, name, skewMs, rate);
   }
 
   /** Undefined: the node is down, or between two terms. */
@@ -145,28 +149,41 @@ export class DatabaseNode {
     if (this.isRunning) this.#node?.engine.erase(order, traced);
   }
 
+  takeForDead({ node, term, batch }: Look['members'][number]): void {
+    const owners = this.#node?.engine.term?.owners;
+    if (owners === undefined || !this.isRunning) return;
+    this.#parts.setting.world.trace(`${this.name} takes ${node} for dead`);
+    owners.close(term, batch, () => owners.lookSoon());
+  }
+
   #connect(): Database {
-    const { database, setting: { truths }, borrows } = this.#parts;
+    const { database, loads } = this.#parts;
     const connection = database.connect(this.process.bound((task) => task()), () => this.isCutOff);
     return {
       ...connection,
-      write: (guard, batch, done) => {
-        if (guard.loans.length > 0) borrows(this, guard.loans);
-        connection.write(guard, batch, done);
+      loadCommits: (space, done) => {
+        loads(this, space);
+        connection.loadCommits(space, done);
       },
-      loadCommits: (space, done) => connection.loadCommits(space, (answer) => {
-        // A node that loads a space knows only the updates that the database has kept.
-        truths.get(space)?.woke();
-        done(answer);
-      }),
     };
   }
 
-  /** Shows the checks which timestamps the node gives, and which moments of the past it shows. */
+  /** Shows the checks what the node loads, which timestamps it gives, and which past it shows. */
   #watched(group: OpenGroup): OpenGroup {
-    const { setting: { timestamps }, checks } = this.#parts;
-    const { log, store } = group;
+    const { setting: { timestamps }, checks, lends } = this.#parts;
+    const { log, store, among } = group;
     const [timestamp, readPast] = [log.timestamp?.bind(log), store.readPast.bind(store)];
+    const load = store.load.bind(store);
+    /** The node does not use the load of a space that it has given away meanwhile. */
+    const given = new Set<SpaceId>();
+    store.load = (space, done, bytesMax) => {
+      const history = this.#node?.engine.term?.history ?? '';
+      given.delete(space);
+      load(space, (stored, error) => {
+        if (stored !== undefined && !given.has(space)) checks.loaded(space, history, stored);
+        done(stored, error);
+      }, bytesMax);
+    };
     log.timestamp = (leastUs) => {
       const timestampUs = timestamp?.(leastUs);
       if (timestampUs !== undefined) timestamps.given(this.name, timestampUs);
@@ -176,6 +193,15 @@ export class DatabaseNode {
       if (found?.kind === 'rows') checks.shown(ask.space, ask.atUs);
       done(found, error);
     });
-    return group;
+    const hasSpace = (space: SpaceId): boolean => {
+      const isHere = among?.hasSpace(space) === true;
+      if (!isHere) given.add(space);
+      return isHere;
+    };
+    const sayToSpace: OtherGroups['sayToSpace'] = (to, message) => {
+      if (message.kind === 'vote') lends(this, to);
+      among?.sayToSpace(to, message);
+    };
+    return { ...group, among: { ...among, hasSpace, sayToSpace } };
   }
 }

@@ -17,6 +17,8 @@ export interface DatabaseOutageParts {
 }
 
 export class DatabaseOutage implements Service {
+  /** A node counts as dead after this time. */
+  readonly patienceMs = 5_000;
   readonly isRepaired = true;
   readonly #parts: DatabaseOutageParts;
 
@@ -27,8 +29,10 @@ export class DatabaseOutage implements Service {
   begin(outage: Outage): void {
     const { setting: { world, network, seeds }, nodes, victim, clients } = this.#parts;
     world.trace(`OUTAGE ${outage} at ${victim.name}`);
-    if (outage === 'node') victim.crash(seeds.fork('outage of servers').chance(0.5));
-    else if (outage === 'proxy') for (const client of clients) network.part(client, victim.name);
+    if (outage === 'node') {
+      victim.isWanted = false;
+      victim.crash(seeds.fork('outage of servers').chance(0.5));
+    } else if (outage === 'proxy') for (const client of clients) network.part(client, victim.name);
     else for (const node of outage === 'link' ? [victim] : nodes) node.isCutOff = true;
   }
 
@@ -38,6 +42,7 @@ export class DatabaseOutage implements Service {
     network.rejoin();
     for (const node of nodes) {
       node.isCutOff = false;
+      node.isWanted = true;
       node.start();
     }
   }

@@ -6,9 +6,9 @@ import { MemoryDatabase, NO_FAULTS } from '../../../packages/server/src/engine/p
 import { DatabaseChecks } from '../checks/database.js';
 import { PassedEnds } from '../checks/passed-ends.js';
 import { spaceId } from '../clients/open-space.js';
-import type { DatabaseSwarm } from '../database.js';
+import type { DatabaseSwarm, LoanFault } from '../database.js';
 import type { Part, Setting } from '../setting.js';
-import type { Restore } from '../swarm.js';
+import { keptCharsMaxOf, type Restore } from '../swarm.js';
 import { drawCut } from '../world/cut-shapes.js';
 import { NodeNetwork, QUIET_NODE_NETWORK } from '../world/node-network.js';
 import type { Random } from '../world/random.js';
@@ -61,7 +61,8 @@ export class DatabaseServers implements Part {
     this.#nodes = Array.from({ length: servers.count + servers.spares }, (_, index) =>
       new DatabaseNode(`n${index + 1}`, {
         setting, swarm, passedEnds, random: seeds.fork('nodes'), database: this.#database,
-        links: this.#links, checks: this.#checks, borrows: (home, loans) => this.#maybeHitLoan(home, loans),
+        links: this.#links, checks: this.#checks, lends: (node, home) => this.#maybeHitLoan(node, home),
+        loads: (node, space) => this.#maybeHitLoad(node, space),
       }));
   }
 
@@ -89,6 +90,7 @@ export class DatabaseServers implements Part {
       kind: random.pick(['delete-space', 'forget-history'] as const), name: this.#anySpace(),
     }));
     turmoil.every(servers.wallJumpEveryMs, () => this.#victim().process.jumpWall(random.int(-5_000, 5_000)));
+    turmoil.every(swarm.suspectEveryMs, () => this.#suspect(this.#victim()));
     turmoil.every(swarm.cutOffEveryMs, () => this.#cutOff(this.#victim()));
     turmoil.every(swarm.crashEveryMs, () => this.#traced('crashes', () => this.#database.crash(random.exponential(300))));
     turmoil.every(swarm.outageEveryMs, () => this.#traced('is away', () => this.#database.outage(random.pick([2_000, 7_000, 30_000]))));
@@ -163,29 +165,46 @@ export class DatabaseServers implements Part {
 
   /** Half of the time the owner of a space, where faults do the most harm. */
   #victim(isOwner = this.#random.chance(0.5)): DatabaseNode {
-    const { partitions, together } = this.#swarm;
-    const space = this.#anySpace();
-    const owner = this.#database.tables.look().owners[matcherOf(together)(space) ? 0 : partitionOf(space, partitions)];
-    return (isOwner ? this.#nodeOf(owner) : undefined) ?? this.#random.pick(this.#nodes);
+    return (isOwner ? this.#ownerOf(this.#anySpace()) : undefined) ?? this.#random.pick(this.#nodes);
   }
 
-  #nodeOf(term: string | undefined): DatabaseNode | undefined {
+  #ownerOf(space: SpaceId): DatabaseNode | undefined {
+    const { partitions, together } = this.#swarm;
+    const term = this.#database.tables.look().owners[matcherOf(together)(space) ? 0 : partitionOf(space, partitions)];
     return term === undefined ? undefined : this.#nodes.find((node) => node.term === term);
   }
 
   // Faults of nodes.
 
   /** A loan lasts only milliseconds, so faults at random times would rarely meet one. */
-  #maybeHitLoan(home: DatabaseNode, loans: readonly string[]): void {
-    const random = this.#random;
-    if (!random.chance(this.#swarm.hitsLoans)) return;
-    const lender = this.#nodeOf(this.#database.tables.ownerOf(random.pick(loans))) ?? home;
+  #maybeHitLoan(lender: DatabaseNode, space: SpaceId): void {
+    const [random, { hitsLoans, loanFaults, faults: { travelMs } }] = [this.#random, this.#swarm];
+    if (!this.#turmoil.isOn || !random.chance(hitsLoans)) return;
+    const home = this.#ownerOf(space) ?? lender;
     const node = random.pick([home, lender]);
-    const faults = [
-      () => this.#crash(node), () => this.#freeze(node), () => this.#stop(node), () => this.#cut(node),
-      () => this.#cutOff(node),
-    ];
-    this.#turmoil.later(this.#swarm.faults.travelMs, random.pick(faults));
+    const overtaken = (end: () => void): void => {
+      this.#cutOff(home);
+      this.#turmoil.later(20, end);
+    };
+    const faults: Record<LoanFault, () => void> = {
+      crash: () => this.#crash(node),
+      freeze: () => this.#freeze(node),
+      stop: () => this.#stop(node),
+      cut: () => this.#cut(node),
+      'cut-off': () => this.#cutOff(node),
+      'taken-back': () => overtaken(() => this.#links.breakLinks(lender.name)),
+      'taken-over': () => overtaken(() => this.#suspect(lender)),
+    };
+    this.#turmoil.later(travelMs + this.#links.faults.meanMs, faults[random.pick(loanFaults)]);
+  }
+
+  /** The same holds for the time between two statements of a load. */
+  #maybeHitLoad(node: DatabaseNode, space: SpaceId): void {
+    const { swarm } = this.#setting;
+    if (!this.#turmoil.isOn || !this.#random.chance(this.#swarm.hitsLoads)) return;
+    if (this.#random.chance(0.3)) return this.#turmoil.at(0, () => this.#freeze(node));
+    const kept = { entries: swarm.keptEntries, chars: keptCharsMaxOf(swarm) };
+    this.#database.connect().trim(space, kept, () => undefined);
   }
 
   #crash(node: DatabaseNode): void {
@@ -216,6 +235,12 @@ export class DatabaseServers implements Part {
     if (!node.process.isAlive || node.process.isPaused) return;
     node.process.pause();
     this.#absence(() => node.process.resume());
+  }
+
+  #suspect({ term }: DatabaseNode): void {
+    const member = this.#database.tables.look().members.find((one) => one.term === term);
+    const heir = this.#random.pick(this.#nodes);
+    if (member !== undefined && heir.term !== term) heir.takeForDead(member);
   }
 
   #cutOff(node: DatabaseNode): void {

@@ -23,6 +23,7 @@ export interface OutageParts {
 }
 
 export class ClusterOutage implements Service {
+  readonly patienceMs = 0;
   readonly #parts: OutageParts;
   readonly #random: Random;
   /** The nodes that the outage has ended. */

@@ -130,7 +130,7 @@ export class NodeNetwork<Frame> {
   }
 
   /** Cuts the links of `name` at once, except those to `spared`. They come up again soon. */
-  breakLinks(name: string, spared: string): void {
+  breakLinks(name: string, spared = ''): void {
     for (const link of this.#linksOf(name)) if (!link.has(spared)) link.reset(0);
   }
 
