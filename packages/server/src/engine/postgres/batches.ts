@@ -68,6 +68,8 @@ export class Batches implements GroupLog {
   #queue: Queued[] = [];
   #isWriting = false;
   #count = 0;
+  /** The batches up to this one were acknowledged. Nobody has been told of later ones. */
+  #sureCount = 0;
   #slot = 0;
   #leaderships = 0;
   #inFlightBytes = 0;
@@ -136,6 +138,7 @@ export class Batches implements GroupLog {
     }, (written) => {
       if (written.kind === 'fenced') return this.#settle(flight, guard);
       this.#count += 1;
+      this.#sureCount = this.#count;
       time.read(written.clockUs, sentMs);
       this.#tellWhenPassed(flight, guard.highestUs);
     });
@@ -165,7 +168,7 @@ export class Batches implements GroupLog {
     const { database, calls, ended } = this.#parts;
     calls.persist<number | undefined>((done) => database.settle(guard.term, done), (count) => {
       if (count === undefined) return ended('taken-over');
-      if (count < guard.batch) return ended('commits-lost');
+      if (count < this.#sureCount) return ended('commits-lost');
       if (count > guard.batch) {
         // An earlier attempt is committed, but perhaps not on the synchronous standbys. They have
         // it when they have the next batch.
