@@ -76,6 +76,16 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     put: 'return this.#tellWhenPassed(flight, guard.highestUs);',
   }], { servers: 1 }),
   ...inOnly({
+    statements: { runMs: 100, travelMs: 50 }, database: { crashEveryMs: 1_500, failoverEveryMs: 2_000 },
+    turmoilMs: 30_000, mutateEveryMs: 2_000,
+  }, [{
+    name: 'new-history-for-an-untold-batch',
+    what: 'a node begins a new history when a failover loses a batch of which nobody was told',
+    file: `${engine}/batches.ts`,
+    find: 'if (count < this.#sureCount)',
+    put: 'if (count < guard.batch)',
+  }], { servers: 1 }),
+  ...inOnly({
     statements: { slow: 0.03, slowMs: 4_000 }, database: { suspectEveryMs: 1_000 }, programs: { readEveryMs: 2_000 },
   }, [
     {

@@ -32,14 +32,19 @@ interface Expected {
 export class DatabaseChecks {
   readonly #setting: Setting;
   readonly #tables: MemoryTables;
+  readonly #history: string;
   readonly #expected = new Map<string, Expected>();
 
   constructor(setting: Setting, tables: MemoryTables) {
     this.#setting = setting;
     this.#tables = tables;
+    this.#history = tables.meta.history;
   }
 
   replicated(batches: readonly Batch[]): void {
+    if (this.#setting.swarm.restore === undefined && this.#tables.meta.history !== this.#history) {
+      throw new Violation('a database that loses nothing keeps its history', `it has ${this.#tables.meta.history}`);
+    }
     for (const batch of batches) if (batch.commits.length > 0) this.#chosen(batch);
     this.#checkRows(new Set(batches.flatMap(({ commits }) => commits.map(({ space }) => space))));
   }
