@@ -4,7 +4,7 @@
  * tells a client earlier is caught, even if no failover follows.
  */
 import { FORM_TABLE } from '@oxbow/sdk/model';
-import { decodeEntry, encodeRow, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeEntry, encodeRow, updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
 import type { Batch, CommitRecord } from '../../../packages/server/src/engine/postgres/database.js';
 import type { MemoryTables } from '../../../packages/server/src/engine/postgres/testing/memory-tables.js';
 import type { StoredSpace } from '../../../packages/server/src/space/state-store.js';
@@ -50,13 +50,16 @@ export class DatabaseChecks {
   }
 
   /** Call this when a node has loaded a space. It knows only the updates that the database keeps. */
-  loaded(space: SpaceId, history: string, { head: { csn }, rows }: StoredSpace): void {
+  loaded(space: SpaceId, history: string, { head: { csn }, rows, ledger }: StoredSpace): void {
     const present = truthOf(this.#setting, space);
     const { entries } = present.of(history);
     const promise = 'a node loads a space as it was after one commit';
     present.woke();
     if (csn > entries.length) throw new Violation(promise, `the standby lacks commit ${csn} of ${space}`);
     checkEqualRows(rowsAfter([{ effects: rows }]), rowsAfter(entries.slice(0, csn)), promise);
+    const seqs = new Map(ledger.map(({ replica, seq }) => [replica, seq]));
+    const unknown = entries.slice(0, csn).find(({ id, body }) => body !== undefined && id.seq > (seqs.get(id.replica) ?? 0));
+    if (unknown !== undefined) throw new Violation(promise, `the ledger of ${space} lacks ${updateKey(unknown.id)}`);
   }
 
   shown(space: SpaceId, atUs: number): void {
