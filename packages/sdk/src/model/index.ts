@@ -5,7 +5,7 @@
 export { defineApp } from './define/app.js';
 export { copyValue } from './values/copy.js';
 export type {
-  AppDefinition, Deed, Inverse, MutationDefinition, RefusalPolicy,
+  AccessRule, AppDefinition, Deed, Inverse, MutationDefinition, RefusalPolicy,
 } from './define/definition.js';
 export { execute } from './run/execute.js';
 export type { Execution, Invocation, NamedSpaces } from './run/execution.js';

@@ -116,7 +116,7 @@ function tokenCommand(): Command {
   return new Command('token')
     .description('Prints a token for tests and development, signed with a secret that the server shares.')
     .requiredOption('--user <name>', 'the user')
-    .requiredOption('--space <patterns...>', 'spaces: `team-42`, `cal/*`; `=r` at the end: read only')
+    .requiredOption('--space <patterns...>', 'spaces: `team-42`, `cal/*`; `=r` at the end: read only; `=ask`: the app decides')
     .option('--transact <patterns...>', 'spaces that a backend may change without the app\'s rules')
     .requiredOption('--secret-file <file>', 'the same file as --jwt-secret-file of serve')
     .option('--expires <time>', 'how long it is valid', '1h')

@@ -56,11 +56,9 @@ function checkUser(user: string): void {
   throw new OxbowError('config-invalid', message);
 }
 
-function rightOf(text: string): [pattern: string, right: 'r' | 'rw'] {
-  const isReadOnly = text.endsWith('=r');
-  const pattern = isReadOnly ? text.slice(0, -2) : text;
-  if (pattern === '*' || isSpaceId(pattern.replace(/\*$/, ''))) {
-    return [pattern, isReadOnly ? 'r' : 'rw'];
-  }
+function rightOf(text: string): [pattern: string, right: 'r' | 'rw' | 'ask'] {
+  const right = (['r', 'ask'] as const).find((one) => text.endsWith(`=${one}`));
+  const pattern = right === undefined ? text : text.slice(0, -right.length - 1);
+  if (pattern === '*' || isSpaceId(pattern.replace(/\*$/, ''))) return [pattern, right ?? 'rw'];
   throw new OxbowError('config-invalid', `Cannot use the space '${text}': it is no space's name.`);
 }

@@ -7,10 +7,11 @@ export type LinkId = number;
 /**
  * What a valid token says about a user. `spaces` lists the rights, by the name of a space such as
  * 'team-42', or by a pattern: 'cal/*' means all spaces whose names begin with 'cal/'.
+ * With `ask`, the app's `access` decides, and the other matching entries add to its answer.
  */
 export interface Claims {
   readonly user: string | null;
-  readonly spaces: Readonly<Record<string, 'r' | 'w' | 'rw' | 'all'>>;
+  readonly spaces: Readonly<Record<string, 'r' | 'w' | 'rw' | 'all' | 'ask'>>;
   /** When the token expires, in milliseconds since 1970. If this is missing, it never expires. */
   readonly expiresAtMs?: number;
 }

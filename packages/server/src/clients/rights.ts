@@ -26,7 +26,7 @@ export const isMap = (space: SpaceId, { hasSpace }: { readonly hasSpace?: unknow
   space === MAP_SPACE && hasSpace !== undefined;
 
 function both(a: Right, given: Claims['spaces'][string] | undefined): Right {
-  if (given === undefined || a === given) return a;
+  if (given === undefined || given === 'ask' || a === given) return a;
   return a === 'none' && given !== 'all' ? given : 'rw';
 }
 
@@ -34,13 +34,18 @@ function both(a: Right, given: Claims['spaces'][string] | undefined): Right {
  * Returns true if the user may write to the space without the app's mutations, with
  * `replica.transact`.
  */
-export function hasAll(space: SpaceId, { spaces }: Claims): boolean {
-  const isAll = (pattern: string): boolean =>
-    Object.hasOwn(spaces, pattern) && spaces[pattern] === 'all';
+export const hasAll = (space: SpaceId, claims: Claims): boolean => gives('all', space, claims);
+
+/** Returns true if the token lets the app's `access` add to the right to the space. */
+export const asks = (space: SpaceId, claims: Claims): boolean => gives('ask', space, claims);
+
+function gives(right: 'all' | 'ask', space: SpaceId, { spaces }: Claims): boolean {
+  const isIt = (pattern: string): boolean =>
+    Object.hasOwn(spaces, pattern) && spaces[pattern] === right;
   for (let length = 0; length <= space.length; length++) {
-    if (isAll(`${space.slice(0, length)}*`)) return true;
+    if (isIt(`${space.slice(0, length)}*`)) return true;
   }
-  return isAll(space);
+  return isIt(space);
 }
 
 export const isExpired = ({ expiresAtMs }: Claims, now: number): boolean =>

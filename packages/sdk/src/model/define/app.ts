@@ -4,8 +4,8 @@
  * when the first update fails.
  */
 import { isReserved, OxbowError } from '../../protocol/index.js';
-import type { MutationDefinition, RefusalPolicy, ServerRules } from './definition.js';
-import type { AnyTables, App, MutationOf } from './inference.js';
+import type { AccessRule, MutationDefinition, RefusalPolicy, ServerRules } from './definition.js';
+import type { AnyTables, App, MutationOf, ReadTx } from './inference.js';
 import * as modelLimits from '../values/limits.js';
 import type { AnySchema } from '../values/schema.js';
 import { TableDefinition } from './table.js';
@@ -30,6 +30,8 @@ export function defineApp<const T extends AnyTables, M extends Record<string, un
   readonly version: number;
   readonly tables: T;
   readonly mutations: { readonly [N in keyof M]: MutationOf<T, M[N]> };
+  /** Takes rights from rows, for the spaces to which a token gives the right `ask`. */
+  readonly access?: AccessRule<ReadTx<NoInfer<T>>>;
 }): App<T, M> {
   must(typeof options === 'object' && options !== null, 'defineApp takes an object');
   const { name, version, tables, mutations } = options;
@@ -46,7 +48,14 @@ export function defineApp<const T extends AnyTables, M extends Record<string, un
     definitions.set(mutation, definitionOf(mutation, given));
   }
   const schemas = Object.fromEntries([...definitions].map(([key, { args }]) => [key, args]));
+  // reason: the `tx` of this app has a getter for each of its tables.
+  const access = options.access as AccessRule | undefined;
+  if (access !== undefined) {
+    const isRule = typeof access?.from === 'function' && typeof access.right === 'function';
+    must(isRule, 'access needs the functions from and right');
+  }
   return Object.freeze({
+    access,
     name, version, tables, shapes, definitions, Tx: txClass(shapes.values()),
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types
     // that M lists.

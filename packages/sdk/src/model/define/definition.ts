@@ -59,7 +59,22 @@ export interface MutationDefinition {
   readonly server?: ServerRules;
 }
 
+/** How the server finds a user's right to a space in the rows of another, or of the same one. */
+export interface AccessRule<Tx = TxCore> {
+  /**
+   * Names the space whose rows decide about `space`. Both must be in one group, so give their
+   * names the same part in braces.
+   */
+  readonly from: (space: string) => string;
+  /**
+   * A query on the space that `from` names. It must depend only on its arguments, because it runs
+   * again only when a row changes that it has read. Undefined: the user has no right.
+   */
+  readonly right: (tx: Tx, user: string, space: string) => 'r' | 'w' | 'rw' | undefined;
+}
+
 export interface AppDefinition extends Shapes {
+  readonly access?: AccessRule | undefined;
   readonly name: string;
   readonly version: number;
   readonly definitions: ReadonlyMap<string, MutationDefinition>;

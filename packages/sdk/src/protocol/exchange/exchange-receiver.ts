@@ -142,6 +142,7 @@ export class ExchangeReceiver {
     const open: Open = {
       kind: 'open', space, round: this.#round, wants, summary, settledSeq,
       ...(holder.keepsOrder === true && { keepsOrder: true }),
+      ...(holder.right && { right: holder.right }),
     };
     out(newest === undefined ? open : { ...open, newest });
   }

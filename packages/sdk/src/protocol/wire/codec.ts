@@ -209,6 +209,7 @@ function readOpen(fields: Fields): Open {
     settledSeq: integer(fields.settledSeq, 'settledSeq'),
     ...(fields.newest === undefined ? {} : { newest: readMark(fields.newest) }),
     ...(fields.keepsOrder === true && { keepsOrder: true }),
+    ...((fields.right === 'r' || fields.right === 'rw') && { right: fields.right }),
   };
 }
 

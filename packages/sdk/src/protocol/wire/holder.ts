@@ -131,6 +131,8 @@ export interface HolderSource {
 export interface HolderSink {
   /** See `Open.keepsOrder`. Default: false. */
   readonly keepsOrder?: boolean;
+  /** See `Open.right`. Only a server has it. */
+  readonly right?: 'r' | 'rw';
   /**
    * Takes updates in order: each is the next one of its replica, and everything that its author had
    * seen is here already. After `ok` the summary includes the updates.

@@ -70,6 +70,11 @@ export interface Open {
    * spaces (`Order`). Otherwise the receiver must wait for their commits itself.
    */
   readonly keepsOrder?: boolean;
+  /**
+   * From a server: the receiver's present right to the space. When the right changes, the server
+   * sends `open` again. Older servers leave it out.
+   */
+  readonly right?: 'r' | 'rw';
 }
 /**
  * The answer to `open`: what the sender holds, and how far the receiver's own updates are settled

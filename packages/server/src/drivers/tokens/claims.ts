@@ -26,6 +26,8 @@ const STARRED: Refusal = {
     'The server must use another name for you, such as an id.',
 };
 
+const RIGHTS = ['r', 'w', 'rw', 'all', 'ask'] as const;
+
 /**
  * Reads rights in either form: `["team-42"]` or `{"cal/*": "r"}`. Undefined: `claim` has neither
  * form.
@@ -38,8 +40,9 @@ export function rightsOf(claim: unknown): Claims['spaces'] | undefined {
   const rights = new Map<string, Claims['spaces'][string]>();
   for (const [pattern, right] of pairs) {
     if (typeof pattern !== 'string' || pattern.length > limits.spaceCharsMax) return undefined;
-    if (right !== 'r' && right !== 'w' && right !== 'rw' && right !== 'all') return undefined;
-    rights.set(pattern, right);
+    const known = RIGHTS.find((one) => one === right);
+    if (known === undefined) return undefined;
+    rights.set(pattern, known);
   }
   return Object.fromEntries(rights);
 }
