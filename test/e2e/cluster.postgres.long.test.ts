@@ -69,7 +69,7 @@ test.runIf(chromium !== undefined)('no booking is lost or doubled when one of tw
   const killedMs = performance.now();
   await bothBook(11);
   await bob.seesBooking('ann at 11', 'committed');
-  console.log(`Commits went on ${Math.round(performance.now() - killedMs)} ms after the kill.`);
+  process.stdout.write(`Commits went on ${Math.round(performance.now() - killedMs)} ms after the kill.\n`);
   await bothBook(12);
 
   titles.sort();

@@ -50,7 +50,7 @@ test.for(['SIGTERM', 'SIGKILL'] as const)('commits go on in all spaces after one
   await accounts.atRest();
   isOver = true;
   await writing;
-  console.log(`After ${signal}, the longest wait for a commit was ${Math.round(longestMs)} ms.`);
+  process.stdout.write(`After ${signal}, the longest wait for a commit was ${Math.round(longestMs)} ms.\n`);
   for (const space of opened) {
     expect((await space.read((tx) => tx.list.all())).map(({ values }) => values.length)).toEqual(Array(round).fill(1));
   }

@@ -65,7 +65,7 @@ export class Site {
     this.#nodes = await this.start(this.way, this.folder, this.engine);
   }
 
-  /** Starts servers with the app and the keys of this site. Their data is in `folder` or `engine`. */
+  /** Starts servers with the app and keys of this site. The data is in `folder` or `engine`. */
   start({ nodes, flags }: Pick<Way, 'nodes' | 'flags'>, folder: string, engine?: string): Promise<Nodes> {
     return Nodes.start({
       folder, engine, app: this.path('cards-app.mjs'), count: nodes, isAlone: nodes === 1,

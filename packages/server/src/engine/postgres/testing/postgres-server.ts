@@ -20,7 +20,7 @@ export interface PostgresOptions {
   /** With a certificate, the server refuses connections without TLS. */
   readonly tls?: TestCertificate;
   /** A folder for the data, which is kept. By default the data is temporary. */
-  readonly data?: string;
+  readonly data?: string | undefined;
 }
 
 export type SqlRow = Record<string, unknown>;
@@ -150,8 +150,7 @@ export class PostgresServer {
    * the standby starts again.
    */
   async startStandby(): Promise<PostgresServer> {
-    const { data: _data, ...options } = this.#options;
-    const standby = new PostgresServer(await freePort(), options);
+    const standby = new PostgresServer(await freePort(), { ...this.#options, data: undefined });
     this.#dependents.push(standby);
     await standby.#folder.run('pg_basebackup', [
       '-D', standby.#data, '-h', this.#folder.path, '-p', String(this.port), '-U', 'postgres',
