@@ -11,7 +11,7 @@ const clusters: DatabaseCluster[] = [];
 afterEach(() => expect(clusters.splice(0).flatMap(({ failures }) => failures)).toEqual([]));
 
 /** Ann's space `home` is on node a, and Bob's space `lent` on node b. Both have them open. */
-function twoNodes(options: Parameters<DatabaseCluster['start']>[1] = {}) {
+function twoNodes(options: Parameters<DatabaseCluster['start']>[1] = {}, named?: string) {
   /** The batches with commits. */
   const written: Batch[] = [];
   const cluster = new DatabaseCluster({
@@ -19,7 +19,7 @@ function twoNodes(options: Parameters<DatabaseCluster['start']>[1] = {}) {
   }).start('a', options).start('b', options);
   clusters.push(cluster);
   cluster.pass(1_000);
-  const [home, lent] = [cluster.spaceOn('a'), cluster.spaceOn('b')];
+  const [home, lent] = [cluster.spaceOn('a'), named ?? cluster.spaceOn('b')];
   const ann = cluster.client('a', 'ann').open(home);
   const bob = cluster.client('b', 'bob').open(lent);
   const kept: TransactionMessage[] = [];
@@ -109,6 +109,35 @@ it('makes updates, up-to-date reads and an erasure of a lent space wait for the 
   expect(cluster.database.tables.loadCommits(spaceOf(lent))).toMatchObject([{ entry: expect.stringContaining('.erase') }]);
 });
 
+it('reads the past of a lent space only after the outcome', () => {
+  const settings = { app: 'test', together: [], historyMs: 60_000 };
+  const { cluster, lent, bob, keepBack, give } = twoNodes({ settings });
+  keepBack('vote');
+  give();
+  bob.say({ kind: 'barrier', space: spaceOf(lent), id: 1, past: { at: (cluster.now - 50) * 1_000 } });
+  cluster.pass(500);
+  expect([...bob.all('barrier-at'), ...bob.all('barrier-failed')]).toEqual([]);
+  keepBack();
+  cluster.pass(500);
+  expect(bob.all('barrier-at')).toHaveLength(1);
+});
+
+it('gives timestamps above that of an update that has only read a space which it takes back', () => {
+  const { cluster, written, home, lent, ann, keepBack, serverOf } = twoNodes();
+  // As if the clock of the database had been set back by a minute.
+  cluster.node('a').engine.term?.time.raise((cluster.now + 60_000) * 1_000);
+  keepBack('outcome');
+  ann.bring(home, ann.update('seek', { within: lent, rows: 1 }));
+  cluster.pass(150);
+  serverOf('b')?.takeBackLoans(() => true);
+  cluster.pass(100);
+  const cal = cluster.client('b', 'cal').open(lent);
+  cal.bring(lent, cal.update('add', { id: 'c', by: 1 }));
+  cluster.pass(150);
+  const [read = Infinity, later] = written.map(({ commits }) => commits[0]?.timestampUs);
+  expect(later).toBeGreaterThan(read);
+});
+
 it('takes a loan back after 5 s without an outcome, and finds the commit in the database', () => {
   const { cluster, bob, keepBack, give, deliver, authors } = twoNodes();
   keepBack('outcome');
@@ -150,17 +179,17 @@ it.each([
   expect(cluster.logged).toContain('a loan-lost');
 });
 
-it('is not released by the heir of a home, which cannot know that the update is committed', () => {
-  const { cluster, home, keepBack, give, authors } = twoNodes();
-  cluster.start('c');
-  const borrower = cluster.ownerOf(home, 'b') ?? '';
-  keepBack('outcome');
+it('is not released by a new term of the home, which cannot know that the update is committed', () => {
+  const { cluster, lent, bob, give, authors } = twoNodes();
+  const { tables } = cluster.database;
+  cluster.lets = ({ kind }) => kind !== 'outcome';
   give();
   // Only the term ends, so no link is cut.
-  const term = cluster.node(borrower).engine.term?.id ?? '';
-  cluster.database.tables.closeOwn(term, cluster.database.tables.settle(term) ?? 0);
-  keepBack('outcome');
+  const term = cluster.node('a').engine.term?.id ?? '';
+  tables.closeOwn(term, tables.settle(term) ?? 0);
+  cluster.lets = ({ kind }) => kind !== 'outcome' || cluster.node('a').engine.term?.id !== term;
   cluster.pass(3_000);
+  expect([cluster.ownerOf(lent, 'b'), bob.fails]).toEqual(['b', ['space-contended']]);
   expect(authors()).toEqual(['ann']);
 });
 
@@ -198,6 +227,23 @@ it('keeps a loan while it forgets its spaces, and loads the space only after the
 });
 
 it('hands a lent space over only after the outcome', () => {
+  const { cluster: rehearsal } = twoNodes();
+  const ofB = Array.from({ length: 50 }, (_, at) => `home/${at}`)
+    .filter((space) => rehearsal.ownerOf(space, 'b') === 'b');
+  rehearsal.start('c').pass(2_000);
+  const moving = ofB.find((space) => rehearsal.ownerOf(space, 'b') === 'c');
+  const { cluster, lent, keepBack, give, authors } = twoNodes({}, moving);
+  keepBack('outcome');
+  give();
+  cluster.start('c').pass(2_000);
+  expect(cluster.ownerOf(lent, 'b')).toBe('b');
+  keepBack();
+  cluster.pass(2_000);
+  expect(['a', 'c']).toContain(cluster.ownerOf(lent, 'b'));
+  expect(authors()).toEqual(['ann']);
+});
+
+it('stops only after the outcome, so that the home need not forget its spaces', () => {
   const { cluster, lent, keepBack, give, authors } = twoNodes();
   keepBack('vote');
   give();
