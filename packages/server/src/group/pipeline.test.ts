@@ -42,6 +42,20 @@ const [a, b] = [spaceOf('a'), spaceOf('b')];
 const NOTHING = new Uint8Array(0);
 
 describe('commits on their way into the replicated log', () => {
+  it('of a borrowed space never share a log entry with those under another fence, or under none', () => {
+    const { pipeline, proposed, applied, add } = bench();
+    const transaction = { home: a, update: entryAt(1).id, attempt: '1/1' };
+    const word = { word: 'committed', transaction, timestamp: 1, parts: {} } as const;
+    pipeline.addTogether([], 5, word, [{ space: b, fence: 'f1', commit: undefined }]);
+    const commit = { space: b, entry: entryAt(1), chars: 100 };
+    pipeline.addTogether([], 5, word, [{ space: b, fence: 'f2', commit }]);
+    add(b, entryAt(2));
+    pipeline.propose();
+    for (const [at, { payload, tag }] of proposed.entries()) pipeline.chosen(at + 1, payload, tag);
+    const ofB = applied.flatMap(({ batches }) => batches.filter(({ space }) => space === b));
+    expect(ofB.map(({ loan, entries }) => [loan, entries.length])).toEqual([['f1', 0], ['f2', 1], [undefined, 1]]);
+  });
+
   it('share one log entry if they were made together, sorted by space and number', () => {
     const { pipeline, proposed, add, read } = bench();
     add(a, entryAt(1));

@@ -204,6 +204,18 @@ it('applies a commit once although `prepare` and `outcome` come again', () => {
   expect(authors()).toEqual(['ann', 'bob']);
 });
 
+it('applies no commit for an outcome that is about a vote under another fence', () => {
+  const { cluster, lent, bob, kept, keepBack, give, serverOf } = twoNodes();
+  keepBack('vote');
+  give();
+  const [vote] = kept;
+  if (vote?.kind !== 'vote') throw new Error('the space has not voted');
+  const { transaction, space, csn, timestamp } = vote;
+  serverOf('b')?.heardOf({ kind: 'outcome', transaction, space, csn, timestamp, fence: 'earlier' });
+  cluster.pass(150);
+  expect(bob.entries(lent)).toEqual([]);
+});
+
 it('keeps a loan while it forgets its spaces, and loads the space only after the outcome', () => {
   const { cluster, home, lent, kept, keepBack, deliver, give, serverOf, authors } = twoNodes();
   // Node b loses a loan of node a, and so forgets its spaces, while it has lent one of them.
