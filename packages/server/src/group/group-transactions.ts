@@ -35,16 +35,18 @@ export interface GroupTransactionsParts {
   readonly spaces: SpaceDirectory;
   readonly pipeline: Pipeline;
   readonly barriers: Barriers;
-  /**
-   * Writes commits to the log. `word` is what the log says about their transaction, and `author`
-   * the client that has made the update.
-   */
+  /** Writes commits to the log. `author` is the client that has made the update. */
   readonly add: (
-    actor: SpaceActor, executed: Executed, word?: Committed | PartCommitted, author?: Author,
-    loans?: readonly NewLoan[],
+    actor: SpaceActor, executed: Executed, together: Together, author?: Author,
   ) => void;
   /** Tells the clients of a lent space of the commit that another node has written. */
   readonly addWritten: (actor: SpaceActor, entry: CommitEntry) => void;
+}
+
+/** What must be in the same slot as the commits of a transaction. */
+export interface Together {
+  readonly word: Committed | PartCommitted;
+  readonly loans?: readonly NewLoan[];
 }
 
 /** An update waits until `isOver` is true. */
@@ -196,7 +198,8 @@ export class GroupTransactions {
     const of = placeInHome(prepared);
     const word = { word: 'part', transaction, space, timestamp } as const;
     const timestampUs = config.timestamp?.(0) === undefined ? undefined : timestamp;
-    add(actor, actor.commitPart(effects, of, { now: config.date?.() ?? now, timestampUs }), word);
+    const time = { now: config.date?.() ?? now, timestampUs };
+    add(actor, actor.commitPart(effects, of, time), { word });
   }
 
   // Loans.
@@ -328,7 +331,7 @@ export class GroupTransactions {
       ...trial,
       commit: (word, borrowed) => {
         const loans = borrowed.map((one) => loanOf(one, word.timestamp));
-        add(actor, trial.commit(word.parts, word.timestamp), word, author, loans);
+        add(actor, trial.commit(word.parts, word.timestamp), { word, loans }, author);
       },
     };
   }

@@ -33,15 +33,17 @@ import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { Author, Executed, Intake, SpaceActor } from '../space/actor.js';
 import { SPACE_DELETED, type Erased, type Erasure } from '../space/erasure.js';
 import type { SpaceEntries, StoredSpace } from '../space/state-store.js';
-import type { Committed, PartCommitted, TransactionWord } from '../transactions/log-words.js';
+import type { TransactionWord } from '../transactions/log-words.js';
 import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { Barriers, readerOf, type ClientAsk } from './barriers.js';
 import type { NodeParts } from './config.js';
-import { GroupTransactions, type LoanNews, type Wait } from './group-transactions.js';
+import {
+  GroupTransactions, type LoanNews, type Together, type Wait,
+} from './group-transactions.js';
 import { MapWriter, type MapChange } from './map-writer.js';
 import { PastReads } from './past-reads.js';
-import { Pipeline, type NewLoan } from './pipeline.js';
+import { Pipeline } from './pipeline.js';
 import { Predecessors } from './predecessors.js';
 import { Reservations } from './reservations.js';
 import { SpaceDirectory } from './space-directory.js';
@@ -156,9 +158,9 @@ export class Group {
     this.#predecessors = new Predecessors(node, this.spaces);
     this.#transactions = config.hasSpace && new GroupTransactions({
       node, spaces: this.spaces, pipeline: this.#pipeline, barriers: this.barriers,
-      add: (actor, executed, word, author, loans) => {
+      add: (actor, executed, together, author) => {
         if (author !== undefined) this.#spend(author, executed);
-        this.#addExecuted(actor, executed, word, loans);
+        this.#addExecuted(actor, executed, together);
       },
       addWritten: (actor, entry) => {
         this.add(actor, []);
@@ -248,14 +250,14 @@ export class Group {
   }
 
   #addExecuted(
-    actor: SpaceActor, { parts = NO_PARTS, ...own }: Executed, word?: Committed | PartCommitted,
-    loans?: readonly NewLoan[],
+    actor: SpaceActor, { parts = NO_PARTS, ...own }: Executed, together?: Together,
   ): void {
-    if (parts.length === 0 && word === undefined) return this.add(actor, [own]);
+    if (parts.length === 0 && together === undefined) return this.add(actor, [own]);
     const { now } = this.#node.turn;
     const all = [{ actor, ...own }, ...parts];
     this.#pipeline.addTogether(
-      all.map(({ actor: { space }, entry, chars }) => ({ space, entry, chars })), now, word, loans);
+      all.map(({ actor: { space }, entry, chars }) => ({ space, entry, chars })), now,
+      together?.word, together?.loans);
     for (const one of all) this.add(one.actor, []);
   }
 
@@ -584,7 +586,7 @@ export class Group {
     this.#phase = { kind: 'drained' };
   }
 
-  /** True if everything that was executed is in the log and in the database, and nothing is lent. */
+  /** True if everything that was executed is in log and database, and nothing is lent. */
   get isIdle(): boolean {
     return this.#pipeline.isIdle && this.#transactions?.isLending !== true;
   }

@@ -66,8 +66,8 @@ export class Home {
   #attempts = 0;
 
   constructor(
-    around: Surroundings, held: HeldSpaces, unsettled: Unsettled, leadership: string,
-    borrows: boolean,
+    around: Surroundings, held: HeldSpaces, unsettled: Unsettled,
+    { leadership, borrows }: { readonly leadership: string; readonly borrows: boolean },
   ) {
     this.#around = around;
     this.#held = held;

@@ -74,7 +74,8 @@ export class Transactions {
     this.#lender = lender;
     this.#held = new HeldSpaces(lender?.held);
     this.#participant = new Participant(around, this.#held, unsettled, lender);
-    this.#home = new Home(around, this.#held, unsettled, leadership, lender !== undefined);
+    const borrows = lender !== undefined;
+    this.#home = new Home(around, this.#held, unsettled, { leadership, borrows });
   }
 
   /** Commits an update that needs spaces of other groups. */

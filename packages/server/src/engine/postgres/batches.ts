@@ -119,7 +119,8 @@ export class Batches implements GroupLog {
     const queued = this.#queue.splice(0, fitting(this.#queue));
     const spaces = queued.filter(isSlot).flatMap((slot) => slot.spaces);
     const loans = [...new Set(spaces.flatMap(({ loan }) => loan ?? []))];
-    const borrowed = new Set(spaces.flatMap(({ space, loan }) => (loan === undefined ? [] : space)));
+    const lent = spaces.filter(({ loan }) => loan !== undefined);
+    const borrowed = new Set(lent.map(({ space }) => space));
     const write = (batch: Batch): void =>
       this.#write({ queued, batch, borrowed, sinceMs: monotonicMs(), attempts: 0 }, batch, loans);
     const erasure = spaces[0]?.erasure;
