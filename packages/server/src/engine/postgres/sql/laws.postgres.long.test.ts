@@ -14,7 +14,8 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-const holding = (laws: object): object[] => Object.keys(laws).map((law) => ({ law }));
+const holding = (laws: object): object[] =>
+  Object.keys(laws).map((law) => ({ law, failure: undefined }));
 
 describe.each(['read committed', 'repeatable read', 'serializable'])('at %s', (isolation) => {
   const database = async (): Promise<string> => {
@@ -40,11 +41,14 @@ describe.each(['read committed', 'repeatable read', 'serializable'])('at %s', (i
       return node;
     };
     const nodes = [await open(), await open(), await open()] as const;
+    // A whole take-over fits into the time in which a new fence is not committed yet.
     await query(url, `
       create function slow() returns trigger language plpgsql
-        as 'begin perform pg_sleep(0.015); return null; end';
-      create trigger slow after insert or delete on oxbow.fence for each row execute function slow();
-      create trigger slow after insert or delete on oxbow.commit for each row execute function slow()`);
+        as 'begin perform pg_sleep(tg_argv[0]::float); return null; end';
+      create trigger made after insert on oxbow.fence for each row execute function slow(0.05);
+      create trigger closed after delete on oxbow.fence for each row execute function slow(0.002);
+      create trigger slow after insert or delete on oxbow.commit
+        for each row execute function slow(0.01)`);
     const verdicts = [];
     for await (const verdict of tryLaws(nodes, raceLaws)) verdicts.push(verdict);
     expect(verdicts).toEqual(holding(raceLaws));
