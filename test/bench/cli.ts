@@ -7,6 +7,7 @@ import { measureCheckouts } from './checkouts.js';
 import { measureClient, type ClientFlags } from './client.js';
 import { measureCommit } from './commit.js';
 import { measureCore } from './core.js';
+import { measureEngines } from './engines.js';
 import { measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
 import { measureTransactions } from './transactions.js';
@@ -19,6 +20,7 @@ interface Flags extends ClientFlags {
 const benches: Readonly<Record<string, (flags: Flags) => Promise<Record<string, number>>>> = {
   core: measureCore,
   commit: measureCommit,
+  engines: measureEngines,
   processes: measureProcesses,
   transactions: measureTransactions,
   transfers: measureTransfers,

@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Nodes } from '../cluster/nodes.js';
 import { bundle } from './bundle.js';
+import { measureEngines } from './engines.js';
 import { measureEtcd, PUTS, READS } from './etcd.js';
 import { measureFailover } from './failover.js';
 import { runLoad } from './load.js';
@@ -32,7 +33,7 @@ export async function measureCommit(): Promise<Record<string, number>> {
     for (const [name, value] of Object.entries(figures)) metrics[`${peer}.${name}`] = value;
   };
   add('oxbow', await measureOxbow());
-  Object.assign(metrics, await measureSpaces(scratch));
+  Object.assign(metrics, await measureSpaces(scratch), await measureEngines());
   const etcd = await measureEtcd(scratch, FAILOVERS);
   if (etcd === undefined) console.error('etcd is not installed: its figures are left out.');
   else add('etcd', { ...etcd.metrics, ...failoverFigures(etcd.failoversMs) });

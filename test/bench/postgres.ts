@@ -70,6 +70,10 @@ export class Postgres {
     }
   }
 
+  get url(): string {
+    return `postgres://postgres@127.0.0.1:${this.#port}/postgres`;
+  }
+
   /** Connects a client, which sends one command after the other. */
   connect(): PostgresClient {
     return new PostgresClient(spawn(join(this.#bin, 'psql'), [...this.#address, ...PLAIN, 'postgres']));
