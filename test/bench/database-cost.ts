@@ -46,9 +46,10 @@ export async function measureDatabaseCost(url: string): Promise<Record<string, n
           usedUs[peer].push((processorUs(pids[peer]) - beforeUs) / batches / size);
         }
       }
-      metrics[`plain.database_cpu_us_${size}`] = median(usedUs.plain);
-      metrics[`postgres.database_cpu_us_${size}`] = median(usedUs.postgres);
-      metrics[`postgres.database_cpu_to_plain_${size}`] = median(usedUs.postgres) / median(usedUs.plain);
+      const [plainUs, commitUs] = [median(usedUs.plain), median(usedUs.postgres)];
+      metrics[`plain.database_cpu_us_${size}`] = plainUs;
+      metrics[`postgres.database_cpu_us_${size}`] = commitUs;
+      metrics[`postgres.database_cpu_to_plain_${size}`] = commitUs / plainUs;
     }
     return metrics;
   } finally {

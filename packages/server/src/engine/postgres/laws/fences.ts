@@ -17,7 +17,7 @@ export const fenceLaws: Readonly<Record<string, Law>> = {
     same(await t.settle(term), 0);
   },
 
-  'ending all terms deletes all fences, and all partitions keep the highest timestamp': async (t) => {
+  'ending all terms deletes all fences, and the partitions keep their timestamp': async (t) => {
     const [lender, home] = [await t.join(), await t.join()];
     await t.take(lender, [1]);
     await t.write(home, {}, { loans: [await t.lend(lender)], highestUs: t.us(7) });
@@ -78,8 +78,9 @@ export const fenceLaws: Readonly<Record<string, Law>> = {
 
   'the clock of the database shows whole microseconds, and does not run backwards': async (t) => {
     const term = await t.join();
-    const first = await ask<Written>((done) => t.a.write(t.guard(term), EMPTY, done));
-    const second = await ask<Written>((done) => t.a.write(t.guard(term, { batch: 1 }), EMPTY, done));
+    const write = (batch: number): Promise<Written> =>
+      ask((done) => t.a.write(t.guard(term, { batch }), EMPTY, done));
+    const [first, second] = [await write(0), await write(1)];
     ok(first.kind === 'written' && second.kind === 'written');
     ok(Number.isSafeInteger(first.clockUs) && first.clockUs <= second.clockUs);
   },
@@ -91,7 +92,8 @@ export const fenceLaws: Readonly<Record<string, Law>> = {
     await t.write(owner);
     await t.dismiss(owner, 0);
     same(await t.take(heir, [1]), []);
-    same([await t.write(owner), await t.write(heir, {}, { loans: [loan] })], ['written', 'written']);
+    same(await t.write(owner), 'written');
+    same(await t.write(heir, {}, { loans: [loan] }), 'written');
   },
 
   'after a take-over the old owner cannot write, and the heir knows its timestamp': async (t) => {
@@ -131,7 +133,7 @@ export const fenceLaws: Readonly<Record<string, Law>> = {
   'a lender that takes a loan back learns the timestamp, also when it asks again': async (t) => {
     const [lender, home] = [await t.join(), await t.join()];
     const loan = await t.lend(lender);
-    for (const offset of [2, 3]) await t.write(home, {}, { loans: [loan], highestUs: t.us(offset) });
+    for (const us of [2, 3]) await t.write(home, {}, { loans: [loan], highestUs: t.us(us) });
     const takeBack = (): Promise<number> => ask((done) => t.b.takeBack(loan, lender, done));
     same([await takeBack(), await takeBack()], [t.us(3), t.us(3)]);
     same(await t.write(home, {}, { loans: [loan] }), 'fenced');

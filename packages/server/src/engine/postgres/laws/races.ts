@@ -11,14 +11,16 @@ import { ask, commitOf, memberOf, rowOf, same, type Law, type Trial } from './tr
 const HEAD_STARTS = [-1, 0, 1, 3];
 
 type Race = <A, B>(first: () => Promise<A>, second: () => Promise<B>) => Promise<[A, B]>;
+type RaceLaw = (t: Trial, race: Race, round: number) => Promise<void>;
 
-const inRounds = (law: (t: Trial, race: Race, round: number) => Promise<void>): Law => async (t) => {
+const inRounds = (law: RaceLaw): Law => async (t) => {
   const after = async <T>(trips: number, run: () => Promise<T>): Promise<T> => {
     for (let trip = 0; trip < trips; trip++) await ask<unknown>((done) => t.c.settle('', done));
     return run();
   };
   for (const [round, trips] of HEAD_STARTS.entries()) {
-    await law(t, (first, second) => Promise.all([after(-trips, first), after(trips, second)]), round);
+    const race: Race = (first, second) => Promise.all([after(-trips, first), after(trips, second)]);
+    await law(t, race, round);
   }
 };
 
@@ -34,7 +36,8 @@ export const raceLaws: Readonly<Record<string, Law>> = {
       const [term, space] = [await t.join(), t.space()];
       const batch = slowBatch(space, t.us(1));
       const outcomes = await race(
-        () => t.write(term, batch, { batch: 0 }, t.a), () => t.write(term, batch, { batch: 0 }, t.b));
+        () => t.write(term, batch, { batch: 0 }, t.a),
+        () => t.write(term, batch, { batch: 0 }, t.b));
       same([outcomes.sort(), await t.settle(term)], [['fenced', 'written'], 1]);
     }),
 
@@ -92,7 +95,8 @@ export const raceLaws: Readonly<Record<string, Law>> = {
     await race(() => ask<boolean>((done) => t.a.lend(loan, lender, done)), await endTerms());
     same(await t.write(await t.join(), {}, { loans: [loan] }), 'fenced');
     const { epoch } = (await t.meta()).meta;
-    await race(() => ask<boolean>((done) => t.a.join(memberOf(term), epoch, done)), await endTerms());
+    await race(
+      () => ask<boolean>((done) => t.a.join(memberOf(term), epoch, done)), await endTerms());
     same(await t.settle(term), undefined);
   }),
 
@@ -118,7 +122,8 @@ export const raceLaws: Readonly<Record<string, Law>> = {
     const [term, space] = [await t.join(), t.space()];
     await t.write(term, { rows: [rowOf(space, '0', null)] });
     await race(
-      () => t.write(term, slowBatch(space, t.us(1))), () => ask((done) => t.b.sweep([space], done)));
+      () => t.write(term, slowBatch(space, t.us(1))),
+      () => ask((done) => t.b.sweep([space], done)));
     same((await t.values(space)).length, 300);
   }),
 

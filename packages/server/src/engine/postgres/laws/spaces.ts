@@ -3,9 +3,9 @@ import { ok } from 'node:assert';
 import { createHash } from 'node:crypto';
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { ANY_USER, type Deletion, type Erased } from '../../../space/erasure.js';
+import { ANY_USER, type Deletion } from '../../../space/erasure.js';
 import { LIFTER } from '../../../space/lift.js';
-import type { Kept, RowPage, TermId } from '../database.js';
+import type { ErasureRecord, Kept, RowPage, TermId } from '../database.js';
 import { ask, commitOf, rowOf, same, type Law, type Trial } from './trial.js';
 
 const HOUR_MS = 3_600_000;
@@ -93,7 +93,7 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
   'the past shows each row as it was, also between two commits of one batch': async (t) => {
     const { space } = await withPast(t);
     const seen = [];
-    for (const offset of [9, 10, 19, 20, 30, 40]) seen.push((await t.past(space, t.us(offset))).values);
+    for (const us of [9, 10, 19, 20, 30, 40]) seen.push((await t.past(space, t.us(us))).values);
     same(seen, [[], ['a1', 'b1'], ['a1', 'b1'], ['a2'], ['a3'], ['a3']]);
   },
 
@@ -133,7 +133,7 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
   'erasing the history leaves the present rows and the ledger': async (t) => {
     const { term, space } = await withPast(t);
     const other = await withPast(t, term);
-    same(await erase(t, term, space, 'history', undefined), 'written');
+    same(await erase(t, term, { space, what: 'history', deleted: undefined }), 'written');
     same([await t.csns(space), await t.values(space)], [[5], ['a3']]);
     same(await t.lines(space), [commitOf(space, 3, 0).line]);
     same(await t.past(space, t.us(10)), { values: ['a3'], sinceUs: t.us(50) });
@@ -147,12 +147,12 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
     const own = commitOf(space, 4, t.us(40), LIFTER);
     await t.write(term, { commits: [own], rows: [rowOf(space, 'k', 'form', FORM_TABLE)] });
     const deleted = { csn: 5, at: 123 };
-    same(await erase(t, term, space, 'space', deleted), 'written');
+    same(await erase(t, term, { space, what: 'space', deleted }), 'written');
     same([await t.csns(space), await t.values(space)], [[5], ['form']]);
     const bare = JSON.stringify({ replica: 'r1', seq: 3, user: ANY_USER });
     same(await t.lines(space), [bare, own.line].sort());
     same((await t.past(space, t.us(10))).values, ['form']);
-    await erase(t, term, space, 'history', undefined, 6);
+    await erase(t, term, { space, what: 'history', deleted: undefined }, 6);
     same(await deletionOf(t, space), { deleted });
     same([await t.csns(other.space), await t.values(other.space)], [[1, 2, 3], ['a3', null]]);
   },
@@ -160,7 +160,7 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
   'an erasure under a closed fence erases nothing': async (t) => {
     const { term, space } = await withPast(t);
     await t.dismiss(term, 2);
-    same(await erase(t, term, space, 'space', { csn: 5, at: 1 }), 'fenced');
+    same(await erase(t, term, { space, what: 'space', deleted: { csn: 5, at: 1 } }), 'fenced');
     same([await t.csns(space), await t.values(space)], [[1, 2, 3], ['a3', null]]);
   },
 };
@@ -183,11 +183,8 @@ async function withPast(t: Trial, writer?: TermId): Promise<{ term: TermId; spac
   return { term, space };
 }
 
-const erase = (
-  t: Trial, term: TermId, space: SpaceId, what: Erased, deleted: Deletion | undefined, csn = 5,
-): Promise<string> => t.write(term, {
-  commits: [commitOf(space, csn, t.us(10 * csn), LIFTER)], erasure: { space, what, deleted },
-});
+const erase = (t: Trial, term: TermId, erasure: ErasureRecord, csn = 5): Promise<string> =>
+  t.write(term, { erasure, commits: [commitOf(erasure.space, csn, t.us(10 * csn), LIFTER)] });
 
 const deletionOf = (
   t: Trial, space: SpaceId,

@@ -133,7 +133,9 @@ describe('TLS', () => {
   let secure: PostgresServer;
   let named: string;
   beforeAll(async () => {
-    secure = await PostgresServer.start({ password: PASSWORD, tls: authority.issue('localhost') });
+    secure = await PostgresServer.start({
+      password: PASSWORD, tls: authority.issue('localhost'), settings: { ssl_ca_file: ca },
+    });
     named = changed(secure.url, { hostname: 'localhost' });
   });
   afterAll(() => Promise.all([secure.close(), folder.remove()]));
@@ -149,12 +151,20 @@ describe('TLS', () => {
     }
   });
 
+  test('a node shows its client certificate', async () => {
+    const { cert, key } = authority.issue('node');
+    const url = `${named}?sslcert=${folder.write('cert', cert)}&sslkey=${folder.write('key', key)}`;
+    expect(await Connection.using(readDatabaseUrl(url, {}), (connection) => connection.query(
+      'select client_dn from pg_stat_ssl where pid = pg_backend_pid()')))
+      .toEqual([{ client_dn: '/CN=node' }]);
+  });
+
   test('a server that cannot prove its name, and a wrong file, are refused with the cause', async () => {
     const other = folder.write('other.pem', new TestAuthority('other').ca);
     for (const [url, cause] of [
-      [`${named}?sslmode=verify-full`, 'unable to verify'],
-      [`${named}?sslrootcert=${other}`, 'unable to verify'],
-      [`${named}?sslmode=require&sslrootcert=${other}`, 'unable to verify'],
+      [`${named}?sslmode=verify-full`, 'self-signed certificate'],
+      [`${named}?sslrootcert=${other}`, 'self-signed certificate'],
+      [`${named}?sslmode=require&sslrootcert=${other}`, 'self-signed certificate'],
       [`${secure.url}?sslmode=verify-full&sslrootcert=${ca}`, 'does not match'],
       [`${named}?sslrootcert=${ca}.gone`, 'ENOENT'],
       [`${named}?sslrootcert=${folder.write('text', 'hello')}`, 'not a PEM file'],

@@ -132,7 +132,7 @@ export class Connection {
     this.#silenceMs = silenceMs ?? SILENCE_MS;
     client.setTypeParser(INT8, Number);
     client.on('error', (error) => this.#cut(explained(error, url)));
-    // An operator has cancelled the wait for the standby. PostgreSQL only warns, and reports success.
+    // If an operator cancels the wait for the standby, PostgreSQL only warns, and reports success.
     client.on('notice', ({ routine }) => {
       if (routine === 'SyncRepWaitForLSN') this.#lacksStandby = true;
     });

@@ -7,12 +7,12 @@ import type { Failure } from '../database.js';
 import type { DatabaseUrl } from './url.js';
 
 const CURES = {
-  'database-away': 'Check that the database runs, and that this machine can reach its host and port.',
+  'database-away': 'Check that the database runs, and that this node can reach its host and port.',
   'database-busy': 'If this lasts, look for long transactions, locks and a lack of memory there.',
   'database-connections': 'Each node needs up to 4 connections. Raise max_connections or the ' +
     'limit of the user, or put PgBouncer in front of the database.',
   'database-full': 'Give the database more disk space. No acknowledged commit is lost.',
-  'database-standby': 'Name the primary in the URL, or all members: postgres://USER@A,B,C/DATABASE.',
+  'database-standby': 'Name the primary in the URL, or all members: postgres://USER@A,B,C/NAME.',
   'database-login': 'Check the user and the password in the URL, and pg_hba.conf. In a password, ' +
     'write % as %25.',
   'database-missing': 'Correct the name at the end of the URL, or run CREATE DATABASE.',

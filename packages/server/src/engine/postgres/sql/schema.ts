@@ -172,7 +172,8 @@ export async function finishSchema(
     `with partitions as (
       insert into ${s}.partition (number) select generate_series(0, ${PARTITIONS - 1}) returning 1
     )
-    insert into ${s}.meta (id, layout, history, origin, timeline) values (1, ${LAYOUT}, $1, $2, $3)`,
+    insert into ${s}.meta (id, layout, history, origin, timeline)
+    values (1, ${LAYOUT}, $1, $2, $3)`,
     [history, lineage.origin, lineage.timeline]);
 }
 

@@ -1,6 +1,6 @@
 /**
- * The `Database` on PostgreSQL. A node has at most four connections: one for batches, one for terms,
- * partitions and loans, and two for reading and tidying up.
+ * The `Database` on PostgreSQL. A node has at most four connections: one for batches, one for
+ * terms, partitions and loans, and two for reading and tidying up.
  */
 import { createHash } from 'node:crypto';
 import type { QueryResultRow } from 'pg';
@@ -43,6 +43,7 @@ interface Sizes {
   readonly pastBytes: number;
 }
 
+type Clock = Record<'clock_us', number>;
 type Line = Pick<CommitRecord, 'replica' | 'line'>;
 
 interface PagedRow {
@@ -109,8 +110,8 @@ export class SqlDatabase implements Database {
   endTerms({ epoch, history, lineage, settings }: Meta, done: Done): void {
     const sql = this.#sql;
     this.#answer(done, this.#owners.run((connection) => connection.transaction(async () => {
-      const changed = await connection.query(
-        sql.nextEpoch, [epoch, history, lineage.origin, lineage.timeline, JSON.stringify(settings)]);
+      const changed = await connection.query(sql.nextEpoch,
+        [epoch, history, lineage.origin, lineage.timeline, JSON.stringify(settings)]);
       if (changed.length === 0) return;
       let highestUs = 0;
       // A statement does not see a fence that was lent while it waited for the lender's own.
@@ -136,9 +137,9 @@ export class SqlDatabase implements Database {
     const written = this.#writer.run((connection) => {
       const text = batch.former.length === 0 ? this.#sql.write : this.#sql.writeWithPast;
       const values = valuesOf(guard, batch);
-      if (erasure === undefined) return this.#prepared<{ clock_us: number }>(connection, text, values);
+      if (erasure === undefined) return this.#prepared<Clock>(connection, text, values);
       return connection.transaction(async () => {
-        const rows = await connection.query<{ clock_us: number }>(text, values);
+        const rows = await connection.query<Clock>(text, values);
         await this.#erase(connection, erasure, batch);
         return rows;
       });

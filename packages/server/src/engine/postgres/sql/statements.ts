@@ -86,8 +86,9 @@ export function statementsFor(schema: string, probes: Probes): Statements {
       select f.space, f.tbl, f.key, f.until_us, case when f.is_given then f.value else (
         select value from ${s}.row r where r.space = f.space and r.tbl = f.tbl and r.key = f.key
       ) end
-      from ok, unnest($16::text[], $17::text[], $18::bytea[], $19::bigint[], $20::bool[], $21::text[])
-        as f (space, tbl, key, until_us, is_given, value)
+      from ok, unnest(
+        $16::text[], $17::text[], $18::bytea[], $19::bigint[], $20::bool[], $21::text[]
+      ) as f (space, tbl, key, until_us, is_given, value)
       returning 1
     ),`),
     settle: `select batch from ${s}.fence where id = $1 and ${ON_PRIMARY}`,

@@ -130,7 +130,8 @@ function readParameters(query: string): Map<string, string> {
 
 function readHosts(address: string, given: ReadonlyMap<string, string>): DatabaseHost[] {
   const listed = address.split(',').map((place) => {
-    const [, bracketed, plain, port] = /^(?:\[([\da-f:.]+)\]|([^:]*))(?::(.*))?$/i.exec(place) ?? [];
+    const [, bracketed, plain, port] =
+      /^(?:\[([\da-f:.]+)\]|([^:]*))(?::(.*))?$/i.exec(place) ?? [];
     return { host: bracketed ?? decoded(plain ?? ''), port };
   });
   const names = given.get('host')?.split(',') ?? listed.map(({ host }) => host);
