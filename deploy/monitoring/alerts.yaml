@@ -214,7 +214,8 @@ groups:
       - alert: OxbowHistoryRenewed
         expr: >-
           increase(oxbow_database_new_histories_total[1h]) > 0
-          or (oxbow_database_new_histories_total > 0 unless oxbow_database_new_histories_total offset 1h)
+          or (oxbow_database_new_histories_total > 0
+            unless count_over_time(oxbow_database_new_histories_total[1d] offset 1h))
         labels: { severity: critical }
         annotations:
           summary: The database of {{ $labels.job }} may have lost commits in a failover. Use synchronous replication.

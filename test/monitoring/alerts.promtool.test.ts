@@ -160,6 +160,7 @@ test('each alert fires alone when its problem lasts, and is silent otherwise', (
     ]),
     scene('an old node renews the history', renewed, [`alertname="OxbowHistoryRenewed",severity="critical",${NODE}`], 80),
     scene('that was over an hour ago', renewed, [], 140),
+    scene('and Prometheus was away an hour ago', { oxbow_database_new_histories_total: '1x9 _x20 1x60' }, [], 80),
   ];
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-alerts-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
