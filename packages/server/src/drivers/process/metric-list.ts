@@ -50,7 +50,7 @@ export interface DatabaseGauges extends PeerGauges {
   readonly unowned: number;
 }
 
-/** What an engine tells when the metrics are requested. A gauge without a figure keeps its value. */
+/** What an engine tells for each text of the metrics. A gauge without a figure keeps its value. */
 export interface EngineFigures {
   readonly cluster?: ClusterGauges | undefined;
   readonly partitions?: PartitionsStatus | undefined;
@@ -84,10 +84,10 @@ const histogram = (help: string, buckets: readonly number[]) =>
 const gauge = (help: string, read: (now: Figures) => number | boolean | undefined): Metric =>
   ({ type: 'gauge', help, read });
 
-function only<Metrics extends Record<string, Metric>>(engine: EngineName, metrics: Metrics): Metrics {
+function only<List extends Record<string, Metric>>(engine: EngineName, metrics: List): List {
   const marked = Object.entries(metrics).map(([name, metric]) => [name, { ...metric, engine }]);
   // reason: Object.entries forgets the names, which have not changed.
-  return Object.fromEntries(marked) as Metrics;
+  return Object.fromEntries(marked) as List;
 }
 
 const SECONDS = [
@@ -266,6 +266,7 @@ export const METRIC_TOPICS: Readonly<Record<string, Readonly<Record<string, Metr
 
 type All = typeof SERVER & typeof CLIENTS & typeof COMMITS & typeof TRANSACTIONS & typeof SPACES &
   typeof DISK & typeof DATABASE;
-type Named<Type> = { [Name in keyof All]: All[Name] extends { type: Type } ? Name : never }[keyof All];
+type Named<Type> =
+  { [Name in keyof All]: All[Name] extends { type: Type } ? Name : never }[keyof All];
 export type CounterName = Named<'counter'>;
 export type HistogramName = Named<'histogram'>;

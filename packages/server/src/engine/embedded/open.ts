@@ -204,8 +204,9 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
   const pastBytes = slowFigure({
     logger, monotonicMs, pauseMs: PAST_MEASURED_MS, measure: () => pastBytesIn(files),
   });
-  const figures = (): EngineFigures =>
-    ({ cluster: opened?.system.gauges(), partitions: opened?.partitions(), pastBytes: pastBytes() });
+  const figures = (): EngineFigures => ({
+    cluster: opened?.system.gauges(), partitions: opened?.partitions(), pastBytes: pastBytes(),
+  });
   return { links, open, figures };
 }
 
