@@ -391,7 +391,7 @@ export const errors: readonly CodeGroup[] = [
         'Go online, wait longer, or use `query`, which shows what is on this device.',
       ],
       'history-off': [
-        '`replica.read` was asked for the past with `at`, and the server keeps none.',
+        '`replica.read` or a command asked for the past with `at`, and the server keeps none.',
         'Start the server with [`--history 30d`](server.md#the-past), and all nodes of a cluster alike.',
       ],
       'history-missing': [
@@ -399,8 +399,8 @@ export const errors: readonly CodeGroup[] = [
         'Read a later moment. If `--history` is too short, raise it.',
       ],
       'bad-moment': [
-        'The `at` of `replica.read` is no valid date, or lies before 1970.',
-        "Pass a timestamp, a date, milliseconds since 1970, or `'now'`.",
+        'The `at` of `replica.read` or of a command is no valid date, or lies before 1970. A command also refuses the future.',
+        "Pass a timestamp, a date, milliseconds since 1970, or `'now'`. For `--at`, see [its forms](cluster.md#a-backup-of-the-past).",
       ],
       'transact-unavailable': [
         'No server has answered `replica.transact` in time. Its work may still be done.',
@@ -625,7 +625,7 @@ export const errors: readonly CodeGroup[] = [
         'Check both.',
       ],
       'data-in-use': [
-        'Another process uses the data directory. The message has its id.',
+        'Another process uses the data directory. The message has its id. Or another restore is filling the schema.',
         'Stop it, or use another directory.',
       ],
       'data-other-app': [
@@ -704,7 +704,7 @@ export const errors: readonly CodeGroup[] = [
       ],
       'database-schema-unfinished': [
         'A restore into the schema has not finished.',
-        'Wait for the restore. If it has failed, drop the schema and restore again.',
+        'Wait for the restore. If it has failed, restore again.',
       ],
       'database-layout-newer': [
         'A newer version of the server has written the schema.',
@@ -889,8 +889,8 @@ export const errors: readonly CodeGroup[] = [
         'Use another backup. Between nodes, the state is sent again.',
       ],
       'data-not-empty': [
-        'The directory already has a state or a log. Nothing was overwritten.',
-        'Name another directory, or move this one away.',
+        'The directory already has a state or a log, or Oxbow uses the schema already. Nothing was overwritten.',
+        'Name another directory or schema, or move this one away.',
       ],
     },
   },
