@@ -84,6 +84,20 @@ test('a typed flag overrules the variables of its alternatives', () => {
   expect(flags).not.toHaveProperty('devAuth');
 });
 
+test('--data on the command line overrules all variables of a database, and --engine keeps them', () => {
+  const variables = { OXBOW_ENGINE: 'e', OXBOW_ENGINE_PASSWORD_FILE: 'p', OXBOW_ENGINE_SCHEMA: 's' };
+  expect(Object.keys(flagsOf(SERVE, variables)).filter((key) => key.startsWith('engine'))).toEqual([]);
+  expect(flagsOf('serve --app a --engine f', variables)).toMatchObject({ engine: 'f', enginePasswordFile: 'p' });
+});
+
+test('an error about OXBOW_ENGINE does not show its password', async () => {
+  for (const url of ['postgres://ann:hunter2@127.0.0.1:1/d?sslmode=wrong', 'mysql://ann:hunter2@127.0.0.1:1']) {
+    const complaint = await complaintOf('engine new-history --yes', { OXBOW_ENGINE: url });
+    expect(complaint).toContain('from OXBOW_ENGINE');
+    expect(complaint).not.toContain('hunter2');
+  }
+});
+
 test('only a variable that names the command confirms an erasure', () => {
   const variables = { OXBOW_YES: '1', OXBOW_SPACE_FORGET_HISTORY_YES: '1' };
   expect(flagsOf('space delete s', variables)).toEqual({});

@@ -71,12 +71,11 @@ function isOn(variable: string, text: string): boolean {
  * others are ignored. So `backup --url` works in a container that has `OXBOW_DATA`.
  */
 const ALTERNATIVES = [
-  ['data', 'url', 'engine'],
+  ...['engine', 'enginePasswordFile', 'engineSchema', 'engineSynchronous']
+    .map((key) => ['data', 'url', key]),
   ['devAuth', 'jwtSecretFile', 'jwtPublicKey', 'jwks'],
   ['cluster', 'peer'],
-  ['clusterSecretFile', 'clusterTlsCa'],
-  ['clusterSecretFile', 'clusterTlsCert'],
-  ['clusterSecretFile', 'clusterTlsKey'],
+  ...['clusterTlsCa', 'clusterTlsCert', 'clusterTlsKey'].map((key) => ['clusterSecretFile', key]),
 ];
 /** `serve` takes both of these. The other commands need one of them, as a proof. */
 const PROOFS = ['adminTokenFile', 'clusterSecretFile'];
