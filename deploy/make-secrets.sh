@@ -6,7 +6,8 @@ folder=${1:?Usage: make-secrets.sh FOLDER}
 
 # The folder keeps other users out. The files are readable, because Compose mounts each one with
 # its owner and mode, and the users in the containers are not you.
-(umask 077 && mkdir -p -- "$folder")
+mkdir -p -- "$folder"
+chmod 700 -- "$folder"
 umask 022
 for name in jwt-secret admin-token cluster-secret database-password; do
   if [ ! -e "$folder/$name" ]; then

@@ -36,6 +36,8 @@ export interface Ending {
 
 /** The address of this process among the hosts. */
 const HOME = -9;
+/** Bubblewrap's `--die-with-parent` does not reach a program that runs as another user. */
+const END_WITH_PARENT = ['setpriv', '--pdeathsig', 'KILL', 'unshare', '--pid', '--mount-proc', '--kill-child'];
 
 /** The containers of one test. They end with the test. */
 export class Site {
@@ -53,7 +55,8 @@ export class Site {
     onTestFinished(async ({ task }) => {
       const endings = await Promise.all(this.#started.map((running) => running.end('SIGKILL')));
       this.#hosts.stop();
-      if (task.result?.state === 'fail') for (const { output } of endings) console.error(output.slice(-3_000));
+      if (task.result?.state !== 'fail') return;
+      for (const { output } of endings) process.stderr.write(`${output.slice(-3_000)}\n`);
     });
   }
 
@@ -100,13 +103,13 @@ export class Site {
       { from: this.#hostsFile(), to: '/etc/hosts' }, ...mounts,
     ];
     const running = new Running([
-      ...this.#hosts.prefix(host), 'bwrap', '--die-with-parent', '--unshare-pid', '--as-pid-1',
+      ...this.#hosts.prefix(host), ...END_WITH_PARENT, 'bwrap', '--unshare-pid', '--as-pid-1',
       '--unshare-uts', '--hostname', name, '--bind', root, '/', '--proc', '/proc', '--dev', '/dev',
       // Without `--dir`, only root could enter the folders that lead to a mount.
       ...all.flatMap(({ from, to, isWritable = false }) =>
         ['--dir', dirname(to), isWritable ? '--bind' : '--ro-bind', from, to]),
       '--remount-ro', '/', '--chdir', config.WorkingDir,
-      'setpriv', '--reuid', user, '--regid', group, '--clear-groups', '--pdeathsig', 'KILL',
+      'setpriv', '--reuid', user, '--regid', group, '--clear-groups',
       'env', '-i', ...variables, ...command ?? [...config.Entrypoint, ...config.Cmd],
     ]);
     this.#started.push(running);
@@ -159,14 +162,14 @@ class Running {
     this.ended = new Promise((resolve) => child.once('close', (code) => resolve({ code, output })));
   }
 
-  /** SIGTERM goes to the process with the id 1 in the container, the only child of Bubblewrap. */
+  /** SIGTERM goes past `unshare` and Bubblewrap, to the process with the id 1 in the container. */
   end(signal: 'SIGTERM' | 'SIGKILL'): Promise<Ending> {
     const { pid, exitCode } = this.#child;
     if (signal === 'SIGKILL') this.#child.kill(signal);
-    else if (exitCode === null) {
-      const [first = ''] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ');
-      if (first !== '') process.kill(Number(first), signal);
-    }
+    else if (exitCode === null && pid !== undefined) process.kill(childOf(childOf(pid)), signal);
     return this.ended;
   }
 }
+
+const childOf = (pid: number): number =>
+  Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10);

@@ -30,7 +30,7 @@
     {{- fail "The embedded engine has at most 14 nodes. For more, set engine=postgres." }}
   {{- end }}
   {{- if not (regexMatch "^[a-z][a-z0-9-]{0,28}$" (include "oxbow.name" .)) }}
-    {{- fail "Nodes are named after the release. Give it a name of at most 23 characters, without dots." }}
+    {{- fail "Nodes are named after the release. Give it a name of at most 23 characters that begins with a letter and has no dots." }}
   {{- end }}
 {{- end }}
 {{- end }}
