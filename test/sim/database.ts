@@ -44,7 +44,9 @@ export interface DatabaseSwarm {
   /** Probability that a vote is followed by one of `loanFaults`. */
   readonly hitsLoans: number;
   readonly loanFaults: readonly LoanFault[];
-  /** Probability that a node is frozen while it loads a space, or that an old `trim` arrives then. */
+  /**
+   * Probability that a node is frozen while it loads a space, or that an old `trim` arrives then.
+   */
   readonly hitsLoads: number;
 }
 

@@ -1,4 +1,7 @@
-/** Runs the simulation of the PostgreSQL engine with more seeds. The first ones are in short.test.ts. */
+/**
+ * Runs the simulation of the PostgreSQL engine with more seeds. The first ones are in
+ * short.test.ts.
+ */
 import { describe, test } from 'vitest';
 import { mustHold } from './sweep.js';
 

@@ -358,7 +358,7 @@ const DATABASE_TURMOIL_MS = [8_000, 20_000] as const;
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   const all = drawAll(random, scene);
   const drawn = all.database === undefined ? all : slowedDown(all);
-  const { app, servers, programs, browsers, mesh, sharing, database: _, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, sharing, database, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     app: app === undefined ? drawn.app : { ...STEADY_APP, ...app },
@@ -367,6 +367,7 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
     browsers: { ...drawn.browsers, ...browsers },
     mesh: drawn.mesh && { ...drawn.mesh, ...mesh },
     sharing: drawn.sharing && { ...drawn.sharing, ...sharing },
+    database: drawn.database && { ...drawn.database, ...database },
   };
 }
 

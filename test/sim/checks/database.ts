@@ -49,7 +49,9 @@ export class DatabaseChecks {
     this.#checkRows(new Set(batches.flatMap(({ commits }) => commits.map(({ space }) => space))));
   }
 
-  /** Call this when a node has loaded a space. It knows only the updates that the database keeps. */
+  /**
+   * Call this when a node has loaded a space. It knows only the updates that the database keeps.
+   */
   loaded(space: SpaceId, history: string, { head: { csn }, rows, ledger }: StoredSpace): void {
     const present = truthOf(this.#setting, space);
     const { entries } = present.of(history);

@@ -257,7 +257,9 @@ export class DatabaseServers implements Part {
     this.#absence(() => this.#links.healAll());
   }
 
-  /** Some clients connect again meanwhile, and find the heir. The others wait for the absent node. */
+  /**
+   * Some clients connect again meanwhile, and find the heir. The others wait for the absent node.
+   */
   #absence(end: () => void): void {
     const ms = this.#random.exponential(this.#random.pick(ABSENCES_MS));
     this.#turmoil.at(ms, end);

@@ -1,4 +1,6 @@
-/** What a simulated server needs on any engine: its app, tokens, limits and log, and its clients. */
+/**
+ * What a simulated server needs on any engine: its app, tokens, limits and log, and its clients.
+ */
 import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
 import type { Node, NodeParts } from '../../../packages/server/src/host/node.js';
 import { Violation } from '../checks/checkers.js';

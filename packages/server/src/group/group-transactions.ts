@@ -219,9 +219,7 @@ export class GroupTransactions {
         addWritten(actor, executed.entry);
         fences.written(space, executed.chars);
       },
-      // Clients have waited for the loan already, and the space is back within one load.
-      suspend: (space) => spaces.suspend(
-        space, 'space-contended', TAKEN_BACK, this.#parts.node.config.limits.noLeaderRetryMs),
+      suspend: (space) => spaces.suspend(space, 'space-contended', TAKEN_BACK),
       resume: (space) => spaces.resume(space),
       makeFence: (borrower) => fences.make(borrower),
       deleteFence: (fence) => fences.delete(fence),

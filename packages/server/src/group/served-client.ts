@@ -332,13 +332,13 @@ export class ServedClient implements ClientHandler, PastReader {
     });
   }
 
-  spaceRefused(
-    space: SpaceId, code: string, message: string, isPassing: boolean,
-    pauseMs = this.#node.config.limits.retryMs,
-  ): void {
+  spaceRefused(space: SpaceId, code: string, message: string, isPassing: boolean): void {
     this.#spaces.delete(space);
     this.#feeds.delete(space);
     this.#certified?.leave(space);
+    const { retryMs, noLeaderRetryMs } = this.#node.config.limits;
+    // A loan was taken back. The client has waited for it, and the space is back within one load.
+    const pauseMs = code === 'space-contended' ? noLeaderRetryMs : retryMs;
     this.#exchanges.refuse(space, code, message, isPassing ? pauseMs : undefined);
   }
 

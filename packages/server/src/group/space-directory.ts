@@ -34,9 +34,7 @@ export interface Guest {
    * Called when the space cannot be opened or stay open. `isPassing` is true if the client should
    * try again soon.
    */
-  spaceRefused(
-    space: SpaceId, code: string, message: string, isPassing: boolean, pauseMs?: number,
-  ): void;
+  spaceRefused(space: SpaceId, code: string, message: string, isPassing: boolean): void;
   /**
    * The client has asked which commit its read must include to be up to date. Called when the
    * client has been sent that commit, which has the number `csn`.
@@ -324,19 +322,14 @@ export class SpaceDirectory {
     return true;
   }
 
-  /**
-   * Closes a space that is not being read. It is not read until `resume` is called. Its clients
-   * open it again after `pauseMs`. Default: `NodeLimits.retryMs`.
-   */
-  suspend(space: SpaceId, code: string, message: string, pauseMs?: number): void {
+  /** Closes a space that is not being read. It is not read until `resume` is called. */
+  suspend(space: SpaceId, code: string, message: string): void {
     const held = this.#spaces.get(space);
     if (held?.kind === 'suspended') return;
     if (held?.kind === 'open') this.#countFor(undefined, space, held);
     this.#remove(space);
     this.#spaces.set(space, { kind: 'suspended', guests: new Set() });
-    for (const guest of held?.guests ?? NOBODY) {
-      guest.spaceRefused(space, code, message, true, pauseMs);
-    }
+    for (const guest of held?.guests ?? NOBODY) guest.spaceRefused(space, code, message, true);
   }
 
   /**
