@@ -83,6 +83,7 @@ export async function underFire(trial: Trial, clients: readonly Client[]): Promi
       await fault.run(nodes, () => random.unit());
       await progress(clients, Math.max(1, spaces.length));
     } catch (error) {
+      isOver = true;
       const words = `round ${round} (${fault.name}, seed ${seed}): ${String(error)}`;
       throw new Error(`${words}\n${nodes.logs.join('\n')}`, { cause: error });
     }

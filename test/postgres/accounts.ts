@@ -114,9 +114,15 @@ export class Accounts {
       }
     };
     const rounds = faults.length * Number(process.env.OXBOW_FAULT_ROUNDS ?? 1);
-    await Promise.all([audit(), underFire({ nodes, faults, rounds, seed: SEED }, tellers).finally(() => (isOver = true))]);
+    const expectAllRunning = (): void =>
+      expect(nodes.numbers.filter((node) => !nodes.isRunning(node)), 'ended nodes').toEqual([]);
+    // The others would hide it if a node ended because the database has refused its commit.
+    const watched = faults.map((fault): Fault =>
+      ({ name: fault.name, run: (...args) => fault.run(...args).then(expectAllRunning) }));
+    const trial = underFire({ nodes, faults: watched, rounds, seed: SEED }, tellers);
+    await Promise.all([audit(), trial.finally(() => (isOver = true))]);
 
-    expect(nodes.numbers.filter((node) => !nodes.isRunning(node)), 'nodes that have ended').toEqual([]);
+    expectAllRunning();
     expect(new Set(sums.map(({ money }) => JSON.stringify(money))).size).toBeGreaterThan(faults.length);
     expect(findWrongSum(sums, ACCOUNTS * FIRST_EUROS)).toBeUndefined();
     expect(await this.money()).toEqual(Object.fromEntries(books.money));
