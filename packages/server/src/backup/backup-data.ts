@@ -251,7 +251,8 @@ class StoppedPartitions {
       return withPast ? mergeStates([zero], { past }) : { picture: zero, caution: undefined };
     }
     const pictures = await Promise.all(this.#files.map((file) => file.exportAll(
-      [...this.newest].filter(([, copy]) => copy.file === file).map(([group]) => group), withPast)));
+      [...this.newest].filter(([, copy]) => copy.file === file).map(([group]) => group),
+      withPast)));
     return mergeStates([zero, ...pictures.flat()], { leftOut: MAP_SPACE, past });
   }
 

@@ -73,10 +73,12 @@ async function restore(flags: RestoreFlags): Promise<void> {
   const database = databaseIn(flags);
   const from = inputOf(flags.from);
   if (data !== undefined && database === undefined) {
-    const report = await withProgress(RESTORE_STEPS, (progress) => restoreData(from, data, progress));
+    const report = await withProgress(RESTORE_STEPS, (progress) =>
+      restoreData(from, data, progress));
     say(`${sentence(report)}\nRestored into '${data}'. Start one node on it; others join with empty directories.`);
   } else if (database !== undefined && data === undefined) {
-    const report = await withProgress(RESTORE_STEPS, (progress) => restoreDatabase(from, database, progress));
+    const report = await withProgress(RESTORE_STEPS, (progress) =>
+      restoreDatabase(from, database, progress));
     say(`${sentence(report)}\nRestored into ${database.description}. Start any number of nodes on it.`);
     if (report.highestUs <= Date.now() * 1_000 + timeLimits.wrongDateUs) return;
     process.exitCode = EXIT_CAREFUL;

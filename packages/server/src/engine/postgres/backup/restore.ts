@@ -1,7 +1,7 @@
 /**
  * Fills an empty schema from a backup. The tables are created first, and nodes refuse them because
- * `meta` has no row. Everything else is one transaction, which ends with that row. So a restore that
- * fails leaves empty tables, and no node takes them for the data of a new server.
+ * `meta` has no row. Everything else is one transaction, which ends with that row. So a restore
+ * that fails leaves empty tables, and no node takes them for the data of a new server.
  *
  * The schema gets a new history, for the reason that backup/backup-data.ts gives.
  */
