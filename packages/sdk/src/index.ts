@@ -18,6 +18,8 @@ export type { Replica } from './api/replica.js';
 export type { PastOptions, ReadOptions, Waiting } from './host/closing.js';
 export type { Imported, ImportOptions, Transacted, TransactOptions } from './api/features.js';
 export type { Mutate, PendingUpdate, Space } from './api/space.js';
+export type { Across, LiveNames } from './api/across.js';
+export type { AcrossTx, KeyOf, TableName } from './model/index.js';
 export type { Receipt } from './api/receipt.js';
 export type { Conflict, ConflictOf } from './api/conflict.js';
 export type { Session } from './api/guarantees.js';

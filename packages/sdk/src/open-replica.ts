@@ -16,6 +16,7 @@ import { OxbowError } from './protocol/index.js';
 import { Closing, type Waiting } from './host/closing.js';
 import { loaded } from './host/on-demand.js';
 import { loadReturn, PageHost } from './features/page-cache/page-host.js';
+import type { AcrossFeature } from './api/across.js';
 import { mustBeList, mustBeOptions } from './api/arguments.js';
 import type { Features } from './api/features.js';
 import { Replica } from './api/replica.js';
@@ -138,7 +139,8 @@ export async function openReplica<A extends AppDefinition>(
   return new Replica({ app, page, features, peers, clock: systemClock, onClose, onReport });
 }
 
-export const featuresWith = (peers: OpenedPeers | undefined): Features => ({
+export const featuresWith = (peers: OpenedPeers | undefined): Features & AcrossFeature => ({
+  across: () => loaded('queries over many spaces', import('./features/across/listed-spaces.js')),
   acrossSpaces: () => loaded('several spaces', import('./features/multi-space/across-spaces.js')),
   bundles: () => loaded('bundles', import('./features/export/space-bundles.js')),
   unsyncedFiles: () => loaded('the export of unsynced updates', import('./features/export/rescue.js'))

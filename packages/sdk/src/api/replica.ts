@@ -6,6 +6,7 @@ import * as limits from '../protocol/data/limits.js';
 import type { SpaceFacts } from '../replica/health.js';
 import type { SpaceReplica } from '../replica/space/space.js';
 import { Closing, type PastOptions, type Waiting } from '../host/closing.js';
+import { Across, type AcrossFeature, type LiveNames } from './across.js';
 import type { ConnectedPeers } from './connected-peers.js';
 import type {
   CallParts, Features, Imported, ImportOptions, Transacted, TransactOptions,
@@ -24,7 +25,7 @@ import { Space } from './space.js';
 export interface ReplicaParts<A extends AppDefinition> {
   readonly app: A;
   readonly page: Page<A>;
-  readonly features: Features;
+  readonly features: Features & AcrossFeature;
   readonly clock: Clock;
   /** Undefined: the app does not use `peers()`. */
   readonly peers?: { readonly connected: ConnectedPeers } | undefined;
@@ -133,6 +134,25 @@ export class Replica<A extends AppDefinition> {
     held.opens += 1;
     this.#spaces.set(name, held);
     return held.space;
+  }
+
+  /**
+   * Live queries over many spaces. Opens the spaces of the list in its order, and closes those that
+   * leave it. The list may be a live query. A space that cannot be opened is reported and stays
+   * `missing`, and the others work. Errors: `bad-argument`, `replica-closed`.
+   *
+   * @example
+   * const names = home.live((tx) => tx.mySite.all().map(({ id }) => `{${id}}/2026-12`));
+   * const due = replica.across(names).live((tx) => tx.inspection.index('byDue').limit(50).all());
+   */
+  across(names: readonly string[] | LiveNames): Across<A> {
+    this.#closing.check();
+    const { app, page, features, onReport: report } = this.#parts;
+    return new Across(names, {
+      app, report, dev: page.present.machine.dev,
+      load: () => features.across().then(({ listedSpaces }) => (parts) =>
+        listedSpaces(this.#callParts(), (name, waiting) => this.open(name, waiting), parts)),
+    });
   }
 
   /**

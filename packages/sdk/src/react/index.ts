@@ -1,6 +1,7 @@
 /** React hooks. docs/frameworks.md shows how to connect other view libraries. */
 export { useSpace } from './opened.js';
 export type { Opening } from './opened.js';
+export { useAcross } from './use-across.js';
 export { useLive } from './use-live.js';
 export type { LiveOptions } from './use-live.js';
 export { useReceipt } from './use-receipt.js';

@@ -5,27 +5,33 @@
  * live query that was opened during such a render would never be closed. So before the first
  * listener the query runs once, and again only when rows have changed.
  */
-import type { AppDefinition, ReadTx } from '../model/index.js';
 import { sameResult } from '../model/index.js';
-import type { Space } from '../api/space.js';
 import type { LiveQuery, View } from '../replica/space/live.js';
+import type { QueryOptions, ViewOptions } from '../replica/space/space.js';
 import type { Store } from './store.js';
 
-export interface LiveStoreOptions<A extends AppDefinition, R> {
-  readonly space: Space<A>;
-  readonly query: (tx: ReadTx<A>) => R;
+/** A `Space` or an `Across`. `T` is the `tx` of its queries. */
+export interface Queried<T> {
+  readonly revision: number;
+  query<R>(fn: (tx: T) => R, options: QueryOptions): R;
+  live<R>(fn: (tx: T) => R, options: ViewOptions): LiveQuery<R>;
+}
+
+export interface LiveStoreOptions<T, R> {
+  readonly space: Queried<T>;
+  readonly query: (tx: T) => R;
   readonly view: View;
 }
 
-export class LiveStore<A extends AppDefinition, R> implements Store<R> {
-  readonly #options: LiveStoreOptions<A, R>;
+export class LiveStore<T, R> implements Store<R> {
+  readonly #options: LiveStoreOptions<T, R>;
   /** Open while there are listeners. */
   #live: LiveQuery<R> | undefined;
   #listeners = 0;
   /** The last result, as the query gave it and as it was passed on. */
   #last: { readonly given: R; readonly shown: R; readonly revision: number } | undefined;
 
-  constructor(options: LiveStoreOptions<A, R>) {
+  constructor(options: LiveStoreOptions<T, R>) {
     this.#options = options;
   }
 

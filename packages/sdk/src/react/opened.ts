@@ -113,14 +113,19 @@ function ask(space: Asked['space'], forget: (closed: Asked) => void): Asked {
     space, isRefused: false, toldAt: undefined, users: 0, isClosed: false,
     closeAfter: (ms) => {
       cancel();
-      const timer = setTimeout(close, ms);
-      // In Node, a program that renders once must not wait for this timer.
-      Object(timer).unref?.();
-      cancel = () => clearTimeout(timer);
+      cancel = afterLinger(close, ms);
     },
   };
   space.catch(() => (asked.isRefused = true));
   return asked;
+}
+
+/** Calls `close` later. The returned function cancels that. */
+export function afterLinger(close: () => void, ms = LINGER_MS): () => void {
+  const timer = setTimeout(close, ms);
+  // In Node, a program that renders once must not wait for this timer.
+  Object(timer).unref?.();
+  return () => clearTimeout(timer);
 }
 
 function isOver(asked: Asked): boolean {

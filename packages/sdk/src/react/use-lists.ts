@@ -1,10 +1,13 @@
 /** `usePending` and `useConflicts`. */
 import { useMemo, useSyncExternalStore } from 'react';
 import type { AppDefinition } from '../model/index.js';
+import type { Across } from '../api/across.js';
 import type { ConflictOf } from '../api/conflict.js';
 import type { PendingUpdate, Space } from '../api/space.js';
 import { useOpened, type Opening } from './opened.js';
 import type { Store } from './store.js';
+
+type Lists<A extends AppDefinition> = Pick<Space<A>, 'pending' | 'conflicts' | 'subscribe'>;
 
 const NOTHING: readonly never[] = [];
 
@@ -15,7 +18,7 @@ const NOTHING: readonly never[] = [];
  * const waiting = usePending(team).filter(({ own }) => own).length;
  */
 export function usePending<A extends AppDefinition>(
-  space: Opening<Space<A>>,
+  space: Opening<Space<A> | Across<A>>,
 ): readonly PendingUpdate[] {
   return useList<A, PendingUpdate>(useOpened(space), pendingOf);
 }
@@ -30,14 +33,14 @@ export function usePending<A extends AppDefinition>(
  * ));
  */
 export function useConflicts<A extends AppDefinition>(
-  space: Opening<Space<A>>,
+  space: Opening<Space<A> | Across<A>>,
 ): readonly ConflictOf<A>[] {
   return useList<A, ConflictOf<A>>(useOpened(space), conflictsOf);
 }
 
-const pendingOf = <A extends AppDefinition>(space: Space<A>): readonly PendingUpdate[] =>
+const pendingOf = <A extends AppDefinition>(space: Lists<A>): readonly PendingUpdate[] =>
   space.pending();
-const conflictsOf = <A extends AppDefinition>(space: Space<A>): readonly ConflictOf<A>[] =>
+const conflictsOf = <A extends AppDefinition>(space: Lists<A>): readonly ConflictOf<A>[] =>
   space.conflicts;
 
 /**
@@ -45,7 +48,7 @@ const conflictsOf = <A extends AppDefinition>(space: Space<A>): readonly Conflic
  * again, even if it looks equal: the receipts in it may have advanced.
  */
 function useList<A extends AppDefinition, T>(
-  space: Space<A> | undefined, read: (space: Space<A>) => readonly T[],
+  space: Lists<A> | undefined, read: (space: Lists<A>) => readonly T[],
 ): readonly T[] {
   const store = useMemo((): Store<readonly T[]> => ({
     get: () => (space === undefined ? NOTHING : read(space)),

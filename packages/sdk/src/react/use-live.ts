@@ -1,9 +1,10 @@
 /** `useLive`: the current result of a query. */
 import { useMemo } from 'react';
-import type { AppDefinition, ReadTx } from '../model/index.js';
+import type { AcrossTx, AppDefinition, ReadTx } from '../model/index.js';
+import type { Across } from '../api/across.js';
 import type { Space } from '../api/space.js';
 import type { View } from '../replica/space/live.js';
-import { LiveStore } from './live-store.js';
+import { LiveStore, type Queried } from './live-store.js';
 import { useOpened, type Opening } from './opened.js';
 import { NOTHING, type Store } from './store.js';
 import { useStore, type ServerValue } from './use-store.js';
@@ -20,6 +21,7 @@ export interface LiveOptions<R> extends ServerValue<R> {
  * - `deps` lists the values that the query uses. A change of one runs the new query. Without `deps`
  *   a query that is written inline runs at every render: always correct, but slower.
  * - `space` may be a promise (the component suspends) or undefined (the result is undefined).
+ *   It may also be the result of `useAcross` or `replica.across`.
  * - `server` is the result on a server and at hydration.
  *
  * An error that the query throws goes to the nearest error boundary. Errors: `too-many-queries`.
@@ -40,8 +42,20 @@ export function useLive<A extends AppDefinition, R>(
   options?: LiveOptions<R>,
 ): R | undefined;
 export function useLive<A extends AppDefinition, R>(
-  space: Opening<Space<A>>,
-  query: (tx: ReadTx<A>) => R,
+  spaces: Across<A>,
+  query: (tx: AcrossTx<A>) => R,
+  deps?: readonly unknown[],
+  options?: LiveOptions<R>,
+): R;
+export function useLive<A extends AppDefinition, R>(
+  spaces: Across<A> | undefined,
+  query: (tx: AcrossTx<A>) => R,
+  deps?: readonly unknown[],
+  options?: LiveOptions<R>,
+): R | undefined;
+export function useLive<T, R>(
+  space: Opening<Queried<T>>,
+  query: (tx: T) => R,
   deps: readonly unknown[] = [query],
   options: LiveOptions<R> = {},
 ): R | undefined {

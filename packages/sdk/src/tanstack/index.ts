@@ -1,5 +1,5 @@
 /** TanStack DB collections that show live queries of a space. */
 export { receiptsOf, spaceCollection } from './space-collection.js';
 export type {
-  Called, SpaceCollectionConfig, SpaceCollectionOptions, SpaceUtils,
+  AcrossCollectionOptions, Called, SpaceCollectionConfig, SpaceCollectionOptions, SpaceUtils,
 } from './space-collection.js';

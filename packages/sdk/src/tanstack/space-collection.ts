@@ -1,5 +1,5 @@
 /**
- * A TanStack DB collection that shows a live query of a space.
+ * A TanStack DB collection that shows a live query of a space, or of many (`replica.across`).
  *
  * Both sides are optimistic. TanStack shows its guess until its handler ends; the tentative view of
  * the space shows the mutation's real result at once. So the handler runs the mutation, gives the
@@ -8,9 +8,10 @@
  * TanStack holds back all other changes.
  */
 import type { CollectionConfig } from '@tanstack/db';
-import type { AppDefinition, ReadTx } from '../model/index.js';
+import type { AcrossTx, AppDefinition, ReadTx } from '../model/index.js';
 import { OxbowError } from '../protocol/index.js';
-import type { SpaceHealth } from '../api/health.js';
+import type { Across } from '../api/across.js';
+import { isLoading } from '../api/loading.js';
 import type { Receipt } from '../api/receipt.js';
 import type { Mutate, Space } from '../api/space.js';
 import type { View } from '../replica/space/live.js';
@@ -46,6 +47,22 @@ export interface SpaceCollectionOptions<
    */
   readonly until?: Stage;
 }
+
+/** Options of a collection over many spaces. */
+export interface AcrossCollectionOptions<
+  A extends AppDefinition, R extends object, K extends string | number,
+> extends Omit<SpaceCollectionOptions<A, R, K>, 'space' | 'query'> {
+  readonly space: Across<A>;
+  readonly query: (tx: AcrossTx<A>) => readonly R[];
+  /**
+   * The space in which the mutation for a row is called, or its name. It gets the new row of an
+   * insert, and otherwise the row before the change. Needed only for writes.
+   */
+  readonly spaceOf?: (row: R) => Space<A> | string;
+}
+
+type Options<A extends AppDefinition, R extends object, K extends string | number> =
+  SpaceCollectionOptions<A, R, K> | AcrossCollectionOptions<A, R, K>;
 
 /** Available as `collection.utils`. */
 export type SpaceUtils = {
@@ -86,7 +103,14 @@ export const receiptsOf = (transaction: object): readonly Receipt[] =>
  */
 export function spaceCollection<
   A extends AppDefinition, R extends object, K extends string | number,
->(options: SpaceCollectionOptions<A, R, K>): SpaceCollectionConfig<R, K> {
+>(options: SpaceCollectionOptions<A, R, K>): SpaceCollectionConfig<R, K>;
+/** The same over many spaces. The collection is loading while `across.loading` is true. */
+export function spaceCollection<
+  A extends AppDefinition, R extends object, K extends string | number,
+>(options: AcrossCollectionOptions<A, R, K>): SpaceCollectionConfig<R, K>;
+export function spaceCollection<
+  A extends AppDefinition, R extends object, K extends string | number,
+>(options: Options<A, R, K>): SpaceCollectionConfig<R, K> {
   const { id, getKey, insert, update, delete: remove } = options;
   const shown = new ShownSpace(options);
   return {
@@ -95,16 +119,16 @@ export function spaceCollection<
     sync: { sync: (to) => shown.showIn(to), rowUpdateMode: 'full' },
     ...(insert && {
       onInsert: ({ transaction }) =>
-        shown.write(transaction, (mutate, { modified }) => insert(mutate, modified)),
+        shown.write(transaction, ({ modified }) => insert(shown.mutateOf(modified), modified)),
     }),
     ...(update && {
       onUpdate: ({ transaction }) =>
-        shown.write(transaction, (mutate, { modified, changes, original }) =>
-          update(mutate, modified, changes, original)),
+        shown.write(transaction, ({ modified, changes, original }) =>
+          update(shown.mutateOf(original), modified, changes, original)),
     }),
     ...(remove && {
       onDelete: ({ transaction }) =>
-        shown.write(transaction, (mutate, { original }) => remove(mutate, original)),
+        shown.write(transaction, ({ original }) => remove(shown.mutateOf(original), original)),
     }),
     utils: { takeOver: () => shown.takeOver() },
   };
@@ -115,12 +139,23 @@ type SyncRun<R extends object, K extends string | number> =
 
 /** Connects one collection to the space. */
 class ShownSpace<A extends AppDefinition, R extends object, K extends string | number> {
-  readonly #options: SpaceCollectionOptions<A, R, K>;
+  readonly #options: Options<A, R, K>;
   /** Shows the present rows in the collection. Set while TanStack uses the collection. */
   #takeOver: (() => void) | undefined;
 
-  constructor(options: SpaceCollectionOptions<A, R, K>) {
+  constructor(options: Options<A, R, K>) {
     this.#options = options;
+  }
+
+  /** The mutations of the space that has the row. Errors: `bad-argument`, `space-not-open`. */
+  mutateOf(row: R): Mutate<A> {
+    const options = this.#options;
+    if (!isAcross(options)) return options.space.mutate;
+    const space = options.spaceOf?.(row);
+    if (space === undefined) {
+      throw new OxbowError('bad-argument', 'To write to one of many spaces, pass `spaceOf`.');
+    }
+    return (typeof space === 'string' ? options.space.space(space) : space).mutate;
   }
 
   takeOver(): void {
@@ -132,9 +167,12 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
    * that stops this.
    */
   showIn({ begin, write, commit, markReady }: SyncRun<R, K>): () => void {
-    const { space, query, view, getKey } = this.#options;
+    const options = this.#options;
+    const { view, getKey } = options;
     const rows = new ShownRows(getKey);
-    const live = space.live(query, { view });
+    const live = isAcross(options)
+      ? options.space.live(options.query, { view })
+      : options.space.live(options.query, { view });
     const takeOver = (): void => {
       const changes = rows.show(live.get());
       if (changes.length === 0) return;
@@ -150,7 +188,7 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
     }
     const stop = live.subscribe(takeOver);
     this.#takeOver = takeOver;
-    const stopWaiting = whenLoaded(space.health, () => {
+    const stopWaiting = whenLoaded(options.space, () => {
       takeOver();
       markReady();
     });
@@ -168,14 +206,14 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
    */
   async write<M>(
     transaction: { readonly mutations: readonly M[] },
-    call: (mutate: Mutate<A>, change: M) => Called,
+    call: (change: M) => Called,
   ): Promise<void> {
-    const { space, until = 'local' } = this.#options;
+    const { until = 'local' } = this.#options;
     const called: Receipt[] = [];
     receipts.set(transaction, called);
     try {
       for (const change of transaction.mutations) {
-        called.push(...asList(call(space.mutate, change)));
+        called.push(...asList(call(change)));
       }
     } finally {
       this.takeOver();
@@ -189,25 +227,22 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
  * Calls `ready` once: when the first rows are here, or at once if none can come. Returns a function
  * that stops waiting.
  */
-function whenLoaded(health: SpaceHealth, ready: () => void): () => void {
+function whenLoaded<A extends AppDefinition>(
+  space: Space<A> | Across<A>, ready: () => void,
+): () => void {
   const look = (): void => {
-    if (isLoading(health)) return;
+    if ('health' in space ? isLoading(space.health) : space.loading) return;
     stop();
     ready();
   };
-  const stop = health.subscribe(look);
+  const stop = ('health' in space ? space.health : space).subscribe(look);
   look();
   return stop;
 }
 
-/**
- * Whether the first rows may still arrive. Offline on a new device they cannot, and a collection
- * that waited for them would keep the app from working.
- */
-function isLoading({ loaded, online, stalled, links }: SpaceHealth): boolean {
-  if (loaded) return false;
-  return online ? stalled === undefined : links.some(({ state }) => state === 'connecting');
-}
+const isAcross = <A extends AppDefinition, R extends object, K extends string | number>(
+  options: Options<A, R, K>,
+): options is AcrossCollectionOptions<A, R, K> => 'missing' in options.space;
 
 const asList = (called: Called): readonly Receipt[] => ('until' in called ? [called] : called);
 

@@ -267,6 +267,8 @@ export type Tx<A> = TxOf<TablesIn<A>>;
  * an app or a record of tables.
  */
 export type ReadTx<A> = ReadsOf<TablesIn<A>>;
+/** The `tx` of queries over many spaces. `in` reads only one of them. */
+export type AcrossTx<A> = ReadTx<A> & { in(space: string): ReadTx<A> };
 /** The `tx` of `check` and `server.authorize`. */
 export type CheckTx<A> = CheckTxOf<TablesIn<A>>;
 
@@ -276,6 +278,10 @@ export type ArgsOf<A, N extends MutationName<A>> = ArgsIn<SchemasIn<A>[N]>;
 /** The parameters of `mutate.<name>`. The argument is optional if the schema accepts undefined. */
 export type ArgsListOf<A, N extends MutationName<A>> =
   undefined extends ArgsOf<A, N> ? [args?: ArgsOf<A, N>] : [args: ArgsOf<A, N>];
+export type TableName<A> = keyof TablesIn<A> & string;
+/** The primary keys of the table. */
+export type KeyOf<A, N extends keyof TablesIn<A>> =
+  TablesIn<A>[N] extends TableOf<infer R, unknown, infer K, unknown> ? Part<R, K> : never;
 /** The rows that reads of the table return. */
 export type RowOf<A, N extends keyof TablesIn<A>> =
   TablesIn<A>[N] extends TableOf<infer R, unknown, unknown, unknown> ? Readonly<R> : never;

@@ -73,6 +73,8 @@ export class LiveQueries {
   };
   /** The queries that a change in this turn has affected. */
   #marked = new Set<Watched>();
+  /** The queries over several spaces that include this one. They learn of every change here. */
+  readonly followers = new Set<LiveQueries>();
   /** Grows with every change of rows, in either view. */
   revision = 0;
 
@@ -82,6 +84,7 @@ export class LiveQueries {
 
   /** True if some queries must run again. */
   get hasMarked(): boolean {
+    for (const follower of this.followers) if (follower.hasMarked) return true;
     return this.#marked.size > 0;
   }
 
@@ -104,6 +107,7 @@ export class LiveQueries {
   }
 
   onWrite(change: RowChange): void {
+    for (const follower of this.followers) follower.onWrite(change);
     this.revision += 1;
     const { app } = this.#runner();
     for (const live of this.#watched.tentative) {
@@ -111,7 +115,9 @@ export class LiveQueries {
     }
   }
 
-  onRebase({ above, beneath }: Rebased): void {
+  onRebase(rebased: Rebased): void {
+    for (const follower of this.followers) follower.onRebase(rebased);
+    const { above, beneath } = rebased;
     if (!above.isEmpty || !beneath.isEmpty) this.revision += 1;
     for (const live of this.#watched.tentative) {
       if (live.isStale || above.isEmpty) continue;
@@ -124,6 +130,7 @@ export class LiveQueries {
   }
 
   onReplaced(): void {
+    for (const follower of this.followers) follower.onReplaced();
     this.revision += 1;
     for (const live of [...this.#watched.tentative, ...this.#watched.committed]) {
       if (!live.isStale) this.#mark(live);
@@ -136,9 +143,11 @@ export class LiveQueries {
    */
   notifyPromptly(report: Report): void {
     for (const live of this.#marked) live.notifyPromptly(report);
+    for (const follower of this.followers) follower.notifyPromptly(report);
   }
 
   notify(report: Report): void {
+    for (const follower of this.followers) follower.notify(report);
     const marked = this.#marked;
     if (marked.size === 0) return;
     this.#marked = new Set();

@@ -7,7 +7,7 @@
  * disk are reported to the owner (disk/changes.ts).
  */
 import { freezeValue } from '../../model/index.js';
-import type { AppDefinition, Observed, ReadTx, Tables } from '../../model/index.js';
+import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
 import { isForeign, OxbowError, updateKey } from '../../protocol/index.js';
 import type {
   BaseSnapshot, CommitEntry, Delays, Effect, Holder, LedgerLine, Mark, Outcome, PageRow,
@@ -190,6 +190,19 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   live<R>(fn: (tx: ReadTx<A>) => R, { view = 'tentative' }: ViewOptions = {}): LiveQuery<R> {
     const viewed = this.#viewed;
     return this.#lives.open(() => viewed.by.#observe(fn, view, true), view);
+  }
+
+  /** The present rows of a view. Read them at once, and do not keep the reader. */
+  rows(view: View | undefined): Reader {
+    const { ground } = this.#state;
+    return view === 'committed' ? ground.base : ground.overlay.top;
+  }
+
+  /** Tells these queries of every change of rows, until the returned function is called. */
+  passChangesTo(lives: LiveQueries): () => void {
+    const { followers } = this.#lives;
+    followers.add(lives);
+    return () => void followers.delete(lives);
   }
 
   /** Ends all live queries, because the app has closed the space. */
@@ -600,8 +613,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   #observe<R>(
     fn: (tx: ReadTx<A>) => R, view: View | undefined, isShared: boolean,
   ): Observed<R> {
-    const { runner, ground } = this.#state;
-    const run = runner.observe(view === 'committed' ? ground.base : ground.overlay.top, fn);
+    const { runner } = this.#state;
+    const run = runner.observe(this.rows(view), fn);
     if (isShared && runner.dev && run.ok) freezeValue(run.result);
     return run;
   }

@@ -1,0 +1,226 @@
+/**
+ * Queries over many spaces, as the app uses them. `replica.across` returns at once, but the code
+ * that opens and merges the spaces is loaded on demand (features/across). Until it is here, every
+ * space is missing, which is also what an app sees while the spaces open.
+ */
+import { freezeValue, Tables } from '../model/index.js';
+import type {
+  AcrossTx, AppDefinition, KeyOf, Observed, TableName,
+} from '../model/index.js';
+import { OxbowError, type Value } from '../protocol/index.js';
+import type { Waiting } from '../host/closing.js';
+import { spaceClosed } from '../host/host-errors.js';
+import { Runner } from '../replica/log/runner.js';
+import { newListeners, type Listeners, type Report } from '../replica/primitives/listeners.js';
+import type { Stall } from '../replica/primitives/stall.js';
+import { LiveQueries, type LiveQuery, type View } from '../replica/space/live.js';
+import type { QueryOptions, ViewOptions } from '../replica/space/space.js';
+import { mustBeFunction, mustBeList } from './arguments.js';
+import type { ConflictOf } from './conflict.js';
+import type { CallParts } from './features.js';
+import type { PendingUpdate, Space } from './space.js';
+
+/** A list of names that can change, such as a live query. */
+export interface LiveNames {
+  get(): readonly string[];
+  subscribe(fn: () => void): () => void;
+  /**
+   * While this is true, the spaces of the list are missing, and are not opened. React needs that
+   * for a render that it may throw away. @internal
+   */
+  readonly isIdle?: boolean;
+}
+
+/** What an `Across` gives to the feature that carries it out. */
+export interface AcrossParts<A extends AppDefinition> {
+  readonly list: LiveNames;
+  /** The names that the list had at the start. */
+  readonly names: readonly string[];
+  readonly runner: Runner<A>;
+  readonly lives: LiveQueries;
+  readonly listeners: Listeners;
+}
+
+/** What an `Across` expects of the feature. */
+export interface ListedSpaces<A extends AppDefinition> {
+  readonly names: readonly string[];
+  readonly missing: readonly string[];
+  readonly loading: boolean;
+  readonly pending: readonly PendingUpdate[];
+  readonly conflicts: readonly ConflictOf<A>[];
+  observe<R>(fn: (tx: AcrossTx<A>) => R, view: View | undefined): Observed<R>;
+  stalled(name: string): Stall | undefined;
+  space(name: string): Space<A> | undefined;
+  spaceOf(table: string, key: Value, view: View | undefined): Space<A> | undefined;
+  close(): void;
+}
+
+/** `replica.open`. */
+export type OpenSpace<A extends AppDefinition> =
+  (name: string, waiting: Waiting) => Promise<Space<A>>;
+
+/** It is not in `Features`, which `Space` uses, because it uses `Space` itself. */
+export interface AcrossFeature {
+  across(): Promise<{
+    listedSpaces<A extends AppDefinition>(
+      call: CallParts<A>, open: OpenSpace<A>, parts: AcrossParts<A>,
+    ): ListedSpaces<A>;
+  }>;
+}
+
+export interface AcrossConfig<A extends AppDefinition> {
+  readonly app: A;
+  readonly dev: boolean;
+  readonly report: Report;
+  /** Loads the feature, and returns the function that begins to open the spaces. */
+  readonly load: () => Promise<(parts: AcrossParts<A>) => ListedSpaces<A>>;
+}
+
+const NONE: readonly never[] = [];
+
+const isLive = (names: unknown): names is LiveNames => 'subscribe' in Object(names);
+
+/**
+ * Many spaces that are read like one. Results grow as the spaces arrive. Keys should be unique over
+ * the spaces: otherwise scans find all rows with a key, and `get` finds the first in the list.
+ *
+ * @example
+ * const month = replica.across(['{site-7}/2026-12', '{site-9}/2026-12']);
+ * const due = month.live((tx) => tx.inspection.index('byDue').limit(50).all());
+ * month.spaceOf('inspection', id).mutate.finish({ id });
+ */
+export class Across<A extends AppDefinition> {
+  readonly #parts: AcrossParts<A>;
+  #spaces: ListedSpaces<A> | undefined;
+  /** Why queries fail: the feature could not be loaded, or this object was closed. */
+  #error: OxbowError | undefined;
+
+  constructor(given: readonly string[] | LiveNames, { app, dev, report, load }: AcrossConfig<A>) {
+    const first = isLive(given) ? given.get() : given;
+    mustBeList(first, "replica.across(['a', 'b'])");
+    const names = [...new Set(first)];
+    const list = isLive(given) ? given : { get: () => names, subscribe: () => () => undefined };
+    const runner = new Runner({ app, dev, lifting: { isBehind: false } });
+    const lives = new LiveQueries(() => runner);
+    const listeners = newListeners();
+    this.#parts = { list, names, runner, lives, listeners };
+    load().then((begin) => {
+      if (this.#error === undefined) this.#spaces = begin(this.#parts);
+    }, (error: OxbowError) => {
+      report(this.#error = error);
+      lives.onReplaced();
+      lives.notify(report);
+      listeners.call(report);
+    });
+  }
+
+  /** The present list, without repetitions. The same array as long as it is equal. */
+  get names(): readonly string[] {
+    return (this.#spaces ?? this.#parts).names;
+  }
+
+  /**
+   * The spaces of the list whose data is not here: they are loading, the server refuses them, or
+   * they cannot be opened. The same array as long as it is equal.
+   */
+  get missing(): readonly string[] {
+    return this.#spaces?.missing ?? this.names;
+  }
+
+  /** True while a missing space may still arrive. False offline, and for refused spaces. */
+  get loading(): boolean {
+    return this.#spaces?.loading ?? (this.#error === undefined && this.names.length > 0);
+  }
+
+  /** Why a space cannot be opened, or else its `health.stalled`. */
+  stalled(name: string): Stall | undefined {
+    return this.#error ?? this.#spaces?.stalled(name);
+  }
+
+  /**
+   * Like `space.query`, on the rows of all spaces. `tx.in(name)` reads one of them; a space that is
+   * missing or not in the list has no rows. Errors: `query-in-query`, `part-unavailable`,
+   * `live-closed`.
+   */
+  query<R>(fn: (tx: AcrossTx<A>) => R, { view, isShared = false }: QueryOptions = {}): R {
+    mustBeFunction(fn, 'across.query((tx) => …)');
+    this.#parts.runner.mustBeIdle('query');
+    const run = this.#observe(fn, view, isShared);
+    if (!run.ok) throw run.error;
+    return run.result;
+  }
+
+  /**
+   * Like `space.live`. The query runs once per turn, however many spaces have changed. It also runs
+   * when `names`, `missing` or `loading` change, so it may read them. Errors: `too-many-queries`.
+   */
+  live<R>(fn: (tx: AcrossTx<A>) => R, { view = 'tentative' }: ViewOptions = {}): LiveQuery<R> {
+    mustBeFunction(fn, 'across.live((tx) => …)');
+    return this.#parts.lives.open(() => this.#observe(fn, view, true), view);
+  }
+
+  /** Like `space.revision`. */
+  get revision(): number {
+    return this.#parts.lives.revision;
+  }
+
+  /**
+   * The space that has this row, to call a mutation in it. It stays open while it is in the list,
+   * so do not close it. Errors: `row-missing`.
+   */
+  spaceOf<N extends TableName<A>>(table: N, key: KeyOf<A, N>, options?: ViewOptions): Space<A> {
+    const space = this.#spaces?.spaceOf(table, key, options?.view);
+    if (space !== undefined) return space;
+    throw new OxbowError(
+      'row-missing', `None of these spaces has '${String(key)}' in '${table}'. Check first.`,
+    );
+  }
+
+  /**
+   * A space of the list, like `spaceOf`. To write to a space that may still be opening, use
+   * `replica.open`. Errors: `space-not-open`.
+   */
+  space(name: string): Space<A> {
+    const space = this.#spaces?.space(name);
+    if (space === undefined) throw spaceClosed(name);
+    return space;
+  }
+
+  /** `pending()` of all spaces, in the order of the list. */
+  pending(): readonly PendingUpdate[] {
+    return this.#spaces?.pending ?? NONE;
+  }
+
+  /** `conflicts` of all spaces, in the order of the list. */
+  get conflicts(): readonly ConflictOf<A>[] {
+    return this.#spaces?.conflicts ?? NONE;
+  }
+
+  /**
+   * Calls `fn` when `names`, `missing`, `loading`, `pending()` or `conflicts` may have changed. The
+   * returned function ends the subscription.
+   */
+  subscribe(fn: () => void): () => void {
+    mustBeFunction(fn, 'across.subscribe(() => …)');
+    return this.#parts.listeners.add(fn);
+  }
+
+  /** Ends the live queries and closes the spaces. A live query that gave the list stays open. */
+  close(): void {
+    this.#error = new OxbowError('live-closed', 'These spaces were closed. Call across() again.');
+    this.#parts.lives.closeAll();
+    this.#spaces?.close();
+  }
+
+  #observe<R>(fn: (tx: AcrossTx<A>) => R, view: View | undefined, isShared: boolean): Observed<R> {
+    const { runner } = this.#parts;
+    const run = (!this.#error && this.#spaces?.observe(fn, view)) ||
+      runner.observe(new Tables(runner.app), (tx) => {
+        if (this.#error) throw this.#error;
+        // reason: no space has rows yet, so each of them looks like all together.
+        return fn(Object.assign(tx, { in: () => tx }) as AcrossTx<A>);
+      });
+    if (isShared && runner.dev && run.ok) freezeValue(run.result);
+    return run;
+  }
+}
