@@ -293,3 +293,47 @@ describe('a live query of TanStack over collections of a space', () => {
     expect(ids()).toEqual([]);
   });
 });
+
+describe('a collection over many spaces', () => {
+  it('is ready when all spaces are here, and writes each row to its own space', async () => {
+    const other = await opened({ offline: false });
+    await (await other.open('a')).mutate.put(item('x', 'a')).until('committed');
+    await (await other.open('b')).mutate.put(item('y', 'b')).until('committed');
+    server.refuseOpen = (name) => (name === 'c' ? { code: 'forbidden', message: 'No.' } : undefined);
+    const replica = await openReplica({
+      app, storage: memory(), onReport: () => undefined,
+      sync: [memoryTransport({ clock: systemClock, accept: server.accept })],
+    });
+    replicas.push(replica);
+    const across = replica.across(['a', 'b', 'c']);
+    const collection = createCollection(spaceCollection({
+      space: across,
+      query: (tx) => tx.item.all(),
+      getKey: ({ id }) => id,
+      spaceOf: ({ id, shelf }) => (id === 'x' ? across.spaceOf('item', id) : shelf),
+      insert: (mutate, row) => mutate.put(row),
+      update: (mutate, row) => mutate.move({ id: row.id, shelf: row.shelf }),
+      delete: (mutate, { id }) => mutate.remove({ id }),
+    }));
+    await collection.preload();
+    const { rows } = watched(collection);
+    expect(rows()).toEqual(['x@a', 'y@b']);
+    await collection.insert(item('z', 'b')).isPersisted.promise;
+    await collection.update('y', (row) => { Object.assign(row, { shelf: 'a' }); }).isPersisted.promise;
+    await collection.delete('x').isPersisted.promise;
+    expect(await code(collection.insert(item('lost', 'd')).isPersisted.promise)).toBe('space-not-open');
+    expect(rows()).toEqual(['y@a', 'z@b']);
+    expect(across.query((tx) => ['a', 'b'].map((name) => tx.in(name).item.all().length))).toEqual([0, 2]);
+  });
+
+  it('refuses writes without `spaceOf`', async () => {
+    const collection = createCollection(spaceCollection({
+      space: (await opened()).across(['a']),
+      query: (tx) => tx.item.all(),
+      getKey: ({ id }) => id,
+      insert: (mutate, row) => mutate.put(row),
+    }));
+    await collection.preload();
+    expect(await code(collection.insert(item('x')).isPersisted.promise)).toBe('bad-argument');
+  });
+});
