@@ -3,10 +3,12 @@ import { socketTransport, type ServerOptions } from './drivers/transport/transpo
 import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
 
-export { defineApp, mutation, reject, Rejection, table, unchecked } from './model/index.js';
+export {
+  defineApp, mutation, reject, Rejection, table, unchecked, withServerRules,
+} from './model/index.js';
 export type {
-  App, ArgsListOf, ArgsOf, CheckTx, Inverse, Key, MutationName, ReadTx, RefusalPolicy, RowOf,
-  ScanOf, TableTx, Tx,
+  App, ArgsListOf, ArgsOf, CheckTx, Inverse, Key, MutationContext, MutationName, ReadTx,
+  RefusalPolicy, RowOf, ScanOf, ServerContext, TableTx, Tx,
 } from './model/index.js';
 export { OxbowError } from './protocol/index.js';
 export type {

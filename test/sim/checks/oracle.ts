@@ -75,6 +75,7 @@ export function checkViews(
       ? outcome : refusalByNeeds(update.needs, standingOf);
     const execution = execute(ofClient, tables, {
       update, user: own ? client.user : entry.user, side: 'client', dev: false, refusal,
+      space: space.insides.state.space,
       // Updates are hidden if their author has signed two under one number
       // (features/peers/machine/space/rivals.ts).
       ...(entry.parsed?.kind === 'unknown' && { parsed: entry.parsed }),

@@ -33,7 +33,7 @@ export function differenceIn(
     compare(a.entry.update.id.replica, b.entry.update.id.replica) || compare(a.space, b.space));
   for (const { space, entry: { update, user, refusal, parsed } } of all) {
     const done = execute(app, tablesOf(space), {
-      update, user, refusal, side: 'client', dev: false, others: new OtherSpaces({ home: space, rowsOf: tablesOf }),
+      update, user, space, refusal, side: 'client', dev: false, others: new OtherSpaces({ home: space, rowsOf: tablesOf }),
       // The update may be hidden (features/peers/machine/space/rivals.ts).
       ...(parsed?.kind === 'unknown' && { parsed }),
     });

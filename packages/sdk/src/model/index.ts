@@ -5,7 +5,8 @@
 export { defineApp } from './define/app.js';
 export { copyValue } from './values/copy.js';
 export type {
-  AccessRule, AppDefinition, Deed, Inverse, MutationDefinition, RefusalPolicy,
+  AccessRule, AppDefinition, Deed, Inverse, MutationContext, MutationDefinition, RefusalPolicy,
+  ServerContext,
 } from './define/definition.js';
 export { execute } from './run/execute.js';
 export type { Execution, Invocation, NamedSpaces } from './run/execution.js';
@@ -13,6 +14,7 @@ export {
   FIRST_FORM, FORM_TABLE, formAt, formEffect, formIn, formOf, formRowOf, hasSteps, liftRow,
 } from './define/form.js';
 export type { Form } from './define/form.js';
+export { withServerRules } from './define/server-rules.js';
 export { droppedStep, stepsRunAfter } from './define/steps-run.js';
 export { freezeValue } from './values/freeze.js';
 // The class itself is imported from guard.js: pages load it only in development.

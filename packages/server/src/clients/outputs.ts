@@ -14,6 +14,11 @@ export interface Claims {
   readonly spaces: Readonly<Record<string, 'r' | 'w' | 'rw' | 'all' | 'ask'>>;
   /** When the token expires, in milliseconds since 1970. If this is missing, it never expires. */
   readonly expiresAtMs?: number;
+  /**
+   * The claims for the app's `server` rules, as the JSON text of an object. A node of an older
+   * version forwards none.
+   */
+  readonly payload?: string;
 }
 
 /** Why a token was refused. The client gets `code`. */

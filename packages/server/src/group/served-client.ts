@@ -364,6 +364,7 @@ export class ServedClient implements ClientHandler, PastReader {
     const hasUsedQuota = (): boolean => quotas.isUsedUp(claims.user, turn.now);
     return {
       replica: this.#replica, user: claims.user, mayWrite, hasUsedQuota,
+      payload: claims.payload,
       rightTo: (other) => (hasExpired ? 'none' : this.#rightTo(other)),
       hasAll: (other) => !hasExpired &&
         this.#rightTo(other) !== 'none' && hasAll(other, claims),

@@ -32,6 +32,7 @@ import { birthEffects, isAhead, LIFT, LIFTER, pieces } from './lift.js';
 import { Outcomes, OUTCOMES } from './outcomes.js';
 import { PART } from './part-entry.js';
 import { Reissued } from './reissued.js';
+import { serverContext } from './server-context.js';
 import { LEDGER_LINE_BYTES, SpaceSize } from './space-size.js';
 import type { SizeBounds } from './space-size.js';
 import type { SpaceHead, StoredSpace } from './state-store.js';
@@ -40,6 +41,8 @@ import type { SpaceHead, StoredSpace } from './state-store.js';
 export interface Author {
   readonly replica: ReplicaId;
   readonly user: string | null;
+  /** `Claims.payload` of the author, never of a replica that only brings the update. */
+  readonly payload?: string | undefined;
   readonly mayWrite: boolean;
   /**
    * Another replica brings the update, and the author is known by a certificate. Others may have
@@ -845,6 +848,11 @@ export class SpaceActor {
     return { now: this.#config.date?.() ?? now, timestampUs: this.#config.timestamp?.() };
   }
 
+  /** The clock may be set back, but the times of commits never go back. */
+  #atOf(now: number): number {
+    return Math.max(Math.trunc(now), this.#head.at);
+  }
+
   #entryOf(
     update: Update,
     { user, decision: { outcome, effects: decided }, time: { now, timestampUs }, parts, of }: {
@@ -855,8 +863,7 @@ export class SpaceActor {
     const { id, lamport } = update;
     const csn = this.#head.csn + 1;
     const effects = this.#completed(decided);
-    // The clock may be set back, but the times of commits never go back.
-    const at = Math.max(Math.trunc(now), this.#head.at);
+    const at = this.#atOf(now);
     return new MadeEntry({
       csn, at, timestampUs, id, lamport, user, outcome, effects, body: update, parts, of,
     });
@@ -893,6 +900,9 @@ export class SpaceActor {
     const parsed = isTransact ? undefined : guard?.parse(update);
     const invocation = {
       update, user, side, dev, refusal, others, ...(guard && { guard }), ...(parsed && { parsed }),
+      space: this.space,
+      serverContext: app.definitions.get(update.name)?.server &&
+        serverContext(this.space, author.payload, this.#atOf(this.#config.date?.() ?? now)),
     } as const;
     const asked = isTransact ? transactApp(app) : app;
     const { parts, ...decision } = execute(asked, this.#tables, invocation);

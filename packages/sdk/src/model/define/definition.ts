@@ -24,10 +24,30 @@ export interface Inverse {
 }
 
 /**
+ * The last parameter of a mutation's functions. These values are not on `tx`, where their names
+ * would collide with those of tables.
+ */
+export interface MutationContext {
+  /** The name of the update's home: the space in which the mutation was called. */
+  readonly space: string;
+}
+
+/** The last parameter of the rules under `server`. */
+export interface ServerContext extends MutationContext {
+  /**
+   * The verified claims of the author's token except `spaces`, frozen. If a peer brings the update,
+   * they are those from which the author's certificate was made. Undefined if they are not known.
+   */
+  readonly claims: Readonly<Record<string, unknown>> | undefined;
+  /** The server's time in ms since 1970. `tx.now` is the author's. */
+  readonly serverNow: number;
+}
+
+/**
  * What an update did, as an `inverse` gets it. `before` and `after` give access to the rows that
  * the update wrote, as they were before and after it.
  */
-export interface Deed<Tx = TxCore, Args = Value> {
+export interface Deed<Tx = TxCore, Args = Value> extends MutationContext {
   readonly before: Tx;
   readonly after: Tx;
   /**
@@ -39,10 +59,12 @@ export interface Deed<Tx = TxCore, Args = Value> {
 }
 
 export interface ServerRules {
-  readonly authorize?: (tx: TxCore, args: Value) => Verdict;
-  readonly check?: (tx: TxCore, args: Value) => Verdict;
-  readonly after?: (tx: TxCore, args: Value) => void | Rejection;
+  readonly authorize?: (tx: TxCore, args: Value, context: ServerContext) => Verdict;
+  readonly check?: (tx: TxCore, args: Value, context: ServerContext) => Verdict;
+  readonly after?: (tx: TxCore, args: Value, context: ServerContext) => void | Rejection;
 }
+
+export type SpacesOf = (args: Value, context: MutationContext) => readonly string[];
 
 export interface MutationDefinition {
   readonly args?: AnySchema;
@@ -51,11 +73,11 @@ export interface MutationDefinition {
   readonly inverse?: (args: Value, deed: Deed) => Inverse | undefined;
   /** For each older version of the arguments, a function that converts them to the next version. */
   readonly upgrade?: Readonly<Record<number, (args: Value) => Value>>;
-  readonly spaces?: (args: Value) => readonly string[];
-  readonly check?: (tx: TxCore, args: Value) => Verdict;
-  readonly apply: (tx: TxCore, args: Value) => void | Rejection;
-  readonly alternatives?: (args: Value) => readonly Value[];
-  readonly merge?: (tx: TxCore, args: Value) => void | Rejection;
+  readonly spaces?: SpacesOf;
+  readonly check?: (tx: TxCore, args: Value, context: MutationContext) => Verdict;
+  readonly apply: (tx: TxCore, args: Value, context: MutationContext) => void | Rejection;
+  readonly alternatives?: (args: Value, context: MutationContext) => readonly Value[];
+  readonly merge?: (tx: TxCore, args: Value, context: MutationContext) => void | Rejection;
   readonly server?: ServerRules;
 }
 

@@ -3,7 +3,9 @@
  * definition that `defineApp` gets. Nothing here exists at run time.
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { AppDefinition, Deed, Inverse, RefusalPolicy } from './definition.js';
+import type {
+  AppDefinition, Deed, Inverse, MutationContext, RefusalPolicy, ServerContext,
+} from './definition.js';
 import type { Key } from '../values/key.js';
 import type { Rejection } from './rejection.js';
 
@@ -211,38 +213,49 @@ export interface MutationOptions<T, S> {
    * called; at most 32. The update happens in all of them or in none. An alternative may name
    * others.
    */
-  readonly spaces?: (args: ArgsOut<S>) => readonly string[];
+  readonly spaces?: (args: ArgsOut<S>, context: MutationContext) => readonly string[];
   /**
    * Whether the update fits the state. `reject(…)` means `false` and adds a reason. Default: it
    * always fits.
    */
-  readonly check?: (tx: CheckTxOf<T>, args: ArgsOut<S>) => boolean | Rejection;
-  readonly apply: (tx: TxOf<T>, args: ArgsOut<S>) => void | Rejection;
+  readonly check?: (
+    tx: CheckTxOf<T>, args: ArgsOut<S>, context: MutationContext,
+  ) => boolean | Rejection;
+  readonly apply: (tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext) => void | Rejection;
   /**
    * Other arguments in order of preference, for when the given ones do not fit. Each of them is
    * tried through `check`.
    */
-  readonly alternatives?: (args: ArgsOut<S>) => readonly ArgsOut<S>[];
+  readonly alternatives?: (args: ArgsOut<S>, context: MutationContext) => readonly ArgsOut<S>[];
   /**
    * What to do when no arguments fit. Default: the update is rejected with the reason that `check`
    * gave, or with `check-failed`.
    */
-  readonly merge?: (tx: TxOf<T>, args: ArgsOut<S>) => void | Rejection;
-  /** Rules that only the server runs: for what the client cannot know or must not decide. */
-  readonly server?: {
-    /**
-     * Whether the author is allowed to do this. Also asked for each alternative. `false`: the
-     * update is rejected with `forbidden`.
-     */
-    readonly authorize?: (tx: CheckTxOf<T>, args: ArgsOut<S>) => boolean | Rejection;
-    /** A second check, which runs after `check` and has the same effect. */
-    readonly check?: (tx: CheckTxOf<T>, args: ArgsOut<S>) => boolean | Rejection;
-    /**
-     * Runs after `apply` or `merge`, on the written state and in the same transaction. It can still
-     * reject the update.
-     */
-    readonly after?: (tx: TxOf<T>, args: ArgsOut<S>) => void | Rejection;
-  };
+  readonly merge?: (tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext) => void | Rejection;
+  /**
+   * Rules that only the server runs: for what the client cannot know or must not decide. Their text
+   * is sent to every browser with the app. `withServerRules` keeps it on the server.
+   */
+  readonly server?: ServerRulesOf<T, S>;
+}
+
+export interface ServerRulesOf<T, S> {
+  /**
+   * Whether the author is allowed to do this. Also asked for each alternative. `false`: the update
+   * is rejected with `forbidden`.
+   */
+  readonly authorize?: (
+    tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,
+  ) => boolean | Rejection;
+  /** A second check, which runs after `check` and has the same effect. */
+  readonly check?: (
+    tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,
+  ) => boolean | Rejection;
+  /**
+   * Runs after `apply` or `merge`, on the written state and in the same transaction. It can still
+   * reject the update.
+   */
+  readonly after?: (tx: TxOf<T>, args: ArgsOut<S>, context: ServerContext) => void | Rejection;
 }
 
 /**

@@ -135,7 +135,7 @@ describe('an execution', () => {
 
   it('that apply rejects has no writes', () => {
     const apply: Book['apply'] = (tx, a) => {
-      book.apply(tx, a);
+      book.apply(tx, a, { space: 'team' });
       return reject('never');
     };
     expect(run({ ...book, apply }, ARGS)).toMatchObject({
@@ -147,7 +147,7 @@ describe('an execution', () => {
     const refuse = (): never => { throw reject('never', { hour: 9 }); };
     const outcome = { kind: 'rejected', code: 'never', detail: { hour: 9 } };
     const apply: Book['apply'] = (tx, a) => {
-      book.apply(tx, a);
+      book.apply(tx, a, { space: 'team' });
       refuse();
     };
     expect(run({ ...book, apply }, ARGS)).toMatchObject({ outcome, effects: [] });
@@ -162,7 +162,7 @@ describe('an execution', () => {
   it('that throws is rejected without its writes, and keeps the record of its reads', () => {
     const apply: Book['apply'] = (tx, a) => {
       tx.booking.get('old');
-      book.apply(tx, a);
+      book.apply(tx, a, { space: 'team' });
       throw new RangeError('no way');
     };
     const { outcome, effects, reads } = run({ ...book, apply }, ARGS);
@@ -212,7 +212,7 @@ describe('an execution', () => {
 describe('limits of an execution', () => {
   it('reject the update even if the mutation catches the error', () => {
     const apply: Book['apply'] = (tx, a) => {
-      book.apply(tx, a);
+      book.apply(tx, a, { space: 'team' });
       try {
         for (let i = 0; i <= modelLimits.writesMax; i++) tx.booking.delete(`${i}`);
       } catch {

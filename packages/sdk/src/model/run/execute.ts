@@ -10,7 +10,9 @@
 import { errorMessage, OxbowError } from '../../protocol/index.js';
 import type { Outcome, Value } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
-import type { AppDefinition, MutationDefinition, ServerRules, Verdict } from '../define/definition.js';
+import type {
+  AppDefinition, MutationContext, MutationDefinition, ServerContext, ServerRules, Verdict,
+} from '../define/definition.js';
 import type { Execution, Invocation, NamedSpaces } from './execution.js';
 import { freezeValue } from '../values/freeze.js';
 import type { Guard } from './guard.js';
@@ -27,15 +29,17 @@ interface Run {
   readonly transaction: Transaction;
   readonly tx: TxCore;
   readonly definition: MutationDefinition;
+  readonly context: MutationContext;
   /** The mutation's `server` rules. Undefined on a client, and if the mutation has none. */
-  readonly rules: ServerRules | undefined;
+  readonly server: { readonly rules: ServerRules; readonly context: ServerContext } | undefined;
   /** Reports mistakes in the mutation. Undefined outside development. */
   readonly guard: Guard | undefined;
   /** The other spaces that the mutation may use. Undefined if the mutation has no `spaces`. */
   readonly others: NamedSpaces | undefined;
 }
 
-type Predicates = Pick<ServerRules, 'authorize' | 'check'>;
+type Question = 'authorize' | 'check';
+type Predicates<C> = { readonly [N in Question]?: (tx: TxCore, args: Value, context: C) => Verdict };
 
 const APPLIED: Outcome = Object.freeze({ kind: 'applied' });
 const MERGED: Outcome = Object.freeze({ kind: 'merged' });
@@ -74,13 +78,21 @@ function executeParsed(
   invocation: Invocation,
   { definition, args }: { readonly definition: MutationDefinition; readonly args: Value },
 ): Execution {
-  const { side, dev } = invocation;
+  const { side, dev, space = '' } = invocation;
   const transaction = new Transaction(reader, invocation, dev);
   const rules = side === 'server' ? definition.server : undefined;
+  // Only these rules get the claims and the server's time. If the other functions used them, a
+  // client could not predict their result.
+  const server = rules && {
+    rules,
+    context: invocation.serverContext ??
+      { space, claims: undefined, serverNow: invocation.update.at },
+  };
   const guard = dev ? invocation.guard : undefined;
   const others = definition.spaces && invocation.others;
   transaction.others = others;
-  const run = { transaction, tx: new app.Tx(transaction), definition, rules, guard, others };
+  const tx = new app.Tx(transaction);
+  const run = { transaction, tx, definition, context: { space }, server, guard, others };
   // All executions of the update share these arguments. If a mutation changed them, the next
   // execution would get other ones. In development, that fails here.
   if (dev) freezeValue(args);
@@ -129,13 +141,13 @@ const nameSpaces = (
 ): Rejection | undefined => spaces && others?.name(transaction, spaces, args);
 
 function decide(run: Run, args: Value): Outcome {
-  const forbidden = nameSpaces(run, args) ?? refusal(run, args, run.rules, 'authorize');
+  const forbidden = nameSpaces(run, args) ?? serverRefusal(run, args, 'authorize');
   if (forbidden !== undefined) return rejectedBy(forbidden);
   const misfit = misfitOf(run, args);
   if (misfit === undefined) return apply(run, args, APPLIED);
   const { alternatives, merge } = run.definition;
   if (alternatives !== undefined) {
-    const outcome = tryEach(run, alternativesTo(args, alternatives));
+    const outcome = tryEach(run, alternativesIn(alternatives(args, run.context)));
     if (outcome !== undefined) return outcome;
   }
   if (merge === undefined) return rejectedBy(misfit);
@@ -143,7 +155,7 @@ function decide(run: Run, args: Value): Outcome {
   // those of the original arguments again.
   nameSpaces(run, args);
   run.transaction.enter('writing');
-  return settle(run, args, MERGED, merge(run.tx, args));
+  return settle(run, args, MERGED, merge(run.tx, args, run.context));
 }
 
 /**
@@ -153,17 +165,15 @@ function decide(run: Run, args: Value): Outcome {
 function tryEach(run: Run, alternatives: readonly Value[]): Outcome | undefined {
   for (let index = 0; index < alternatives.length; index++) {
     const args = alternatives[index];
-    const forbidden = nameSpaces(run, args) ?? refusal(run, args, run.rules, 'authorize');
+    const forbidden = nameSpaces(run, args) ?? serverRefusal(run, args, 'authorize');
     if (forbidden !== undefined || misfitOf(run, args) !== undefined) continue;
     return apply(run, args, { kind: 'alternative', index });
   }
   return undefined;
 }
 
-function alternativesTo(
-  args: Value, alternatives: (args: Value) => readonly Value[],
-): readonly Value[] {
-  const offered: unknown = mustBeDone(alternatives(args));
+function alternativesIn(result: readonly Value[]): readonly Value[] {
+  const offered: unknown = mustBeDone(result);
   if (!Array.isArray(offered)) throw misbehaved('alternatives must return a list of arguments');
   if (offered.length > modelLimits.alternativesMax) {
     throw new OxbowError(
@@ -180,7 +190,7 @@ function alternativesTo(
 
 function apply(run: Run, args: Value, outcome: Outcome): Outcome {
   run.transaction.enter('writing');
-  return settle(run, args, outcome, run.definition.apply(run.tx, args));
+  return settle(run, args, outcome, run.definition.apply(run.tx, args, run.context));
 }
 
 /**
@@ -191,8 +201,8 @@ function apply(run: Run, args: Value, outcome: Outcome): Outcome {
 function settle(run: Run, args: Value, outcome: Outcome, result: unknown): Outcome {
   if (result instanceof Rejection) return rejectedBy(result);
   mustBeDone(result);
-  if (run.rules?.after === undefined) return outcome;
-  const last: unknown = run.rules.after(run.tx, args);
+  if (run.server?.rules.after === undefined) return outcome;
+  const last: unknown = run.server.rules.after(run.tx, args, run.server.context);
   if (last instanceof Rejection) return rejectedBy(last);
   mustBeDone(last);
   return outcome;
@@ -203,7 +213,10 @@ function settle(run: Run, args: Value, outcome: Outcome, result: unknown): Outco
  * arguments do not fit the rows, and undefined if they fit.
  */
 const misfitOf = (run: Run, args: Value): Rejection | undefined =>
-  refusal(run, args, run.definition, 'check') ?? refusal(run, args, run.rules, 'check');
+  refusal(run, args, run.definition, 'check', run.context) ?? serverRefusal(run, args, 'check');
+
+const serverRefusal = (run: Run, args: Value, name: Question): Rejection | undefined =>
+  run.server && refusal(run, args, run.server.rules, name, run.server.context);
 
 /**
  * Runs one rule, `check` or `authorize`. Returns the reason if the rule refuses the arguments.
@@ -211,14 +224,14 @@ const misfitOf = (run: Run, args: Value): Rejection | undefined =>
  * instead of `false`, to give a reason. A promise is an error, because it would otherwise count as
  * `true`.
  */
-function refusal(
-  { transaction, tx }: Run, args: Value, rules: Predicates | undefined, name: keyof Predicates,
+function refusal<C>(
+  { transaction, tx }: Run, args: Value, rules: Predicates<C>, name: Question, context: C,
 ): Rejection | undefined {
-  if (rules?.[name] === undefined) return undefined;
+  if (rules[name] === undefined) return undefined;
   transaction.enter('reading');
   let verdict: Verdict;
   try {
-    verdict = rules[name](tx, args);
+    verdict = rules[name](tx, args, context);
   } catch (thrown) {
     return mustBeRejection(thrown);
   }

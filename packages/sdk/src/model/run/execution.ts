@@ -1,5 +1,6 @@
 /** The input and the result of one execution of a mutation. */
 import type { Effect, Outcome, SpaceId, Update, Value } from '../../protocol/index.js';
+import type { ServerContext, SpacesOf } from '../define/definition.js';
 import type { Guard } from './guard.js';
 import type { ParsedArgs } from './parse-args.js';
 import type { ReadSet } from '../rows/reader.js';
@@ -22,9 +23,7 @@ export interface Part {
  * that need it.
  */
 export interface NamedSpaces extends Others {
-  name(
-    home: Transaction, spaces: (args: Value) => readonly string[], args: Value,
-  ): Rejection | undefined;
+  name(home: Transaction, spaces: SpacesOf, args: Value): Rejection | undefined;
   result(isRejected: boolean): Pick<Execution, 'parts' | 'missing'>;
 }
 
@@ -62,7 +61,11 @@ export interface Invocation {
   readonly update: Pick<Update, 'id' | 'name' | 'version' | 'args' | 'at'>;
   /** The author of the update; null without a sign-in. */
   readonly user: string | null;
+  /** The name of the update's home. Default: an empty text. */
+  readonly space?: string | undefined;
   readonly side: 'client' | 'server';
+  /** What the rules under `server` get. Default: no claims, and the author's time. */
+  readonly serverContext?: ServerContext | undefined;
   /** True in development. Then rows are frozen, and mistakes in mutations are reported. */
   readonly dev: boolean;
   /**

@@ -20,6 +20,8 @@ export interface DoneThere {
 export interface Done extends DoneThere {
   readonly parsed: ParsedArgs | undefined;
   readonly outcome: Outcome;
+  /** The name of the update's home. Default: an empty text. */
+  readonly space?: string;
   /**
    * Gives the `inverse` access to the rows that the update wrote in other spaces. Reading throws
    * `undo-unknown` if this device does not know them. `args` are the arguments that were applied.
@@ -40,19 +42,20 @@ export type EffectsOf = (there: DoneThere) => readonly Effect[];
 export function inverseOf(
   app: AppDefinition, done: Done,
 ): Inverse | undefined {
-  const { parsed, outcome, others, dev = false } = done;
+  const { parsed, outcome, others, dev = false, space = '' } = done;
   if (parsed?.kind !== 'ready' || outcome.kind === 'rejected') return undefined;
   const { args: asked, definition: { inverse, alternatives } } = parsed;
   if (inverse === undefined) return undefined;
   try {
-    const args = outcome.kind === 'alternative' ? alternatives?.(asked)[outcome.index] : asked;
+    const args = outcome.kind === 'alternative'
+      ? alternatives?.(asked, { space })[outcome.index] : asked;
     const view = (effectsOf: EffectsOf): TxCore => {
       const transaction = new Transaction(tablesWith(app, effectsOf(done)), undefined, dev);
       transaction.others = others?.(transaction, args, effectsOf);
       return new app.Tx(transaction);
     };
     const rows = { before: view(undone), after: view(({ effects }) => effects) };
-    const given = mustBeDone(inverse(args, { ...rows, asked, outcome: outcome.kind }));
+    const given = mustBeDone(inverse(args, { ...rows, space, asked, outcome: outcome.kind }));
     return given && { name: given.name, args: copyValue(given.args) };
   } catch (cause) {
     if (cause instanceof OxbowError && cause.code === 'undo-unknown') return undefined;

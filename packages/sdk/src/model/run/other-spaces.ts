@@ -5,6 +5,7 @@
  */
 import { isSpaceId, OxbowError } from '../../protocol/index.js';
 import type { SpaceId, Value } from '../../protocol/index.js';
+import type { SpacesOf } from '../define/definition.js';
 import type { Execution, NamedSpaces, Part } from './execution.js';
 import * as modelLimits from '../values/limits.js';
 import type { Reader } from '../rows/reader.js';
@@ -43,10 +44,8 @@ export class OtherSpaces implements NamedSpaces {
    * If some of the spaces are not open, throws a rejection just to end the execution. `result` then
    * lists them as `missing`. Errors: `bad-mutation`, `limit-exceeded`.
    */
-  name(
-    home: Transaction, spaces: (args: Value) => readonly string[], args: Value,
-  ): Rejection | undefined {
-    const named = namedSpaces(spaces, args);
+  name(home: Transaction, spaces: SpacesOf, args: Value): Rejection | undefined {
+    const named = namedSpaces(spaces, args, this.#open.home);
     const forbidden = named.find((space) => this.#open.isForbidden?.(space) === true);
     if (forbidden !== undefined) return new Rejection('forbidden', { space: forbidden });
     const missing: SpaceId[] = [];
@@ -88,10 +87,8 @@ export class OtherSpaces implements NamedSpaces {
 /**
  * The spaces that the mutation names for these arguments. Errors: `bad-mutation`, `limit-exceeded`.
  */
-export function namedSpaces(
-  spaces: (args: Value) => readonly string[], args: Value,
-): readonly SpaceId[] {
-  const named: unknown = mustBeDone(spaces(args));
+export function namedSpaces(spaces: SpacesOf, args: Value, home: SpaceId): readonly SpaceId[] {
+  const named: unknown = mustBeDone(spaces(args, { space: home }));
   if (!Array.isArray(named) || !named.every(isSpaceId)) {
     throw new OxbowError('bad-mutation', '`spaces` must return a list of names of spaces.');
   }

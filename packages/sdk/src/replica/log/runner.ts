@@ -26,6 +26,7 @@ let isRunning = false;
 
 export interface RunnerConfig<A extends AppDefinition> {
   readonly app: A;
+  readonly space: string;
   /** Freeze rows, and report mutations that are not deterministic. */
   readonly dev: boolean;
   readonly guard?: Guard | undefined;
@@ -35,11 +36,13 @@ export interface RunnerConfig<A extends AppDefinition> {
 export class Runner<A extends AppDefinition = AppDefinition> {
   readonly app: A;
   readonly dev: boolean;
+  readonly #space: string;
   readonly #guard: Guard | undefined;
   readonly #lifting: Pick<Lifting, 'isBehind'>;
 
-  constructor({ app, dev, guard, lifting }: RunnerConfig<A>) {
+  constructor({ app, space, dev, guard, lifting }: RunnerConfig<A>) {
     this.app = app;
+    this.#space = space;
     this.dev = dev;
     this.#guard = guard;
     this.#lifting = lifting;
@@ -90,6 +93,7 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     try {
       const execution = execute(this.app, reader, {
         update, user, side: 'client', dev, parsed, refusal, guard, isBehind, others,
+        space: this.#space,
       });
       if (fitsEntry(update, user, execution)) return execution;
       return { ...execution, outcome: TOO_LARGE, effects: NO_EFFECTS };

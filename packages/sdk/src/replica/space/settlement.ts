@@ -354,7 +354,8 @@ export class Settler<A extends AppDefinition> {
     try {
       const { effects, parts = {} } = entry;
       const others = ground.neighbours?.done(ground, held, parts);
-      const inverse = inverseOf(app, { parsed, outcome, effects, before, others, dev });
+      const { space } = this.#state;
+      const inverse = inverseOf(app, { space, parsed, outcome, effects, before, others, dev });
       if (inverse === undefined) return;
       const { name, args } = inverse;
       const version = app.definitions.get(name)?.version ?? 1;

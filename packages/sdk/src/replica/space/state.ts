@@ -147,7 +147,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     this.dev = dev;
     this.user = user;
     this.lifting = new Lifting(app, report);
-    this.runner = new Runner({ app, dev, guard, lifting: this.lifting });
+    this.runner = new Runner({ app, space: this.space, dev, guard, lifting: this.lifting });
     const head = stored?.head;
     this.ids = new OwnIds(head ?? { replica }, 'seat' in config ? config.seat : 0);
     this.isKeeper = config.isKeeper ?? true;

@@ -42,12 +42,12 @@ function settled<A extends AppDefinition>(space: TakingBack<A>, id: UpdateId): R
 }
 
 function pending<A extends AppDefinition>(space: TakingBack<A>, entry: LogEntry): Receipt {
-  const { runner: { app }, ground, lifting, dev } = space.state;
+  const { runner: { app }, ground, lifting, dev, space: home } = space.state;
   const { parsed, execution: { effects, outcome }, rank, update: { id } } = entry;
   if (outcome.kind === 'rejected' || lifting.isBehind) throw impossible(space, outcome);
   const before = effects.map(({ table, key }) => ground.overlay.rowBelow(table, key, rank));
   const others = ground.neighbours?.done(ground, entry);
-  const inverse = inverseOf(app, { parsed, outcome, effects, before, others, dev });
+  const inverse = inverseOf(app, { space: home, parsed, outcome, effects, before, others, dev });
   if (inverse === undefined) throw impossible(space, outcome);
   return space.write(inverse.name, inverse.args, { id, entry });
 }

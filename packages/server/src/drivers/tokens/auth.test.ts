@@ -25,13 +25,14 @@ describe('a shared secret for tokens', () => {
     const token = await signed({ sub: 'ann', spaces: ['team-42', 'cal/*'], exp });
     expect(await verify({ secret: SECRET }, token)).toEqual({
       user: 'ann', spaces: { 'team-42': 'rw', 'cal/*': 'rw' }, expiresAtMs: exp * 1_000,
+      payload: JSON.stringify({ sub: 'ann', exp }),
     });
   });
 
   test('accepts a separate right for each space, and tokens that never expire', async () => {
     const token = await signed({ sub: 'ann', spaces: { 'team-42': 'r', 'cal/*': 'rw' } });
     expect(await verify({ secret: SECRET }, token)).toEqual({
-      user: 'ann', spaces: { 'team-42': 'r', 'cal/*': 'rw' },
+      user: 'ann', spaces: { 'team-42': 'r', 'cal/*': 'rw' }, payload: '{"sub":"ann"}',
     });
   });
 
@@ -215,9 +216,21 @@ test('the log warns that the clock may be wrong if a client\'s newer token has a
   expect(logged).toMatchObject([{ event: 'clock-suspect', user: 'ann' }]);
 });
 
+test('`authorize` may give claims, if they are a small object that JSON can hold', async () => {
+  const answering = (claims: unknown) =>
+    // reason: programs without types may answer anything.
+    verify({ authorize: () => ({ user: 'ann', spaces: ['*'], claims: claims as never }) }, 't');
+  expect(await answering({ role: 'manager' })).toMatchObject({ payload: '{"role":"manager"}' });
+  expect(await answering(undefined)).not.toHaveProperty('payload');
+  for (const bad of ['manager', null, [], { n: 1n }, { long: 'x'.repeat(70_000) }]) {
+    expect(await answering(bad)).toMatchObject({ code: 'auth-unavailable' });
+  }
+});
+
 test('development mode accepts only tokens like dev:ann, gives them every right, and warns', async () => {
   expect(createVerifier({ devAuth: true }).warnings.join()).toContain('DEVELOPMENT');
-  expect(await verify({ devAuth: true }, 'dev:ann')).toEqual({ user: 'ann', spaces: { '*': 'all' } });
+  expect(await verify({ devAuth: true }, 'dev:ann'))
+    .toEqual({ user: 'ann', spaces: { '*': 'all' }, payload: '{"sub":"ann"}' });
   expect(await verify({ devAuth: true }, undefined)).toMatchObject({ code: 'token-missing' });
   for (const token of ['ann', 'dev:', `dev:${'x'.repeat(10_000)}`]) {
     expect(await verify({ devAuth: true }, token)).toMatchObject({ code: 'token-invalid' });

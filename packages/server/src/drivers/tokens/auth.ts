@@ -150,7 +150,7 @@ function devClaims(token: string | undefined): Claims | Refusal {
   if (user === undefined || user.length > limits.userCharsMax) {
     return invalid('this server runs in development mode and takes tokens like dev:ann only');
   }
-  return { user, spaces: { '*': 'all' } };
+  return { user, spaces: { '*': 'all' }, payload: JSON.stringify({ sub: user }) };
 }
 
 type TokenCheck = (token: string) => Promise<JWTPayload>;
@@ -240,7 +240,11 @@ function claimsOf(payload: JWTPayload): Claims | Refusal {
   if (spaces === undefined || Object.keys(spaces).length > nodeLimits.claimPatternsMax) {
     return invalid('the token has no usable `spaces` claim, like ["team-42"] or {"cal/*": "rw"}');
   }
-  return { user: sub, spaces, ...(exp === undefined ? {} : { expiresAtMs: exp * 1_000 }) };
+  return {
+    user: sub, spaces, ...(exp === undefined ? {} : { expiresAtMs: exp * 1_000 }),
+    // The rights can be long, and would be forwarded to each leader twice.
+    payload: JSON.stringify({ ...payload, spaces: undefined }),
+  };
 }
 
 function refusalOf(error: unknown): Refusal {

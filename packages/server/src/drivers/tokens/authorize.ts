@@ -4,7 +4,7 @@
  * that the function itself has failed, for instance because its database is down. That says nothing
  * about the user, so the client may try again after a moment instead of minutes.
  */
-import { OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
+import { limits, OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 import { invalid, isUser, rightsOf } from './claims.js';
 
@@ -18,6 +18,8 @@ export interface Authorized {
    * called again. Default: within an hour.
    */
   readonly expiresAtMs?: number;
+  /** What the app's `server` rules get as `claims`. At most 64 Ki characters as JSON. */
+  readonly claims?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /**
@@ -52,19 +54,33 @@ export async function askOperator(
 }
 
 /** Errors: `config-invalid`. */
-function claimsOf({ user, spaces, expiresAtMs }: Authorized): Claims {
+function claimsOf({ user, spaces, expiresAtMs, claims }: Authorized): Claims {
   const rights = rightsOf(spaces);
   const isEnd = expiresAtMs === undefined || Number.isFinite(expiresAtMs);
   if (rights !== undefined && isEnd && (user === null || isUser(user))) {
     // Let the answers expire at different times. Otherwise clients that connected together after a
     // restart would all return together.
     const holdsMs = ANSWER_MS_MAX * (1 - Math.random() / 2);
-    return { user, spaces: rights, expiresAtMs: expiresAtMs ?? Date.now() + holdsMs };
+    return {
+      user, spaces: rights, expiresAtMs: expiresAtMs ?? Date.now() + holdsMs,
+      ...(claims !== undefined && { payload: payloadOf(claims) }),
+    };
   }
   throw new OxbowError(
     'config-invalid',
     'Cannot use what `authorize` answers: it must be { user, spaces }, as in ' +
       "{ user: 'ann', spaces: { 'team-42': 'rw' } }, or undefined to refuse.",
+  );
+}
+
+/** Errors: `config-invalid`, and those of `JSON.stringify`. */
+function payloadOf(claims: unknown): string {
+  const text = typeof claims === 'object' ? JSON.stringify(claims) : '';
+  if (text.startsWith('{') && text.length <= limits.tokenCharsMax) return text;
+  throw new OxbowError(
+    'config-invalid',
+    'Cannot use the `claims` that `authorize` answers: they must be an object of at most ' +
+      `${limits.tokenCharsMax} characters as JSON.`,
   );
 }
 

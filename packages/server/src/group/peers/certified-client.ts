@@ -29,6 +29,7 @@ import { isTooDeep } from '../../clients/nesting.js';
 import { hasAll, isMap, rightTo } from '../../clients/rights.js';
 import type { Right } from '../../space/right.js';
 import type { Claims } from '../../clients/outputs.js';
+import { readSealed, withPayload } from './sealed-claims.js';
 
 /** What certified clients need of their group. See `NodeParts`. */
 interface PeerParts {
@@ -182,7 +183,8 @@ export class CertifiedClient implements Present {
     const rights = all.length <= RIGHTS_CHARS_MAX ? all : JSON.stringify({ [space]: right });
     const text = encodeCertificate({
       app: app.name, space, replica: profileOf(replica), key: this.#key, user: claims.user, right,
-      rights: this.#certifier.seal(rights, about), appVersion: app.version,
+      rights: this.#certifier.seal(withPayload(rights, claims.payload), about),
+      appVersion: app.version,
       issuedAt, endsAt: issuedAt + this.#certifier.certificateMs,
       ...(this.#certifier.mayVouch(claims.user) && { mayVouch: true }),
     });
@@ -354,7 +356,7 @@ export class CertifiedClient implements Present {
     const { user, vouched } = certificate;
     // A replica that another one has vouched for can do no more than that one.
     const by = vouched?.by ?? certificate;
-    const claims = { user: by.user, spaces: this.#rightsOf(by) };
+    const claims = { user: by.user, ...this.#sealedIn(by) };
     const isVoid = isRevokedBy(this.#certifier.revocations, certificate)
       || (by.user !== user && !this.#certifier.mayVouch(by.user));
     const rightOf = (whom: string, other: SpaceId): Right =>
@@ -368,15 +370,18 @@ export class CertifiedClient implements Present {
       replica, user, isCertified: true, afterAt, signature, mayWrite: right(space) === 'rw',
       hasUsedQuota: () => quotas.isUsedUp(by.user, turn.now),
       rightTo: right,
+      // The claims of a voucher say nothing about another user.
+      payload: by.user === user ? claims.payload : undefined,
       hasAll: (other) => by.user === user && right(other) !== 'none' && hasAll(other, claims),
     };
   }
 
-  /** The rights of the replica's user when the certificate was issued. */
-  #rightsOf({ space, replica, issuedAt, right, rights }: Certificate): Claims['spaces'] {
+  /** The rights and claims of the replica's user when the certificate was issued. */
+  #sealedIn(
+    { space, replica, issuedAt, right, rights }: Certificate,
+  ): Pick<Claims, 'spaces' | 'payload'> {
     const all = this.#certifier.unseal(rights, aboutOf(space, replica, issuedAt));
-    // reason: only `certificateFor` encrypts rights.
-    return all === undefined ? { [space]: right } : JSON.parse(all) as Claims['spaces'];
+    return all === undefined ? { spaces: { [space]: right } } : readSealed(all);
   }
 
   /** An author who had seen no commit could not know the history. */

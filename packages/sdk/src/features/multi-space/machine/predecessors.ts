@@ -150,7 +150,7 @@ export function spacesOf({ home, entry }: Placed, run = entry.execution): readon
   const isUnnamed = parsed?.kind === 'ready' && entry.refusal !== undefined;
   if (!isUnnamed || parsed.definition.spaces === undefined) return [home];
   try {
-    return [home, ...namedSpaces(parsed.definition.spaces, parsed.args)];
+    return [home, ...namedSpaces(parsed.definition.spaces, parsed.args, home)];
   } catch {
     // The server gets the same error, and rejects the update with it.
     return [home];

@@ -1,0 +1,49 @@
+/**
+ * Adds `server` rules to an app in a module of their own. A bundler cannot leave out a property of
+ * a mutation, so rules in the shared module are sent to every browser.
+ */
+import { OxbowError } from '../../protocol/index.js';
+import type { ServerRules } from './definition.js';
+import type { App, ServerRulesOf } from './inference.js';
+import { mustBeApp } from './is-app.js';
+
+const PARTS: readonly string[] = ['authorize', 'check', 'after'] satisfies (keyof ServerRules)[];
+
+/**
+ * Returns the app with these rules added, for `oxbow serve --app` and `createServer`. Clients keep
+ * loading `app`, which is not changed. Errors: `bad-app`, for an unknown mutation or part, and for
+ * a part that the mutation has already.
+ *
+ *     export default withServerRules(calendar, {
+ *       book: { authorize: (tx, args, { claims }) => claims?.['role'] === 'staff' },
+ *     });
+ */
+export function withServerRules<T, M>(
+  app: App<T, M>, rules: NoInfer<{ readonly [N in keyof M]?: ServerRulesOf<T, M[N]> }>,
+): App<T, M> {
+  mustBeApp(app);
+  const definitions = new Map(app.definitions);
+  for (const [name, parts] of entriesOf(rules, 'the rules')) {
+    const definition = definitions.get(name);
+    if (definition === undefined) throw refused(`the app has no mutation '${name}'`);
+    const server = new Map<string, unknown>(Object.entries(definition.server ?? {}));
+    // A misspelt or missing rule would let everybody pass, so nothing is ignored.
+    for (const [part, rule] of entriesOf(parts, `the rules of '${name}'`)) {
+      const where = `${part} of '${name}'`;
+      if (!PARTS.includes(part)) throw refused(`${where} is not authorize, check or after`);
+      if (typeof rule !== 'function') throw refused(`${where} is not a function`);
+      if (server.get(part) !== undefined) throw refused(`${where} is given twice. Keep one`);
+      server.set(part, rule);
+    }
+    definitions.set(name, { ...definition, server: Object.fromEntries(server) });
+  }
+  return Object.freeze({ ...app, definitions });
+}
+
+function entriesOf(value: unknown, what: string): [string, unknown][] {
+  if (typeof value === 'object' && value !== null) return Object.entries(value);
+  throw refused(`${what} are not an object`);
+}
+
+const refused = (why: string): OxbowError =>
+  new OxbowError('bad-app', `Cannot add the server rules: ${why}.`);
