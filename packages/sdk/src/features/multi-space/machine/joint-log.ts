@@ -30,6 +30,8 @@ export interface Neighbour {
   readonly joint: Joint;
   readonly ground: Ground;
   readonly csn: number;
+  /** Empty until a server has sent anything. */
+  readonly history: string;
   /** The highest Lamport counter that was ever seen in that space. */
   readonly lamport: number;
   /** True if a server has sent the rows of that space at least once. */

@@ -14,7 +14,7 @@
  */
 import { OtherSpaces } from '../../../model/run/other-spaces.js';
 import type { Execution, NamedSpaces, Reader } from '../../../model/index.js';
-import { invariant } from '../../../protocol/index.js';
+import { invariant, isForeign } from '../../../protocol/index.js';
 import type { CommitEntry, Effect, PlaceOfUpdate, SpaceId } from '../../../protocol/index.js';
 import { isMet, isRefusalNew, lay, run } from '../../../replica/log/ground.js';
 import type { Committed, Ground, Rebased } from '../../../replica/log/ground.js';
@@ -84,7 +84,10 @@ export class JointRebase extends Rebase {
       const part = neighbour?.joint.log.partOf(whole);
       if (neighbour === undefined || part === undefined) continue;
       const csn = parts?.[space] ?? 0;
-      if (csn > neighbour.csn) neighbour.joint.log.setDue(part, csn);
+      // A space that has another history may never get this commit.
+      const own = this.#find(this.#own.joint.space)?.history ?? '';
+      const isDue = csn > neighbour.csn && !isForeign(own, neighbour.history);
+      if (isDue) neighbour.joint.log.setDue(part, csn);
       else this.#removePart(this.#reach(space, part), part);
     }
   }
