@@ -413,7 +413,8 @@ export function checkJoined(
     readonly csnOf: (space: string) => number | undefined;
   },
 ): void {
-  if (truth.ageOf(csn, now) >= partsWaitMs) return;
+  // The clock of a client shows whole milliseconds.
+  if (truth.ageOf(csn, now) >= partsWaitMs - 1) return;
   const joined = Object.entries(parts);
   if (of !== undefined) joined.push([of.space, of.csn]);
   for (const [space, needed] of joined) {

@@ -585,12 +585,13 @@ export class SimProgram implements Viewer, Customer {
     const pending = new Set(replica.pending().map(({ id }) => updateKey(id)));
     for (const key of this.savedIn(name).keys()) {
       if (pending.has(key)) continue;
-      // While the app left the space closed, the update may have got a new id unnoticed.
+      // While the space was closed or being opened, the update may have got a new id unnoticed.
       const { first = key, receipt } = this.#origins.get(`${key} ${name}`) ?? {};
       const isRenamed = truth.issuedAnew(first) !== undefined ||
         (receipt !== undefined && truth.tooOld(receipt).length > 0) ||
         replica.tentative.some(({ formerly }) => formerly && updateKey(formerly) === first);
-      if (this.#parts.setting.swarm.sharing !== undefined && isRenamed && this.saved.delete(key)) continue;
+      const { sharing, restore } = this.#parts.setting.swarm;
+      if ((sharing ?? restore) !== undefined && isRenamed && this.saved.delete(key)) continue;
       // `checkRolledBack` checks updates that a restored server has forgotten.
       if (truth.everHeld(key)) continue;
       throw new Violation('no saved update is lost', `${key} is gone from ${this.name} after its restart`);
