@@ -1,7 +1,7 @@
 /** Finds out which rights a valid token gives for a space. */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
-import type { Right } from '../space/right.js';
+import { either, type Ask, type Right } from '../space/right.js';
 import type { Claims } from './outputs.js';
 
 /**
@@ -26,8 +26,16 @@ export const isMap = (space: SpaceId, { hasSpace }: { readonly hasSpace?: unknow
   space === MAP_SPACE && hasSpace !== undefined;
 
 function both(a: Right, given: Claims['spaces'][string] | undefined): Right {
-  if (given === undefined || given === 'ask' || a === given) return a;
-  return a === 'none' && given !== 'all' ? given : 'rw';
+  if (given === undefined || given === 'ask') return a;
+  return either(a, given === 'all' ? 'rw' : given);
+}
+
+/** Adds the answer of the app's `access` to a right, if the token says so. */
+export function withAnswer(
+  right: Right, space: SpaceId, claims: Claims, ask: Ask | undefined,
+): Right {
+  if (right === 'rw' || ask === undefined || claims.user === null) return right;
+  return asks(space, claims) ? either(right, ask(claims.user, space)) : right;
 }
 
 /**
@@ -47,6 +55,24 @@ function gives(right: 'all' | 'ask', space: SpaceId, { spaces }: Claims): boolea
   }
   return isIt(space);
 }
+
+/** No name of a space begins like this. */
+const HIDDEN = '\n';
+
+/**
+ * Returns the rights as other nodes get them, in a forwarded connection or a certificate. Older
+ * nodes would take `ask` for a right. So such an entry gets a pattern that matches no space.
+ */
+export const packRights = (spaces: Claims['spaces']): Claims['spaces'] =>
+  renameAsked(spaces, (pattern) => HIDDEN + pattern);
+
+export const unpackRights = (spaces: Claims['spaces']): Claims['spaces'] =>
+  renameAsked(spaces, (pattern) => pattern.slice(HIDDEN.length));
+
+const renameAsked = (
+  spaces: Claims['spaces'], rename: (pattern: string) => string,
+): Claims['spaces'] => Object.fromEntries(Object.entries(spaces).map(([pattern, right]) =>
+  [right === 'ask' ? rename(pattern) : pattern, right]));
 
 export const isExpired = ({ expiresAtMs }: Claims, now: number): boolean =>
   expiresAtMs !== undefined && expiresAtMs <= now;

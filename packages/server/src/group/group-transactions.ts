@@ -7,7 +7,9 @@
  * them, it executes nothing, because some of its spaces may be held.
  */
 import { encodeEntry, invariant } from '@oxbow/sdk/protocol';
-import type { CommitEntry, PlaceOfUpdate, Reception, SpaceId, Update } from '@oxbow/sdk/protocol';
+import type {
+  CommitEntry, Effect, PlaceOfUpdate, Reception, SpaceId, Update,
+} from '@oxbow/sdk/protocol';
 import { TRANSACTIONS_FORMAT } from '../log/log-format.js';
 import { hashOf } from '../cluster/placement/space-hash.js';
 import { stamped } from '../space/actor.js';
@@ -384,6 +386,11 @@ export class GroupTransactions {
   /** See `Participant.stuck`. */
   get stuck(): readonly StuckSpace[] {
     return this.#leader?.transactions.stuck(this.#parts.node.turn.elapsedMs) ?? [];
+  }
+
+  /** See `Transactions.votedEffects`. */
+  votedEffects(space: SpaceId): readonly Effect[] | undefined {
+    return this.#leader?.transactions.votedEffects(space);
   }
 
   /** See `Transactions.readWaitsFor`. */

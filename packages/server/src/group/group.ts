@@ -29,7 +29,10 @@ import { ROWS_CHANGED, TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { LogLeadership } from '../log/commit-log.js';
 import { PARTS_FORMAT } from '../log/log-format.js';
 import { STOPPING, type Refused } from '../clients/refused.js';
+import { isMap } from '../clients/rights.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
+import { hashedPart } from '../cluster/placement/space-hash.js';
+import { AccessRule } from '../space/access-rule.js';
 import type { Author, Executed, Intake, SpaceActor } from '../space/actor.js';
 import { SPACE_DELETED, type Erased, type Erasure } from '../space/erasure.js';
 import type { SpaceEntries, StoredSpace } from '../space/state-store.js';
@@ -46,6 +49,7 @@ import { PastReads } from './past-reads.js';
 import { Pipeline } from './pipeline.js';
 import { Predecessors } from './predecessors.js';
 import { Reservations } from './reservations.js';
+import { RightWatches } from './right-watches.js';
 import { SpaceDirectory } from './space-directory.js';
 
 type Phase =
@@ -99,6 +103,9 @@ export class Group {
   readonly spaces: SpaceDirectory;
   readonly barriers: Barriers;
   readonly past: PastReads;
+  /** Both are undefined if the app has no `access`. */
+  readonly accessRule: AccessRule | undefined;
+  readonly watches: RightWatches | undefined;
   readonly reservations = new Reservations(() => this.#node.turn.elapsedMs);
   readonly #node: NodeParts;
   readonly #pipeline: Pipeline;
@@ -146,7 +153,16 @@ export class Group {
       isDateAhead: () => config.isDateAhead?.() === true,
     });
     const guard = new Guard(app, (error, mutation) => outputs.log('warn', error.code, { mutation, error }));
+    const rule = app.access && new AccessRule({
+      app, dev, asApp: asApp ?? ((run) => run()),
+      // Which partitions share a node changes, so only the names count.
+      areTogether: (space, other) => config.hasSpace === undefined ||
+        (hashedPart(space) === hashedPart(other) && !isMap(other, config)),
+      log: ({ space, reason }) => outputs.log('error', 'access-failed', { space, reason }),
+    });
+    this.accessRule = rule;
     this.spaces = new SpaceDirectory(node, {
+      access: rule && { rule, executed: (space, entry) => this.watches?.executed(space, entry) },
       app, dev, limits, ...(dev ? { guard } : {}), ...(asApp === undefined ? {} : { asApp }),
       timestamp: () => config.timestamp?.(0), date: config.date,
       neighbours: {
@@ -155,7 +171,13 @@ export class Group {
         outdatedNodes: () => config.unreadableBy(PARTS_FORMAT),
       },
     }, (space) => this.isHeld(space));
-    this.#predecessors = new Predecessors(node, this.spaces);
+    this.watches = rule && new RightWatches({
+      rule, spaces: this.spaces, barriers: this.barriers,
+      isHeld: (space) => this.isHeld(space),
+      votedEffects: (space) => this.#transactions?.votedEffects(space),
+      tellWhenFree: (space) => this.tellWhenFree(space),
+    });
+    this.#predecessors = new Predecessors(node, this.spaces, rule);
     this.#transactions = config.hasSpace && new GroupTransactions({
       node, spaces: this.spaces, pipeline: this.#pipeline, barriers: this.barriers,
       add: (actor, executed, together, author) => {
@@ -549,6 +571,7 @@ export class Group {
    */
   forget(): void {
     this.barriers.forget();
+    this.watches?.forget();
     this.past.forget();
     this.#pipeline.forget();
     this.#predecessors.forget();

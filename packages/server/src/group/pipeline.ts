@@ -7,6 +7,7 @@
  * limit, commits are collected for a later slot. Chosen slots are passed to the database. When they
  * are on its disk, the log may delete them.
  */
+import type { AppDefinition } from '@oxbow/sdk/model';
 import { encodeBatch, invariant, readBatch, limits as protocolLimits } from '@oxbow/sdk/protocol';
 import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 import { hasParts, hasTransactions, isWord, PARTS_MARK } from '../log/log-format.js';
@@ -97,6 +98,11 @@ export class Pipeline {
   readonly #limits: NodeLimits;
   readonly #utf8: Utf8;
   readonly #outputs: Pick<NodeOutputs, 'propose' | 'apply' | 'trim'>;
+  /**
+   * True if no bundle may outgrow a slot. It would be split space by space, and a commit could
+   * overtake the one in another space that has given or ended a right.
+   */
+  readonly #keepsOrder: boolean;
   #bundles: Bundle[] = [];
   #waitingSinceMs = 0;
   /**
@@ -121,11 +127,14 @@ export class Pipeline {
   #chosenSlot: number;
 
   constructor(
-    { limits, utf8, appliedSlot }: { limits: NodeLimits; utf8: Utf8; appliedSlot: number },
+    { limits, utf8, appliedSlot, app }: {
+      limits: NodeLimits; utf8: Utf8; appliedSlot: number; app?: Pick<AppDefinition, 'access'>;
+    },
     outputs: Pick<NodeOutputs, 'propose' | 'apply' | 'trim'>,
     ofNode: Pick<NodeBudgets, 'charsInFlight'> = { charsInFlight: 0 },
   ) {
     this.#ofNode = ofNode;
+    this.#keepsOrder = app?.access !== undefined;
     this.#limits = limits;
     this.#utf8 = utf8;
     this.#outputs = outputs;
@@ -185,7 +194,8 @@ export class Pipeline {
     if (entry.of !== undefined) return this.addTogether([{ space, entry, chars }], now);
     const last = this.#unsealed;
     const isOpen = last !== undefined &&
-      (!last.hasParts || (this.#hasRoom(last, chars, 1) && !isClosed(last, space)));
+      ((!last.hasParts && !this.#keepsOrder) ||
+        (this.#hasRoom(last, chars, 1) && !isClosed(last, space)));
     this.#addTo(isOpen ? last : this.#newBundle(now), { space, entry, chars });
   }
 

@@ -18,6 +18,7 @@ import { refusalByPredecessors } from '@oxbow/sdk/model';
 import type { Standing } from '@oxbow/sdk/model';
 import { updateKey } from '@oxbow/sdk/protocol';
 import type { Outcome, Predecessor, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import { Inquiry, type AccessRule } from '../space/access-rule.js';
 import type { Author, Intake, SpaceActor } from '../space/actor.js';
 import { transactionLimits } from '../transactions/limits.js';
 import type { OrderMessage } from '../transactions/message.js';
@@ -35,14 +36,20 @@ export type Checked =
   | (Intake & { readonly kind: 'spaces-missing' | 'refused' })
   | { readonly kind: 'waits'; readonly wait: Wait };
 
+/** See `OrderMessage.readers`. */
+type Readers = OrderMessage['readers'];
+
 /** A question about the update `id` in `space`. The leader of `home` asks it. */
 interface Question {
   readonly space: SpaceId;
   readonly id: UpdateId;
   readonly at: number | undefined;
   readonly home: SpaceId;
+  readonly readers: Readers;
   readonly untilMs: number;
 }
+/** A predecessor in another group. */
+type Remote = Predecessor & { readonly readers: Readers };
 /** `dueMs`: when to ask again. */
 type Asked = Question & { dueMs: number };
 /** `csn`: the predecessor is among the commits up to this one. */
@@ -57,12 +64,14 @@ export class Predecessors {
   readonly #node: NodeParts;
   readonly #spaces: SpaceDirectory;
   readonly #opener: SpaceOpener;
+  readonly #rule: AccessRule | undefined;
   readonly #asked = new Map<string, Asked>();
   readonly #answers = new Map<string, Standing>();
   /** Questions of other groups. */
   readonly #heard = new Map<string, Heard>();
 
-  constructor(node: NodeParts, spaces: SpaceDirectory) {
+  constructor(node: NodeParts, spaces: SpaceDirectory, rule?: AccessRule) {
+    this.#rule = rule;
     this.#node = node;
     this.#spaces = spaces;
     this.#opener = new SpaceOpener(spaces);
@@ -72,18 +81,26 @@ export class Predecessors {
   check(home: SpaceId, update: Update, author: Author): Checked {
     const standings = new Map<Predecessor, Standing>();
     const missing = new Set<SpaceId>();
-    const elsewhere: Predecessor[] = [];
+    const elsewhere: Remote[] = [];
     let isAfterUnchosen = false;
     for (const one of update.order?.follows ?? []) {
       const { space } = one;
       if (one.standing !== undefined) continue;
       // The answer would tell what has happened in that space.
-      if (!includesRead(author.rightTo?.(space) ?? 'none')) return this.#refusal(update, space);
+      const readers = this.#readersOf(space, author);
+      if (readers === 'refused') return this.#refusal(update, space);
       const isHere = this.#hasSpace(space);
+      const mayRead = !isHere || this.#mayRead(space, readers);
+      if (mayRead === false) return this.#refusal(update, space);
+      if (mayRead !== true) {
+        missing.add(mayRead);
+        continue;
+      }
       const actor = isHere ? this.#spaces.actor(space) : undefined;
-      const standing = isHere ? actor?.standingOf(one) : this.#answers.get(keyOf(space, one));
+      const standing = isHere
+        ? actor?.standingOf(one) : this.#answers.get(keyOf(space, one, readers));
       if (standing !== undefined) standings.set(one, standing);
-      else if (!isHere) elsewhere.push(one);
+      else if (!isHere) elsewhere.push({ ...one, readers });
       else if (actor === undefined) missing.add(space);
       else return this.#refusal(update, space);
       isAfterUnchosen ||= actor !== undefined && actor.entriesInFlight > 0;
@@ -92,6 +109,28 @@ export class Predecessors {
     if (elsewhere.length > 0) return { kind: 'waits', wait: this.#ask(home, update, elsewhere) };
     const refusal = refusalByPredecessors(update, (one) => standings.get(one) ?? 'unknown');
     return { kind: 'ready', refusal, isAfterUnchosen };
+  }
+
+  /** The users whom the app's `access` must let read the space. Undefined: the token does. */
+  #readersOf(space: SpaceId, { rightTo }: Author): Readers | 'refused' {
+    if (includesRead(rightTo?.(space) ?? 'none')) return undefined;
+    if (this.#rule === undefined) return 'refused';
+    const readers: string[] = [];
+    const atBest = rightTo?.(space, (user) => {
+      readers.push(user);
+      return 'rw';
+    });
+    return includesRead(atBest ?? 'none') ? readers : 'refused';
+  }
+
+  /** For a space of this group. Returns the rule space if that must be opened first. */
+  #mayRead(space: SpaceId, readers: Readers): boolean | SpaceId {
+    if (readers === undefined) return true;
+    if (this.#rule === undefined) return false;
+    const inquiry = new Inquiry(this.#rule, (other) => this.#spaces.actor(other)?.rows);
+    const mayAll = readers.every((user) => includesRead(inquiry.ask(user, space)));
+    if (inquiry.failure !== undefined) this.#rule.report(inquiry.failure);
+    return inquiry.missing ?? mayAll;
   }
 
   #refusal({ name }: Update, space: SpaceId): Intake & { readonly kind: 'refused' } {
@@ -107,17 +146,17 @@ export class Predecessors {
 
   // Ask other groups.
 
-  #ask(home: SpaceId, update: Update, all: readonly Predecessor[]): Wait {
+  #ask(home: SpaceId, update: Update, all: readonly Remote[]): Wait {
     const { turn } = this.#node;
     const untilMs = turn.elapsedMs + WAIT_MS;
-    for (const { space, replica, seq, at } of all) {
-      const asked = { space, id: { replica, seq }, at, home, untilMs, dueMs: 0 };
-      keep(this.#asked, keyOf(space, asked.id), asked);
+    for (const { space, replica, seq, at, readers } of all) {
+      const asked = { space, id: { replica, seq }, at, home, readers, untilMs, dueMs: 0 };
+      keep(this.#asked, keyOf(space, asked.id, readers), asked);
       this.#send(asked);
     }
     // If a space has moved to this group, its update may be queued behind the one that waits.
-    const open = (): Predecessor | undefined =>
-      all.find((one) => !this.#answers.has(keyOf(one.space, one)) && !this.#hasSpace(one.space));
+    const open = (): Predecessor | undefined => all.find((one) =>
+      !this.#answers.has(keyOf(one.space, one, one.readers)) && !this.#hasSpace(one.space));
     const refusal = (one?: Predecessor): Wait['refusal'] => one && this.#refusal(update, one.space);
     return {
       get isOver() { return turn.elapsedMs >= untilMs || open() === undefined; },
@@ -127,22 +166,22 @@ export class Predecessors {
 
   #send(asked: Asked): void {
     const { outputs, turn } = this.#node;
-    const { space, id, at, home, untilMs } = asked;
+    const { space, id, at, home, readers, untilMs } = asked;
     asked.dueMs = Math.min(untilMs, turn.elapsedMs + transactionLimits.repeatMs);
-    outputs.sayToSpace(space, { kind: 'awaits', space, id, at, home });
+    outputs.sayToSpace(space, { kind: 'awaits', space, id, at, home, ...(readers && { readers }) });
   }
 
   receive(message: OrderMessage): void {
-    const { space, id } = message;
+    const { space, id, readers } = message;
     if (message.kind === 'settled') {
-      if (!this.#asked.delete(keyOf(space, id))) return;
-      return keep(this.#answers, keyOf(space, id), message.standing);
+      if (!this.#asked.delete(keyOf(space, id, readers))) return;
+      return keep(this.#answers, keyOf(space, id, readers), message.standing);
     }
     if (!this.#hasSpace(space)) return;
     const { at, home } = message;
-    const key = `${home} ${keyOf(space, id)}`;
+    const key = `${home} ${keyOf(space, id, readers)}`;
     const untilMs = this.#node.turn.elapsedMs + WAIT_MS;
-    keep(this.#heard, key, { ...this.#heard.get(key), space, id, at, home, untilMs });
+    keep(this.#heard, key, { ...this.#heard.get(key), space, id, at, home, readers, untilMs });
     if (this.#spaces.actor(space) === undefined) this.#opener.open(space);
   }
 
@@ -160,13 +199,17 @@ export class Predecessors {
 
   /** An executed update is lost if another server becomes the leader before it is chosen. */
   #maybeAnswer(heard: Heard): boolean {
-    const { space, id, at, home } = heard;
+    const { space, id, at, home, readers } = heard;
+    const mayRead = this.#mayRead(space, readers);
+    if (typeof mayRead === 'string') this.#opener.open(mayRead);
+    if (mayRead !== true) return false;
     const actor = this.#spaces.actor(space);
     const standing = actor?.standingOf({ ...id, at });
     if (actor === undefined || standing === undefined) return false;
     if (heard.csn?.of !== actor) heard.csn = { of: actor, reached: actor.nextCsn - 1 };
     const isChosen = actor.chosenSeq(id.replica) >= id.seq || actor.chosenCsn >= heard.csn.reached;
-    if (isChosen) this.#node.outputs.sayToSpace(home, { kind: 'settled', space, id, standing });
+    const answer = { kind: 'settled', space, id, standing, ...(readers && { readers }) } as const;
+    if (isChosen) this.#node.outputs.sayToSpace(home, answer);
     return isChosen;
   }
 
@@ -186,7 +229,8 @@ export class Predecessors {
   }
 }
 
-const keyOf = (space: SpaceId, id: UpdateId): string => `${space} ${updateKey(id)}`;
+const keyOf = (space: SpaceId, id: UpdateId, readers: Readers): string =>
+  `${space} ${updateKey(id)} ${JSON.stringify(readers ?? [])}`;
 
 /** Adds an item, and drops the oldest one if there are too many. */
 function keep<T>(all: Map<string, T>, key: string, item: T): void {

@@ -12,8 +12,8 @@ import type {
 } from '@oxbow/sdk/protocol';
 import type { Client, ClientConnection, ClientHandler } from '../clients/connection.js';
 import type { Claims } from '../clients/outputs.js';
-import { hasAll, isExpired, isMap, rightTo } from '../clients/rights.js';
-import { includesRead, type Right } from '../space/right.js';
+import { asks, hasAll, isExpired, isMap, rightTo, withAnswer } from '../clients/rights.js';
+import { includesRead, type Ask, type Right } from '../space/right.js';
 import type { Author, SpaceActor } from '../space/actor.js';
 import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
@@ -21,6 +21,7 @@ import { CertifiedClient } from './peers/certified-client.js';
 import type { NodeParts } from './config.js';
 import type { Group } from './group.js';
 import type { PastReader } from './past-reads.js';
+import { RightWatch } from './right-watches.js';
 import { SpaceFeed } from './space-feed.js';
 import { WaitingUpdates } from './waiting-updates.js';
 import type { WaitingMessage } from './waiting-updates.js';
@@ -55,6 +56,10 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly #spaces = new Set<SpaceId>();
   /** For each open space, the object that exchanges its commits and updates with the client. */
   readonly #feeds = new Map<SpaceId, SpaceFeed>();
+  /** For each space to which the app's `access` gives the right, or may give it. */
+  readonly #watches = new Map<SpaceId, RightWatch>();
+  /** The spaces that `access` has refused. They stay watched, because the right may return. */
+  readonly #denied = new Set<SpaceId>();
   #beatMs: number;
   readonly #waiting = new WaitingUpdates();
   readonly #awaited: AwaitedSpaces;
@@ -186,7 +191,7 @@ export class ServedClient implements ClientHandler, PastReader {
   #sendCertificate(space: SpaceId): void {
     // The replica gets another id when it writes. Nobody could settle what it signs with this one.
     if (this.#feeds.get(space)?.isAnothers() === true) return;
-    const certificate = this.#certified?.certificateFor(space);
+    const certificate = this.#certified?.certificateFor(space, this.#rightInEffect(space));
     if (certificate === undefined) return;
     this.#connection.send(encodePeerMessage(certificate));
     this.#certified?.sendAddresses(space);
@@ -306,10 +311,21 @@ export class ServedClient implements ClientHandler, PastReader {
 
   #onWanted(space: SpaceId): void {
     if (this.#connection.isEnded) return;
-    if (!includesRead(this.#rightTo(space))) {
+    const given = this.#rightTo(space);
+    const watch = this.#newWatch(space, given);
+    if (watch !== undefined) {
+      this.#unwatch(space);
+      this.#watches.set(space, watch);
+      return watch.start();
+    }
+    if (!includesRead(given)) {
       this.#note('space-forbidden', { space });
       return this.#exchanges.refuse(space, 'forbidden', `You have no right to '${space}'.`);
     }
+    this.#admit(space);
+  }
+
+  #admit(space: SpaceId): void {
     this.#spaces.add(space);
     this.#group.spaces.want(space, this);
   }
@@ -319,6 +335,8 @@ export class ServedClient implements ClientHandler, PastReader {
     const { space } = actor;
     const holder = new SpaceFeed(actor, this.#group, this.#node, {
       author: () => this.#author(space), awaited: this.#awaited,
+      right: () => (this.#rightInEffect(space) === 'rw' ? 'rw' : 'r'),
+      isInDoubt: () => this.#watches.get(space)?.isInDoubt() === true,
       authorOf: (update) => this.#certified?.authorOf(update),
       owns: (replica, user) => this.#certified?.owns(space, replica, user) ?? true,
       isCertified: () => this.#certified?.isCertified === true,
@@ -333,9 +351,7 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   spaceRefused(space: SpaceId, code: string, message: string, isPassing: boolean): void {
-    this.#spaces.delete(space);
-    this.#feeds.delete(space);
-    this.#certified?.leave(space);
+    this.#leave(space);
     const { retryMs, noLeaderRetryMs } = this.#node.config.limits;
     // A loan was taken back. The client has waited for it, and the space is back within one load.
     const pauseMs = code === 'space-contended' ? noLeaderRetryMs : retryMs;
@@ -343,14 +359,73 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   #leave(space: SpaceId): void {
+    this.#unwatch(space);
+    this.#close(space);
+  }
+
+  #close(space: SpaceId): void {
     this.#spaces.delete(space);
     this.#feeds.delete(space);
     this.#certified?.leave(space);
     this.#group.spaces.leave(space, this);
   }
 
-  #rightTo(space: SpaceId): Right {
-    return isMap(space, this.#node.config) ? 'none' : rightTo(space, this.#claims);
+  // Rights.
+
+  /** Without `ask`, returns what the token alone gives. */
+  #rightTo(space: SpaceId, ask?: Ask): Right {
+    if (isMap(space, this.#node.config)) return 'none';
+    return withAnswer(rightTo(space, this.#claims), space, this.#claims, ask);
+  }
+
+  #rightInEffect(space: SpaceId): Right {
+    return this.#watches.get(space)?.right ?? this.#rightTo(space);
+  }
+
+  /** Undefined: the token alone decides. */
+  #newWatch(space: SpaceId, given: Right): RightWatch | undefined {
+    const { user } = this;
+    const { watches } = this.#group;
+    if (watches === undefined || user === null || given === 'rw') return undefined;
+    if (isMap(space, this.#node.config) || !asks(space, this.#claims)) return undefined;
+    return new RightWatch(watches, space, {
+      user, given,
+      rightChanged: () => this.#connection.guarded(() => this.#onRightChanged(space)),
+      doubtEnded: () => this.spaceChanged(space),
+      failed: (...why) => this.spaceRefused(space, ...why),
+    });
+  }
+
+  #unwatch(space: SpaceId): void {
+    this.#watches.get(space)?.end();
+    this.#watches.delete(space);
+    this.#denied.delete(space);
+  }
+
+  #onRightChanged(space: SpaceId): void {
+    if (!includesRead(this.#rightInEffect(space))) return this.#deny(space);
+    if (this.#denied.has(space)) {
+      // A client that is refused without a pause opens the space again at once.
+      this.#unwatch(space);
+      return this.#exchanges.refuse(space, 'access-granted', `You may read '${space}' now.`, 0);
+    }
+    if (!this.#spaces.has(space)) return this.#admit(space);
+    if (!this.#feeds.has(space)) return;
+    this.#sendCertificate(space);
+    // The new `open` tells the client its right.
+    this.#exchanges.restart(space);
+  }
+
+  #deny(space: SpaceId): void {
+    if (this.#denied.has(space)) return;
+    this.#close(space);
+    this.#denied.add(space);
+    // The client still asks for the oldest one from time to time.
+    const [oldest = space] = this.#denied;
+    if (this.#denied.size > protocolLimits.spacesPerLinkMax) this.#unwatch(oldest);
+    this.#note('access-ended', { space });
+    const message = `The app gives you no right to read '${space}'. Ask a member to invite you.`;
+    this.#exchanges.refuse(space, 'access-ended', message);
   }
 
   /** Returns the client as the author of updates in this space, with its present rights. */
@@ -360,12 +435,13 @@ export class ServedClient implements ClientHandler, PastReader {
     // An update over several groups runs again later. By then the token may have expired, but the
     // server took the update while it was valid.
     const hasExpired = isExpired(claims, turn.now);
-    const mayWrite = rightTo(space, claims) === 'rw' && !hasExpired;
+    const right = this.#watches.get(space)?.newestRight ?? rightTo(space, claims);
+    const mayWrite = right === 'rw' && !hasExpired;
     const hasUsedQuota = (): boolean => quotas.isUsedUp(claims.user, turn.now);
     return {
       replica: this.#replica, user: claims.user, mayWrite, hasUsedQuota,
       payload: claims.payload,
-      rightTo: (other) => (hasExpired ? 'none' : this.#rightTo(other)),
+      rightTo: (other, ask) => (hasExpired ? 'none' : this.#rightTo(other, ask)),
       hasAll: (other) => !hasExpired &&
         this.#rightTo(other) !== 'none' && hasAll(other, claims),
     };
@@ -404,6 +480,7 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   barrierReached(space: SpaceId, id: number, csn: number): void {
+    if (this.#denied.has(space)) return this.barrierFailed(space, id, 'space-not-open');
     this.#barriersWaiting -= 1;
     const isUnbound = this.#isUnbound(space, csn) ? true : undefined;
     this.#connection.send(encodeMessage({ kind: 'barrier-at', space, id, csn, isUnbound }));
@@ -440,6 +517,8 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   pastFound(space: SpaceId, id: number, found: PastFound): void {
+    if (this.#denied.has(space)) return this.pastFailed(space, id, 'space-not-open');
+    if (this.#watches.get(space)?.isInDoubt() === true) return this.pastFailed(space, id, 'store-busy');
     if (found.kind === 'off') return this.pastFailed(space, id, 'history-off');
     if (found.kind === 'missing') {
       const since = found.sinceUs === Infinity ? undefined : found.sinceUs;
@@ -479,6 +558,7 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#awaited.letGo();
     this.#certified?.end();
     for (const space of this.#spaces) this.#group.spaces.leave(space, this);
+    for (const watch of this.#watches.values()) watch.end();
     for (const [event, count] of this.#noted) {
       if (count > 1) this.#log(event, { count });
     }

@@ -247,7 +247,8 @@ export class SpaceDirectory {
     this.#countForFirst(space, held);
     this.#node.tally.add('spaces_loaded');
     if (guests.size === 0) this.#rest(space);
-    for (const guest of guests) guest.spaceReady(actor);
+    // A guest may let another one in, which `want` then tells.
+    for (const guest of [...guests]) if (guests.has(guest)) guest.spaceReady(actor);
   }
 
   /** Call this if the space was not read completely, because its rows take `bytes` of memory. */

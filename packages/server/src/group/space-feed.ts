@@ -44,6 +44,10 @@ const EXTRA_BASES_MAX = 16;
 export interface FeedClient {
   /** Returns the client as the author of updates, with its present rights. */
   author(): Author;
+  /** The right that is in effect. */
+  right(): 'r' | 'rw';
+  /** See `RightWatch.isInDoubt`. */
+  isInDoubt(): boolean;
   /** The author of an update that the client brings for another replica, if it is signed. */
   authorOf(update: Update): Author | undefined;
   /** False if the id was made from a key, and nothing proves that this user owns it. */
@@ -198,6 +202,10 @@ export class SpaceFeed implements Holder {
     return GAP;
   }
 
+  get right(): 'r' | 'rw' {
+    return this.#client.right();
+  }
+
   get givesWhole(): boolean {
     return this.#client.isCertified();
   }
@@ -212,6 +220,7 @@ export class SpaceFeed implements Holder {
   }
 
   entriesAfter(csn: number, maxEntries: number): readonly CommitEntry[] | 'trimmed' {
+    if (this.#client.isInDoubt()) return NONE;
     if (this.#isBaseOwed && csn < this.#actor.chosenCsn) return 'trimmed';
     const entries = this.#actor.entriesAfter(csn, maxEntries);
     return entries === 'trimmed' ? entries : entries.map((entry) => this.#told(entry));
@@ -234,6 +243,7 @@ export class SpaceFeed implements Holder {
   }
 
   snapshot(theirHistory = ''): BaseSnapshot | undefined {
+    if (this.#client.isInDoubt()) return undefined;
     const author = this.#client.author();
     const { replica } = author;
     if (this.#actor.mustCompleteSnapshot && this.#group.isHeld(this.#actor.space)) {

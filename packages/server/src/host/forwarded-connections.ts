@@ -8,6 +8,7 @@ import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/serve
 import type { ForwardedId } from '../clients/router/outputs.js';
 import type { ForwardedClient } from './group-host.js';
 import type { Claims } from '../clients/outputs.js';
+import { packRights, unpackRights } from '../clients/rights.js';
 import {
   decodeForwarded, encodeForwarded, type ForwardedFrame, type ForwardedKind, type ForwardedOpen,
 } from './forwarded-frame.js';
@@ -58,7 +59,8 @@ export class ForwardedConnections {
     if (leader === undefined) return this.#endLater(id);
     if (leader !== node) {
       this.#ours.set(id, leader);
-      const open: ForwardedOpen = { group, hello, claims };
+      const packed = { ...claims, spaces: packRights(claims.spaces) };
+      const open: ForwardedOpen = { group, hello, claims: packed };
       return this.#send(leader, id, 'open', JSON.stringify(open));
     }
     const events = accept(group, {
@@ -136,7 +138,7 @@ export class ForwardedConnections {
         this.#theirs.get(node)?.delete(id);
         this.#bid(node, 'ended', id);
       },
-    }, { hello, claims });
+    }, { hello, claims: { ...claims, spaces: unpackRights(claims.spaces) } });
     if (events === undefined) return this.#bid(node, 'ended', id);
     const theirs = this.#theirs.get(node) ?? new Map<number, ServerLinkEvents>();
     this.#theirs.set(node, theirs.set(id, events));

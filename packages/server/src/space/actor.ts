@@ -5,7 +5,7 @@
  * primary server. Here a commit must also be on disk first.)
  */
 import { Refusals, Tables, execute, formIn, refusalByNeeds } from '@oxbow/sdk/model';
-import type { AppDefinition, Execution, Guard, Reader, Standing } from '@oxbow/sdk/model';
+import type { AppDefinition, Execution, Guard, Reader, ReadSet, Standing } from '@oxbow/sdk/model';
 import {
   ALREADY_RUN, hasRun, OtherSpaces, remembering, TRANSACT, transactApp, workIdOf,
 } from '@oxbow/sdk/several-spaces';
@@ -17,8 +17,10 @@ import type {
   UpdateId, VersionVector,
 } from '@oxbow/sdk/protocol';
 import { BATCH_HEAD_CHARS } from '../log/limits.js';
+import { ACCESS_FAILED, Inquiry } from './access-rule.js';
+import type { AccessRule, RuleFailure } from './access-rule.js';
 import { includesWrite } from './right.js';
-import type { Right } from './right.js';
+import type { Ask, Right } from './right.js';
 import type { Rejection, Visit } from '../transactions/message.js';
 import { ANY_USER, isMadeBefore, SPACE_DELETED } from './erasure.js';
 import type { Deletion } from './erasure.js';
@@ -57,8 +59,11 @@ export interface Author {
   readonly refusal?: Outcome;
   /** Returns true if the user has written as much as is allowed at present. Default: false. */
   readonly hasUsedQuota?: () => boolean;
-  /** Returns the right to another space to which the same update writes. Default: none. */
-  readonly rightTo?: (space: SpaceId) => Right;
+  /**
+   * Returns the right to a space that the update uses. Without `ask`, the app's `access` adds
+   * nothing. Default: none.
+   */
+  readonly rightTo?: (space: SpaceId, ask?: Ask) => Right;
   /** True if the author may write to the space without the app's mutations. Default: false. */
   readonly hasAll?: (space: SpaceId) => boolean;
 }
@@ -172,6 +177,11 @@ export interface ActorConfig {
   readonly date?: (() => number) | undefined;
   /** If this is undefined, updates can write to this space only. */
   readonly neighbours?: Neighbours;
+  /** Undefined: the app has no `access`. `executed` is called after each commit. */
+  readonly access?: {
+    readonly rule: AccessRule;
+    executed(space: SpaceId, entry: CommitEntry): void;
+  } | undefined;
 }
 
 const plainly: AsApp = (run) => run();
@@ -198,6 +208,8 @@ interface Decision extends Pick<CommitEntry, 'outcome' | 'effects'> {
   /** The other spaces that a `Trial` has used, of this group and of others. */
   readonly here?: readonly SpaceId[] | undefined;
   readonly elsewhere?: Trial['elsewhere'] | undefined;
+  /** To be logged if the decision counts. */
+  readonly failure?: RuleFailure | undefined;
 }
 interface DecidedPart {
   readonly actor: SpaceActor;
@@ -706,6 +718,7 @@ export class SpaceActor {
       const message = `'${update.name}' writes to several spaces. Update these servers first: ${outdated.join(', ')}. It waits.`;
       return refused('nodes-outdated', message, protocolLimits.reconnectMsMax);
     }
+    this.#maybeReport(decision);
     const executed = this.#commit(this.#plan(update, author.user, decision, now));
     return { kind: 'executed', ...executed };
   }
@@ -731,6 +744,7 @@ export class SpaceActor {
       csn: plan.entry.csn, here: [this.space, ...here], elsewhere: parts,
       visitTo: (space) => this.#visitTo(space, update),
       commit: (csns, timestampUs) => {
+        this.#maybeReport(decision);
         if (this.#config.guard !== undefined) this.#decide(update, author, now, elsewhere);
         return {
           ...this.#commit(decidedAs(plan, csns, timestampUs)),
@@ -816,10 +830,61 @@ export class SpaceActor {
     this.#inFlight.push(entry);
     const lamport = Math.max(this.#head.lamport, update.lamport);
     this.#head = { csn: entry.csn, at: entry.at, lamport };
+    this.#config.access?.executed(this.space, entry);
     return done;
   }
 
+  /**
+   * Decides with the rights that the author has at this place in the log. The rows from which the
+   * app's `access` takes them count as read by the update.
+   */
   #decide(update: Update, author: Author, now: number, elsewhere?: Elsewhere): Decision {
+    const { access } = this.#config;
+    const { rightTo } = author;
+    if (access === undefined || rightTo === undefined) {
+      return this.#decideAs(update, author, now, elsewhere);
+    }
+    const inquiry = new Inquiry(access.rule, (space) =>
+      (space === this.space ? this.#tables : this.#rowsOf(space, elsewhere)));
+    const entitled: Author = {
+      ...author,
+      mayWrite: rightTo(this.space, inquiry.ask) === 'rw',
+      rightTo: (space) => rightTo(space, inquiry.ask),
+    };
+    let decision = this.#decideAs(update, entitled, now, elsewhere);
+    const { missing, failure, reads } = inquiry;
+    if (missing !== undefined) return { ...FORBIDDEN, missing: [missing] };
+    if (decision.missing !== undefined) return decision;
+    if (failure !== undefined) {
+      const detail = { space: failure.space };
+      decision = instead(decision, { ...rejected({ code: ACCESS_FAILED, detail }), failure });
+    }
+    return elsewhere === undefined ? decision : this.#alsoReading(decision, reads);
+  }
+
+  /** Adds the rule spaces to the spaces that a transaction holds and checks. */
+  #alsoReading(decision: Decision, ruleReads: Inquiry['reads']): Decision {
+    const here = new Set(decision.here);
+    const elsewhere = new Map(decision.elsewhere);
+    for (const [space, reads] of ruleReads) {
+      if (space === this.space) continue;
+      if (this.#config.neighbours?.actorOf(space, true) !== undefined) here.add(space);
+      else elsewhere.set(space, withReads(elsewhere.get(space), reads));
+    }
+    return { ...decision, here: [...here], elsewhere };
+  }
+
+  #maybeReport({ failure }: Decision): void {
+    if (failure !== undefined) this.#config.access?.rule.report(failure);
+  }
+
+  /** The rows of another space. Undefined if the update must wait for them. */
+  #rowsOf(space: SpaceId, elsewhere: Elsewhere | undefined): Reader | undefined {
+    const actor = this.#config.neighbours?.actorOf(space, elsewhere !== undefined);
+    return actor === undefined ? elsewhere?.rowsOf(space) : actor.#tables;
+  }
+
+  #decideAs(update: Update, author: Author, now: number, elsewhere?: Elsewhere): Decision {
     const { user, mayWrite, hasAll } = author;
     const outcome = this.#reissued.outcomeOf(update, user)
       ?? this.#outcomes.earlierOf(update, user);
@@ -889,10 +954,7 @@ export class SpaceActor {
       refusalByNeeds(update.needs, (id) => this.standingOf(id, update) ?? 'unknown');
     const others = neighbours && new OtherSpaces({
       home: this.space,
-      rowsOf: (space) => {
-        const actor = neighbours.actorOf(space, elsewhere !== undefined);
-        return actor === undefined ? elsewhere?.rowsOf(space) : actor.#tables;
-      },
+      rowsOf: (space) => this.#rowsOf(space, elsewhere),
       isForbidden: (space) => (isTransact
         ? hasAll?.(space) !== true
         : space !== this.space && (rightTo?.(space) ?? 'none') === 'none'),
@@ -1046,6 +1108,15 @@ function charsWrittenIn(elsewhere: Trial['elsewhere']): number {
 
 const isUsed = ({ effects, reads: { keys, ranges } }: PartElsewhere): boolean =>
   effects.length > 0 || keys.size > 0 || ranges.length > 0;
+
+function withReads(part: PartElsewhere | undefined, reads: ReadSet): PartElsewhere {
+  if (part === undefined) return { effects: NO_EFFECTS, reads };
+  const keys = new Map(part.reads.keys);
+  for (const [table, more] of reads.keys) {
+    keys.set(table, new Set([...keys.get(table) ?? [], ...more]));
+  }
+  return { ...part, reads: { keys, ranges: [...part.reads.ranges, ...reads.ranges] } };
+}
 
 const withoutEffects = (elsewhere: Trial['elsewhere']): Trial['elsewhere'] =>
   new Map([...elsewhere].map(([space, { reads }]) => [space, { effects: NO_EFFECTS, reads }]));

@@ -22,7 +22,7 @@
  * taking an old loan back does not hurt the new leadership. And loans outlast the leaderships of
  * the lender, so a lender that forgets its spaces need not take anything back.
  */
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, SpaceId } from '@oxbow/sdk/protocol';
 import { HeldSpaces } from './held-spaces.js';
 import type { TransactionLimits } from './limits.js';
 import type { Prepared } from './log-words.js';
@@ -208,6 +208,11 @@ export class Lender {
     this.#waiting.delete(space);
     this.#loans.delete(space);
     this.held.free(space, keyOf(transaction));
+  }
+
+  /** See `Transactions.votedEffects`. */
+  votedEffects(space: SpaceId): readonly Effect[] | undefined {
+    return this.#loans.get(space)?.vote.entry?.effects;
   }
 
   /** Usually empty: after this time loans are taken back, unless the database is away. */

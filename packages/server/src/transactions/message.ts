@@ -140,7 +140,15 @@ export type ToHome = About & (
 );
 
 /** An update in `home` must follow the update `id` of `space` (group/predecessors.ts). */
-export type OrderMessage = { readonly space: SpaceId; readonly id: UpdateId } & (
+export type OrderMessage = {
+  readonly space: SpaceId;
+  readonly id: UpdateId;
+  /**
+   * Answer only if the app's `access` lets these users read the space. The answer repeats them, and
+   * that of an older node does not count.
+   */
+  readonly readers?: readonly string[] | undefined;
+} & (
   /** `at`: see `Predecessor.at`. Older nodes neither send nor read it. */
   | { readonly kind: 'awaits'; readonly home: SpaceId; readonly at?: number | undefined }
   | { readonly kind: 'settled'; readonly standing: Standing }

@@ -7,7 +7,7 @@
  * If all groups share a database, the lender (lender.ts) has the space during this time.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { Effect, SpaceId } from '@oxbow/sdk/protocol';
 import { digestOf } from '@oxbow/sdk/several-spaces';
 import { find } from './fetched-rows.js';
 import type { HeldSpaces } from './held-spaces.js';
@@ -188,6 +188,11 @@ export class Participant {
   ended({ transaction, space }: Prepared): void {
     if (!this.#ending.delete(`${space} ${keyOf(transaction)}`)) return;
     this.#around.send(transaction.home, { kind: 'delivered', transaction, space });
+  }
+
+  /** See `Transactions.votedEffects`. */
+  votedEffects(space: SpaceId): readonly Effect[] | undefined {
+    return this.#holds.get(space)?.prepared.effects;
   }
 
   /** Usually empty: other groups decide within milliseconds. */

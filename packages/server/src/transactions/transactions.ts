@@ -46,7 +46,7 @@
  * side is a replicated group (Gray and Lamport, "Consensus on Transaction Commit", 2006).
  */
 import { unreachable } from '@oxbow/sdk/protocol';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { Effect, SpaceId } from '@oxbow/sdk/protocol';
 import { HeldSpaces } from './held-spaces.js';
 import { Home } from './home.js';
 import type { Lender } from './lender.js';
@@ -139,6 +139,11 @@ export class Transactions {
     if (this.#lender !== undefined) return this.#lender.held.holderOf(space);
     const hold = this.#unsettled.holdOf(space);
     return hold && keyOf(hold.transaction);
+  }
+
+  /** What a transaction writes to the space, if another group may have committed it already. */
+  votedEffects(space: SpaceId): readonly Effect[] | undefined {
+    return (this.#lender ?? this.#participant).votedEffects(space);
   }
 
   /** See `Participant.stuck`. */

@@ -21,7 +21,7 @@ export const startOf = (partition: number, partitions: number): number =>
  * If a name has braces, only the text in the first pair counts. So an app can keep spaces together:
  * `{team-42}/rooms` and `{team-42}/desks` are in the same partition.
  */
-function hashedPart(space: string): string {
+export function hashedPart(space: string): string {
   const open = space.indexOf('{');
   const close = space.indexOf('}', open + 1);
   return open >= 0 && close > open + 1 ? space.slice(open + 1, close) : space;

@@ -26,8 +26,10 @@ import type { RevocationList } from './revocation-list.js';
 import type { Turn } from '../../clients/turn.js';
 import type { UserQuotas } from '../../clients/user-quotas.js';
 import { isTooDeep } from '../../clients/nesting.js';
-import { hasAll, isMap, rightTo } from '../../clients/rights.js';
-import type { Right } from '../../space/right.js';
+import {
+  asks, hasAll, isMap, packRights, rightTo, unpackRights, withAnswer,
+} from '../../clients/rights.js';
+import type { Ask, Right } from '../../space/right.js';
 import type { Claims } from '../../clients/outputs.js';
 import { readSealed, withPayload } from './sealed-claims.js';
 
@@ -170,17 +172,19 @@ export class CertifiedClient implements Present {
     return this.#node.config.date?.() ?? this.#node.turn.now;
   }
 
-  /** Undefined: the client has no key, or must not read the space. */
-  certificateFor(space: SpaceId): CertificateMessage | undefined {
+  /** `right`: the client's present one. Undefined: the client has no key, or no right. */
+  certificateFor(space: SpaceId, right: Right): CertificateMessage | undefined {
     const { replica, claims } = this.#client;
     const { config: { app } } = this.#node;
-    const right = rightTo(space, claims);
     if (this.#key === undefined || claims.user === null || right === 'none') return undefined;
     const issuedAt = Math.trunc(this.#date());
     this.#renewAtMs = Math.min(this.#renewAtMs, issuedAt + this.#certifier.certificateMs / 2);
     const about = aboutOf(space, profileOf(replica), issuedAt);
-    const all = JSON.stringify(claims.spaces);
-    const rights = all.length <= RIGHTS_CHARS_MAX ? all : JSON.stringify({ [space]: right });
+    const all = JSON.stringify(packRights(claims.spaces));
+    // The answer of the app's `access` is not sealed in: the rule runs again for each update.
+    const isAsked = rightTo(space, claims) !== 'rw' && asks(space, claims);
+    const rights = all.length <= RIGHTS_CHARS_MAX
+      ? all : JSON.stringify(packRights({ [space]: isAsked ? 'ask' : right }));
     const text = encodeCertificate({
       app: app.name, space, replica: profileOf(replica), key: this.#key, user: claims.user, right,
       rights: this.#certifier.seal(withPayload(rights, claims.payload), about),
@@ -359,12 +363,14 @@ export class CertifiedClient implements Present {
     const claims = { user: by.user, ...this.#sealedIn(by) };
     const isVoid = isRevokedBy(this.#certifier.revocations, certificate)
       || (by.user !== user && !this.#certifier.mayVouch(by.user));
-    const rightOf = (whom: string, other: SpaceId): Right =>
-      this.#certifier.rightOf?.(whom, other) ?? rightTo(other, claims);
-    const right = (other: SpaceId): Right => {
+    const rightOf = (whom: string, other: SpaceId, ask: Ask | undefined): Right => {
+      const given = this.#certifier.rightOf?.(whom, other) ?? rightTo(other, claims);
+      return withAnswer(given, other, { user: whom, spaces: claims.spaces }, ask);
+    };
+    const right = (other: SpaceId, ask?: Ask): Right => {
       if (isVoid || isMap(other, this.#node.config)) return 'none';
-      const own = rightOf(user, other);
-      return by.user === user ? own : common(own, rightOf(by.user, other));
+      const own = rightOf(user, other, ask);
+      return by.user === user ? own : common(own, rightOf(by.user, other, ask));
     };
     return {
       replica, user, isCertified: true, afterAt, signature, mayWrite: right(space) === 'rw',
@@ -381,7 +387,9 @@ export class CertifiedClient implements Present {
     { space, replica, issuedAt, right, rights }: Certificate,
   ): Pick<Claims, 'spaces' | 'payload'> {
     const all = this.#certifier.unseal(rights, aboutOf(space, replica, issuedAt));
-    return all === undefined ? { spaces: { [space]: right } } : readSealed(all);
+    if (all === undefined) return { spaces: { [space]: right } };
+    const sealed = readSealed(all);
+    return { ...sealed, spaces: unpackRights(sealed.spaces) };
   }
 
   /** An author who had seen no commit could not know the history. */

@@ -2,6 +2,7 @@
  * Several groups for tests of updates over their spaces. Each group has one server with a real log
  * and a real state machine. Messages between the groups arrive in order, when the test says so.
  */
+import type { AppDefinition } from '@oxbow/sdk/model';
 import { decodeTransactionMessage } from '../../transactions/message.js';
 import type { TransactionMessage } from '../../transactions/message.js';
 import type { NodeLimits } from '../../clients/limits.js';
@@ -20,11 +21,12 @@ export class TestGroups {
 
   /** `spaces`: those of each group. */
   constructor(
-    spaces: readonly (readonly string[])[], limits: Partial<NodeLimits> = {}, { dev = false } = {},
+    spaces: readonly (readonly string[])[], limits: Partial<NodeLimits> = {},
+    { dev = false, app }: { readonly dev?: boolean; readonly app?: AppDefinition } = {},
   ) {
     this.#spaces = spaces;
     this.#servers = spaces.map((own) => {
-      const server = new TestServer({ isOfGroup: true, limits, dev });
+      const server = new TestServer({ isOfGroup: true, limits, dev, app });
       for (const space of spaces.flat()) if (!own.includes(space)) server.foreign.add(space);
       return server.start();
     });

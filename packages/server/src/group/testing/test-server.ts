@@ -2,6 +2,7 @@
  * A server for tests, with its log and database in memory, and clients that send single messages.
  * Time passes only when the test says so.
  */
+import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   OxbowError, decodeEntry, decodeMessage, decodePeerMessage, encodeMessage, isPeerFrame,
   protocolVersions,
@@ -86,6 +87,7 @@ export class TestServer {
   #isTurnAsked = false;
   #verifying: (() => void)[] = [];
 
+  readonly #app: AppDefinition;
   readonly #segmentBytes: number;
   readonly #isOfGroup: boolean;
   readonly #certifier: Certifier | undefined;
@@ -93,12 +95,14 @@ export class TestServer {
   constructor(options: {
     limits?: Partial<NodeLimits>; disk?: MemorySegments; store?: TestStore; segmentBytes?: number;
     dev?: boolean;
+    app?: AppDefinition | undefined;
     /** True: the server has one of several groups. See `foreign`. */
     isOfGroup?: boolean;
     budgets?: NodeBudgets;
     certifier?: Certifier | undefined;
   } = {}) {
     this.limits = { ...nodeLimits, ...options.limits };
+    this.#app = options.app ?? testApp;
     this.#segmentBytes = options.segmentBytes ?? 4 * 1024 * 1024;
     this.#isOfGroup = options.isOfGroup === true;
     this.#certifier = options.certifier;
@@ -107,7 +111,7 @@ export class TestServer {
     this.log = this.#newLog();
     this.machine = new GroupMachine(
       {
-        app: testApp, history: HISTORY, appliedSlot: this.store.appliedSlot,
+        app: this.#app, history: HISTORY, appliedSlot: this.store.appliedSlot,
         dev: options.dev ?? false,
         utf8: {
           encode: (text) => new TextEncoder().encode(text),
@@ -164,7 +168,7 @@ export class TestServer {
   restarted(): TestServer {
     const next = new TestServer({
       limits: this.limits, disk: this.disk, store: this.store, segmentBytes: this.#segmentBytes,
-      isOfGroup: this.#isOfGroup, certifier: this.#certifier,
+      isOfGroup: this.#isOfGroup, certifier: this.#certifier, app: this.#app,
     });
     for (const space of this.foreign) next.foreign.add(space);
     next.now = this.now;
