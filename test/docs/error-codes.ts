@@ -478,6 +478,18 @@ export const errors: readonly CodeGroup[] = [
         'The server cannot fetch the keys that check tokens (`--jwks`), or its `authorize` function failed. The token may be good.',
         "Nothing: clients try again. The server's log has the cause under the same code.",
       ],
+      'access-ended': [
+        "The app's `access` gives the user no right to read the space, or no longer. The device deletes the rows of the space, and keeps its own waiting updates.",
+        'Ask a member for an invitation. The space then fills again by itself.',
+      ],
+      'access-granted': [
+        "The app's `access` gives the user the right to read a space that it had refused.",
+        'Nothing: the replica opens the space again at once.',
+      ],
+      'access-failed': [
+        "The app's `access` has thrown, has returned no right, or `from` names a space that may be in another group. Nothing is deleted on the device.",
+        "Mend the rule: the server's log has the reason. The replica tries again by itself.",
+      ],
       'forbidden': [
         'The token gives no right to read the space. Or it gives only the right to read, and this replica has never written there. `read` and `transact` reject with it after their timeout.',
         'Ask for the right: waiting updates are kept until then. Call `receipt.undo()` for those that are no longer wanted.',
@@ -1302,6 +1314,10 @@ export const rejections: CodeGroup = {
     'dependency-unknown': [
       'Nobody knows what became of an update that this one was built on. It was settled long ago, is known only from a file, never arrived, or was forgotten by a restored server.',
       'Look at the rows, then call `conflict.retry()`.',
+    ],
+    'access-failed': [
+      "The app's `access` has failed for `detail.space`, which the update uses.",
+      "Mend the rule: the server's log has the reason. Then call `conflict.retry()`.",
     ],
     'forbidden': [
       '`server.authorize` said no, or the user has no right to write to the space. `detail.space` names another space of the same update.',

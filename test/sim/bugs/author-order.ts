@@ -77,7 +77,7 @@ const bugsBetweenGroups: readonly ListedBug[] = [
     name: 'other-group-not-asked',
     what: 'a leader executes an update before another group has committed the one that it follows',
     file: atServer,
-    find: 'else if (!isHere) elsewhere.push(one);',
+    find: 'else if (!isHere) elsewhere.push({ ...one, readers });',
     put: 'else if (!isHere) continue;',
   },
 ];

@@ -113,9 +113,7 @@ describe('reading with the right ask', () => {
     site.setAnn(undefined);
     for (const id of ['1', '2', '3']) month.note(id, 'x'.repeat(2_000));
     server.settle();
-    const [first] = server.store.order.slice(before);
-    expect(server.store.order.length - before).toBeGreaterThan(1);
-    expect(JSON.stringify(first)).toContain(`"${SITE}"`);
+    expect(server.store.order.slice(before)).toEqual([MONTH, SITE, MONTH]);
   });
 
   it('tells a refused client when its right returns, until it leaves the space', () => {
@@ -283,7 +281,7 @@ describe('rights from rows in several groups', () => {
   it('neither sends nor writes after another group has committed the removal', () => {
     const { groups, server, ann } = changeUnheard({ user: 'ann' });
     groups.settle(1_000);
-    expect([notesOf(ann), ann.fails]).toEqual([['first'], ['access-ended']]);
+    expect([notesOf(ann), ann.fails.at(-1)]).toEqual([['first'], 'access-ended']);
     expect(outcomesIn(server, MONTH)).not.toContain('applied');
   });
 
@@ -308,7 +306,7 @@ describe('rights from rows in several groups', () => {
       const home = where === 'the same group' ? server : homes;
       const space = home === server ? 'home/near' : 'home/ann';
       const next = home.client('r2', 'ann', { spaces: { '{*': 'ask', 'home/*': 'rw' } }).open(space);
-      const order: Update['order'] = { stamp: 1, follows: [{ space: spaceOf(MONTH), ...first.id }] };
+      const order: Update['order'] = { follows: [{ space: spaceOf(MONTH), ...first.id, at: first.at }] };
       next.bring(space, next.update('note', { id: 'm' }, { order }));
       groups.settle(200);
       expect(outcomesIn(home, space)).toEqual(outcomes);

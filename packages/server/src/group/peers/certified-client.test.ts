@@ -9,6 +9,7 @@ import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import type { Certifier } from '../../clients/certifier.js';
 import type { Claims } from '../../clients/outputs.js';
 import { keyNamed, replicaWith, testCertifier } from '../testing/test-certifier.js';
+import { membersApp } from '../testing/members-app.js';
 import { HISTORY, spaceOf, TestServer, type TestClient } from '../testing/test-server.js';
 
 const TEAM = spaceOf('team');
@@ -472,5 +473,55 @@ describe('a server that certifies replicas', () => {
     expect(ann.all('welcome')[0]?.keys).toBeUndefined();
     ann.sayText(encodePeerMessage({ kind: 'certify', key: key.publicKey, signature: '' }));
     expect(ann.fails).toEqual(['bad-message']);
+  });
+});
+
+describe('certificates with the right ask', () => {
+  const MANY = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`other-${i}`, 'r' as const]));
+
+  function team(more: Claims['spaces'] = {}) {
+    const certifier = testCertifier();
+    const server = new TestServer({ certifier, app: membersApp }).start();
+    const boss = new Member(server, 'boss');
+    const setAnn = (right?: string): void => {
+      boss.client.bring('team', boss.client.update('member', { site: 'team', user: 'ann', ...(right && { right }) }));
+      server.settle();
+    };
+    setAnn('rw');
+    return { certifier, boss, setAnn, ann: new Member(server, 'ann', { spaces: { ...more, team: 'ask' } }) };
+  }
+
+  it('name the present right, and end with it', () => {
+    const { ann, setAnn } = team();
+    setAnn('r');
+    setAnn(undefined);
+    ann.certify();
+    const rights = ann.heard.flatMap((one) => (one.kind === 'certificate' ? [decodeCertificate(one.text).right] : []));
+    expect(rights).toEqual(['rw', 'r']);
+  });
+
+  it('introduce nobody to a former member', () => {
+    const { ann, boss, setAnn } = team();
+    ann.say({ kind: 'present', space: TEAM, replicas: [] });
+    setAnn(undefined);
+    ann.say({ kind: 'present', space: TEAM, replicas: [] });
+    boss.say({ kind: 'present', space: TEAM, replicas: [] });
+    expect(boss.heard.filter(({ kind }) => kind === 'present')).toMatchObject([{ replicas: [] }]);
+  });
+
+  it.each([['few', {}], ['many', MANY]])('let the rule decide about a carried update, with %s rights in the token', (_, more) => {
+    const { ann, boss, setAnn } = team(more);
+    const carry = (): void => boss.carry(ann, ann.signed(ann.client.update('note', { id: 'n' })));
+    carry();
+    setAnn(undefined);
+    carry();
+    expect(boss.client.entries('team').filter(({ user }) => user === 'ann').map(({ outcome }) => outcome))
+      .toEqual([{ kind: 'applied' }, { kind: 'rejected', code: 'forbidden' }]);
+  });
+
+  it('have no entry that an older server would take for a right', () => {
+    const { ann, certifier } = team();
+    const { rights, replica, issuedAt } = decodeCertificate(ann.certificate.text);
+    expect(JSON.parse(certifier.unseal(rights, `team ${replica} ${issuedAt}`) ?? '')).toEqual({ '\nteam': 'ask' });
   });
 });
