@@ -184,6 +184,14 @@ export const errors: readonly CodeGroup[] = [
         'The app has 256 spaces open, in all its tabs. Or a call such as `read` names more than 256, or has waited too long for other calls that use so many. A link carries 1,024.',
         'Call `space.close()` on spaces that are no longer used. Name fewer spaces in a call.',
       ],
+      'space-open': [
+        '`replica.forget` was called while the space is open in some tab, or while a call such as `read` uses it.',
+        'Close the space in every tab first.',
+      ],
+      'space-unsynced': [
+        '`replica.forget` was called while updates or conflicts wait in the space. With `peers()`, updates of others count, too. Nothing was deleted.',
+        'Go online until the updates are committed, and accept or dismiss the conflicts.',
+      ],
       'space-not-open': [
         'The space was closed before this call, or while it waited. Or `inspect()` was asked about a space that is not open in this replica.',
         'Open it first.',

@@ -125,15 +125,20 @@ export async function openReplica<A extends AppDefinition>(
   // These parts are needed when the network may be down, so load them in advance. If that fails,
   // the call that needs one reports the error.
   void Promise.allSettled([
-    features.unsyncedFiles(), loadReturn(), import('./drivers/page/moved-locks.js'),
+    features.unsyncedFiles(), features.storedSpaces(), loadReturn(),
+    import('./drivers/page/moved-locks.js'),
   ]);
   // If this file cannot be loaded, the page is offline, which needs no report.
   import('./host/stall-report.js').then(
     ({ reportStalls }) => reportStalls(page, systemClock, { onReport, dev, app }), () => undefined,
   );
+  const stopChecks = app.access
+    && loaded('the check of closed spaces', import('./features/stored-spaces/closed-check.js'))
+      .then(({ checkClosedSpaces }) => page.ask(checkClosedSpaces), onReport);
   const stopHints = onNetworkHint(() => page.present.hurry());
   const onClose = (): void => {
     stopHints();
+    void stopChecks?.then((stop) => stop?.());
     peers?.close();
   };
   return new Replica({ app, page, features, peers, clock: systemClock, onClose, onReport });
@@ -142,6 +147,7 @@ export async function openReplica<A extends AppDefinition>(
 export const featuresWith = (peers: OpenedPeers | undefined): Features & AcrossFeature => ({
   across: () => loaded('queries over many spaces', import('./features/across/listed-spaces.js')),
   acrossSpaces: () => loaded('several spaces', import('./features/multi-space/across-spaces.js')),
+  storedSpaces: () => loaded('the stored spaces', import('./features/stored-spaces/forget.js')),
   bundles: () => loaded('bundles', import('./features/export/space-bundles.js')),
   unsyncedFiles: () => loaded('the export of unsynced updates', import('./features/export/rescue.js'))
     .then(({ unsyncedFiles }) => unsyncedFiles(peers?.files)),

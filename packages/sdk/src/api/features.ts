@@ -4,8 +4,10 @@
  * is loaded on demand.
  */
 import type { Clock } from '../drivers/clock.js';
+import type { Done } from '../drivers/storage/storage.js';
 import type { Closing, PastOptions, Waiting } from '../host/closing.js';
 import type { Page } from '../host/page.js';
+import type { ReplicaHost } from '../host/replica-host.js';
 import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../model/index.js';
 import type {
   BundleHeader, OxbowError, SpaceId, Summary, UpdateId, Value,
@@ -20,6 +22,12 @@ export interface Features {
   acrossSpaces(): Promise<AcrossSpaces>;
   unsyncedFiles(): Promise<UnsyncedFiles>;
   bundles(): Promise<Bundles>;
+  storedSpaces(): Promise<StoredSpaces>;
+}
+
+export interface StoredSpaces {
+  stored<A extends AppDefinition>(host: ReplicaHost<A>, done: Done<SpaceId[]>): void;
+  forget<A extends AppDefinition>(host: ReplicaHost<A>, space: SpaceId, done: Done<void>): void;
 }
 
 /** A space that is open for the time of one call. */

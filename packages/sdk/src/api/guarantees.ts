@@ -9,7 +9,7 @@
  * it has what the requested guarantees need. Two of them also need a write to be ordered after
  * everything that its replica held. That is always so (protocol/exchange/exchange-receiver.ts).
  */
-import type { ReplicaId } from '../protocol/index.js';
+import { realHistory, type ReplicaId } from '../protocol/index.js';
 import { loaded } from '../host/on-demand.js';
 import type { Covering, Seen, SessionParts, WaitOptions } from './session-wait.js';
 
@@ -65,5 +65,5 @@ export function seenIn(replica: Covering): Seen {
     vector[id.replica] = Math.max(vector[id.replica] ?? 0, id.seq);
     if (own) wrote[id.replica] = Math.max(wrote[id.replica] ?? 0, id.seq);
   }
-  return { read: { history, csn, vector }, wrote };
+  return { read: { history: realHistory(history), csn, vector }, wrote };
 }

@@ -156,6 +156,28 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
+   * The names of the spaces of which this device has rows, waiting updates or conflicts, in order.
+   * Errors: `store-failed`, `store-unavailable`, `part-unavailable`, `replica-closed`.
+   */
+  async stored(): Promise<string[]> {
+    const { stored } = await this.#parts.features.storedSpaces();
+    this.#closing.check();
+    return promised((done) => stored(this.#parts.page.present, done));
+  }
+
+  /**
+   * Deletes a closed space from this device. The server keeps it, and `open` fetches it again.
+   * Errors: `space-open` while any tab has it open, `space-unsynced` while updates or conflicts
+   * wait in it, `store-failed`, `part-unavailable`, and those of `open`.
+   */
+  async forget(name: string): Promise<void> {
+    if (!isSpaceId(name)) throw badSpace(name);
+    const { forget } = await this.#parts.features.storedSpaces();
+    this.#closing.check();
+    return promised((done) => forget(this.#parts.page.present, name, done));
+  }
+
+  /**
    * Reads several spaces as they were at one moment. It is a linearizable read, like `space.read`,
    * of the committed rows of all these spaces. Opens the spaces, at most 256, and closes them
    * again. It takes two round trips to the server, and more while the spaces change. Rejects with

@@ -1,6 +1,7 @@
 /** Says why the server has not answered a call in time, and what helps. */
 import { OxbowError, type SpaceId } from '../protocol/index.js';
 import type { SpaceFacts } from '../replica/health.js';
+import { lacksRight } from '../replica/primitives/stall.js';
 
 /** The health of a space that the call has waited for. */
 export type AwaitedSpace = Pick<SpaceFacts, 'stalled' | 'links'> & { readonly space: SpaceId };
@@ -13,7 +14,10 @@ export function unread(spaces: readonly AwaitedSpace[], timeoutMs: number): Oxbo
 }
 
 export function missingRight(spaces: readonly AwaitedSpace[]): OxbowError | undefined {
-  const refused = spaces.find(({ stalled }) => stalled?.code === 'forbidden');
+  const refused = spaces.find(({ stalled }) => lacksRight(stalled));
+  if (refused?.stalled?.code === 'access-ended') {
+    return new OxbowError('access-ended', refused.stalled.message);
+  }
   return refused && new OxbowError(
     'forbidden', `You have no right to read '${refused.space}'. Get a token with the right 'r' to it.`,
   );

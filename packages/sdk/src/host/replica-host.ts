@@ -41,7 +41,7 @@ export type Use = 'app' | 'call';
 type Phase = 'new' | 'starting' | 'running' | 'asleep' | 'closing' | 'closed';
 
 export class ReplicaHost<A extends AppDefinition = AppDefinition> {
-  protected readonly config: HostConfig<A>;
+  readonly config: HostConfig<A>;
   readonly #steady: SteadyClock;
   readonly #links: HostLinks;
   /** The calls that wait for a space to open. */
@@ -217,7 +217,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   closeSpace(space: SpaceId, use: Use = 'app'): void {
     if (!this.#asked[use].delete(space) || this.phase !== 'running') return;
     if (use === 'call') this.machine.linger(space, this.now);
-    else this.machine.endTurnSoon();
+    else this.machine.closed(space, this.now);
   }
 
   /** True while the app or one of its calls has the space open. */
@@ -225,7 +225,19 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     return this.#asked.app.has(space) || this.#asked.call.has(space);
   }
 
-  protected want(space: SpaceId, done: Done<SpaceReplica<A>>): void {
+  /** False if another tab has the disk, or the user has left the page. */
+  get isKeeper(): boolean {
+    return this.store !== undefined;
+  }
+
+  /** With tabs: true if the space must stay open for another tab. */
+  isAskedElsewhere?(space: SpaceId): boolean;
+
+  /** With tabs: asks the keeper to forget the space. The returned function ends the wait. */
+  forgetElsewhere?(space: SpaceId, done: Done<void>): () => void;
+
+  /** Brings the space into memory, without keeping it there. */
+  want(space: SpaceId, done: Done<SpaceReplica<A>>): void {
     const open = this.opened(space);
     if (open !== undefined) return this.config.clock.soon(() => done(succeeded(open)));
     const waiting = this.waiting.get(space);
@@ -499,7 +511,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * Wraps a callback for the store. If the store does not answer in time, the callback gets
    * `store-failed`, and a later answer is ignored.
    */
-  protected inTime<T>(done: Done<T>, ticks = limits.storeReadTicks): Done<T> {
+  inTime<T>(done: Done<T>, ticks = limits.storeReadTicks): Done<T> {
     let isAnswered = false;
     const answer: Done<T> = (result) => {
       stop();

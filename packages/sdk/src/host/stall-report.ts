@@ -23,8 +23,9 @@ interface Reporting {
 const LOOK_MS = 100;
 
 /** Refusals that concern only one space. */
-const REFUSALS: ReadonlySet<string> =
-  new Set(['forbidden', 'space-too-large', 'too-many-replicas', 'user-quota-used']);
+const REFUSALS: ReadonlySet<string> = new Set([
+  'forbidden', 'access-failed', 'space-too-large', 'too-many-replicas', 'user-quota-used',
+]);
 
 /**
  * Reports each code once. A refusal is reported immediately, and so is a newer version of the app

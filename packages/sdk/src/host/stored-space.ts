@@ -18,7 +18,7 @@ export function readSpacesWithUpdates(store: Store, done: Done<readonly SpaceId[
  * The upper end of a range with the keys of all spaces. It sorts after all of them, because names
  * of spaces are ASCII.
  */
-const BEHIND_ALL = '\u0080';
+export const BEHIND_ALL = '\u0080';
 
 /** Reads the records of one space from all collections. Errors: the first one of `Store.read`. */
 export function readStoredSpace(store: Store, space: string, done: Done<StoredRecords>): void {

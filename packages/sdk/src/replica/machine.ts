@@ -119,6 +119,11 @@ export interface Extension {
   onOpened(space: SpaceId, stored: StoredRecords): void;
   /** True if the space must stay open although the app has closed it. */
   isNeeded?(open: OpenSpace): boolean;
+  /**
+   * The rows of the space and the extension's records of it were deleted. `isForgotten`: the app
+   * has asked for that. Otherwise the user's right has ended.
+   */
+  onRowsDropped?(open: OpenSpace, isForgotten: boolean): void;
   /** The space was dropped from memory. */
   onClosed?(space: SpaceId): void;
   /**
@@ -210,8 +215,7 @@ implements SessionOwner, SyncLinkOwner {
     this.#unasked = new UnaskedSpaces({
       spaces: this.spaces,
       isAsked: (space) => isAsked(space) || this.#companion?.isWanted(space) === true,
-      isNeeded: (open) => this.extensions.some((extension) => extension.isNeeded?.(open))
-        || this.joint?.isNeeded(open.space) === true,
+      isNeeded: (open) => this.isNeeded(open),
       isSaved: (open) => this.saving.isSaved(open),
       attach: (open) => this.attach(open),
       detach: (open) => this.#detach(open),
@@ -394,6 +398,33 @@ implements SessionOwner, SyncLinkOwner {
     this.turn(now, () => this.#unasked.linger(space, now));
   }
 
+  /**
+   * The app has closed the space in some tab. The commit that ends a right often causes that, and a
+   * server says `access-ended` only about spaces on the link. So with `access` the space lingers.
+   */
+  closed(space: SpaceId, now: number): void {
+    if (this.app.access && this.space(space)?.isKeeper === true) this.linger(space, now);
+    else this.out.endTurnSoon();
+  }
+
+  /** Closes the space soon, unless the app asks for it or it has work left. */
+  release(open: OpenSpace<A>, now: number): void {
+    this.turn(now, () => this.#unasked.release(open));
+  }
+
+  /** True if the space has work left besides the updates that this replica must bring. */
+  isNeeded(open: OpenSpace<A>): boolean {
+    return this.extensions.some((extension) => extension.isNeeded?.(open))
+      || this.joint?.isNeeded(open.space) === true;
+  }
+
+  /** See `OpenSpace.dropRows`. */
+  dropRows(open: OpenSpace, forgotten?: () => void): void {
+    open.dropRows(forgotten);
+    for (const extension of this.extensions) extension.onRowsDropped?.(open, !!forgotten);
+    this.onHealth();
+  }
+
   goOnline(now: number): void {
     this.#isHealthNew = true;
     this.turn(now, () => this.sessions.goOnline(now));
@@ -558,6 +589,10 @@ implements SessionOwner, SyncLinkOwner {
     if (this.identity.mayReplace(open.replica.profile, isAnothers, this.#nowMs)) {
       open.replica.disown('cloned');
     }
+  }
+
+  onAccessEnded(open: OpenSpace): void {
+    this.dropRows(open);
   }
 
   onHealth(): void {

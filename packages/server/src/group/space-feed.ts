@@ -6,7 +6,8 @@
  */
 import { formRowOf, OUTCOME_TABLE } from '@oxbow/sdk/model';
 import {
-  byReplica, cutPages, isForeign, isSeatOf, limits as protocolLimits, profileOf, seatId,
+  byReplica, cutPages, isDroppedHistory, isForeign, isSeatOf, limits as protocolLimits, profileOf,
+  realHistory, seatId,
 } from '@oxbow/sdk/protocol';
 import type {
   BaseSnapshot, CommitEntry, Holder, LedgerLine, Mark, PageRow, Reception, ReplicaId, Row,
@@ -254,13 +255,14 @@ export class SpaceFeed implements Holder {
     if (outcomes.length > 0) this.#group.add(this.#actor, outcomes);
     // The space may still have an older copy of its rows for this client. Do not use it if the
     // client needs a newer one.
-    const state = this.#actor.snapshot(this.#isBaseOwed ? undefined : replica);
+    const state = this.#actor.snapshot(
+      this.#isBaseOwed || isDroppedHistory(theirHistory) ? undefined : replica);
     if (state === undefined) return undefined;
     this.#isBaseOwed = false;
     // If the server was restored from a backup, the client must check which of its updates are
     // committed, under any id. For this, it needs the list of all replicas that have ever written,
     // including the retired ones.
-    const wanted = isForeign(this.#history, theirHistory)
+    const wanted = isForeign(this.#history, realHistory(theirHistory))
       ? undefined : [...seatsOf(replica), ...this.#untold];
     const told = new Set(state.ledger.map((line) => line.replica));
     const retired = this.#actor.retiredLines(state, wanted)

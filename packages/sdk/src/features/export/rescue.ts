@@ -155,7 +155,8 @@ async function importSigned<A extends AppDefinition>(
   const { state } = replica.insides;
   if (files === undefined) return [];
   const mustBeReady = (): void => {
-    const hasCommits = isForeign(state.history, signed.history) || state.csn >= signed.csn;
+    const hasCommits = !state.isDropped
+      && (isForeign(state.history, signed.history) || state.csn >= signed.csn);
     if (hasCommits && (replica.isLoaded || files.isCertified)) return;
     throw new OxbowError('bundle-gap', `Cannot import the signed updates of '${state.space}' before the space has loaded from the server.`);
   };

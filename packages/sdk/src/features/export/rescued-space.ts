@@ -6,7 +6,7 @@ import type { AppDefinition } from '../../model/index.js';
 import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { readBundle, updatesIn, writeBundle } from '../../protocol/exchange/bundle.js';
 import {
-  decodeUpdate, OxbowError, profileOf, type ReplicaId, type SpaceId, type Update, type UpdateId,
+  decodeUpdate, OxbowError, profileOf, realHistory, type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import { isSameWish } from '../../replica/log/log.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
@@ -21,7 +21,7 @@ export function unsyncedIn<A extends AppDefinition>(
 ): UnsyncedSpace | undefined {
   const updates = unsettledUpdates(replica);
   if (updates.length === 0 && signed === undefined) return undefined;
-  const { history } = replica.summary();
+  const history = realHistory(replica.summary().history);
   const bundle = writeBundle(space, holderOf(updates));
   return { space, history, updates: updates.length, bundle, signed };
 }
@@ -43,7 +43,7 @@ export function takeSigned<A extends AppDefinition>(
 export function takeUnsynced<A extends AppDefinition>(
   one: UnsyncedSpace, replica: SpaceReplica<A>,
 ): void {
-  const { history } = replica.summary();
+  const history = replica.insides.state.isDropped ? '' : replica.summary().history;
   const updates = updatesIn(one.bundle);
   if (one.history === '' || history === one.history) {
     try {

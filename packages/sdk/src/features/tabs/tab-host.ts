@@ -41,6 +41,7 @@ import { loaded } from '../../host/on-demand.js';
 import { patience, storeSilent } from '../../host/patience.js';
 import { caught, orFail, readStoredProfile, refusalOf, type Result } from '../../host/stored-profile.js';
 import { readStoredSpace } from '../../host/stored-space.js';
+import { forget } from '../stored-spaces/forget.js';
 import { TabWire, type FarEnd } from './tab-wire.js';
 
 const noLocks = (): OxbowError => new OxbowError(
@@ -68,6 +69,8 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
    */
   #seen: ((view: unknown) => void) | undefined;
   #tabs: TabMachine<A> | undefined;
+  /** The calls of `forget` that wait for the keeper's answer. */
+  readonly #forgetting = new Map<number, Done<void>>();
   #started: Done<void> | undefined;
   /**
    * Counts how often this tab has taken over the disk or lost it. Work that began before such a
@@ -391,6 +394,31 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     });
   }
 
+  override get isKeeper(): boolean {
+    return this.#isLeading && super.isKeeper;
+  }
+
+  override isAskedElsewhere(space: SpaceId): boolean {
+    return this.#tabs?.isWanted(space) === true;
+  }
+
+  override forgetElsewhere(space: SpaceId, done: Done<void>): () => void {
+    const id = this.machine.nextNumber();
+    this.#forgetting.set(id, done);
+    this.#wire.word({ kind: 'forget', space, id });
+    return () => void this.#forgetting.delete(id);
+  }
+
+  #forgetForOther(far: FarEnd, { space, id }: Extract<TabWord, { kind: 'forget' }>): void {
+    forget(this, space, (result) => {
+      // If this tab is no longer the keeper, the other tab asks the next one.
+      if (!this.#isLeading || this.phase !== 'running') return;
+      if (result.ok) return far.word({ kind: 'forgotten', id });
+      const { code, message } = result.error;
+      far.word({ kind: 'forgotten', id, refusal: { code, message } });
+    });
+  }
+
   // ---- links between the tabs
 
   protected override companion(): MachineConfig<A>['companion'] {
@@ -451,6 +479,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       received: (text) => this.machine.frame(link, text, this.now),
       word: (word) => {
         if (word.kind === 'look') this.#look(far, word.isPinging);
+        else if (word.kind === 'forget') this.#forgetForOther(far, word);
         else tabs.word(link, word, this.now);
       },
       closed: (reason) => {
@@ -468,6 +497,11 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   #wordFromKeeper(word: TabWord): void {
     if (word.kind === 'seen') return this.#seen?.(word.view);
+    if (word.kind === 'forgotten') {
+      const { id, refusal } = word;
+      return this.#forgetting.get(id)?.(
+        refusal ? failed(new OxbowError(refusal.code, refusal.message)) : succeeded(undefined));
+    }
     this.#tabs?.wordFromKeeper(word, this.now);
     if (word.kind === 'status' && word.waiting !== undefined) this.openFirst(word.waiting);
     this.#pursueClose();

@@ -19,6 +19,8 @@ class ServerSpace implements Holder {
   isTelling = true;
   /** The server has deleted the commits up to this number. */
   keptFrom = 0;
+  /** Sent in place of the present rows, as a real server may do. */
+  olderCopy: ReturnType<Primary['base']> | undefined;
   /** If this is true, nobody may write, and the server says so. */
   isReadOnly = false;
   /** If this is true, the server accepts updates of no further replicas. */
@@ -63,7 +65,7 @@ class ServerSpace implements Holder {
   }
 
   snapshot() {
-    const { pages, ...head } = this.primary.base();
+    const { pages, ...head } = this.olderCopy ?? this.primary.base();
     return { ...head, pages: () => pages[Symbol.iterator]() };
   }
 
@@ -104,6 +106,7 @@ export class TestServer {
   readonly #app: AppDefinition;
   readonly #spaces = new Map<SpaceId, ServerSpace>();
   readonly #clients = new Set<Client>();
+  readonly #denied = new Map<string, string>();
   readonly heard: Message[] = [];
   history = 'one';
   /** The user of all clients. */
@@ -171,6 +174,23 @@ export class TestServer {
     }
   }
 
+  /** Refuses the space now and from now on, as a server does when a right ends. */
+  deny(name: string, code = 'access-ended'): void {
+    this.#denied.set(name, code);
+    for (const { exchanges } of this.#clients) {
+      const space = [...exchanges.spaces].find((one) => one === name);
+      if (space !== undefined) exchanges.refuse(space, code, 'No right.');
+    }
+  }
+
+  /** Ends `deny`, and tells the clients to ask again. */
+  grant(name: string): void {
+    this.#denied.delete(name);
+    // reason: test data may use any text as an id.
+    const space = name as SpaceId;
+    for (const { exchanges } of this.#clients) exchanges.refuse(space, 'access-granted', 'Ask.', 0);
+  }
+
   stop(): void {
     this.isDown = true;
     for (const { link } of this.#clients) link.close();
@@ -234,6 +254,8 @@ export class TestServer {
       send: (frame) => link.send(frame),
       wanted: (space) => {
         if (this.leaderless.has(space)) return exchanges.refuse(space, 'not-leader', 'No leader.', 500);
+        const denial = this.#denied.get(space);
+        if (denial !== undefined) return exchanges.refuse(space, denial, 'No right.');
         const refusal = this.refuseOpen?.(space);
         if (refusal !== undefined) exchanges.refuse(space, refusal.code, refusal.message);
         else exchanges.open(space, { holder: this.space(space), wants: 'updates', peer: peer() });

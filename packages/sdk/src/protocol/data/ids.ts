@@ -50,3 +50,19 @@ export interface Summary {
 /** Whether both sides have commits, but from different histories. */
 export const isForeign = (ours: string, theirs: string): boolean =>
   ours !== '' && theirs !== '' && ours !== theirs;
+
+const DROPPED = 'gone-';
+
+/**
+ * The history of a replica that has dropped the rows of a space, and kept its place in it: the csn
+ * and the numbers of its own updates. That history is foreign to everybody else. So peers send no
+ * commits, a server sends all rows, and other tabs take over the empty space. Older builds do the
+ * same without knowing this name.
+ */
+export const droppedHistory = (history: string): string => DROPPED + realHistory(history);
+
+export const isDroppedHistory = (history: string): boolean => history.startsWith(DROPPED);
+
+/** The name that the server has given to the history. */
+export const realHistory = (history: string): string =>
+  (isDroppedHistory(history) ? history.slice(DROPPED.length) : history);

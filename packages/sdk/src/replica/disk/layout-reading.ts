@@ -21,8 +21,8 @@ import {
 import { pageEndOf, withPageEnds, type PageEnd } from './page-ends.js';
 import { PageMap, readPage, undamaged, type PageSlot, type ReadPage } from './pages.js';
 import {
-  conflictPrefix, headKey, pageEndsKey, pageKey, pagesKey, replicaOfKey, undoPrefix, unsealed,
-  type StoredRecords,
+  conflictPrefix, headKey, isKeyOfExtension, pageEndsKey, pageKey, pagesKey, replicaOfKey,
+  undoPrefix, unsealed, type StoredRecords,
 } from './store-keys.js';
 import { UpdatePacks } from './update-packs.js';
 
@@ -126,6 +126,7 @@ class Reading {
       reached: base?.reached ?? 0,
       pageEnds,
       garbage: this.#garbage,
+      added: [...meta.keys()].filter(isKeyOfExtension),
     }, this.#options.bounds);
     if (pageEnds !== ends) layout.pageEndsChanged(pageEnds);
     const stored: StoredReplicaSpace = {

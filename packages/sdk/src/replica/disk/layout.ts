@@ -80,6 +80,8 @@ export interface LayoutState {
    * needed.
    */
   readonly garbage: readonly PersistOp[];
+  /** The keys of the records in `meta` that extensions have written. */
+  readonly added?: readonly string[];
 }
 
 /** The main record of a space, as it is on disk. */
@@ -136,11 +138,13 @@ export class SpaceLayout implements ReplicaChanges {
   #reached: number;
   #trimmed = 0;
   #nextPage = 1;
+  readonly #added: Set<string>;
 
   constructor(space: string, state: LayoutState, bounds = LAYOUT_BOUNDS) {
     this.#space = space;
     this.#bounds = bounds;
     this.#pages = state.pages;
+    this.#added = new Set(state.added);
     this.#head = state.head;
     this.#issued = new Map([[0, state.issued]]);
     for (const [seat, issued] of Object.entries(state.issuedBySeat ?? {})) {
@@ -278,6 +282,28 @@ export class SpaceLayout implements ReplicaChanges {
     this.#head = head;
     this.#isHeadStored = true;
     this.#isHeadDue = true;
+  }
+
+  /** Must be called with the writes of extensions. */
+  noteAdded(ops: readonly PersistOp[]): void {
+    for (const { kind, key } of ops) {
+      if (kind === 'delete') this.#added.delete(key);
+      else {
+        this.#added.add(key);
+        this.#noteHead();
+      }
+    }
+  }
+
+  /** The keys of the records that extensions have written. */
+  get added(): readonly string[] {
+    return [...this.#added];
+  }
+
+  /** Deletes the last records of a space that has no rows and no updates. It is then like new. */
+  erase(): void {
+    for (const key of [headKey, pagesKey, pageEndsKey]) this.#set('meta', key(this.#space));
+    this.#isHeadStored = this.#isHeadDue = this.#arePageEndsDue = false;
   }
 
   /**

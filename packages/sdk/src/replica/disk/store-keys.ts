@@ -94,6 +94,10 @@ export const spaceOfKey = (key: string): string => key.split(SEPARATOR, 1)[0] ??
 /** Returns the replica that made the updates in a record of the collection `updates`. */
 export const replicaOfKey = (key: string): string => key.split(SEPARATOR)[1] ?? '';
 
+/** True for a key in `meta` that layout.ts does not write. */
+export const isKeyOfExtension = (key: string): boolean =>
+  !['head', 'pages', 'page-ends', 'conflict', 'undo'].includes(key.split(SEPARATOR)[1] ?? '');
+
 const keyOf = (...parts: string[]): string => parts.join(SEPARATOR);
 
 /** 16 digits are enough for every safe integer, and sort like numbers. */

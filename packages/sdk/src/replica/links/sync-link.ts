@@ -57,6 +57,8 @@ export interface SyncLinkOwner {
   report(error: OxbowError): void;
   /** The peer says that the replica id of this space's updates belongs to someone else. */
   onSpaceReplicaRefused(space: SpaceId, code: string): void;
+  /** The server says that the user's right to read the space has ended. */
+  onAccessEnded?(space: OpenSpace): void;
 }
 
 /** The connection to the peer. We have opened it (session.ts), or another tab has (guest.ts). */
@@ -369,6 +371,10 @@ export class SyncLink {
     // for an election.
     else if (retryMs !== 0) this.#onLeaderless(space, { code, message });
     if (code === 'forbidden') this.#renewSoon(talk);
+    if (code === 'access-ended' && sendingOnly !== true && talk.space.forbidden?.code !== code) {
+      talk.space.forbidden = talk.refusal;
+      this.#owner.onAccessEnded?.(talk.space);
+    }
     if (remedyFor(code) === 'new-replica') this.#owner.onSpaceReplicaRefused(space, code);
   }
 
@@ -406,7 +412,8 @@ export class SyncLink {
    * on, and the app is asked again later.
    */
   #renew(now: number): void {
-    const isMissing = [...this.#talks.values()].some(({ space }) => space.forbidden);
+    const isMissing = [...this.#talks.values()]
+      .some(({ space }) => space.forbidden?.code === 'forbidden');
     this.#renewAtMs = isMissing ? now + limits.reconnectMsMax : Infinity;
     if (isMissing) this.session.renew?.(now);
   }

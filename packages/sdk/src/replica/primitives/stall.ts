@@ -5,3 +5,7 @@ export interface Stall {
   readonly code: string;
   readonly message: string;
 }
+
+/** True if the server refuses the space because the user lacks a right. */
+export const lacksRight = (stall: Stall | undefined): boolean =>
+  stall?.code === 'forbidden' || stall?.code === 'access-ended';

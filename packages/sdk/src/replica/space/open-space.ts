@@ -34,6 +34,9 @@ interface Records extends ReplicaChanges {
   maybeCheckpoint(source: CheckpointSource, budgetChars: number): readonly PersistOp[];
   startOver(content: Content): void;
   pageEndsChanged(ends: readonly PageEnd[]): void;
+  noteAdded(ops: readonly PersistOp[]): void;
+  readonly added: readonly string[];
+  erase(): void;
 }
 
 export interface OpenSpaceConfig<A extends AppDefinition> {
@@ -207,7 +210,21 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * the write does not wait for more.
    */
   save(change: Change): void {
+    this.#layout.noteAdded(change.ops);
     if (this.#layout !== UNKEPT) this.#added.push(change);
+  }
+
+  /**
+   * Deletes what has come from others, also the records of extensions. The write does not wait for
+   * more changes. `forgotten`: set if the app forgets the space, and called after the write.
+   */
+  dropRows(forgotten?: () => void): void {
+    this.staging.clear();
+    const isReset = this.replica.dropRows(forgotten !== undefined);
+    const ops = this.#layout.added.map((key): PersistOp =>
+      ({ kind: 'delete', collection: 'meta', key }));
+    this.save({ ops, saved: forgotten ?? nothing });
+    if (isReset) this.#layout.erase();
   }
 
   get hasOwnChanges(): boolean {
@@ -433,6 +450,7 @@ const UNKEPT: Records = {
   baseReplaced: nothing, headChanged: nothing,
   conflictPut: nothing, conflictRemoved: nothing,
   undoPut: nothing, undoRemoved: nothing,
+  noteAdded: nothing, added: [], erase: nothing,
 };
 
 const UPDATES_MISSING: SpaceDamage = { keys: [], base: false, identity: true };

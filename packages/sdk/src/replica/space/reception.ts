@@ -21,6 +21,7 @@ const refused = (code: string, message: string): Reception => ({ kind: 'refused'
 export interface Holding {
   readonly ids: OwnIds;
   readonly history: string;
+  readonly isDropped: boolean;
   readonly csn: number;
   readonly lamport: number;
   /** How many tentative updates of others the log holds. */
@@ -76,6 +77,7 @@ export function takeUpdates(holding: Holding, updates: readonly Update[]): Taken
     // A tab may still use a former id of this browser. It will send these updates again under the
     // new id.
     if (id.seq <= known || holding.isFormer(id.replica)) continue;
+    if (holding.isDropped && !holding.ids.isOurs(id.replica) && update.rescued !== true) continue;
     if (id.seq > known + 1 || lacksContext(holding, update, last)) return end(GAP);
     const before = last.get(id.replica) ?? holding.held({ ...id, seq: known })?.update;
     const refusal = refusalOf(holding, update, before);
@@ -144,6 +146,8 @@ function lacksContext(
   holding: Holding, { context }: Update, last: ReadonlyMap<ReplicaId, Update>,
 ): boolean {
   if (context.csn > holding.csn) return true;
+  // The updates of others that the author had seen were dropped with the rows.
+  if (holding.isDropped) return false;
   return byReplica(context.vector).some(([replica, seq]) =>
     seq > (last.get(replica)?.id.seq ?? holding.knownSeq(replica)));
 }
@@ -178,6 +182,11 @@ export function takeCommits(
     if (entry.csn > next) return end(GAP);
     const { id } = entry;
     const before = settled.get(id.replica) ?? holding.settledSeq(id.replica);
+    // After the rows were dropped, a server may send a copy from before our last commits.
+    if (id.seq <= holding.settledSeq(id.replica) && holding.ids.wasOurs(id.replica)) {
+      taken.push(entry);
+      continue;
+    }
     // Usually the next commit of a replica has the next sequence number. But the server lists only
     // replicas that wrote lately. If it did not list this one, we do not know the last number, and
     // accept any.

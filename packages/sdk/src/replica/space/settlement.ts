@@ -6,7 +6,7 @@
 import type { AppDefinition } from '../../model/index.js';
 import { inverseOf, NO_READS, TRANSACT } from '../../model/index.js';
 import {
-  byReplica, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf,
+  byReplica, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, realHistory,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type {
@@ -144,6 +144,14 @@ export class Settler<A extends AppDefinition> {
     this.#finish(batch);
   }
 
+  /** Removes the updates of others, unless this replica must bring them to the server. */
+  forgetOthers(): void {
+    const { log } = this.#state.ground;
+    const brought = new Set(log.entries.flatMap(({ isAwaited, update }) =>
+      (isAwaited ? update.id.replica : [])));
+    this.forget(log.entries.filter(({ update }) => !brought.has(update.id.replica)));
+  }
+
   /**
    * Replaces all committed rows by those that a server has sent. Throws if the rows are not in
    * order, before anything is changed. Returns true if the server has committed different updates
@@ -152,7 +160,8 @@ export class Settler<A extends AppDefinition> {
   replace(base: ReceivedBase): boolean {
     const state = this.#state;
     const { ground } = state;
-    const isNewHistory = state.history !== '' && state.history !== base.history;
+    const isNewHistory = state.history !== '' &&
+      realHistory(state.history) !== realHistory(base.history);
     const tables = tablesOf(base, state.runner.app, state.lifting);
     const before = state.ledger;
     const { ledger, outcomesSince = Infinity } = base;
@@ -169,7 +178,9 @@ export class Settler<A extends AppDefinition> {
     // replica ids.
     const ours = before.lines()
       .filter(({ replica }) => !isNewHistory && state.ids.wasOurs(replica));
-    state.ledger = new Ledger([...ours, ...ledger]);
+    const ahead = ours.filter(({ replica, seq }) =>
+      ledger.some((line) => line.replica === replica && line.seq < seq));
+    state.ledger = new Ledger([...ours, ...ledger, ...ahead]);
     const gone = isNewHistory ? rolledBackIn(state, before) : undefined;
     state.refusals = state.refusalsSince(told.unknown, () => []);
     state.byBase = told.summary;
@@ -492,6 +503,7 @@ export class Settler<A extends AppDefinition> {
 
   #enterLedger(line: LedgerLine): void {
     const { ledger } = this.#state;
+    if (line.seq < ledger.seqOf(line.replica)) return;
     const before = ledger.userOf(line.replica);
     ledger.settle(line);
     const isOthers = !this.#state.ids.isOurs(line.replica);

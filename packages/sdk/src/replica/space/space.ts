@@ -8,7 +8,9 @@
  */
 import { freezeValue } from '../../model/index.js';
 import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
-import { isForeign, OxbowError, updateKey } from '../../protocol/index.js';
+import {
+  droppedHistory, isDroppedHistory, isForeign, OxbowError, realHistory, updateKey,
+} from '../../protocol/index.js';
 import type {
   BaseSnapshot, CommitEntry, Delays, Effect, Holder, LedgerLine, Mark, Outcome, PageRow,
   ReceivedBase, Reception, ReplicaId, Row, Sending, Summary, TentativeRun, Told, Update, UpdateId,
@@ -375,7 +377,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
 
   /** True if the committed rows have arrived at least once, so an empty table is really empty. */
   get isLoaded(): boolean {
-    return this.#state.isEmpty || this.#state.history !== '';
+    const { isEmpty, history, isDropped } = this.#state;
+    return isEmpty || (history !== '' && !isDropped);
   }
 
   /**
@@ -468,6 +471,26 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     if (user !== this.#state.user) this.#settler.setUser(user);
   }
 
+  /**
+   * Deletes the committed rows, the commits and the updates of others. Own updates stay, and so do
+   * the numbers of the committed ones: an update that is made offline must not use one again.
+   * Returns true if the space has nothing left to remember. That needs `mayReset`.
+   */
+  dropRows(mayReset = false): boolean {
+    const state = this.#state;
+    const { csn, at, committedLamport: lamport, deletedCsn, ids, ground: { log } } = state;
+    this.#settler.forgetOthers();
+    this.#somethingChanged();
+    const ledger = state.ledger.lines().filter(({ replica }) =>
+      ids.wasOurs(replica) || log.lastSeq(replica) !== undefined);
+    const isReset = mayReset && ledger.length + ids.former.length + log.size === 0 && !ids.lost;
+    if (csn === 0) return isReset;
+    const empty = { at, lamport, deletedCsn, ledger, pages: [] };
+    this.receiveBase({ ...empty, history: droppedHistory(state.history), csn });
+    if (isReset) this.#settler.replace({ ...empty, history: '', csn: 0 });
+    return isReset;
+  }
+
   // ---- the exchange with servers and other tabs (protocol/wire/holder.ts)
 
   summary(): Summary {
@@ -545,6 +568,12 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   receiveBase(base: ReceivedBase): Reception {
     const { history, csn } = this.#state;
     if (history === base.history && base.csn <= csn) return OK;
+    const isSameHistory = realHistory(history) === realHistory(base.history);
+    if (isDroppedHistory(base.history)) {
+      this.#state.isEmpty = false;
+      this.#settler.forgetOthers();
+      this.#forgetUndos();
+    }
     let isCloned;
     try {
       isCloned = this.#settler.replace(base);
@@ -554,8 +583,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     }
     this.#promised.forget();
     this.#state.deletedCsn = base.deletedCsn ?? 0;
-    if (history === base.history && 0 < csn && csn < this.#state.deletedCsn) this.#forgetDeleted();
-    const isNewHistory = history !== '' && history !== base.history;
+    if (isSameHistory && 0 < csn && csn < this.#state.deletedCsn) this.#forgetDeleted();
+    const isNewHistory = history !== '' && !isSameHistory;
     this.#received(true, isNewHistory ? 'history-changed' : isCloned ? 'cloned' : undefined);
     return OK;
   }
@@ -565,12 +594,16 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * deleted rows. The server rejects unsent updates.
    */
   #forgetDeleted(): void {
-    const { undos, isKeeper } = this.#state;
+    this.#forgetUndos();
+    if (this.isKeeper) this.#report(spaceDeletedError());
+  }
+
+  #forgetUndos(): void {
+    const { undos } = this.#state;
     for (const { id } of undos.list) {
       undos.remove(id);
       this.#owner.changes.undoRemoved(id);
     }
-    if (isKeeper) this.#report(spaceDeletedError());
   }
 
   learned(told: Told): void {

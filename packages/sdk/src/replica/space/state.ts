@@ -4,7 +4,7 @@
  * of it.
  */
 import { FORM_TABLE, freezeValue, Refusals, Tables } from '../../model/index.js';
-import { updateKey } from '../../protocol/index.js';
+import { isDroppedHistory, updateKey } from '../../protocol/index.js';
 import type { AppDefinition, Guard, Standing } from '../../model/index.js';
 import type {
   CommitEntry, Context, LedgerLine, Mark, OxbowError, ReplicaId, Row, SpaceId, Summary, UpdateId,
@@ -227,6 +227,11 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     const of = { history, csn, vector: log.vector(isLeftOut) };
     this.#summary = { of, revision, lost, profile, nextProfile };
     return of;
+  }
+
+  /** True from when the rows were dropped until a server has sent them again. */
+  get isDropped(): boolean {
+    return isDroppedHistory(this.history);
   }
 
   userOf(replica: ReplicaId): string | null {

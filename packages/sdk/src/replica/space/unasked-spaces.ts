@@ -48,6 +48,12 @@ export class UnaskedSpaces<A extends AppDefinition> {
     this.#lingering.set(space, now + limits.lingerMs);
   }
 
+  /** Ends the lingering of the space, and takes it off its links until the end of the turn. */
+  release(open: OpenSpace<A>): void {
+    this.#lingering.delete(open.space);
+    this.#link(open, false);
+  }
+
   /** Ends the lingering of spaces whose time is over, or that are too many. */
   tick(now: number): void {
     for (const [space, untilMs] of this.#lingering) {

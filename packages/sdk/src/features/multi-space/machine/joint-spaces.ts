@@ -8,6 +8,7 @@ import type { Neighbour } from './joint-log.js';
 import { JointSpace } from './joint-space.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { JoinSpaces } from '../../../replica/machine.js';
+import { lacksRight } from '../../../replica/primitives/stall.js';
 import { Predecessors } from './predecessors.js';
 import { SendOrder } from './send-order.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
@@ -51,7 +52,7 @@ export const joinSpaces: JoinSpaces = (machine) => {
       || [...spaces.values()].some((other) => hasWaitingPart(other, space)),
     endTurn: (tabs) => {
       for (const { space, replica, forbidden } of spaces.values()) {
-        const isForbidden = (forbidden ?? tabs?.stallOf(space))?.code === 'forbidden';
+        const isForbidden = lacksRight(forbidden ?? tabs?.stallOf(space));
         jointOf(replica)?.setForbidden(isForbidden, replica.insides.settler.change);
       }
       sending.endTurn();

@@ -18,7 +18,7 @@ import type { Delays, Predecessor, Sending, SpaceId, Update } from '../../../pro
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { AuthorOrder, ReplicaMachine } from '../../../replica/machine.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
-import type { Stall } from '../../../replica/primitives/stall.js';
+import { lacksRight, type Stall } from '../../../replica/primitives/stall.js';
 import { Overtaking } from './overtaking.js';
 import { spacesOf, type Placed, type Predecessors } from './predecessors.js';
 
@@ -64,7 +64,7 @@ export class SendOrder implements AuthorOrder {
     this.#predecessors = predecessors;
     this.overtaking = new Overtaking(machine, {
       predecessorsOf: (entry) => predecessors.of(entry), find: (one) => this.#find(one),
-      isForbidden: (space) => this.#refusalOf(space)?.code === 'forbidden',
+      isForbidden: (space) => lacksRight(this.#refusalOf(space)),
       isStuckBehind: (earlier, later) =>
         this.#hasWaited(later.entry, MISSING_MS) && this.#isStuckBehind(earlier, later),
     });
@@ -162,7 +162,7 @@ export class SendOrder implements AuthorOrder {
 
   #mayOvertake(placed: Placed, before: Placed): boolean {
     const { home } = before;
-    if (this.#refusalOf(home)?.code !== 'forbidden') return false;
+    if (!lacksRight(this.#refusalOf(home))) return false;
     const isWhole = spacesOf(placed).includes(home);
     if (this.overtaking.isDone(before, isWhole)) return true;
     if (this.#givenUp.get(placed.home)?.has(home) === true ||

@@ -380,6 +380,23 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       || [...this.#ends.values()].some((end) => end.isChecking && end.memberOf(space));
   }
 
+  onRowsDropped(open: OpenSpace, isForgotten: boolean): void {
+    const { space } = open;
+    const former = this.#spaces.get(space);
+    // A peer shows each certificate only once on a link, so a link cannot outlive them.
+    for (const end of [...this.#ends.values()]) {
+      if (end.memberOf(space)) end.guest.cut('the rows of a space were dropped');
+    }
+    this.onClosed(space);
+    const signed = new SignedSpace(open, [], this.#certificates);
+    this.#spaces.set(space, signed);
+    if (isForgotten) return;
+    signed.setForbidden(true);
+    // These belong to the updates that still wait.
+    signed.updates.note(former?.updates.all ?? []);
+    signed.keepKeyProofs(former?.keyProofs ?? []);
+  }
+
   onClosed(space: SpaceId): void {
     this.#leave(space);
     this.#alone.delete(space);

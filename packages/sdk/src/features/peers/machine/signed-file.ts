@@ -10,7 +10,7 @@
  */
 import {
   decodeCertificate, decodePeerMessage, decodeUpdate, encodePeerMessage, isForeign, isSignedUpdate,
-  OxbowError, proofOf, signableKey, signableUpdate,
+  OxbowError, proofOf, realHistory, signableKey, signableUpdate,
   type ReplicaId, type SignedUpdate, type Update,
 } from '../../../protocol/index.js';
 import { mayWrite, type Certificates, type Certified } from './space/certificates.js';
@@ -95,7 +95,7 @@ export function writeSigned(
       return [entry, text && signature !== undefined ? { ...text, signature } : undefined];
     }));
     done({
-      history, certificates: shown, keyProofs: proofs.map(encodePeerMessage),
+      history: realHistory(history), certificates: shown, keyProofs: proofs.map(encodePeerMessage),
       csn: entries.reduce((csn, { update }) => Math.max(csn, update.context.csn), 0),
       waiting: entries.flatMap((entry, i) => known[i] ?? fresh.get(entry) ?? []).map(frameOf),
       left: left.map(({ signed }) => frameOf(signed)),

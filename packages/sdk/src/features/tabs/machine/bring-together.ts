@@ -8,7 +8,7 @@
  */
 import type { AppDefinition } from '../../../model/index.js';
 import {
-  invariant, isForeign, type CommitEntry, type ReceivedBase, type Update,
+  invariant, isForeign, realHistory, type CommitEntry, type ReceivedBase, type Update,
 } from '../../../protocol/index.js';
 import type { SpaceReading } from '../../../replica/disk/layout-reading.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
@@ -39,8 +39,12 @@ export function fromDisk<A extends AppDefinition>(
   const [ours, theirs] = [memory.summary(), disk.summary()];
   // The server was restored from a backup, and only one side has heard of that. Trust the disk,
   // because the tab that wrote it had accepted its rows from a server.
-  if (isForeign(ours.history, theirs.history)) memory.receiveBase(baseOf(disk));
-  else if (theirs.csn > ours.csn) catchUp(memory, disk);
+  if (isForeign(ours.history, theirs.history)) {
+    // Or one side has dropped the rows. Then the side with more commits has the later word.
+    const isAhead = realHistory(ours.history) === realHistory(theirs.history)
+      && ours.csn > theirs.csn;
+    if (!isAhead) memory.receiveBase(baseOf(disk));
+  } else if (theirs.csn > ours.csn) catchUp(memory, disk);
   give(disk, memory);
 }
 

@@ -87,7 +87,8 @@ export class ServedTab<A extends AppDefinition> {
       this.reads.delete(stop);
       this.guest.send({ kind: 'barrier-failed', space, id, code: 'space-not-open' });
     }
-    this.#config.machine.endTurnSoon();
+    const { machine } = this.#config;
+    machine.closed(space, machine.now);
   }
 
   /** Tells the other tab what is new in its spaces, on the disk and on the network. */

@@ -534,6 +534,11 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   #onStatus(status: KeeperStatus): void {
     const { identity, spaces } = this.#machine;
     this.#status = status;
+    for (const { space, stalled } of status.spaces ?? []) {
+      // Without any commit, the keeper has no empty rows to send in place of ours.
+      const open = stalled?.code === 'access-ended' ? spaces.get(space) : undefined;
+      if (open?.replica.csn === 0) open.replica.dropRows();
+    }
     if (status.isOnline === this.#wish) this.#wish = undefined;
     if (this.#wish === undefined) for (const key of ['online true', 'online false']) this.#said.delete(key);
     // The connection keeps its replica id, even if the browser has got another id for new spaces.

@@ -11,6 +11,7 @@ import type { AppDefinition } from '../../../model/index.js';
 import type { ReplicaId, SpaceId, UpdateId, VersionVector } from '../../../protocol/index.js';
 import type { SpaceFacts } from '../../../replica/health.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
+import type { Stall } from '../../../replica/primitives/stall.js';
 import type { Kept } from './tab-side.js';
 import type { LinkHealth } from '../../../replica/links/session.js';
 import type { PageEnd } from '../../../replica/disk/page-ends.js';
@@ -134,5 +135,8 @@ export type TabWord =
   | { readonly kind: 'lost'; readonly space: SpaceId }
   /** The app has asked to go online or offline. */
   | { readonly kind: 'online'; readonly isOnline: boolean }
+  /** The app forgets a space. The keeper answers with `forgotten` and the same `id`. */
+  | { readonly kind: 'forget'; readonly space: SpaceId; readonly id: number }
+  | { readonly kind: 'forgotten'; readonly id: number; readonly refusal?: Stall }
   /** For an inspector: the keeper answers with `seen`. `isPinging`: it first pings the servers. */
   | { readonly kind: 'look'; readonly isPinging: boolean };

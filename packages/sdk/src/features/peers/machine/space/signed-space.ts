@@ -4,7 +4,7 @@
  * keeps these parts in step with the log of the space.
  */
 import {
-  decodeUpdate, encodeUpdate, isForeign, isOfKey, profileOf,
+  decodeUpdate, encodeUpdate, isForeign, isOfKey, profileOf, realHistory,
   type Certify, type ReplicaId, type SignedUpdate, type Update, type UpdateId,
 } from '../../../../protocol/index.js';
 import * as limits from '../../../../protocol/data/limits.js';
@@ -105,7 +105,7 @@ export class SignedSpace {
     const before = this.#before;
     if (csn === before.csn && history === before.history) return false;
     this.#before = this.#now;
-    const isRestored = isForeign(history, before.history);
+    const isRestored = isForeign(realHistory(history), realHistory(before.history));
     if (isRestored) {
       this.left.keep(this.updates.takeGone().filter(({ id: { replica, seq } }) =>
         seq > before.ledger.seqOf(replica) && seq > ledger.seqOf(replica)));
@@ -256,7 +256,8 @@ export class SignedSpace {
     const settled = state.settledMark(replica);
     const afterAt = state.held({ replica, seq: seq - 1 })?.update.at
       ?? (settled?.seq === seq - 1 ? settled.madeAt : undefined);
-    return { text: encodeUpdate(update), history: context.csn === 0 ? '' : state.history, afterAt };
+    const history = context.csn === 0 ? '' : realHistory(state.history);
+    return { text: encodeUpdate(update), history, afterAt };
   }
 
   /** Returns how many updates have left the log. */

@@ -1,0 +1,285 @@
+import { describe, expect, it } from 'vitest';
+import { COLLECTIONS, type Storage, type Store } from '../../drivers/storage/storage.js';
+import { memory } from '../../drivers/storage/storage-memory.js';
+import { MemoryTabs } from '../../drivers/testing/memory-tabs.js';
+import { memoryTransport } from '../../drivers/transport/transport-memory.js';
+import { promised } from '../../host/promised.js';
+import { ManualClock, seededEntropy } from '../../host/testing/manual-clock.js';
+import { TestServer } from '../../host/testing/test-server.js';
+import { defineApp, mutation, table, unchecked } from '../../model/index.js';
+import type { SpaceId } from '../../protocol/index.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+import { takeUnsynced, unsyncedIn } from '../export/rescued-space.js';
+import { TabHost } from '../tabs/tab-host.js';
+import { checkClosedSpaces } from './closed-check.js';
+import { forget, stored } from './forget.js';
+
+const app = defineApp({
+  name: 'notes',
+  version: 1,
+  tables: { note: table<{ id: string; text?: string }>()({ key: 'id' }) },
+  mutations: {
+    put: mutation({
+      args: unchecked<{ id: string; text?: string }>(),
+      check: (_, { id }) => id !== 'refused',
+      apply: (tx, note) => tx.note.put(note),
+      inverse: ({ id }, { before }) => ({ name: 'put', args: before.note.get(id) ?? { id } }),
+    }),
+  },
+  access: { from: (space) => space.split('/')[0] ?? space, right: () => 'rw' },
+});
+type Room = SpaceReplica<typeof app>;
+type Shared = Storage & Required<Pick<Storage, 'share' | 'sharedName'>>;
+
+// reason: test data may use any text as an id.
+const id = (name: string) => name as SpaceId;
+const ids = (room: Room) => room.query((tx) => tx.note.all().map((note) => note.id));
+
+function world() {
+  const clock = new ManualClock();
+  const server = new TestServer(app);
+  const reports: string[] = [];
+  let seed = 0;
+  const pass = async (ms = 100): Promise<void> => {
+    for (let passed = 0; passed < ms; passed += 50) {
+      clock.pass(50);
+      // Each answer of the memory store comes in a later microtask.
+      for (let i = 0; i < 30; i++) {
+        clock.settle();
+        await Promise.resolve();
+      }
+    }
+  };
+  const awaited = async <T>(promise: Promise<T>): Promise<T> => {
+    const both = Promise.allSettled([promise, pass()]);
+    return both.then(() => promise);
+  };
+  const device = () => {
+    // reason: a memory storage can be shared.
+    const storage = memory() as Shared;
+    const tabs = new MemoryTabs();
+    const tab = async () => {
+      const host = new TabHost({
+        app, clock, storage, entropy: seededEntropy(++seed), dev: true,
+        transports: [memoryTransport({ clock, accept: server.accept })],
+        onReport: ({ code }) => reports.push(code),
+      }, tabs.tab((task) => void clock.after(0, task)), storage);
+      await awaited(promised<void>((done) => host.start(done)));
+      const open = (name = 'room') => awaited(promised<Room>((done) => host.open(name, done)));
+      return {
+        host, open,
+        put: async (note: string, name = 'room', text = '') => {
+          const receipt = (await open(name)).mutate('put', { id: note, text }, clock.now());
+          await pass();
+          return receipt;
+        },
+        close: (name = 'room') => {
+          host.closeSpace(id(name));
+          return pass();
+        },
+        forget: (name = 'room') => awaited(promised<void>((done) => forget(host, id(name), done))),
+        stored: () => awaited(promised<SpaceId[]>((done) => stored(host, done))),
+        end: () => awaited(promised<void>((done) => host.close(done))),
+      };
+    };
+    /** All records of the spaces. */
+    const disk = async (): Promise<string> => {
+      const store = await promised<Store>((done) => storage.share(done));
+      const all = await Promise.all(COLLECTIONS.map((collection) => promised<readonly unknown[]>(
+        (done) => store.read(collection, { from: '!', to: '~' }, done))));
+      await promised<void>((done) => store.close(done));
+      return all.flat().join('\n');
+    };
+    return { tab, disk };
+  };
+  /** Another device writes a row with the text `secret`. */
+  const fill = async (...names: string[]): Promise<void> => {
+    const other = await device().tab();
+    for (const name of names) await other.put('theirs', name, 'secret');
+    await other.end();
+  };
+  return { server, reports, pass, device, fill };
+}
+
+describe('forget', () => {
+  it('deletes every record of a space in which this device never wrote', async () => {
+    const { device, fill, reports } = world();
+    await fill('room');
+    const { tab, disk } = device();
+    const one = await tab();
+    await one.open();
+    await one.close();
+    expect(await one.stored()).toEqual(['room']);
+    await one.forget();
+    await one.forget('unknown');
+    expect([await one.stored(), await disk(), one.host.machine.spaceIds]).toEqual([[], '', []]);
+    await one.put('mine');
+    await one.end();
+    expect(ids(await (await tab()).open())).toEqual(['mine', 'theirs']);
+    expect(reports).toEqual([]);
+  });
+
+  it.each([false, true])('keeps the last number of each tab (older copy of the rows: %s)', async (isOlder) => {
+    const { device, fill, reports, pass, server } = world();
+    await fill('room');
+    if (isOlder) server.space('room').olderCopy = server.space('room').primary.base();
+    const { tab, disk } = device();
+    const before = [await tab(), await tab()] as const;
+    for (const [i, one] of before.entries()) {
+      await one.put(`old ${i}`);
+      await one.close();
+    }
+    await before[1].forget();
+    expect(await disk()).not.toMatch(/secret|old/);
+    for (const one of before.toReversed()) await one.end();
+
+    server.isDown = true;
+    const after = [await tab(), await tab()] as const;
+    expect(await after[1].stored()).toEqual([]);
+    const receipts = [await after[0].put('new 0'), await after[1].put('new 1')];
+    const room = await after[1].open();
+    expect([ids(room), room.isLoaded]).toEqual([['new 0', 'new 1'], false]);
+    server.isDown = false;
+    after[0].host.hurry();
+    await pass(500);
+    expect(receipts.map(({ id: { seq }, stage }) => [seq, stage]))
+      .toEqual([[2, 'committed'], [2, 'committed']]);
+    expect(ids(room)).toEqual(['new 0', 'new 1', 'old 0', 'old 1', 'theirs']);
+    expect([room.profile, room.conflicts(), reports]).toEqual([before[0].host.machine.replica, [], []]);
+  });
+
+  it('refuses while a tab has the space open, and while updates or conflicts wait', async () => {
+    const { device, pass } = world();
+    const { tab } = device();
+    const [keeper, other] = [await tab(), await tab()];
+    for (const holder of [keeper, other]) {
+      await holder.open();
+      for (const one of [keeper, other]) {
+        await expect(one.forget()).rejects.toMatchObject({ code: 'space-open' });
+      }
+      await holder.close();
+    }
+    keeper.host.goOffline();
+    const receipt = await keeper.put('refused');
+    await keeper.close();
+    await expect(other.forget()).rejects.toMatchObject({ code: 'space-unsynced' });
+    keeper.host.goOnline();
+    await pass();
+    await expect(keeper.forget()).rejects.toMatchObject({ code: 'space-unsynced' });
+    (await keeper.open()).dismiss(receipt.id);
+    await keeper.close();
+    await keeper.forget();
+    expect(await other.stored()).toEqual([]);
+  });
+
+  it('does not hide that the server was restored in the meantime', async () => {
+    const { device, server, pass } = world();
+    const one = await device().tab();
+    await one.put('old');
+    await one.close();
+    await one.forget();
+    const restored = new TestServer(app);
+    restored.history = 'two';
+    restored.space('room');
+    server.adopt(restored);
+    const receipt = await one.put('new');
+    await pass(500);
+    expect([receipt.stage, ids(await one.open())]).toEqual(['committed', ['new']]);
+  });
+});
+
+describe('when the right to read ends', () => {
+  it('all tabs and the disk lose the rows, and waiting updates are sent when it returns', async () => {
+    const { device, fill, server, pass, reports } = world();
+    await fill('room');
+    const { tab, disk } = device();
+    const [keeper, other] = [await tab(), await tab()];
+    // The record for its undo has the former row.
+    await other.put('theirs');
+    server.space('room').isReadOnly = true;
+    const waiting = await other.put('waiting');
+    const rooms = [await keeper.open(), await other.open()];
+    const lives = rooms.map((room) => room.live((tx) => tx.note.all().map((note) => note.id)));
+    expect(await disk()).toMatch('secret');
+
+    server.deny('room');
+    await pass();
+    expect(lives.map((live) => live.get())).toEqual([['waiting'], ['waiting']]);
+    expect(rooms.map((room) => room.isLoaded)).toEqual([false, false]);
+    expect(other.host.facts(id('room'))?.stalled?.code).toBe('access-ended');
+    expect(await disk()).not.toMatch(/secret|theirs/);
+    const later = await other.put('later');
+    await keeper.end();
+    await pass(500);
+    const third = await tab();
+    expect(ids(await third.open())).toEqual(['later', 'waiting']);
+
+    server.space('room').isReadOnly = false;
+    server.grant('room');
+    await pass();
+    expect([waiting, later].map(({ id: { seq }, stage }) => [seq, stage]))
+      .toEqual([[2, 'committed'], [3, 'committed']]);
+    const all = ['later', 'theirs', 'waiting'];
+    expect([lives[1]?.get(), ids(await third.open()), reports]).toEqual([all, all, []]);
+  });
+
+  it.each(['forbidden', 'access-failed'])('%s deletes nothing', async (code) => {
+    const { device, fill, server, pass } = world();
+    await fill('room');
+    const { tab, disk } = device();
+    const room = await (await tab()).open();
+    server.deny('room', code);
+    await pass(500);
+    expect(ids(room)).toEqual(['theirs']);
+    expect(await disk()).toMatch('secret');
+  });
+
+  it('an export of the waiting updates keeps their ids on another device', async () => {
+    const { device, fill, server, pass } = world();
+    await fill('room');
+    const one = await device().tab();
+    const room = await one.open();
+    server.deny('room');
+    await pass();
+    const { id: made } = await one.put('waiting');
+    const file = unsyncedIn(id('room'), room);
+    await one.end();
+    server.grant('room');
+    const there = await (await device().tab()).open();
+    if (file !== undefined) takeUnsynced(file, there);
+    expect(there.tentative.map((update) => update.id)).toEqual([made]);
+  });
+
+  it('a space that was closed a moment ago loses its rows', async () => {
+    const { device, fill, server, pass } = world();
+    await fill('room');
+    const { tab } = device();
+    const [keeper, other] = [await tab(), await tab()];
+    await other.open();
+    await other.close();
+    server.deny('room');
+    await pass();
+    expect(await keeper.stored()).toEqual([]);
+  });
+
+  it('closed spaces lose their rows after the start, and with an open space of their rule', async () => {
+    const { device, fill, server, pass, reports } = world();
+    const names = ['a/1', 'b/1', 'b/2', 'c/1'];
+    await fill(...names);
+    const { tab } = device();
+    const before = await tab();
+    for (const name of names) await before.open(name);
+    await before.end();
+    server.deny('a/1');
+    const one = await tab();
+    checkClosedSpaces(one.host);
+    await one.open('b/2');
+    expect(await one.stored()).toEqual(names);
+    await pass(4_000);
+    expect([await one.stored(), one.host.machine.spaceIds]).toEqual([['b/1', 'b/2', 'c/1'], ['b/2']]);
+    server.deny('b/1');
+    server.deny('b/2');
+    await pass(300);
+    expect([await one.stored(), reports]).toEqual([['c/1'], []]);
+  });
+});

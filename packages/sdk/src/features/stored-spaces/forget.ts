@@ -1,0 +1,115 @@
+/**
+ * Lists the spaces on this device, and deletes closed ones. A space is deleted in memory, and then
+ * saved like any other change. Deleting its records directly would race with a write or an `open`,
+ * and would lose the numbers of the updates that were made here.
+ */
+import type { Done } from '../../drivers/storage/storage.js';
+import { failed, succeeded } from '../../drivers/storage/store-queue.js';
+import { replicaClosed } from '../../host/closing.js';
+import { storeSilent } from '../../host/patience.js';
+import type { ReplicaHost } from '../../host/replica-host.js';
+import { BEHIND_ALL, readSpacesWithUpdates } from '../../host/stored-space.js';
+import type { AppDefinition } from '../../model/index.js';
+import { isDroppedHistory, isSpaceId, OxbowError, type SpaceId } from '../../protocol/index.js';
+import type { SpaceHead } from '../../replica/disk/changes.js';
+import type { WrittenHead } from '../../replica/disk/layout.js';
+import { conflictPrefix, headKey, spaceOfKey, unsealed } from '../../replica/disk/store-keys.js';
+
+/** The keeper may change while a call waits, so the call is repeated after this time. */
+const AGAIN_MS = 500;
+const ATTEMPTS_MAX = 60;
+
+export const hasRows = ({ history, csn }: SpaceHead): boolean =>
+  csn > 0 && !isDroppedHistory(history);
+
+/** See `Replica.stored`. */
+export function stored<A extends AppDefinition>(host: ReplicaHost<A>, done: Done<SpaceId[]>): void {
+  host.beside((store, end) => {
+    if (store === undefined) return done(failed(storeSilent('store-unavailable')));
+    const answer = host.inTime<SpaceId[]>((result) => {
+      end();
+      done(result);
+    });
+    store.read('meta', { from: '', to: BEHIND_ALL }, (meta) => {
+      if (!meta.ok) return answer(meta);
+      readSpacesWithUpdates(store, (waiting) => {
+        if (!waiting.ok) return answer(waiting);
+        const names = new Set([...waiting.value, ...meta.value.flatMap(spaceWithData)]);
+        // Memory is ahead of the disk, unless the space is still on its way from another tab.
+        for (const { space, replica } of host.machine.spaces.values()) {
+          const hasData = replica.tentative.length + replica.conflicts().length > 0;
+          if (hasData || hasRows(replica.head)) names.add(space);
+          else if (replica.isKeeper || replica.csn > 0) names.delete(space);
+        }
+        answer(succeeded([...names].sort()));
+      });
+    });
+  });
+}
+
+/** The space of a record in `meta`, if the record shows that there are rows or conflicts. */
+function spaceWithData([key, record]: readonly [string, string]): SpaceId | [] {
+  const space = spaceOfKey(key);
+  if (!isSpaceId(space)) return [];
+  if (key !== headKey(space)) return key.startsWith(conflictPrefix(space)) ? space : [];
+  const text = unsealed(record);
+  // reason: the checksum shows that layout.ts has written this text.
+  return text === undefined || hasRows((JSON.parse(text) as WrittenHead).head) ? space : [];
+}
+
+/** See `Replica.forget`. */
+export function forget<A extends AppDefinition>(
+  host: ReplicaHost<A>, space: SpaceId, done: Done<void>,
+): void {
+  const { machine, config: { clock } } = host;
+  const stops: (() => void)[] = [];
+  let isOver = false;
+  const end: Done<void> = (result) => {
+    if (isOver) return;
+    isOver = true;
+    for (const stop of stops) stop();
+    done(result);
+  };
+
+  const attempt = (): void => {
+    if (isOver) return;
+    if (host.isClosed) return end(failed(replicaClosed()));
+    if (host.isAsked(space)) return end(failed(spaceOpen(space)));
+    const open = machine.spaces.get(space);
+    if (open === undefined) {
+      if (host.isKeeper) host.want(space, (opened) => (opened.ok ? attempt() : end(opened)));
+      else stops.push(host.forgetElsewhere?.(space, end) ?? (() => undefined));
+      return;
+    }
+    const isCarrying = open.replica.tentative.length > 0 && machine.isNeeded(open);
+    const hasConflicts = open.replica.conflicts().length > 0;
+    if (open.replica.awaitedCount > 0 || hasConflicts || isCarrying
+      || machine.joint?.isNeeded(space) === true) {
+      return end(failed(spaceUnsynced(space)));
+    }
+    if (host.isAskedElsewhere?.(space) === true) return end(failed(spaceOpen(space)));
+    // A peer's message is being checked, or the keeper has yet to hear of an acknowledgement.
+    if (open.hasWork || machine.isNeeded(open)) return;
+    machine.release(open, host.now);
+    if (host.isKeeper) machine.dropRows(open, () => end(succeeded(undefined)));
+    // The end of the turn closes the space here, and tells the keeper.
+    else clock.soon(() => { if (!machine.spaces.has(space)) attempt(); });
+  };
+
+  const repeat = (left: number): void => {
+    if (left === 0) return end(failed(machine.saveError ?? storeSilent()));
+    stops.push(clock.after(AGAIN_MS, () => repeat(left - 1)));
+    attempt();
+  };
+  repeat(ATTEMPTS_MAX);
+}
+
+const spaceOpen = (space: SpaceId): OxbowError => new OxbowError(
+  'space-open', `Space '${space}' is in use, in this tab or in another one. Close it first.`,
+);
+
+const spaceUnsynced = (space: SpaceId): OxbowError => new OxbowError(
+  'space-unsynced',
+  `Updates or conflicts wait in space '${space}'. Let the updates be committed, and dismiss the `
+    + 'conflicts.',
+);
