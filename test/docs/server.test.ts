@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
-import type { OxbowServer } from '@oxbow/server';
+import { createServer, silentLogger, type OxbowServer } from '@oxbow/server';
 import type { Receipt, Space } from '@oxbow/sdk';
 import { memory, openReplica, server as serverAt, type Transport } from '@oxbow/sdk/node';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -86,6 +86,29 @@ test('a test can start a server as docs/app.md says', async () => {
   await vi.waitFor(() => expect(replica.user).toBe('ann'));
   await replica.close();
   await node.close();
+});
+
+test('the secret rules of docs/app.md let only a librarian add books', async () => {
+  // reason: the examples on the page export these apps. The types here are those of another app.
+  const { default: served } = (await imported('secret')) as { default: typeof testApp };
+  const { library: app } = (await imported('library')) as { library: typeof testApp };
+  const node = createServer({
+    app: served, data: join(folder, 'secret'), port: 0, logger: silentLogger,
+    auth: { authorize: (role = '') => ({ user: role, spaces: ['branch'], claims: { role } }) },
+  });
+  const { url } = await node.listen();
+  const become: string[] = [];
+  for (const role of ['librarian', 'reader']) {
+    const replica = await opened(app, url, role);
+    const space = await replica.open('branch');
+    // reason: the app on the page has a mutation `add`.
+    const { add } = space.mutate as unknown as { add(args: unknown): Receipt };
+    const outcome = await add({ id: role, title: 'Emma' }).until('committed');
+    become.push(outcome.kind === 'rejected' ? outcome.code : outcome.kind);
+    await replica.close();
+  }
+  await node.close();
+  expect(become).toEqual(['applied', 'staff-only']);
 });
 
 interface Served {

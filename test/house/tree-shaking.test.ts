@@ -40,6 +40,18 @@ test('the React hooks and TanStack collections do not contain another copy of th
   expect(await foldersIn("export * from '@oxbow/sdk/tanstack'")).toEqual(['model', 'protocol', 'tanstack']);
 });
 
+test('a bundle of the shared app lacks the rules that the module of the server adds', async () => {
+  const bundleOf = async (name: string): Promise<string> => {
+    const { outputFiles } = await build({
+      entryPoints: [fileURLToPath(new URL(`../spaces/${name}.ts`, import.meta.url))],
+      bundle: true, write: false, format: 'esm', conditions: ['oxbow-source'],
+    });
+    return outputFiles.map(({ text }) => text).join();
+  };
+  expect(await bundleOf('cards-server')).toContain('no-manager');
+  expect(await bundleOf('cards-app')).not.toContain('no-manager');
+});
+
 test('an import without names adds no code', async () => {
   expect(await foldersIn("import '@oxbow/sdk'; import '@oxbow/sdk/react'; import '@oxbow/sdk/tanstack'")).toEqual([]);
 });

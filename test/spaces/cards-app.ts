@@ -48,6 +48,14 @@ export const app = defineApp({
         tx.in(to).purse.put({ id: 'money', euros: eurosIn(tx.in(to)) + euros });
       },
     }),
+    /** Notes the author's time. Its rules are in cards-server.ts. */
+    approve: mutation({
+      args: unchecked<{ id: string; copies: readonly string[] }>(),
+      spaces: ({ copies }) => copies,
+      apply: (tx, { id, copies }, { space }) => {
+        for (const name of [space, ...copies]) tx.in(name).card.put({ id, title: `${tx.now}` });
+      },
+    }),
     /** Comments on a card of another space. */
     quote: mutation({
       args: unchecked<{ id: string; from: string }>(),

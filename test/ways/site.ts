@@ -32,6 +32,8 @@ export type Device = Replica<typeof app>;
 interface DeviceOptions extends Partial<Omit<OpenOptions<typeof app>, 'app' | 'user'>> {
   /** Default: every right in all spaces. */
   readonly rights?: Readonly<Record<string, string>>;
+  /** More claims of the token. */
+  readonly claims?: Readonly<Record<string, string>>;
   /** Default: the addresses of all nodes. */
   readonly urls?: readonly string[];
 }
@@ -57,7 +59,7 @@ export class Site {
     writeFileSync(this.path('admin-token'), ADMIN_TOKEN, { mode: 0o600 });
     writeFileSync(this.path('jwt-secret'), JWT_SECRET, { mode: 0o600 });
     await this.must('peers-key', this.path('peers.json'));
-    await bundledApp(this.folder, '../spaces/cards-app');
+    await bundledApp(this.folder, '../spaces/cards-server');
     if (this.way.database !== undefined) {
       this.#database = await PostgresServer.start({ password: DATABASE_PASSWORD });
       this.engine = (this.way.database === 'directly' ? this.#database : await this.#database.startPgBouncer()).url;
@@ -68,7 +70,7 @@ export class Site {
   /** Starts servers with the app and keys of this site. The data is in `folder` or `engine`. */
   start({ nodes, flags }: Pick<Way, 'nodes' | 'flags'>, folder: string, engine?: string): Promise<Nodes> {
     return Nodes.start({
-      folder, engine, app: this.path('cards-app.mjs'), count: nodes, isAlone: nodes === 1,
+      folder, engine, app: this.path('cards-server.mjs'), count: nodes, isAlone: nodes === 1,
       auth: ['--jwt-secret-file', this.path('jwt-secret')],
       flags: [
         ...flags, '--admin-token-file', this.path('admin-token'), '--peers', this.path('peers.json'),
@@ -177,9 +179,9 @@ export class Site {
 
   /** Opens a replica for a user of this test. It is closed when the test ends. */
   async device(name: string, options: DeviceOptions = {}): Promise<Device> {
-    const { rights = { '*': 'all' }, urls = this.nodes.urls, sync = [], ...rest } = options;
+    const { rights = { '*': 'all' }, claims, urls = this.nodes.urls, sync = [], ...rest } = options;
     const user = this.own(name);
-    const token = await new SignJWT({ spaces: rights }).setProtectedHeader({ alg: 'HS256' })
+    const token = await new SignJWT({ ...claims, spaces: rights }).setProtectedHeader({ alg: 'HS256' })
       .setSubject(user).setExpirationTime('1h').sign(Buffer.from(JWT_SECRET));
     const device = await openReplica({
       app, user, storage: memory(), onReport: () => undefined, ...rest, sync: [server(urls, { token }), ...sync],

@@ -13,10 +13,11 @@ import { order } from './topics/order.js';
 import { past } from './topics/past.js';
 import { peers } from './topics/peers.js';
 import { quotas } from './topics/quotas.js';
+import { rules } from './topics/rules.js';
 import { transactions } from './topics/transactions.js';
 import type { Way } from './ways.js';
 
-const topics = { metrics, order, transactions, quotas, past, peers, erasure, damage, backups };
+const topics = { metrics, order, transactions, rules, quotas, past, peers, erasure, damage, backups };
 
 export function suite(way: Way): void {
   describe(`on ${way.name}`, () => {

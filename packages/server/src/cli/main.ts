@@ -118,6 +118,7 @@ function tokenCommand(): Command {
     .requiredOption('--user <name>', 'the user')
     .requiredOption('--space <patterns...>', 'spaces: `team-42`, `cal/*`; `=r` at the end: read only; `=ask`: the app decides')
     .option('--transact <patterns...>', 'spaces that a backend may change without the app\'s rules')
+    .option('--claim <pairs...>', 'more claims for the app\'s rules: `role=manager`')
     .requiredOption('--secret-file <file>', 'the same file as --jwt-secret-file of serve')
     .option('--expires <time>', 'how long it is valid', '1h')
     .option('--issuer <text>', 'its `iss`')

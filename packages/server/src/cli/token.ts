@@ -15,6 +15,8 @@ export interface TokenFlags {
    * `space`.
    */
   readonly transact?: readonly string[];
+  /** More claims, each as `name=text`. */
+  readonly claim?: readonly string[];
   readonly secretFile: string;
   readonly expires: string;
   readonly issuer?: string;
@@ -26,9 +28,10 @@ export async function mintToken(flags: TokenFlags): Promise<string> {
   checkUser(flags.user);
   if (!LIFETIME.test(flags.expires)) throw badTime(flags.expires);
   const key = secretKey(readSecret(flags.secretFile, 'secret'));
-  const { space, transact = [] } = flags;
+  const { space, transact = [], claim = [] } = flags;
   const all = transact.map((text) => [rightOf(text)[0], 'all'] as const);
-  const token = new SignJWT({ spaces: Object.fromEntries([...space.map(rightOf), ...all]) })
+  const spaces = Object.fromEntries([...space.map(rightOf), ...all]);
+  const token = new SignJWT({ ...Object.fromEntries(claim.map(claimOf)), spaces })
     .setProtectedHeader({ alg: 'HS256' })
     .setSubject(flags.user)
     .setIssuedAt();
@@ -54,6 +57,17 @@ function checkUser(user: string): void {
   const message =
     `Cannot use the user '${user}': give a name of 1 to ${limits.userCharsMax} characters, none a '*'.`;
   throw new OxbowError('config-invalid', message);
+}
+
+const OWN_CLAIMS = ['sub', 'spaces', 'iat', 'nbf', 'exp', 'iss', 'aud'];
+
+function claimOf(text: string): [name: string, value: string] {
+  const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
+  if (name !== undefined && !OWN_CLAIMS.includes(name)) return [name, value];
+  throw new OxbowError(
+    'config-invalid',
+    `Cannot use the claim '${text}': give name=text, with a name other than ${OWN_CLAIMS.join(', ')}.`,
+  );
 }
 
 function rightOf(text: string): [pattern: string, right: 'r' | 'rw' | 'ask'] {

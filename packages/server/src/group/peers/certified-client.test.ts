@@ -72,6 +72,23 @@ class Member {
 const start = (more?: Partial<Certifier>): TestServer =>
   new TestServer({ certifier: testCertifier(more) }).start();
 
+const as = (role: string, more = ''): Partial<Claims> => ({ payload: JSON.stringify({ role, more }) });
+
+describe('the claims of an update that a peer brings', () => {
+  it.each([
+    ["are its author's", as('manager'), as('clerk'), { kind: 'applied' }],
+    ["are not the peer's", as('clerk'), as('manager'), { code: 'forbidden' }],
+    ['are unknown if the certificate has none', {}, as('manager'), { code: 'no-claims' }],
+    ['are unknown if they are too long', as('manager', '€'.repeat(1_000)), as('manager'), { code: 'no-claims' }],
+  ])('%s', (_name, author, peer, outcome) => {
+    const server = start();
+    const [ann, bob] = [new Member(server, 'ann', author), new Member(server, 'bob', peer)];
+    bob.carry(ann, ann.signed(ann.client.update('sign', {})));
+    expect(bob.client.entries('team')).toMatchObject([{ user: 'ann', outcome }]);
+    expect(ann.certificate.text).not.toMatch(/manager|clerk/);
+  });
+});
+
 describe('a server that certifies replicas', () => {
   it('says who a key belongs to, in each space that the replica opens', () => {
     const server = start();
@@ -380,6 +397,23 @@ describe('a server that certifies replicas', () => {
       const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];
       expect(bring(bob, vouched(bob, ann, 'ann'), ann.signed(ann.add())))
         .toMatchObject([{ user: 'ann', outcome: { kind: 'applied' } }]);
+    });
+
+    it('gives rules none of the claims of the voucher', () => {
+      const server = start({ mayVouch: () => true });
+      const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob', as('manager'))];
+      expect(bring(bob, vouched(bob, ann, 'ann'), ann.signed(ann.client.update('sign', {}))))
+        .toMatchObject([{ user: 'ann', outcome: { code: 'no-claims' } }]);
+    });
+
+    it('can vouch with the longest claims that a certificate holds', () => {
+      const server = start({ mayVouch: () => true });
+      const [long, other] = ['b'.repeat(limits.userCharsMax), 'a'.repeat(limits.userCharsMax)];
+      const ann = new Member(server, other);
+      const bob = new Member(server, long, as('manager', 'x'.repeat(1_750)));
+      expect(bob.certificate.text.length).toBeGreaterThan(2_400);
+      expect(vouched(bob, ann, other).text.length + 2 * limits.spaceCharsMax)
+        .toBeLessThan(limits.certificateCharsMax);
     });
 
     it('accepts no voucher for another user unless the operator allows it', () => {

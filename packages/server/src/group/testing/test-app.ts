@@ -144,6 +144,19 @@ export const testApp = defineApp({
       apply: () => undefined,
       server: { check: () => reject('no-credit', { because: 'limit-of-the-bank' }) },
     }),
+    /** Only a manager may sign. The server notes where and when, or tries to change the claims. */
+    sign: mutation({
+      args: unchecked<{ readonly changesClaims?: true }>(),
+      apply: () => undefined,
+      server: {
+        authorize: (_tx, _args, { claims }) =>
+          (claims === undefined ? reject('no-claims') : claims['role'] === 'manager'),
+        after: (tx, { changesClaims }, { space, claims, serverNow }) => {
+          if (changesClaims) Object.assign(claims?.['more'] ?? {}, { changed: true });
+          tx.counter.put({ id: space, total: serverNow });
+        },
+      },
+    }),
     throws: mutation({
       args: unchecked<unknown>(),
       apply: () => {
