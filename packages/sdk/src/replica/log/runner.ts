@@ -26,7 +26,8 @@ let isRunning = false;
 
 export interface RunnerConfig<A extends AppDefinition> {
   readonly app: A;
-  readonly space: string;
+  /** The home of the updates. A runner of queries needs none. */
+  readonly space?: string;
   /** Freeze rows, and report mutations that are not deterministic. */
   readonly dev: boolean;
   readonly guard?: Guard | undefined;
@@ -36,7 +37,7 @@ export interface RunnerConfig<A extends AppDefinition> {
 export class Runner<A extends AppDefinition = AppDefinition> {
   readonly app: A;
   readonly dev: boolean;
-  readonly #space: string;
+  readonly #space: string | undefined;
   readonly #guard: Guard | undefined;
   readonly #lifting: Pick<Lifting, 'isBehind'>;
 
