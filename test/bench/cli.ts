@@ -3,6 +3,7 @@
  * it compares Oxbow. The last line of the output is a JSON object. `--help` lists the benchmarks.
  */
 import { parseArgs } from 'node:util';
+import { measureAccess } from './access.js';
 import { measureCheckouts } from './checkouts.js';
 import { measureClient, type ClientFlags } from './client.js';
 import { measureCommit } from './commit.js';
@@ -21,6 +22,7 @@ const benches: Readonly<Record<string, (flags: Flags) => Promise<Record<string, 
   core: measureCore,
   commit: measureCommit,
   engines: measureEngines,
+  access: measureAccess,
   processes: measureProcesses,
   transactions: measureTransactions,
   transfers: measureTransfers,

@@ -13,6 +13,7 @@ export interface LoadLinkOptions {
   readonly url: string;
   readonly what: 'commits' | 'reads';
   readonly writers: number;
+  readonly token?: string | undefined;
   readonly answered: (latencyMs: number) => void;
   readonly lost: (error: Error) => void;
 }
@@ -64,7 +65,7 @@ export class LoadLink {
       };
       loadSocket(this.#options.url, { received, failed }).then((socket) => {
         this.#socket = socket;
-        socket.send(hello(this.#replica));
+        socket.send(hello(this.#replica, this.#options.token));
       }, reject);
     });
   }
@@ -168,7 +169,5 @@ function updateParts(replica: ReplicaId, space: SpaceId): readonly string[] {
   return parts;
 }
 
-export const hello = (replica: ReplicaId): string =>
-  encodeMessage({
-    kind: 'hello', versions: [1, 2], app: 'bench', appVersion: 1, replica, token: 'dev:bench',
-  });
+export const hello = (replica: ReplicaId, token = 'dev:bench'): string =>
+  encodeMessage({ kind: 'hello', versions: [1, 2], app: 'bench', appVersion: 1, replica, token });

@@ -17,6 +17,8 @@ export interface LoadOrder {
   readonly writers: number;
   /** The number of connections that the writers share. By default, each writer has its own. */
   readonly connections?: number;
+  /** Default: one for `--dev-auth`. */
+  readonly token?: string;
   readonly warmUpMs: number;
   readonly measureMs: number;
 }
@@ -37,7 +39,7 @@ export interface LoadReport {
 async function findLeader(order: LoadOrder): Promise<string> {
   let { url } = order;
   for (let hops = 0; hops < 10; hops++) {
-    const next = await whereTo(url);
+    const next = await whereTo(url, order.token);
     if (next === undefined) return url;
     url = next;
   }
@@ -48,12 +50,12 @@ async function findLeader(order: LoadOrder): Promise<string> {
  * Returns the address to which the server sends the client. Returns undefined if the server is the
  * leader.
  */
-function whereTo(url: string): Promise<string | undefined> {
+function whereTo(url: string, token: string | undefined): Promise<string | undefined> {
   const socket = new WebSocket(url, 'oxbow', { perMessageDeflate: false });
   return new Promise((resolve, reject) => {
     socket.on('error', reject);
     // reason: a new UUID is a plain text, and the protocol has its own type for ids.
-    socket.on('open', () => socket.send(hello(randomUUID() as ReplicaId)));
+    socket.on('open', () => socket.send(hello(randomUUID() as ReplicaId, token)));
     socket.on('message', (data: Buffer) => {
       const message = decodeMessage(data.toString());
       socket.close();
@@ -74,7 +76,7 @@ async function run(order: LoadOrder): Promise<LoadReport> {
   const links: LoadLink[] = [];
   for (let i = 0; i < connections; i++) {
     const link = new LoadLink({
-      url, what,
+      url, what, token: order.token,
       writers: Math.floor((i + 1) * writers / connections) - Math.floor(i * writers / connections),
       answered: (latencyMs) => void (measuring && latenciesMs.push(latencyMs)),
       lost: (error) => void (running && (failure = error)),

@@ -64,6 +64,10 @@ export const app = defineApp({
       apply: (tx, { id, from }) => tx.comment.put({ id, title: tx.in(from).card.get(id)?.title ?? '' }),
     }),
   },
+  access: {
+    from: (space) => space.split('/')[0] ?? space,
+    right: (tx, user) => (['r', 'w', 'rw'] as const).find((one) => one === tx.card.get(user)?.title),
+  },
 });
 
 export default app;

@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { Transport } from '@oxbow/sdk';
 import { memory, openReplica, server, type OpenOptions, type Receipt, type Replica } from '@oxbow/sdk/node';
 import { SignJWT } from 'jose';
 import { expect } from 'vitest';
@@ -36,6 +37,8 @@ interface DeviceOptions extends Partial<Omit<OpenOptions<typeof app>, 'app' | 'u
   readonly claims?: Readonly<Record<string, string>>;
   /** Default: the addresses of all nodes. */
   readonly urls?: readonly string[];
+  /** Gets each frame that the server sends to the device. */
+  readonly onFrame?: (frame: string) => void;
 }
 
 export class Site {
@@ -179,17 +182,33 @@ export class Site {
 
   /** Opens a replica for a user of this test. It is closed when the test ends. */
   async device(name: string, options: DeviceOptions = {}): Promise<Device> {
-    const { rights = { '*': 'all' }, claims, urls = this.nodes.urls, sync = [], ...rest } = options;
+    const {
+      rights = { '*': 'all' }, claims, urls = this.nodes.urls, sync = [], onFrame, ...rest
+    } = options;
     const user = this.own(name);
     const token = await new SignJWT({ ...claims, spaces: rights }).setProtectedHeader({ alg: 'HS256' })
       .setSubject(user).setExpirationTime('1h').sign(Buffer.from(JWT_SECRET));
+    const transport = server(urls, { token });
     const device = await openReplica({
-      app, user, storage: memory(), onReport: () => undefined, ...rest, sync: [server(urls, { token }), ...sync],
+      app, user, storage: memory(), onReport: () => undefined, ...rest,
+      sync: [onFrame === undefined ? transport : overheard(transport, onFrame), ...sync],
     });
     this.#devices.push(device);
     return device;
   }
 }
+
+const overheard = (transport: Transport, onFrame: (frame: string) => void): Transport => ({
+  ...transport,
+  connect: (events, address) => transport.connect({
+    opened: (link) => events.opened(link),
+    closed: (reason) => events.closed(reason),
+    received: (frame) => {
+      onFrame(frame);
+      events.received(frame);
+    },
+  }, address),
+});
 
 /** Waits for the commits. Returns the code of each rejection, and the kind of other outcomes. */
 export const endsOf = (receipts: readonly Receipt[]): Promise<string[]> =>

@@ -5,6 +5,7 @@
  */
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import { Site } from './site.js';
+import { access } from './topics/access.js';
 import { backups } from './topics/backups.js';
 import { damage } from './topics/damage.js';
 import { erasure } from './topics/erasure.js';
@@ -17,7 +18,9 @@ import { rules } from './topics/rules.js';
 import { transactions } from './topics/transactions.js';
 import type { Way } from './ways.js';
 
-const topics = { metrics, order, transactions, rules, quotas, past, peers, erasure, damage, backups };
+const topics = {
+  metrics, order, transactions, rules, quotas, access, past, peers, erasure, damage, backups,
+};
 
 export function suite(way: Way): void {
   describe(`on ${way.name}`, () => {

@@ -1,0 +1,17 @@
+/** The app of the benchmarks, with a rule that looks up one row for each update. */
+import { defineApp, mutation, unchecked } from '@oxbow/sdk/model';
+import { app, type Item } from './bench-app.js';
+
+export default defineApp({
+  name: app.name,
+  version: app.version,
+  tables: app.tables,
+  mutations: {
+    put: mutation({
+      args: unchecked<Item>(),
+      apply: (tx, a) => tx.item.put({ id: a.id, v: a.v }),
+    }),
+  },
+  // A list of banned users costs as much as one of members, and nobody has to fill it first.
+  access: { from: () => 'banned', right: (tx, user) => (tx.item.has(user) ? undefined : 'rw') },
+});
