@@ -75,6 +75,8 @@ export function access(site: Site): void {
     }
   });
 
+  // The replica decides this, after some seconds. So one way is enough.
+  if (!site.way.flags.includes('--partitions')) return;
   it('commits the later updates of a former member in the spaces that are left', async () => {
     const { ann, annsHome, setAnn, sites: [name = ''] } = await scene();
     const [home, own] = [await ann.open(annsHome), await ann.open(name)];
