@@ -4,7 +4,7 @@ import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
 
 export {
-  defineApp, mutation, reject, Rejection, table, unchecked, withServerRules,
+  defineApp, each, mutation, reject, Rejection, table, unchecked, withServerRules, words,
 } from './model/index.js';
 export type {
   App, ArgsListOf, ArgsOf, CheckTx, Inverse, Key, MutationContext, MutationName, ReadTx,
@@ -21,7 +21,7 @@ export type { PastOptions, ReadOptions, Waiting } from './host/closing.js';
 export type { Imported, ImportOptions, Transacted, TransactOptions } from './api/features.js';
 export type { Mutate, PendingUpdate, Space } from './api/space.js';
 export type { Across, LiveNames } from './api/across.js';
-export type { AcrossTx, KeyOf, TableName } from './model/index.js';
+export type { AcrossTx, Each, KeyOf, TableName, Words } from './model/index.js';
 export type { Receipt } from './api/receipt.js';
 export type { Conflict, ConflictOf } from './api/conflict.js';
 export type { Session } from './api/guarantees.js';

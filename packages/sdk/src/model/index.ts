@@ -31,6 +31,8 @@ export { isApp, mustBeApp } from './define/is-app.js';
 export { compareTexts, fieldText, keyText, keyValue, prefixText } from './values/key.js';
 export type { Key } from './values/key.js';
 export * as modelLimits from './values/limits.js';
+export { each, words } from './define/list-parts.js';
+export type { Each, Words } from './define/list-parts.js';
 export { mutation, unchecked } from './define/mutation.js';
 export { neededBy, Refusals, refusalByNeeds, refusalByPredecessors } from './run/needs.js';
 export type { Standing } from './run/needs.js';
@@ -46,7 +48,9 @@ export { sameResult, sameValue } from './values/same.js';
 export type { Issue } from './values/schema.js';
 export { table } from './define/table.js';
 export { TableData } from './rows/table-data.js';
-export { keyOfRow, placeOf, placeWithin, samePlace, startOf } from './rows/table-shape.js';
+export {
+  keyOfRow, placeOf, placesOf, placeWithin, samePlace, startOf,
+} from './rows/table-shape.js';
 export type { IndexShape, Shapes, TableShape } from './rows/table-shape.js';
 export { Tables } from './rows/tables.js';
 export { NO_EFFECTS, NO_READS } from './rows/transaction.js';

@@ -142,6 +142,8 @@ export function find(reader: Reader, wants: readonly Want[]): FoundRows {
         break;
       }
       hits.push([hit.place, hit.key]);
+      // A multi-entry index has a row many times, and the row is counted only once.
+      if (rows.has(nameOf(table, hit.key))) bytes += hit.place.length + hit.key.length;
       add(table, hit.key, hit.row);
     }
     ranges.push({ table, index, from, to, hits: reverse ? hits.reverse() : hits });

@@ -9,7 +9,7 @@ import type { AnyTables, App, MutationOf, ReadTx } from './inference.js';
 import * as modelLimits from '../values/limits.js';
 import type { AnySchema } from '../values/schema.js';
 import { TableDefinition } from './table.js';
-import type { TableShape } from '../rows/table-shape.js';
+import type { IndexShape, ListPart, TableShape } from '../rows/table-shape.js';
 import { RESERVED, txClass } from '../rows/tx.js';
 
 /**
@@ -80,21 +80,25 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
   });
   return {
     name, key, schema, steps: new Map(steps),
-    indexes: Object.entries(indexes).map(([index, fields]) => {
-      mustBeFields(index, fields, where);
-      return { name: index, fields: [...fields] };
-    }),
+    indexes: Object.entries(indexes).map(([index, parts]) => indexOf(index, parts, where)),
   };
 }
 
-function mustBeFields(index: string, fields: readonly string[], where: string): void {
-  const what = `index '${index}' of ${where}`;
-  mustBeName(index, what);
-  must(Array.isArray(fields) && fields.length > 0, `${what} is not a list of fields`);
-  must(fields.length <= modelLimits.indexFieldsMax, `${what} has too many fields`);
-  must(new Set(fields).size === fields.length, `${what} names a field twice`);
-  for (const field of fields) mustBeField(field, `a field of ${what}`);
+function indexOf(name: string, parts: readonly (string | ListPart)[], where: string): IndexShape {
+  const what = `index '${name}' of ${where}`;
+  mustBeName(name, what);
+  must(Array.isArray(parts) && parts.length > 0, `${what} is not a list of fields`);
+  must(parts.length <= modelLimits.indexFieldsMax, `${what} has too many fields`);
+  must(new Set(parts).size === parts.length, `${what} names a field twice`);
+  const [list, second] = parts.filter(isListPart);
+  must(second === undefined, `${what} has more than one each() or words()`);
+  const fields = parts.filter((part): part is string => !isListPart(part));
+  for (const field of [...fields, ...list?.fields ?? []]) mustBeField(field, `a field of ${what}`);
+  return { name, fields, ...(list && { list: { ...list, at: parts.indexOf(list) } }) };
 }
+
+const isListPart = (part: unknown): part is ListPart =>
+  typeof part === 'object' && part !== null && 'fields' in part;
 
 function definitionOf(name: string, given: unknown): MutationDefinition {
   const where = `mutation '${name}'`;

@@ -7,6 +7,7 @@ import type {
   AppDefinition, Deed, Inverse, MutationContext, RefusalPolicy, ServerContext,
 } from './definition.js';
 import type { Key } from '../values/key.js';
+import type { Each, Words } from './list-parts.js';
 import type { Rejection } from './rejection.js';
 
 /** Fields of a row that can be its key or stand in an index. */
@@ -17,7 +18,17 @@ export type KeyField<R> = {
 /** The type of `indexes` for a table without indexes. */
 export type NoIndexes = Readonly<Record<never, never>>;
 
-export type IndexFields<R> = { readonly [name: string]: readonly [KeyField<R>, ...KeyField<R>[]] };
+/** Fields of a row that hold a `V`, if they hold anything. */
+type FieldOf<R, V> = { [F in keyof R]-?: NonNullable<R[F]> extends V ? F : never }[keyof R] & string;
+
+export type IndexPart<R> =
+  | KeyField<R>
+  | Each<FieldOf<R, readonly Key[]>>
+  | Words<FieldOf<R, string | readonly string[]>>;
+
+export type IndexFields<R> = {
+  readonly [name: string]: readonly [IndexPart<R>, ...IndexPart<R>[]];
+};
 
 /**
  * A table as `table()` returns it. `R` is the row that reads return, `In` the row that `put` takes,
@@ -37,12 +48,18 @@ type Part<R, F> = F extends keyof R
   ? Exclude<R[F], undefined> | (undefined extends R[F] ? null : never)
   : Key;
 
+/** Like `Part`, but also for `each()` and `words()`. Null finds the rows without entries. */
+type EntryPart<R, F> = F extends Words<string> ? string | null
+  : F extends Each<infer L extends keyof R & string> ? ElementOf<R[L]> | null
+    : Part<R, F>;
+type ElementOf<L> = L extends readonly (infer E)[] ? E : never;
+
 /**
  * The parts of an index key: the index's fields, then the primary key, which tells rows with equal
  * fields apart.
  */
 type Parts<R, K, F> = F extends readonly [infer First, ...infer Rest]
-  ? [Part<R, First>, ...Parts<R, K, Rest>]
+  ? [EntryPart<R, First>, ...Parts<R, K, Rest>]
   : F extends readonly []
     ? [Part<R, K>]
     : Key[];
@@ -51,17 +68,41 @@ type Parts<R, K, F> = F extends readonly [infer First, ...infer Rest]
 export type Prefix<P extends readonly unknown[]> =
   number extends P['length'] ? P : P extends [...infer Head, unknown] ? P | Prefix<Head> : P;
 
+/** The first parts of an index key, of which the last one is the beginning of a string. */
+type TextPrefix<P extends readonly unknown[]> = number extends P['length'] ? [...P, string]
+  : P extends [...infer Head, infer Last]
+    ? (Last extends string ? [...Head, string] : never) | TextPrefix<Head>
+    : never;
+
+/** Adds `search` to the scan `S` if the index `F` has `words()`, or is not known. */
+type Searchable<R, F, S, Head extends unknown[] = []> = F extends readonly [infer First, ...infer Rest]
+  ? First extends Words<string>
+    ? S & Search<[...Head, text: string], S>
+    : Searchable<R, Rest, S, [...Head, EntryPart<R, First>]>
+  : F extends readonly [] ? S : S & Search<[...Key[], text: string], S>;
+
+interface Search<P extends unknown[], S> {
+  /**
+   * Rows in which each word of the text is the beginning of a word. A text without words finds all
+   * rows. If the index has fields before `words()`, their values come first.
+   */
+  search(...parts: P): S;
+}
+
 /**
  * A range of an index, in index order. It is lazy: nothing is read before `all`, `first`, `none`,
  * `count` or a loop, and a loop that stops early has read only the rows up to there. It sees all
  * writes made before it is read. Each refinement returns a new scan.
  *
  * All ranges are half-open: the low bound is included, the high bound is not. A bound that is a
- * prefix stands just before all rows that begin with it.
+ * prefix stands just before all rows that begin with it. A row that has several entries in the
+ * range is returned once, at the first entry that is read.
  */
 export interface ScanOf<R, P extends readonly unknown[]> extends Iterable<Readonly<R>> {
   /** Rows whose index key begins with these parts. */
   get(...parts: Prefix<P>): ScanOf<R, P>;
+  /** Like `get`, but the last part is only the beginning of a string: `startsWith('bl')`. */
+  startsWith(...parts: TextPrefix<P>): ScanOf<R, P>;
   /**
    * From `low` up to, not including, `high`: `between(['blue', 9], ['blue', 12])`, `between(['a'],
    * ['c'])`.
@@ -95,7 +136,7 @@ export interface TableReadTx<R, K, I> {
   all(): Readonly<R>[];
   /** All rows in key order, as a range that can be narrowed by key. */
   scan(): ScanOf<R, [Part<R, K>]>;
-  index<N extends keyof I & string>(name: N): ScanOf<R, Parts<R, K, I[N]>>;
+  index<N extends keyof I & string>(name: N): Searchable<R, I[N], ScanOf<R, Parts<R, K, I[N]>>>;
 }
 
 export interface TableTx<R, In, K, I> extends TableReadTx<R, K, I> {

@@ -4,7 +4,8 @@
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError } from '../../protocol/index.js';
-import type { IndexFields, KeyField, NoIndexes, TableOf } from './inference.js';
+import type { IndexFields, IndexPart, KeyField, NoIndexes, TableOf } from './inference.js';
+import type { ListPart } from '../rows/table-shape.js';
 import type { AnySchema } from '../values/schema.js';
 
 /**
@@ -13,7 +14,7 @@ import type { AnySchema } from '../values/schema.js';
  */
 export class TableDefinition {
   readonly key: string;
-  readonly indexes: Readonly<Record<string, readonly string[]>>;
+  readonly indexes: Readonly<Record<string, readonly (string | ListPart)[]>>;
   readonly schema: AnySchema | undefined;
   readonly migrate: Steps;
 
@@ -42,7 +43,7 @@ export type Steps = { readonly [version: number]: Step };
 
 interface LooseOptions {
   readonly key: string;
-  readonly indexes?: Readonly<Record<string, readonly string[]>>;
+  readonly indexes?: Readonly<Record<string, readonly (string | ListPart)[]>>;
   readonly schema?: AnySchema;
   readonly migrate?: Steps;
 }
@@ -97,7 +98,7 @@ export function table<R extends object>(): CurriedTable<R>;
  */
 export function table<R extends object>(options: {
   readonly key: KeyField<R>;
-  readonly indexes?: { readonly [name: string]: readonly KeyField<R>[] };
+  readonly indexes?: { readonly [name: string]: readonly IndexPart<R>[] };
   readonly migrate?: Steps;
 }): TableOf<R, R, KeyField<R>, AnyIndexes>;
 export function table(options?: LooseOptions): unknown {

@@ -5,7 +5,7 @@
 import type { Hits, IndexHit, Range, RangeRead } from './reader.js';
 import { freezeValue } from '../values/freeze.js';
 import { afterPlace } from '../values/key.js';
-import type { KeyText } from '../../protocol/index.js';
+import type { KeyText, Row } from '../../protocol/index.js';
 import type { Ordered, TablePart } from './table-part.js';
 import type { RangeSource, Transaction } from './transaction.js';
 
@@ -13,6 +13,8 @@ export interface ScanBounds extends Range {
   readonly reverse: boolean;
   /** The most rows to return. With `reverse`, these are the last rows of the range. */
   readonly limit: number;
+  /** Only in a multi-entry index: the rows of the range to return. Default: all. */
+  readonly filter?: ((row: Row) => boolean) | undefined;
 }
 
 /**
@@ -34,6 +36,11 @@ export class ScanRun implements RangeSource {
    */
   readonly #own: Hits | undefined;
   readonly #hidden: Ordered['hidden'] | undefined;
+  /**
+   * Only in a multi-entry index: the rows that the pass has met. Keys would not do, because a query
+   * over many spaces returns rows with equal keys from each of them.
+   */
+  readonly #met: Set<Row> | undefined;
   #nextBelow: IndexHit | undefined;
   #nextOwn: IndexHit | undefined;
   #begun = false;
@@ -42,7 +49,7 @@ export class ScanRun implements RangeSource {
   #lastIsOwn = false;
   #exhausted = false;
 
-  constructor(part: TablePart, index: string, bounds: ScanBounds) {
+  constructor(part: TablePart, index: string, bounds: ScanBounds, isMultiEntry: boolean) {
     const { transaction, shape } = part;
     transaction.step();
     this.#transaction = transaction;
@@ -50,6 +57,7 @@ export class ScanRun implements RangeSource {
     this.#index = index;
     this.#bounds = bounds;
     this.#left = bounds.limit;
+    this.#met = isMultiEntry ? new Set() : undefined;
     const own = part.ownRows();
     this.#hidden = own?.hidden;
     this.#own = own?.rows.scan(index, bounds, bounds.reverse);
@@ -59,6 +67,21 @@ export class ScanRun implements RangeSource {
 
   next(): IndexHit | undefined {
     if (this.#left <= 0 || this.#exhausted) return undefined;
+    let hit = this.#nextEntry();
+    while (hit !== undefined && this.#isSkipped(hit.row)) hit = this.#nextEntry();
+    this.#left -= 1;
+    return hit;
+  }
+
+  #isSkipped(row: Row): boolean {
+    const met = this.#met;
+    if (met === undefined) return false;
+    if (met.has(row)) return true;
+    met.add(row);
+    return this.#bounds.filter?.(row) === false;
+  }
+
+  #nextEntry(): IndexHit | undefined {
     this.#transaction.step();
     if (this.#own === undefined) return this.#give(this.#below.take(), false);
     if (!this.#begun) this.#begin(this.#own);
@@ -105,7 +128,6 @@ export class ScanRun implements RangeSource {
       return undefined;
     }
     if (this.#transaction.dev) freezeValue(hit.row);
-    this.#left -= 1;
     this.#last = hit.place;
     this.#lastIsOwn = isOwn;
     return hit;

@@ -4,10 +4,11 @@
  */
 import { OxbowError } from '../../protocol/index.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
-import { afterPrefix, prefixText } from '../values/key.js';
+import { afterPrefix, prefixText, startBounds } from '../values/key.js';
 import { ScanRun } from './scan-run.js';
 import type { ScanBounds } from './scan-run.js';
 import type { TablePart } from './table-part.js';
+import type { IndexShape } from './table-shape.js';
 
 const ALL: ScanBounds = { from: '', to: undefined, reverse: false, limit: Infinity };
 
@@ -15,6 +16,7 @@ export interface ScanIndex {
   readonly name: string;
   /** The most parts that a prefix can have: the index's fields and the primary key. */
   readonly parts: number;
+  readonly list?: IndexShape['list'];
 }
 
 export class Scan implements Iterable<Row> {
@@ -31,6 +33,35 @@ export class Scan implements Iterable<Row> {
   get(...parts: readonly Value[]): Scan {
     const prefix = this.#prefix(parts);
     return parts.length === 0 ? this : this.#narrow(prefix, afterPrefix(prefix));
+  }
+
+  startsWith(...parts: readonly Value[]): Scan {
+    if (typeof parts.at(-1) === 'string') return this.#narrow(...startBounds(this.#parts(parts)));
+    throw new OxbowError('bad-query', 'The last argument of startsWith is a string.');
+  }
+
+  search(...parts: readonly Value[]): Scan {
+    const { name, list } = this.#index;
+    const text = parts.at(-1);
+    if (list?.split === undefined || parts.length !== list.at + 1 || typeof text !== 'string') {
+      throw new OxbowError(
+        'bad-query',
+        `Cannot search in '${name}'. Use an index with words(), and pass the fields before ` +
+          'words(), then a string.',
+      );
+    }
+    const head = parts.slice(0, -1);
+    // The longest word probably has the fewest rows, so it gives the range. The others filter it.
+    const [longest, ...others] = [...new Set(list.split(text))].sort((a, b) => b.length - a.length);
+    if (longest === undefined) return this.get(...head);
+    const scan = this.#narrow(...startBounds([...head, longest]));
+    if (others.length === 0) return scan;
+    const filter = (row: Row): boolean => {
+      const words = list.entries(row);
+      return others.every((start) =>
+        words.some((word) => typeof word === 'string' && word.startsWith(start)));
+    };
+    return this.#with({ ...scan.#bounds, filter });
   }
 
   between(low: readonly Value[], high: readonly Value[]): Scan {
@@ -81,11 +112,21 @@ export class Scan implements Iterable<Row> {
   }
 
   #run(): ScanRun {
-    return new ScanRun(this.#part, this.#index.name, this.#bounds);
+    return new ScanRun(this.#part, this.#index.name, this.#bounds, this.#index.list !== undefined);
   }
 
   #prefix(parts: readonly Value[]): KeyText {
-    if (parts.length <= this.#index.parts) return prefixText(parts);
+    return prefixText(this.#parts(parts));
+  }
+
+  /** The parts as the index has them: a word in lower case and without accents. */
+  #parts(parts: readonly Value[]): readonly Value[] {
+    if (parts.length <= this.#index.parts) {
+      const { at, split } = this.#index.list ?? {};
+      if (split === undefined) return parts;
+      return parts.map((part, i) =>
+        (i === at && typeof part === 'string' ? split(part).join(' ') : part));
+    }
     throw new OxbowError(
       'bad-query',
       `Too many parts for index '${this.#index.name}': found ${parts.length}, ` +
@@ -94,12 +135,13 @@ export class Scan implements Iterable<Row> {
   }
 
   #narrow(from: KeyText, to: KeyText | undefined): Scan {
-    const { from: oldFrom, to: oldTo, reverse, limit } = this.#bounds;
+    const { from: oldFrom, to: oldTo, reverse, limit, filter } = this.#bounds;
     return this.#with({
       from: from > oldFrom ? from : oldFrom,
       to: to === undefined || (oldTo !== undefined && oldTo < to) ? oldTo : to,
       reverse,
       limit,
+      filter,
     });
   }
 

@@ -67,8 +67,11 @@ export class TableAccess {
   index(name: string): Scan {
     const { shape } = this.#part;
     const index = shape.indexes.find((candidate) => candidate.name === name);
-    if (index !== undefined) return new Scan(this.#part, { name, parts: index.fields.length + 1 });
-    throw new OxbowError('bad-query', `Table '${shape.name}' has no index '${name}'.`);
+    if (index === undefined) {
+      throw new OxbowError('bad-query', `Table '${shape.name}' has no index '${name}'.`);
+    }
+    const { fields, list } = index;
+    return new Scan(this.#part, { name, parts: fields.length + (list ? 2 : 1), list });
   }
 
   #store(input: object): void {

@@ -8,7 +8,7 @@ import { OrderedMap, pairsOf } from './ordered-map.js';
 import type { MapCursor, Sleeper } from './ordered-map.js';
 import { ALL, covers, Hits, PARTS_MAX, PRIMARY } from './reader.js';
 import type { IndexHit, Range } from './reader.js';
-import { placeOf, placeWithin, samePlace } from './table-shape.js';
+import { placeOf, placesOf, placeWithin, samePlace } from './table-shape.js';
 import type { IndexShape } from './table-shape.js';
 
 interface IndexTree {
@@ -24,8 +24,7 @@ interface IndexTree {
 interface IndexPart {
   readonly range: Range;
   /**
-   * One entry for each row in the range, by index key. The entries refer to the row objects in
-   * `#rows`.
+   * The entries of the rows in the range, by index key. They refer to the row objects in `#rows`.
    */
   readonly hits: OrderedMap<IndexHit>;
 }
@@ -119,7 +118,8 @@ export class TableData {
   }
 
   #look(tree: IndexTree, range: Range): IndexPart {
-    const isPart = range.to !== undefined && tree.parts.length < PARTS_MAX;
+    // A multi-entry index is always whole: a part would have to compute all entries, too.
+    const isPart = !tree.shape.list && range.to !== undefined && tree.parts.length < PARTS_MAX;
     const part = loadPart(tree.shape, this.#rows, isPart ? range : ALL);
     tree.parts = isPart ? [...tree.parts, part] : [part];
     return part;
@@ -135,6 +135,12 @@ function loadPart(shape: IndexShape, rows: OrderedMap<Row>, range: Range): Index
   const hits: IndexHit[] = [];
   const [field = ''] = shape.fields;
   for (const leaf of rows.leaves) {
+    if (shape.list) {
+      for (const [key, row] of pairsOf(leaf)) {
+        for (const place of placesOf(shape, row, key)) hits.push({ place, key, row });
+      }
+      continue;
+    }
     for (const [key, row] of leaf.asleep?.within(field, range) ?? pairsOf(leaf)) {
       const place = placeWithin(shape, range, row, key);
       if (place === undefined) continue;
@@ -154,6 +160,10 @@ function moveHit(index: IndexTree, key: KeyText, old: Row | undefined, row: Row)
   const { shape, parts } = index;
   if (old !== undefined && !samePlace(shape, old, row)) takeHit(index, key, old);
   for (const { range, hits } of parts) {
+    if (shape.list) {
+      for (const place of placesOf(shape, row, key)) hits.set(place, { place, key, row });
+      continue;
+    }
     const place = placeInPart(shape, range, row, key);
     if (place !== undefined) hits.set(place, { place, key, row });
   }
@@ -161,6 +171,10 @@ function moveHit(index: IndexTree, key: KeyText, old: Row | undefined, row: Row)
 
 function takeHit({ shape, parts }: IndexTree, key: KeyText, old: Row): void {
   for (const { range, hits } of parts) {
+    if (shape.list) {
+      for (const place of placesOf(shape, old, key)) hits.delete(place);
+      continue;
+    }
     const place = placeInPart(shape, range, old, key);
     if (place !== undefined) hits.delete(place);
   }

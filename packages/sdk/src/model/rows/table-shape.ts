@@ -2,15 +2,30 @@
  * The structure of a table: which field is the key, which indexes it has, and how to compute the
  * index key of a row. Client and server share this code.
  */
-import type { KeyText, Row } from '../../protocol/index.js';
-import { fieldText, indexKey, keyText, mustBeKey } from '../values/key.js';
+import { OxbowError } from '../../protocol/index.js';
+import type { KeyText, Row, Value } from '../../protocol/index.js';
+import { afterPlace, fieldText, indexKey, keyText, mustBeKey } from '../values/key.js';
+import * as modelLimits from '../values/limits.js';
 import { isInRange, isOutside } from './reader.js';
 import type { Range } from './reader.js';
 import type { AnySchema } from '../values/schema.js';
 
+/** The part of a multi-entry index that has several values for one row. */
+export interface ListPart {
+  /** The fields that `entries` reads. */
+  readonly fields: readonly string[];
+  /** Never fails. May return a value twice. */
+  readonly entries: (row: Row) => readonly Value[];
+  /** Only for words: splits a text as `entries` does. */
+  readonly split?: (text: string) => string[];
+}
+
 export interface IndexShape {
   readonly name: string;
+  /** The fields that have one value for each row. */
   readonly fields: readonly string[];
+  /** Only in a multi-entry index. `at` is the number of `fields` that come before this part. */
+  readonly list?: ListPart & { readonly at: number };
 }
 
 export interface TableShape {
@@ -36,22 +51,41 @@ export const keyOfRow = (shape: TableShape, row: Row): KeyText => keyText(row[sh
 
 /**
  * The row's index key, which is its place in the index. It ends with the primary key, so it is
- * unique within the index. Never fails.
+ * unique within the index. Never fails. For a multi-entry index, use `placesOf`.
  */
 export const placeOf = (index: IndexShape, row: Row, key: KeyText): KeyText =>
   indexKey(index.fields, row, key);
 
-/** The first part of the row's index key. Never fails. */
+/**
+ * All places of the row in the index: at least one, and each once. Never fails, because rows that
+ * other versions of the app wrote need places, too (docs/decisions/rows-that-cannot-be-indexed.md).
+ */
+export function placesOf(index: IndexShape, row: Row, key: KeyText): KeyText[] {
+  const { fields, list } = index;
+  if (list === undefined) return [placeOf(index, row, key)];
+  const texts = new Set<KeyText>();
+  for (const entry of list.entries(row)) {
+    if (texts.add(fieldText(entry)).size === modelLimits.entriesPerRowMax) break;
+  }
+  if (texts.size === 0) texts.add(fieldText(null));
+  const head = indexKey(fields.slice(0, list.at), row, '');
+  const tail = afterPlace('') + indexKey(fields.slice(list.at), row, key);
+  return Array.from(texts, (text) => head + text + tail);
+}
+
+/** The first part of the row's index key. Never fails. Not for a multi-entry index. */
 export const startOf = (index: IndexShape, row: Row): KeyText =>
   fieldText(row[index.fields[0] ?? '']);
 
 /**
  * The row's index key if it lies in the range, and otherwise undefined. For most rows outside the
- * range, the first part of the key is enough to see that.
+ * range, the first part of the key is enough to see that. In a multi-entry index, it is one of the
+ * row's keys in the range.
  */
 export function placeWithin(
   index: IndexShape, range: Range, row: Row, key: KeyText,
 ): KeyText | undefined {
+  if (index.list) return placesOf(index, row, key).find((place) => isInRange(range, place));
   if (isOutside(range, startOf(index, row))) return undefined;
   const place = placeOf(index, row, key);
   return isInRange(range, place) ? place : undefined;
@@ -63,15 +97,23 @@ export function placeWithin(
  */
 export function samePlace(index: IndexShape, a: Row, b: Row): boolean {
   for (const field of index.fields) if (a[field] !== b[field]) return false;
-  return true;
+  return index.list?.fields.every((field) => a[field] === b[field]) ?? true;
 }
 
 /** Checks the indexed fields of a row before it is written. Errors: `bad-key`. */
 export function checkIndexed(shape: TableShape, row: Row): void {
-  for (const { fields } of shape.indexes) {
+  for (const { name, fields, list } of shape.indexes) {
     for (const field of fields) {
       const value = row[field];
       if (value !== undefined && value !== null) mustBeKey(value);
     }
+    if (list === undefined) continue;
+    const { size } = new Set(list.entries(row).map((entry) => keyText(entry ?? null)));
+    if (size <= modelLimits.entriesPerRowMax) continue;
+    throw new OxbowError(
+      'bad-key',
+      `A row of '${shape.name}' has ${size} entries in index '${name}', at most ` +
+        `${modelLimits.entriesPerRowMax}. Split it into several rows.`,
+    );
   }
 }

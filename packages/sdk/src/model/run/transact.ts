@@ -258,7 +258,12 @@ export function digestOf(
   for (const [table, key] of keys) add(key, reader.row(table, key));
   for (const { table, index, from, to } of ranges) {
     const hits = reader.scan(table, index, { from, to }, false);
-    for (let hit = hits.take(); hit !== undefined; hit = hits.take()) add(hit.key, hit.row);
+    // A multi-entry index has a row many times. It is enough to hash its fields once.
+    const met = new Set<KeyText>();
+    for (let hit = hits.take(); hit !== undefined; hit = hits.take()) {
+      add(hit.key, met.has(hit.key) ? undefined : hit.row);
+      met.add(hit.key);
+    }
     // Without this separator, rows that moved from the end of one range to the beginning of the
     // next would give the same digest.
     digest += '/';

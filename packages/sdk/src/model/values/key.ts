@@ -137,6 +137,16 @@ const partText = (value: Value): KeyText => keyText(value === undefined ? null :
 /** The first text after all texts that begin with these parts. */
 export const afterPrefix = (prefix: KeyText): KeyText => prefix + AFTER_SEPARATOR;
 
+/**
+ * The bounds of all texts that begin with these parts, if the last part is only the beginning of a
+ * string. Errors: `bad-key`.
+ */
+export function startBounds(parts: readonly Value[]): [from: KeyText, to: KeyText] {
+  const from = prefixText(parts);
+  // The empty string has a tag that most strings lack. No key text has a char above the surrogates.
+  return [from, `${parts.at(-1) === '' ? from.slice(0, -1) : from}\uE000`];
+}
+
 /** The smallest text above this one. */
 export const afterPlace = (place: KeyText): KeyText => place + SEPARATOR;
 

@@ -14,6 +14,10 @@ const KI = 1024;
 export const keyCharsMax = 400;
 /** How many fields one index may have. Error: `bad-app`. */
 export const indexFieldsMax = 8;
+/** How many different entries one row may have in a multi-entry index. Error: `bad-key`. */
+export const entriesPerRowMax = 2000;
+/** Longer words are cut to this length, both in an index and in a search. */
+export const wordCharsMax = 64;
 export const indexesPerTableMax = 32;
 export const tablesMax = 256;
 export const mutationsMax = 1024;

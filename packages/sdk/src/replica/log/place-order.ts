@@ -10,7 +10,7 @@
  * Writes must be cheap, and most written rows are never searched. So a write is only noted, and the
  * next scan adds it to the index. The index covers only ranges that were scanned.
  */
-import { ALL, covers, Hits, isOutside, PARTS_MAX, placeOf, startOf } from '../../model/index.js';
+import { ALL, covers, Hits, isOutside, PARTS_MAX, placesOf, startOf } from '../../model/index.js';
 import type { IndexHit, IndexShape, Range } from '../../model/index.js';
 import type { KeyText, Row } from '../../protocol/index.js';
 import type { RowTable } from './row-table.js';
@@ -84,8 +84,8 @@ export class PlaceOrder {
     return new VisibleHits(this, this.#spots.scan(range, reverse), rank);
   }
 
-  placeOf(row: Row, key: KeyText): KeyText {
-    return this.#shape === undefined ? key : placeOf(this.#shape, row, key);
+  placesOf(row: Row, key: KeyText): KeyText[] {
+    return this.#shape === undefined ? [key] : placesOf(this.#shape, row, key);
   }
 
   #add(range: Range): void {
@@ -104,9 +104,11 @@ export class PlaceOrder {
   #list(of: TentativeRow, row: Row | null): void {
     if (row === null || (this.#isTop && row !== of.row)) return;
     const { key } = of;
-    const start = this.#shape === undefined ? key : startOf(this.#shape, row);
-    if (this.#parts.every((part) => isOutside(part, start))) return;
-    this.#spots.add({ place: this.placeOf(row, key), key, row, of });
+    if (this.#shape?.list === undefined) {
+      const start = this.#shape === undefined ? key : startOf(this.#shape, row);
+      if (this.#parts.every((part) => isOutside(part, start))) return;
+    }
+    for (const place of this.placesOf(row, key)) this.#spots.add({ place, key, row, of });
   }
 }
 
@@ -134,7 +136,7 @@ class VisibleHits extends Hits {
       // now, because the list has only one version for each place. Readers of the newest versions
       // (rank `Infinity`) can always skip it, because the newest version is listed itself.
       const { place, key } = spot;
-      if (this.#rank === Infinity || this.#order.placeOf(row, key) !== place) continue;
+      if (this.#rank === Infinity || !this.#order.placesOf(row, key).includes(place)) continue;
       return { place, key, row };
     }
     return undefined;

@@ -1,17 +1,17 @@
 /** Computes where a row stands in an index, and if it is in a range that a query has read. */
-import { isInRange, placeOf, placeWithin, PRIMARY } from '../../model/index.js';
+import { isInRange, placesOf, placeWithin, PRIMARY } from '../../model/index.js';
 import type { IndexShape, RangeRead, Shapes } from '../../model/index.js';
 import type { KeyText, Row } from '../../protocol/index.js';
 
 /**
- * Returns the row's place in the index: the text by which the index is sorted. In the primary
+ * Returns the row's places in the index: the texts by which the index is sorted. In the primary
  * index, this is the key of the row.
  */
-export function placeIn(
+export function placesIn(
   shapes: Shapes, range: Pick<RangeRead, 'table' | 'index'>, row: Row, key: KeyText,
-): KeyText {
+): KeyText[] {
   const shape = shapeOf(shapes, range);
-  return shape === undefined ? key : placeOf(shape, row, key);
+  return shape === undefined ? [key] : placesOf(shape, row, key);
 }
 
 /** True if the row exists and is in that range of the index. */

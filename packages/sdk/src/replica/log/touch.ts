@@ -13,7 +13,7 @@ import { compareTexts } from '../../model/index.js';
 import type { RangeRead, Reader, ReadSet, Shapes } from '../../model/index.js';
 import type { KeyText, Row } from '../../protocol/index.js';
 import type { Overlay } from './overlay.js';
-import { isWithin, placeIn } from './place.js';
+import { isWithin, placesIn } from './place.js';
 import type { TentativeRow, Version } from './version.js';
 
 /**
@@ -98,13 +98,14 @@ export class Touches {
   }
 
   /**
-   * Must be called when an update that ran again has written the row. Adds the row's new place to
+   * Must be called when an update that ran again has written the row. Adds the row's new places to
    * the sorted lists.
    */
   wrote(touch: Touch, row: Row | null): void {
     if (row === null) return;
     for (const [index, { list }] of this.#places.get(touch.table) ?? []) {
-      if (list) insertPlace(list, { place: this.#placeIn(touch, index, row), touch });
+      if (list === undefined) continue;
+      for (const place of this.#placesIn(touch, index, row)) insertPlace(list, { place, touch });
     }
   }
 
@@ -237,7 +238,7 @@ export class Touches {
     const { table, key, oldBase, base, old } = touch;
     const places = new Set<KeyText>();
     const add = (row: Row | null | undefined): void => {
-      if (row) places.add(this.#placeIn(touch, index, row));
+      if (row) for (const place of this.#placesIn(touch, index, row)) places.add(place);
     };
     add(oldBase);
     add(base);
@@ -246,8 +247,8 @@ export class Touches {
     return places;
   }
 
-  #placeIn({ table, key }: Touch, index: string, row: Row): KeyText {
-    return placeIn(this.#shapes, { table, index }, row, key);
+  #placesIn({ table, key }: Touch, index: string, row: Row): KeyText[] {
+    return placesIn(this.#shapes, { table, index }, row, key);
   }
 }
 

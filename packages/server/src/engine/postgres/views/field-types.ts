@@ -22,9 +22,11 @@ export function fieldsOf({ key, indexes, schema }: TableShape): TableFields {
   const found = jsonSchemaOf(schema?.['~standard']);
   const declared = typeof found === 'string' ? new Map<string, Fields[]>() : propertiesOf(found);
   const indexed = indexes.flatMap(({ fields }) => fields);
-  const fields = new Map([key, ...declared.keys(), ...indexed].map((name) => {
+  const listed = indexes.flatMap(({ list }) => list?.fields ?? []);
+  const fields = new Map([key, ...declared.keys(), ...indexed, ...listed].map((name) => {
     const variants = declared.get(name);
-    return [name, variants === undefined ? 'key' : typeOf(variants)] as const;
+    if (variants !== undefined) return [name, typeOf(variants)] as const;
+    return [name, name === key || indexed.includes(name) ? 'key' : 'json'] as const;
   }));
   if (typeof found === 'string') return { fields, gap: found };
   return { fields, gap: declared.size === 0 ? 'its schema names no fields' : undefined };
