@@ -75,7 +75,7 @@ export const errors: readonly CodeGroup[] = [
         'Write a row that fits. To change a key, delete the row and put a new one.',
       ],
       'row-missing': [
-        '`update` found no row with this key.',
+        '`update` or `across.spaceOf` found no row with this key.',
         'Use `put`, or check with `has` first.',
       ],
       'bad-query': [
@@ -165,7 +165,7 @@ export const errors: readonly CodeGroup[] = [
         'Call `mutate` again.',
       ],
       'live-closed': [
-        'The live query was closed, or its space was.',
+        'The live query was closed, or its space or its `across` was.',
         'Open a new one.',
       ],
       'too-many-queries': [
@@ -193,7 +193,7 @@ export const errors: readonly CodeGroup[] = [
         'Go online until the updates are committed, and accept or dismiss the conflicts.',
       ],
       'space-not-open': [
-        'The space was closed before this call, or while it waited. Or `inspect()` was asked about a space that is not open in this replica.',
+        'The space was closed before this call, or while it waited, or `across` has not opened it. Or `inspect()` was asked about a space that is not open in this replica.',
         'Open it first.',
       ],
       'replica-closed': [
@@ -205,7 +205,7 @@ export const errors: readonly CodeGroup[] = [
         "Free disk space. Wait for `until('saved')` before you close.",
       ],
       'listener-failed': [
-        'A function that the app gave to `subscribe` threw. The other listeners were called. Reported.',
+        'A function that the app gave to `subscribe` threw. The other listeners were called. Or the live query that gives `across` its list threw, and the last list stays. Reported.',
         'Correct the function.',
       ],
       'conflicts-dropped': [

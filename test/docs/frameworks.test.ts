@@ -77,7 +77,7 @@ async function loaded<T>(binding: string, library: string): Promise<T> {
 }
 
 test('the code examples of the docs have no type errors', () => {
-  const files = ['vue.ts', 'svelte.ts', 'solid.ts', 'rooms.tsx', 'inbox.tsx', 'main.ts', 'bookings.ts', 'library.ts', 'shelves.ts', 'try.ts', 'page.ts', 'leaving.ts']
+  const files = ['vue.ts', 'svelte.ts', 'solid.ts', 'rooms.tsx', 'inbox.tsx', 'teams.tsx', 'main.ts', 'bookings.ts', 'library.ts', 'shelves.ts', 'try.ts', 'page.ts', 'leaving.ts']
     .map((name) => join(folder, name));
   const program = ts.createProgram(files, {
     target: ts.ScriptTarget.ES2023, module: ts.ModuleKind.ESNext,

@@ -63,6 +63,10 @@ export function variedEventOf(i: number): Event {
 
 export const dayOf = (nth: number): Day => [`${dateOf(nth)}T`, `${dateOf(nth)}U`];
 
+/** The number of the first event of a year. The first year is 0. */
+export const firstEventOf = (year: number): number =>
+  ((Date.UTC(2026 + year, 0, 1) - FIRST_DAY) / DAY_MS) * EVENTS_PER_DAY;
+
 export const isWithin = (event: Pick<Event, 'start'>, [from, to]: Day): boolean =>
   event.start >= from && event.start < to;
 

@@ -39,6 +39,11 @@ const NO_MERGE = {
   tinybase: 'The plain store of TinyBase has no pending edits. Its mergeable store is another product.',
   indexeddb: 'IndexedDB does not sync.',
 };
+const SPACES = { live_20_spaces_p50_ms: 'This row compares Oxbow with itself.' };
+const LARGE = {
+  ...SPACES,
+  open_300k_day_ms: 'Storing the events takes minutes, so only Dexie is compared, the fastest at 50,000.',
+};
 
 export const metricFacts = {
   applied_per_s: {
@@ -57,6 +62,10 @@ export const metricFacts = {
     title: 'Live query, ms', better: 'less',
     meaning: 'from the change of one event to the callback of a live query over its day (50 of 10,000 events); median of 300',
   },
+  live_20_spaces_p50_ms: {
+    title: 'Live query over 20 spaces, ms', better: 'less',
+    meaning: 'the same with `replica.across`; the events of each day are spread over 20 spaces',
+  },
   bulk_10k_ms: {
     title: 'First load of 10,000, ms', better: 'less',
     meaning: '10,000 events into an empty database, until they are visible and, if the library can say so, durable',
@@ -71,6 +80,10 @@ export const metricFacts = {
   open_50k_day_ms: {
     title: 'Cold open, one day of 50,000, ms', better: 'less',
     meaning: 'the same, to the 50 events of one day by an index',
+  },
+  open_300k_day_ms: {
+    title: 'Cold open, one day of 300,000, ms', better: 'less',
+    meaning: 'the same with 300,000 events on the device; Oxbow has a space for each month, and opens one with `replica.across`',
   },
   rebase_1000_ms: {
     title: 'Rebase in the same page, ms', better: 'less',
@@ -101,10 +114,16 @@ export const METRICS = Object.keys(metricFacts) as MetricName[];
 
 /** Why a library has no value for a measurement. */
 export const absences: Readonly<Partial<Record<PeerName, Partial<Record<MetricName, string>>>>> = {
-  replicache: { durable_per_s: NO_DURABILITY, durable_pipelined_per_s: NO_DURABILITY },
-  dexie: { rebase_1000_ms: NO_MERGE.dexie, rebase_1000_restarted_ms: NO_MERGE.dexie },
-  tinybase: { rebase_1000_ms: NO_MERGE.tinybase, rebase_1000_restarted_ms: NO_MERGE.tinybase },
+  replicache: { ...LARGE, durable_per_s: NO_DURABILITY, durable_pipelined_per_s: NO_DURABILITY },
+  rxdb: LARGE,
+  pouchdb: LARGE,
+  dexie: { ...SPACES, rebase_1000_ms: NO_MERGE.dexie, rebase_1000_restarted_ms: NO_MERGE.dexie },
+  tinybase: {
+    ...LARGE, rebase_1000_ms: NO_MERGE.tinybase, rebase_1000_restarted_ms: NO_MERGE.tinybase,
+  },
+  yjs: LARGE,
   indexeddb: {
+    ...LARGE,
     live_p50_ms: NO_LIVE, gzip_kib: 'IndexedDB comes with the browser.',
     rebase_1000_ms: NO_MERGE.indexeddb, rebase_1000_restarted_ms: NO_MERGE.indexeddb,
   },

@@ -20,8 +20,8 @@ const AT = Date.UTC(2026, 0, 1);
 export class Origin {
   readonly #space: SpaceId;
   readonly #whenHeld: (() => void)[] = [];
-  #csn = 0;
-  #base: readonly string[] = [];
+  readonly #csns = new Map<string, number>();
+  readonly #bases = new Map<string, readonly string[]>();
   #send: ((frame: string) => void) | undefined;
 
   constructor(space: string) {
@@ -42,9 +42,10 @@ export class Origin {
   });
 
   /** Prepares the first sync of a new client: all these rows at once. */
-  prepareBase(events: readonly Event[]): void {
-    this.#csn = 1;
-    this.#base = baseFrames(this.#space, events);
+  prepareBase(events: readonly Event[], space: string = this.#space): void {
+    this.#csns.set(space, 1);
+    // reason: the replica checks the name when it opens the space.
+    this.#bases.set(space, baseFrames(space as SpaceId, events));
   }
 
   /** Resolves when the client has confirmed that it has received everything. */
@@ -85,16 +86,18 @@ export class Origin {
       case 'hello':
         return this.#answer({ kind: 'welcome', version: message.versions[1], replica: SERVER, user: null });
       case 'open': {
-        const { round, summary } = message;
-        this.#csn = Math.max(this.#csn, summary.csn);
-        this.#opened(round, summary.csn === this.#csn ? 1 : 0);
-        if (summary.csn < this.#csn) this.#answer({
-          kind: 'transfer', space: this.#space, history: HISTORY, csn: this.#csn, at: AT, lamport: 1,
+        const { space, round, summary } = message;
+        const csn = Math.max(this.#csns.get(space) ?? 0, summary.csn);
+        this.#csns.set(space, csn);
+        this.#answer({
+          kind: 'opened', space, round, summary: { history: HISTORY, csn, vector: {} },
+          settledSeq: 0, completion: summary.csn === csn ? 1 : 0,
         });
-        return;
+        if (summary.csn === csn) return;
+        return this.#answer({ kind: 'transfer', space, history: HISTORY, csn, at: AT, lamport: 1 });
       }
       case 'have':
-        return this.say(this.#base);
+        return this.say(this.#bases.get(message.space) ?? []);
       case 'held':
         for (const held of this.#whenHeld.splice(0)) held();
         return;
@@ -104,11 +107,6 @@ export class Origin {
         throw new Error(`${message.code}: ${message.message}`);
       default:
     }
-  }
-
-  #opened(round: number, completion: number): void {
-    const summary = { history: HISTORY, csn: this.#csn, vector: {} };
-    this.#answer({ kind: 'opened', space: this.#space, round, summary, settledSeq: 0, completion });
   }
 
   #answer(message: Message): void {

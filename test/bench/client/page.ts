@@ -2,8 +2,10 @@
  * The part of the benchmark that runs inside the web page. Each function measures one number.
  * scenarios.ts says in which browser profile it runs, and whether the browser was started anew.
  */
-import { dayOf, eventOf, eventsOf, EVENTS_PER_DAY, variedEventOf, type Event } from './document.js';
-import type { Peer } from './peer.js';
+import {
+  dayOf, eventOf, eventsOf, EVENTS_PER_DAY, firstEventOf, variedEventOf, type Event,
+} from './document.js';
+import type { Cut, Peer, SomePeer } from './peer.js';
 
 /** If something that must happen takes longer than this, the benchmark fails. */
 const PATIENCE_MS = 60_000;
@@ -17,6 +19,16 @@ const REMOTE = 1_000;
  */
 const REMOTE_FROM = 500;
 
+const monthOf = (time: string): string => time.slice(0, 'yyyy-mm'.length);
+const BY_MONTH: Cut = {
+  spaceOf: ({ start }) => monthOf(start), spacesOf: ([from]) => [monthOf(from)],
+};
+const SITES = Array.from({ length: 20 }, (_, i) => `site-${i}`);
+/** Each site has events on nearly every day. */
+const BY_SITE: Cut = {
+  spaceOf: ({ id }) => `site-${parseInt(id.slice(0, 8), 16) % SITES.length}`, spacesOf: () => SITES,
+};
+
 export type Figures = Record<string, number>;
 
 export interface Workload {
@@ -26,6 +38,11 @@ export interface Workload {
   bulk(count: number, options?: { readonly varied?: boolean }): Promise<Figures>;
   openAll(count: number): Promise<Figures>;
   openDay(): Promise<Figures>;
+  /** Adds the events of one year, counted from 0, but none beyond `count` events in all. */
+  bulkYear(year: number, count: number): Promise<Figures>;
+  openDayOfYears(): Promise<Figures>;
+  bulkSites(count: number): Promise<Figures>;
+  liveOverSites(): Promise<Figures>;
   heap(): Promise<Figures>;
   live(): Promise<Figures>;
   rebase(): Promise<Figures>;
@@ -88,13 +105,21 @@ export function install(peer: Peer): void {
       if (events.length !== count) throw new Error(`${events.length} events instead of ${count}`);
       return { all_ms: elapsedMs };
     },
-    async openDay() {
-      const started = now();
-      await peer.open(NAME);
-      const events = await peer.day(dayOf(3));
-      const elapsedMs = now() - started;
-      if (events.length !== EVENTS_PER_DAY) throw new Error(`a day has ${events.length} events`);
-      return { day_ms: elapsedMs };
+    openDay: () => openDay(peer),
+    async bulkYear(year, count) {
+      const [first, end] = [firstEventOf(year), Math.min(firstEventOf(year + 1), count)];
+      await fill(peer.inSpaces?.(BY_MONTH) ?? peer, eventsOf(end - first, first));
+      return {};
+    },
+    openDayOfYears: () => openDay(peer.inSpaces?.(BY_MONTH) ?? peer),
+    async bulkSites(count) {
+      await fill(peer.inSpaces?.(BY_SITE) ?? peer, eventsOf(count));
+      return {};
+    },
+    async liveOverSites() {
+      const sites = peer.inSpaces?.(BY_SITE) ?? peer;
+      await openDay(sites);
+      return live(sites);
     },
     heap,
     live: () => live(peer),
@@ -140,6 +165,21 @@ async function load(peer: Peer, events: readonly Event[]): Promise<number> {
   return now() - started;
 }
 
+async function fill(peer: SomePeer, events: readonly Event[]): Promise<void> {
+  await peer.open(NAME);
+  await peer.bulk(events);
+  await peer.close();
+}
+
+async function openDay(peer: SomePeer): Promise<Figures> {
+  const started = now();
+  await peer.open(NAME);
+  const events = await peer.day(dayOf(3));
+  const elapsedMs = now() - started;
+  if (events.length !== EVENTS_PER_DAY) throw new Error(`a day has ${events.length} events`);
+  return { day_ms: elapsedMs };
+}
+
 async function mustHold(peer: Peer, count: number): Promise<void> {
   const { length } = await peer.all();
   if (length !== count) throw new Error(`${length} events instead of ${count}`);
@@ -158,7 +198,7 @@ async function heap(): Promise<Figures> {
  * Measures how long it takes from the call that changes an event until a live query shows the
  * change.
  */
-async function live(peer: Peer): Promise<Figures> {
+async function live(peer: SomePeer): Promise<Figures> {
   if (peer.subscribe === undefined) return {};
   let waits: ((events: readonly Event[]) => void) | undefined;
   const stop = peer.subscribe(dayOf(LIVE_DAY), (events) => waits?.(events));

@@ -50,4 +50,17 @@ export interface Peer {
    */
   receive?(changed: readonly Event[]): Promise<void>;
   close(): Promise<void>;
+  /** The same library with the events cut into spaces. Missing if it has no such thing. */
+  inSpaces?(cut: Cut): SomePeer;
+}
+
+/** What the measurements with many spaces need. */
+export type SomePeer =
+  Pick<Peer, 'open' | 'bulk' | 'day' | 'retitle' | 'subscribe' | 'close' | 'inSpaces'>;
+
+/** Says which space has which events. */
+export interface Cut {
+  spaceOf(event: Event): string;
+  /** The spaces that can have events of this day. */
+  spacesOf(day: Day): readonly string[];
 }

@@ -2,8 +2,11 @@
  * Says what is measured in which browser session. Every scenario has its own browser profile. A new
  * session in the same profile means that the browser was closed and started again.
  */
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import type { MetricName, PeerName } from './metrics.js';
+import { firstEventOf } from './document.js';
+import { absences, type MetricName, type PeerName } from './metrics.js';
 import type { Figures, Workload } from './page.js';
 import { storedBytes, type Sessions } from './sessions.js';
 
@@ -12,6 +15,7 @@ const DURABLE = 2_000;
 const PIPELINED = 5_000;
 const SMALL = 10_000;
 const LARGE = 50_000;
+const HUGE = 300_000;
 
 type Measured = Partial<Record<MetricName, number>>;
 
@@ -67,6 +71,23 @@ export const scenarios: readonly Scenario[] = [
     }),
   },
   {
+    metrics: ['open_300k_day_ms'],
+    run: async (sessions, peer) => {
+      if (absences[peer]?.open_300k_day_ms !== undefined) return {};
+      const measure = (profile: string): Promise<Measured> => dayOfYears(sessions, profile, peer);
+      // Dexie needs minutes to store the events. Our own layout may have changed since the last run.
+      return peer === 'oxbow' ? sessions.inProfile(measure) : measure(sessions.keptProfile(peer));
+    },
+  },
+  {
+    metrics: ['live_20_spaces_p50_ms'],
+    run: async (sessions, peer) => (peer !== 'oxbow' ? {} : sessions.inProfile(async (profile) => {
+      await sessions.inBrowser(profile, peer, (page) => call(page, 'bulkSites', SMALL));
+      const live = await sessions.inBrowser(profile, peer, (page) => call(page, 'liveOverSites'));
+      return only('live_20_spaces_p50_ms', live);
+    })),
+  },
+  {
     metrics: ['disk_bytes_per_row'],
     run: (sessions, peer) => sessions.inProfile(async (profile) => {
       await sessions.inBrowser(profile, peer, (page) => call(page, 'bulk', SMALL, { varied: true }));
@@ -80,6 +101,23 @@ export const scenarios: readonly Scenario[] = [
     }),
   },
 ];
+
+/** Stores the years that the profile lacks, and reads one day in a new browser process. */
+async function dayOfYears(sessions: Sessions, profile: string, peer: PeerName): Promise<Measured> {
+  await sessions.inBrowser(profile, peer, async (page) => {
+    for (let year = 0; firstEventOf(year) < HUGE; year++) {
+      const stamp = join(profile, `year-${year}`);
+      if (existsSync(stamp)) continue;
+      await call(page, 'bulkYear', year, HUGE);
+      writeFileSync(stamp, '');
+    }
+  });
+  const open = (): Promise<Figures> =>
+    sessions.inBrowser(profile, peer, (page) => call(page, 'openDayOfYears'));
+  // At the first start after many writes, the browser's database replays its log.
+  await open();
+  return only('open_300k_day_ms', await open());
+}
 
 /**
  * Returns the measured value under the name `metric`. Returns an empty object if the library does

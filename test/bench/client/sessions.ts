@@ -8,7 +8,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { chromium, type Page } from 'playwright-core';
-import { findChromium } from '../../e2e/browser.js';
+import { findBrowsers } from '../../../scripts/browsers.mjs';
 import type { PeerName } from './metrics.js';
 
 const FLAGS = [
@@ -23,6 +23,9 @@ const FLAGS = [
 const ISOLATED = {
   'cross-origin-opener-policy': 'same-origin', 'cross-origin-embedder-policy': 'require-corp',
 };
+
+/** The port changes with each run. A name keeps the origin, to which a kept profile is bound. */
+const HOST = 'bench.localhost';
 
 export class Sessions {
   readonly executable: string;
@@ -43,7 +46,8 @@ export class Sessions {
   }
 
   static async start(scratch: string): Promise<Sessions> {
-    const executable = findChromium();
+    // The headless shell, which tests prefer, cannot measure the memory of a page.
+    const executable = findBrowsers().Chromium;
     if (executable === undefined) throw new Error('There is no Chromium: set OXBOW_CHROMIUM to its path.');
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -70,6 +74,13 @@ export class Sessions {
     }
   }
 
+  /** A profile that stays for later runs. Delete its folder to begin anew. */
+  keptProfile(name: string): string {
+    const profile = join(this.#scratch, `kept-${name}`);
+    mkdirSync(profile, { recursive: true });
+    return profile;
+  }
+
   /**
    * Starts a browser with this profile, opens the page of the library, runs `task`, and closes the
    * browser.
@@ -77,15 +88,16 @@ export class Sessions {
   async inBrowser<T>(
     profile: string, peer: PeerName, task: (page: Page) => Promise<T>,
   ): Promise<T> {
+    // reason: a TCP server that listens has an address with a port.
+    const { port } = this.#server.address() as AddressInfo;
     const browser = await chromium.launchPersistentContext(profile, {
-      executablePath: this.executable, args: FLAGS,
+      executablePath: this.executable,
+      args: [...FLAGS, `--host-resolver-rules=MAP ${HOST} 127.0.0.1:${port}`],
     });
     try {
       const page = await browser.newPage();
       page.on('pageerror', (error) => console.error(`  ${peer}: ${error.message}`));
-      // reason: a TCP server that listens has an address with a port.
-      const { port } = this.#server.address() as AddressInfo;
-      await page.goto(`http://127.0.0.1:${port}/${peer}`);
+      await page.goto(`http://${HOST}/${peer}`);
       await page.waitForFunction(() => globalThis.workload !== undefined);
       return await task(page);
     } finally {

@@ -9,7 +9,6 @@ import type {
 } from '../model/index.js';
 import { OxbowError, type Value } from '../protocol/index.js';
 import type { Waiting } from '../host/closing.js';
-import { spaceClosed } from '../host/host-errors.js';
 import { Runner } from '../replica/log/runner.js';
 import { newListeners, type Listeners, type Report } from '../replica/primitives/listeners.js';
 import type { Stall } from '../replica/primitives/stall.js';
@@ -182,8 +181,10 @@ export class Across<A extends AppDefinition> {
    */
   space(name: string): Space<A> {
     const space = this.#spaces?.space(name);
-    if (space === undefined) throw spaceClosed(name);
-    return space;
+    if (space !== undefined) return space;
+    throw new OxbowError(
+      'space-not-open', `Space '${name}' is not in the list, or not open yet. Use replica.open.`,
+    );
   }
 
   /** `pending()` of all spaces, in the order of the list. */

@@ -3,11 +3,12 @@
  * for Replicache. The changes by others arrive as commits of a server.
  */
 import {
-  defineApp, indexedDb, mutation, openReplica, table, unchecked, type Replica, type Space,
+  defineApp, indexedDb, mutation, openReplica, table, unchecked,
+  type Across, type Replica, type Space,
 } from '@oxbow/sdk';
 import type { Day, Event } from '../document.js';
 import { Origin } from '../origin.js';
-import type { Peer } from '../peer.js';
+import type { Cut, Peer, SomePeer } from '../peer.js';
 
 const app = defineApp({
   name: 'bench',
@@ -106,6 +107,10 @@ class OxbowPeer implements Peer {
     await this.#replica?.close();
   }
 
+  inSpaces(cut: Cut): SomePeer {
+    return new ManySpaces(cut);
+  }
+
   get #open(): Space<typeof app> {
     if (this.#space === undefined) throw new Error('not open');
     return this.#space;
@@ -119,6 +124,69 @@ class OxbowPeer implements Peer {
         if (space.summary().csn < csn) return;
         stop();
         resolve();
+      });
+    });
+  }
+}
+
+class ManySpaces implements SomePeer {
+  readonly #cut: Cut;
+  readonly #origin = new Origin(SPACE);
+  #replica: Replica<typeof app> | undefined;
+  /** The spaces of the day that was read last. */
+  #across: Across<typeof app> | undefined;
+
+  constructor(cut: Cut) {
+    this.#cut = cut;
+  }
+
+  async open(name: string): Promise<void> {
+    this.#replica = await openReplica({
+      app, storage: indexedDb(name), sync: [this.#origin.transport], offline: true,
+    });
+  }
+
+  async bulk(events: readonly Event[]): Promise<void> {
+    const spaces = new Map<string, Event[]>();
+    for (const event of events) {
+      const name = this.#cut.spaceOf(event);
+      const ofSpace = spaces.get(name) ?? [];
+      spaces.set(name, ofSpace);
+      ofSpace.push(event);
+    }
+    for (const [name, ofSpace] of spaces) this.#origin.prepareBase(ofSpace, name);
+    this.#replica?.goOnline();
+    (await this.#loaded([...spaces.keys()])).close();
+  }
+
+  async day(day: Day): Promise<readonly Event[]> {
+    const [from, to] = day;
+    this.#across = await this.#loaded(this.#cut.spacesOf(day));
+    return this.#across.query((tx) => tx.event.index('byStart').between([from], [to]).all());
+  }
+
+  subscribe([from, to]: Day, changed: (events: readonly Event[]) => void): () => void {
+    const live = this.#across?.live((tx) => tx.event.index('byStart').between([from], [to]).all());
+    live?.subscribe(() => changed(live.get()));
+    return () => live?.close();
+  }
+
+  async retitle(id: string, title: string): Promise<void> {
+    this.#across?.spaceOf('event', id).mutate.retitle({ id, title });
+  }
+
+  async close(): Promise<void> {
+    await this.#replica?.close();
+  }
+
+  #loaded(names: readonly string[]): Promise<Across<typeof app>> {
+    const across = this.#replica?.across(names);
+    if (across === undefined) throw new Error('not open');
+    return new Promise((resolve) => {
+      const stop = across.subscribe(() => {
+        if (across.missing.length > 0) return;
+        stop();
+        resolve(across);
       });
     });
   }
