@@ -164,6 +164,16 @@ export class SpaceHealth extends ReplicaHealth {
   }
 
   /**
+   * True while the first rows may still arrive. Offline on a new device they cannot, and an app
+   * that waited for them would not work.
+   */
+  get loading(): boolean {
+    const { isLoaded, stalled, links } = this.#source.facts();
+    if (isLoaded) return false;
+    return this.online ? stalled === undefined : links.some(({ state }) => state === 'connecting');
+  }
+
+  /**
    * How many commits exist that this replica does not have yet. Undefined until another replica or
    * the server has reported a number.
    */

@@ -11,7 +11,7 @@ import type { CollectionConfig } from '@tanstack/db';
 import type { AcrossTx, AppDefinition, ReadTx } from '../model/index.js';
 import { OxbowError } from '../protocol/index.js';
 import type { Across } from '../api/across.js';
-import { isLoading } from '../api/loading.js';
+import type { SpaceHealth } from '../api/health.js';
 import type { Receipt } from '../api/receipt.js';
 import type { Mutate, Space } from '../api/space.js';
 import type { View } from '../replica/space/live.js';
@@ -188,7 +188,7 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
     }
     const stop = live.subscribe(takeOver);
     this.#takeOver = takeOver;
-    const stopWaiting = whenLoaded(options.space, () => {
+    const stopWaiting = whenLoaded(isAcross(options) ? options.space : options.space.health, () => {
       takeOver();
       markReady();
     });
@@ -227,15 +227,15 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
  * Calls `ready` once: when the first rows are here, or at once if none can come. Returns a function
  * that stops waiting.
  */
-function whenLoaded<A extends AppDefinition>(
-  space: Space<A> | Across<A>, ready: () => void,
+function whenLoaded(
+  state: Pick<SpaceHealth, 'loading' | 'subscribe'>, ready: () => void,
 ): () => void {
   const look = (): void => {
-    if ('health' in space ? isLoading(space.health) : space.loading) return;
+    if (state.loading) return;
     stop();
     ready();
   };
-  const stop = ('health' in space ? space.health : space).subscribe(look);
+  const stop = state.subscribe(look);
   look();
   return stop;
 }

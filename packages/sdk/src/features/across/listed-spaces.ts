@@ -14,7 +14,6 @@ import type { AcrossParts, ListedSpaces, OpenSpace } from '../../api/across.js';
 import { mustBeList } from '../../api/arguments.js';
 import type { ConflictOf } from '../../api/conflict.js';
 import type { CallParts } from '../../api/features.js';
-import { isLoading } from '../../api/loading.js';
 import type { PendingUpdate, Space } from '../../api/space.js';
 import { observeAcross } from './machine/observe-across.js';
 
@@ -204,7 +203,7 @@ class Members<A extends AppDefinition> implements ListedSpaces<A> {
       this.#replicaOf(this.#members.get(name))?.isLoaded !== true);
     const loading = missing.some((name) => {
       const { space, error } = this.#members.get(name) ?? {};
-      return space === undefined ? error === undefined : isLoading(space.health);
+      return space === undefined ? error === undefined : space.health.loading;
     });
     const isSame = sameValue(missing, this.missing);
     if (!areRowsNew && isSame && loading === this.loading) return;

@@ -75,7 +75,7 @@ class MergedHits extends Hits {
   }
 
   #isBefore(a: Cursor, b: Cursor): boolean {
-    const isLower = a.next.place === b.next.place ? a.rank < b.rank : a.next.place < b.next.place;
+    const isLower = a.rank < b.rank ? a.next.place <= b.next.place : a.next.place < b.next.place;
     return isLower !== this.#reverse;
   }
 }
