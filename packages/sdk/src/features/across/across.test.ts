@@ -4,6 +4,7 @@ import type { Replica } from '../../api/replica.js';
 import { INSPECTION, type Inspection } from '../../api/inspection.js';
 import { memory } from '../../drivers/storage/storage-memory.js';
 import { systemClock } from '../../drivers/system-clock.js';
+import { MemoryTabs } from '../../drivers/testing/memory-tabs.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import {
@@ -15,6 +16,7 @@ import type { OxbowError } from '../../protocol/index.js';
 import { Across } from '../../api/across.js';
 import { loaded } from '../../host/on-demand.js';
 import { shelfApp as app, type Item } from '../../replica/testing/shelf-app.js';
+import { tabs } from '../tabs/tabs.js';
 
 type Shelves = typeof app;
 
@@ -274,6 +276,41 @@ describe('the list of spaces', () => {
     expect(across.names.map((name) => across.stalled(name)?.code))
       .toEqual(['bad-space', 'forbidden', undefined]);
     expect(reports).toContainEqual(failing('bad-space'));
+  });
+
+  it('loses the rows of a space while the right to read it has ended', async () => {
+    replica.goOnline();
+    const across = await settled(replica.across(['p', 'q']));
+    for (const name of across.names) await across.space(name).mutate.put(item(name)).until('committed');
+    const live = across.live((tx) => [ids(tx), ...across.missing]);
+    let told = live.get();
+    live.subscribe(() => (told = live.get()));
+    server.deny('p');
+    await vi.waitFor(() => expect(told).toEqual(['q', 'p']), WAIT);
+    expect([across.loading, across.stalled('p')?.code]).toEqual([false, 'access-ended']);
+    server.grant('p');
+    await vi.waitFor(() => expect(told).toEqual(['pq']), WAIT);
+  });
+
+  it('follows another tab, also after it has taken over the store from that tab', async () => {
+    const [storage, browser] = [memory(), new MemoryTabs()];
+    const tab = () => openReplica({
+      app, storage, sync: [
+        memoryTransport({ clock: systemClock, accept: server.accept }),
+        tabs({ driver: browser.tab((task) => void setImmediate(task)) }),
+      ],
+    });
+    const [first, second] = [await tab(), await tab()];
+    const live = second.across(['p', 'q']).live(ids);
+    let told = live.get();
+    live.subscribe(() => (told = live.get()));
+    await (await first.open('q')).mutate.put(item('x')).until('committed');
+    await vi.waitFor(() => expect(told).toBe('x'), WAIT);
+    await first.close();
+    replica.goOnline();
+    (await replica.open('p')).mutate.put(item('y'));
+    await vi.waitFor(() => expect(told).toBe('xy'), WAIT);
+    await second.close();
   });
 
   it('opens the first spaces of a list that is too long, and the rest when there is room', async () => {
