@@ -75,7 +75,7 @@ export const scenarios: readonly Scenario[] = [
     run: async (sessions, peer) => {
       if (absences[peer]?.open_300k_day_ms !== undefined) return {};
       const measure = (profile: string): Promise<Measured> => dayOfYears(sessions, profile, peer);
-      // Dexie needs minutes to store the events. Our own layout may have changed since the last run.
+      // Dexie needs minutes to store the events. Our layout may have changed since the last run.
       return peer === 'oxbow' ? sessions.inProfile(measure) : measure(sessions.keptProfile(peer));
     },
   },

@@ -8,16 +8,33 @@ import { MemoryTabs } from '../../drivers/testing/memory-tabs.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import {
-  defineApp, keyText, mutation, runQuery, table, Tables, unchecked, type ReadTx,
+  defineApp, keyText, mutation, reject, runQuery, table, Tables, unchecked, words, type ReadTx,
 } from '../../model/index.js';
 import { openReplica } from '../../open-replica.js';
 import { spacesOpenMax } from '../../protocol/data/limits.js';
 import type { OxbowError } from '../../protocol/index.js';
 import { Across } from '../../api/across.js';
 import { loaded } from '../../host/on-demand.js';
-import { shelfApp as app, type Item } from '../../replica/testing/shelf-app.js';
 import { tabs } from '../tabs/tabs.js';
 
+interface Item {
+  readonly id: string;
+  readonly shelf: string;
+  readonly rank: number;
+}
+const tables = {
+  item: table<Item>()({
+    key: 'id',
+    indexes: { byShelf: ['shelf', 'rank'], byRank: ['rank'], byWord: [words('shelf'), 'rank'] },
+  }),
+};
+const declared = mutation<typeof tables>();
+const mutations = {
+  put: declared({ args: unchecked<Item>(), apply: (tx, row) => tx.item.put(row) }),
+  remove: declared({ args: unchecked<{ id: string }>(), apply: (tx, { id }) => tx.item.delete(id) }),
+  refuse: declared({ args: unchecked<null>(), apply: () => reject('never') }),
+};
+const app = defineApp({ name: 'shelves', version: 1, tables, mutations });
 type Shelves = typeof app;
 
 /** The machine may be busy. */
@@ -77,13 +94,15 @@ describe('a query across spaces', () => {
     (tx) => tx.item.index('byRank').between([1], [3]).reverse().first(),
     (tx) => tx.item.index('byShelf').get('a').count(),
     (tx) => tx.item.index('byShelf').from(['b', 1]).none(),
+    (tx) => tx.item.index('byWord').reverse().limit(4).all(),
+    (tx) => tx.item.index('byWord').search('a b').all(),
     (tx) => [tx.item.get('0p'), tx.item.has('1r')],
   ];
   const space = fc.constantFrom(...NAMES);
   const step = fc.oneof(
     { weight: 6, arbitrary: fc.record({
       kind: fc.constantFrom('put', 'put', 'put', 'remove'), isOwn: fc.boolean(), space,
-      key: fc.nat(2), rank: fc.nat(3), shelf: fc.constantFrom('a', 'b'),
+      key: fc.nat(2), rank: fc.nat(3), shelf: fc.constantFrom('a', 'b', 'a b', 'b ab ac'),
     }) },
     { weight: 1, arbitrary: fc.record({ list: fc.shuffledSubarray(NAMES) }) },
     { weight: 1, arbitrary: fc.record({ isOnline: fc.boolean() }) },
@@ -153,12 +172,12 @@ describe('a query across spaces', () => {
   it('follows what it has read by `tx.in`, which finds no rows outside the list', async () => {
     const across = await settled(replica.across(['p', 'q']));
     (await replica.open('r')).mutate.put(item('z'));
-    const live = across.live((tx) => [ids(tx.in('q')), tx.in('p').counter.has('c'), ids(tx.in('r'))]);
+    const live = across.live((tx) => [ids(tx.in('q')), tx.in('p').item.has('c'), ids(tx.in('r'))]);
     expect(live.get()).toEqual(['', false, '']);
     across.space('p').mutate.put(item('x'));
     across.space('q').mutate.put(item('y'));
     expect(live.get()).toEqual(['y', false, '']);
-    across.space('p').mutate.bump({ id: 'c' });
+    across.space('p').mutate.put(item('c'));
     expect(live.get()).toEqual(['y', true, '']);
   });
 
@@ -175,16 +194,15 @@ describe('a query across spaces', () => {
   });
 
   it('shows a row that moves between two spaces in exactly one', async () => {
-    const tables = { item: table<{ id: string }>()({ key: 'id' }) };
     const moving = await openReplica({
       storage: memory(),
       app: defineApp({ name: 'moving', version: 1, tables, mutations: {
-        send: mutation<typeof tables>()({
+        send: declared({
           args: unchecked<{ to: string }>(),
           spaces: ({ to }) => [to],
           apply: (tx, { to }) => {
             tx.item.delete('x');
-            tx.in(to).item.put({ id: 'x' });
+            tx.in(to).item.put(item('x'));
           },
         }),
       } }),
@@ -207,15 +225,15 @@ describe('a query across spaces', () => {
     const across = await settled(replica.across(['p', 'q']));
     const listener = vi.fn();
     across.subscribe(listener);
-    across.space('q').mutate.move({ id: 'gone', shelf: 'b' });
+    across.space('q').mutate.refuse(null);
     across.space('p').mutate.put(item('x'));
-    expect(across.pending().map(({ name }) => name)).toEqual(['put', 'move']);
+    expect(across.pending().map(({ name }) => name)).toEqual(['put', 'refuse']);
     expect(across.pending()).toBe(across.pending());
     await turn();
     expect(listener).toHaveBeenCalled();
     replica.goOnline();
     await vi.waitFor(() => expect(across.pending()).toEqual([]), WAIT);
-    expect(across.conflicts.map(({ name }) => name)).toEqual(['move']);
+    expect(across.conflicts.map(({ name }) => name)).toEqual(['refuse']);
   });
 });
 
