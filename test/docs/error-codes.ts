@@ -398,6 +398,14 @@ export const errors: readonly CodeGroup[] = [
         'No server confirmed in time how new the result of a read must be, or the data have not arrived. The message says why. A missing right is `forbidden` instead.',
         'Go online, wait longer, or use `query`, which shows what is on this device.',
       ],
+      'list-unavailable': [
+        '`replica.spaces` got no answer in time: the device is offline, the server is busy, or a partition has no leader, or one of an older version. The message says which.',
+        'Try again. `replica.stored()` names the spaces on this device.',
+      ],
+      'server-outdated': [
+        '`replica.spaces` needs a newer server. With `tabs()`, the tab that is connected to the server may also run an older build.',
+        'Update the server, or reload the other tabs.',
+      ],
       'history-off': [
         '`replica.read` or a command asked for the past with `at`, and the server keeps none.',
         'Start the server with [`--history 30d`](server.md#the-past), and all nodes of a cluster alike.',

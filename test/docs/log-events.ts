@@ -22,6 +22,8 @@ export const logEvents: Readonly<Record<string, string>> = {
   // Clients and operators.
   'client-connected': 'A client was let in. The line names its user and address.',
   'link-ended': 'The connection of a client has ended, with this `code`.',
+  'reauthorized': 'The connections of a user were checked again. `unanswered` names the nodes that did not confirm it.',
+  'names-not-read': 'The store could not be read for `replica.spaces`. The client asks again.',
   'rights-changed': 'A user came back with other rights than before.',
   'space-forbidden': 'A client asked for a space to which it has no right. Repeats are logged as one `count` when the link ends.',
   'access-ended': "The app's `access` gives a client no right to a space, or no longer. Repeats are logged as one `count` when the link ends.",

@@ -6,6 +6,8 @@ import { OxbowError } from './protocol/index.js';
 export {
   defineApp, each, mutation, reject, Rejection, table, unchecked, withServerRules, words,
 } from './model/index.js';
+export type { SpacesOptions, SpacesPage } from './api/features.js';
+export type { SpaceRight } from './replica/space/known-right.js';
 export type {
   App, ArgsListOf, ArgsOf, CheckTx, Inverse, Key, MutationContext, MutationName, ReadTx,
   RefusalPolicy, RowOf, ScanOf, ServerContext, TableTx, Tx,

@@ -5,7 +5,7 @@
  * server.
  */
 import type {
-  PastAsk, PastFound, SpaceEntries, StateStore, StoredSpace, StorePlace,
+  PastAsk, PastFound, SpaceEntries, StateStore, StoredSpace, StorePlace, NamesAsk, NamesFound,
 } from '../../../packages/server/src/space/state-store.js';
 import type {
   ImportHead, StateExport, StateImport,
@@ -156,6 +156,10 @@ export class SimStateStore implements StateStore {
 
   unsettled(done: (words: readonly TransactionWord[] | undefined, error?: Error) => void): void {
     this.#store.unsettled(done);
+  }
+
+  readNames(ask: NamesAsk, done: (found: NamesFound | undefined, error?: Error) => void): void {
+    this.#store.readNames(ask, done);
   }
 
   readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void {

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../drivers/clock.js';
 import type { Done } from '../drivers/storage/storage.js';
-import type { Closing, PastOptions, Waiting } from '../host/closing.js';
+import type { Closing, PastOptions, ReadOptions, Waiting } from '../host/closing.js';
 import type { Page } from '../host/page.js';
 import type { ReplicaHost } from '../host/replica-host.js';
 import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../model/index.js';
@@ -23,6 +23,27 @@ export interface Features {
   unsyncedFiles(): Promise<UnsyncedFiles>;
   bundles(): Promise<Bundles>;
   storedSpaces(): Promise<StoredSpaces>;
+  listing(): Promise<Listing>;
+}
+
+export interface Listing {
+  listSpaces<A extends AppDefinition>(
+    parts: CallParts<A>, pattern: string, options?: SpacesOptions,
+  ): Promise<SpacesPage>;
+}
+
+/** Options of `replica.spaces`. */
+export interface SpacesOptions extends ReadOptions {
+  /** `next` of the page before, or the name of a space. Default: begin with the first name. */
+  readonly after?: string | undefined;
+  /** The most names on the page, from 1 to 500. Default: 100. */
+  readonly limit?: number;
+}
+
+export interface SpacesPage {
+  readonly names: readonly string[];
+  /** Undefined on the last page. Other pages may be short, too, or even empty. */
+  readonly next: string | undefined;
 }
 
 export interface StoredSpaces {

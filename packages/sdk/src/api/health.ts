@@ -220,6 +220,11 @@ export class SpaceHealth extends ReplicaHealth {
     return this.#source.facts().damage;
   }
 
+  /** See `Space.right`. */
+  get right(): SpaceFacts['right'] {
+    return this.#source.facts().right;
+  }
+
   /** The reason if updates cannot be sent or received. Undefined while all is well. */
   get stalled(): Stall | undefined {
     return this.#source.facts().stalled;

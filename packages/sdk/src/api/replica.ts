@@ -9,7 +9,8 @@ import { Closing, type PastOptions, type Waiting } from '../host/closing.js';
 import { Across, type AcrossFeature, type LiveNames } from './across.js';
 import type { ConnectedPeers } from './connected-peers.js';
 import type {
-  CallParts, Features, Imported, ImportOptions, Transacted, TransactOptions,
+  CallParts, Features, Imported, ImportOptions, SpacesOptions, SpacesPage, Transacted,
+  TransactOptions,
 } from './features.js';
 import { seenIn, Session } from './guarantees.js';
 import { badSpace, spaceClosed } from '../host/host-errors.js';
@@ -224,6 +225,20 @@ export class Replica<A extends AppDefinition> {
   ): Promise<Transacted<Exclude<R, Rejection>>> {
     const { transact } = await this.#parts.features.acrossSpaces();
     return transact(this.#callParts(), names, options, fn);
+  }
+
+  /**
+   * Asks the server for the spaces that have data and that the user may read, ordered by name.
+   * `pattern` is as in a token: a name, or its start and `*`. Errors: `list-unavailable` after
+   * `timeoutMs` (default 5,000) without an answer, `server-outdated`, `bad-argument`,
+   * `part-unavailable`, `replica-closed`, and the reason of the signal.
+   *
+   * @example
+   * const { names, next } = await replica.spaces('{site-7}/*', { limit: 50 });
+   */
+  async spaces(pattern: string, options?: SpacesOptions): Promise<SpacesPage> {
+    const { listSpaces } = await this.#parts.features.listing();
+    return listSpaces(this.#callParts(), pattern, options);
   }
 
   /**

@@ -4,6 +4,7 @@ import type { AppDefinition, ArgsListOf, MutationName, ReadTx } from '../model/i
 import type { BundleHeader, SpaceId, Summary, UpdateId, Value } from '../protocol/index.js';
 import type { ConflictRecord } from '../replica/outcomes/conflict.js';
 import type { LiveQuery } from '../replica/space/live.js';
+import type { SpaceRight } from '../replica/space/known-right.js';
 import type { Receipt as HeldReceipt } from '../replica/log/receipt.js';
 import type {
   PendingUpdate as HeldUpdate, QueryOptions, SpaceReplica, ViewOptions,
@@ -163,6 +164,15 @@ export class Space<A extends AppDefinition> {
   live<R>(fn: (tx: ReadTx<A>) => R, options?: ViewOptions): LiveQuery<R> {
     mustBeFunction(fn, 'space.live((tx) => …)');
     return this.#parts.replica.live(fn, options);
+  }
+
+  /**
+   * The user's right to this space, as the server has told it last, also offline. Undefined if the
+   * user may not read the space, or no server has told a right yet. `health.subscribe` tells of
+   * changes. Use it to hide buttons: the server checks each update itself.
+   */
+  get right(): SpaceRight | undefined {
+    return this.health.right;
   }
 
   /**

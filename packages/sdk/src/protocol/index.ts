@@ -53,3 +53,7 @@ export type {
 } from './wire/peer-message.js';
 export { SignalBudget } from './data/signal-budget.js';
 export type { BundleHeader, BundleReader } from './exchange/bundle.js';
+export {
+  decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion, isListAnswer,
+  isListQuestion, LISTED_NAMES_MAX, type ListAnswer, type ListQuestion,
+} from './wire/listing.js';

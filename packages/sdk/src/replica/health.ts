@@ -11,6 +11,7 @@ import * as limits from '../protocol/data/limits.js';
 import type { IdentityLoss } from './disk/changes.js';
 import type { LinkHealth } from './links/session.js';
 import type { Stall } from './primitives/stall.js';
+import type { SpaceRight } from './space/known-right.js';
 
 /** Facts about one open space. */
 export interface SpaceFacts {
@@ -46,6 +47,7 @@ export interface SpaceFacts {
    * Set if some records on disk could not be read when the space was opened. Says what was lost.
    */
   readonly damage: Stall | undefined;
+  readonly right?: SpaceRight | undefined;
 }
 
 export interface StallFacts {

@@ -329,7 +329,7 @@ implements SessionOwner, SyncLinkOwner {
     const { unsynced, unsaved } = replica.stages.unshared;
     return {
       links, csn, isLoaded, behind, arriving: open.staging.rows, unsynced, unsaved, stalled, damage,
-      pending: replica.unsettledCount, oldestPendingAt: replica.oldestAt,
+      pending: replica.unsettledCount, oldestPendingAt: replica.oldestAt, right: open.right.value,
     };
   }
 
@@ -384,6 +384,7 @@ implements SessionOwner, SyncLinkOwner {
         place: this.#companion?.place,
         neighbours: this.joint?.neighboursOf(space),
       });
+      opened.right.read(stored.meta);
       this.spaces.set(space, opened);
       this.joint?.opened();
       this.attach(opened);

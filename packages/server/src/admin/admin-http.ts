@@ -36,6 +36,8 @@ export interface AdminOptions {
   /** The node that leads the space, as far as this node knows. Errors: `server-starting`. */
   leaderOf(space: SpaceId): string | undefined;
   order(order: Order | SpaceOrder, done: (result: OrderResult) => void): void;
+  /** See `OxbowServer.reauthorize`. */
+  reauthorize(user: string): Promise<void>;
   /** Says which partitions the order would move. It changes nothing. */
   preview(order: Order): OrderResult;
   /** Says which nodes have removed the deleted data of a partition from their disks. */
@@ -91,6 +93,8 @@ export function answerAdmin(
     answerOrder(request, response, { kind, name: url.searchParams.get('name') ?? '' }, options);
   } else if (url.pathname === '/cluster/preview') {
     answerPreview(response, url, options);
+  } else if (url.pathname === '/cluster/reauthorize') {
+    answerReauthorize(request, response, url.searchParams.get('user') ?? '', options);
   } else if (SPACE_PATHS.has(url.pathname)) {
     answerSpace(request, response, url, options);
   } else if (!isReading) {
@@ -193,6 +197,21 @@ function answerOrder(
   } else {
     options.order(order, (result) => json(response, result.code === 'done' ? 200 : 409, result));
   }
+}
+
+function answerReauthorize(
+  { method }: IncomingMessage, response: ServerResponse, user: string, options: AdminOptions,
+): void {
+  if (method !== 'POST') {
+    return json(response, 405, { code: 'method-not-allowed', message: 'Use POST to give orders.' });
+  }
+  options.reauthorize(user).then(
+    () => json(response, 200, { code: 'done', message: `All connections of '${user}' were checked again.` }),
+    (error: unknown) => {
+      const result = failure(error);
+      json(response, result.code === 'bad-argument' ? 400 : 409, result);
+    },
+  );
 }
 
 function answerPreview(

@@ -12,6 +12,7 @@ import { variablesBehind, withVariables } from './environment.js';
 import { engineCommand } from './engine.js';
 import { withDatabaseOptions } from './engine-flags.js';
 import { serve, type ServeFlags } from './serve.js';
+import { reauthorizeCommand } from './reauthorize.js';
 import { spaceCommand } from './space.js';
 import { complain, say } from './program/terminal.js';
 import { mintToken, type TokenFlags } from './token.js';
@@ -22,7 +23,7 @@ export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
   .addCommand(serveCommand()).addCommand(tokenCommand())
   .addCommand(backupCommand()).addCommand(restoreCommand())
   .addCommand(clusterCommand()).addCommand(spaceCommand()).addCommand(engineCommand())
-  .addCommand(peersKeyCommand()));
+  .addCommand(reauthorizeCommand()).addCommand(peersKeyCommand()));
 
 export async function main(argv: readonly string[]): Promise<void> {
   const command = spoken(oxbowCommand());

@@ -3,6 +3,7 @@
  * place, and logs their coming and going.
  */
 import { invariant, type Hello } from '@oxbow/sdk/protocol';
+import { allDone } from './all-done.js';
 import {
   ClientConnection, type Client, type ClientHandler, type ConnectionParts, type Contact,
   type TableParts,
@@ -76,6 +77,11 @@ export class ConnectionTable<Handler extends ClientHandler> {
       const { handler } = connection;
       if (handler !== undefined) connection.guarded(() => task(handler));
     }
+  }
+
+  /** Calls `done` when all connections of the user have their present rights, or have ended. */
+  reauthorize(user: string, done: () => void): void {
+    allDone([...this.#connections.values()], (one, next) => one.reauthorize(user, next), () => done());
   }
 
   refuseAll(why: Refused): void {

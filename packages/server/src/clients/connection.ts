@@ -9,16 +9,19 @@
  */
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
-  OxbowError, decodeMessage, encodeMessage, limits as protocolLimits, negotiateVersion,
+  OxbowError, decodeListQuestion, decodeMessage, encodeListAnswer, encodeMessage, isListQuestion,
+  limits as protocolLimits, negotiateVersion,
 } from '@oxbow/sdk/protocol';
-import type { Hello, Message, ReplicaId } from '@oxbow/sdk/protocol';
+import type { Hello, Message, ReplicaId, Welcome } from '@oxbow/sdk/protocol';
 import type { Certifier } from './certifier.js';
 import type { NodeLimits } from './limits.js';
+import { Listing } from './listing.js';
 import { isTooDeep } from './nesting.js';
 import type { Claims, ConnectionOutputs, Counter, LinkId, Refusal } from './outputs.js';
 import {
-  EXPIRED, FAILED, LATE, SILENT, TOO_DEEP, TOO_MANY_PATTERNS, type Refused,
+  EXPIRED, FAILED, LATE, NOT_RENEWED, SILENT, TOO_DEEP, TOO_MANY_PATTERNS, type Refused,
 } from './refused.js';
+import { Renewal } from './renewal.js';
 import { isExpired } from './rights.js';
 import type { Turn } from './turn.js';
 
@@ -34,6 +37,8 @@ export interface Client {
 export interface ClientHandler {
   /** Passes messages that are about the connection itself to `ClientConnection.onMessage`. */
   onFrame(frame: string): void;
+  /** The same user has other claims from now on, or the same ones with another end. */
+  changeClaims(claims: Claims): void;
   tick(): void;
   /** The connection has ended, and sends nothing more. */
   end(): void;
@@ -85,6 +90,10 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   #heardMs: number;
   #user: string | null | undefined;
   #replica: ReplicaId | undefined;
+  #renewal: Renewal | undefined;
+  #listing: Listing | undefined;
+  /** Users whose rights have changed while the first token was being checked. */
+  #changedUsers: Set<string | null | undefined> | undefined;
 
   constructor(
     id: LinkId, isForwarded: boolean, parts: TableParts, ended: (code: string) => void,
@@ -136,7 +145,8 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
         if (message !== undefined) this.onMessage(message);
       } else if (this.checkToken()) {
         this.#parts.contact.heard += 1;
-        phase.handler.onFrame(frame);
+        if (isListQuestion(frame)) this.#onListQuestion(frame, phase.client.claims);
+        else phase.handler.onFrame(frame);
       }
     } catch (error) {
       this.#fail(error);
@@ -181,7 +191,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
 
   // The greeting.
 
-  /** Networks may repeat messages, so a repeated hello is ignored. */
+  /** Networks may repeat messages, so a repeated hello is no mistake. */
   #onHello(hello: Hello): void {
     const phase = this.#phase;
     if (phase.kind === 'greeting') {
@@ -189,6 +199,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     } else if (phase.kind !== 'ended') {
       const first = phase.kind === 'live' ? phase.client.hello : phase.hello;
       if (first.replica !== hello.replica) this.unexpected('second hello');
+      else this.#renewal?.onHello(hello);
     }
   }
 
@@ -210,7 +221,14 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   /** If this returns a client, the caller must call `welcome` or `refuse`. */
   onVerified(result: Claims | Refusal): Client | undefined {
     const phase = this.#phase;
+    if (phase.kind === 'live') this.#onRenewed(result, phase);
     if (phase.kind !== 'verifying') return undefined;
+    const isOutdated = this.#changedUsers?.has(result.user) === true;
+    this.#changedUsers = undefined;
+    if (isOutdated) {
+      this.#parts.outputs.verify(this.id, phase.hello.token, phase.hello.replica);
+      return undefined;
+    }
     const { limits, turn, closedFor } = this.#parts;
     this.#user = result.user;
     if ('code' in result) this.refuse(result);
@@ -231,12 +249,62 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
 
   welcome(client: Client, handler: Handler): void {
     this.#phase = { kind: 'live', client, handler };
+    this.#sayWelcome(client);
+  }
+
+  #sayWelcome(client: Client, more?: Pick<Welcome, 'renewal'>): void {
     const { hello: { replica }, version, claims: { user } } = client;
-    const { app: { version: appVersion }, certifier } = this.#parts;
+    const { app: { version: appVersion }, certifier, outputs } = this.#parts;
     this.send(encodeMessage({
       kind: 'welcome', version, replica, user, appVersion,
       ...(certifier && { keys: certifier.publicKeys }),
+      ...(outputs.search && { lists: true }), ...more,
     }));
+  }
+
+  // New rights.
+
+  /** Checks the rights again if this is a client of the user. A router does that for its clients. */
+  reauthorize(user: string, done: () => void): void {
+    const phase = this.#phase;
+    const { outputs, turn } = this.#parts;
+    if (phase.kind === 'verifying') (this.#changedUsers ??= new Set()).add(user);
+    if (phase.kind !== 'live' || this.isForwarded || this.#user !== user) return done();
+    const { token, replica } = phase.client.hello;
+    this.#renewal ??= new Renewal(token, {
+      now: () => turn.elapsedMs,
+      verify: (shown) => outputs.verify(this.id, shown, replica),
+      askForToken: (renewal) => this.#sayWelcome(phase.client, { renewal }),
+    });
+    this.#renewal.begin(done);
+  }
+
+  #onRenewed(claims: Claims | Refusal, phase: Phase<Handler> & { readonly kind: 'live' }): void {
+    const { limits, turn } = this.#parts;
+    // The client comes back with a fresh token, and only then hears why it is refused.
+    const isRefused = 'code' in claims || claims.user !== this.#user ||
+      Object.keys(claims.spaces).length > limits.claimPatternsMax || isExpired(claims, turn.now);
+    if (isRefused) return this.refuse(NOT_RENEWED);
+    this.#phase = { ...phase, client: { ...phase.client, claims } };
+    this.#listing = undefined;
+    phase.handler.changeClaims(claims);
+    if (!this.isEnded) this.#renewal?.verified();
+  }
+
+  // The names of spaces.
+
+  #onListQuestion(frame: string, claims: Claims): void {
+    const { search } = this.#parts.outputs;
+    if (search === undefined) return this.unexpected('list');
+    try {
+      const [id, question] = decodeListQuestion(frame);
+      const listing = (this.#listing ??= new Listing(claims));
+      const [wanted, answerOf] = listing.begin(question);
+      search(wanted, (found) => this.send(encodeListAnswer(
+        id, this.#listing === listing ? answerOf(found) : { code: 'token-expired' })));
+    } catch (error) {
+      this.blame(error);
+    }
   }
 
   // Time.
@@ -248,6 +316,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
       if (elapsedMs - this.openedMs >= helloMs) this.refuse(LATE);
       return;
     }
+    if (this.#renewal?.isOverdue === true) return this.refuse(NOT_RENEWED);
     // A router answers pings itself, so a group may hear nothing of a client that is alive.
     if (!this.isForwarded && elapsedMs - this.#heardMs >= silentMs) return this.refuse(SILENT);
     if (this.checkToken()) this.guarded(() => phase.handler.tick());
@@ -308,6 +377,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     this.#phase = { kind: 'ended' };
     handler?.end();
     this.#ended(code);
+    this.#renewal?.end();
   }
 }
 

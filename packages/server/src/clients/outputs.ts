@@ -1,5 +1,6 @@
 /** What the connections of clients ask their host to do, and what they get back. */
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { NameRange } from '../space/state-store.js';
 
 /** The number of a client's connection. No number is used twice while the server runs. */
 export type LinkId = number;
@@ -32,6 +33,17 @@ export interface Refusal {
   /** The user named by the token, if its signature is valid. This is only written to the log. */
   readonly user?: string | undefined;
 }
+
+/** One bounded search for spaces that the user may read. */
+export interface Search {
+  readonly claims: Claims;
+  readonly ranges: readonly NameRange[];
+}
+
+export type Searched =
+  /** `until`: see `NamesFound`. */
+  | { readonly names: readonly SpaceId[]; readonly until: string | undefined }
+  | { readonly code: string };
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
@@ -67,5 +79,10 @@ export interface ConnectionOutputs {
   closeLink(link: LinkId, code: string): void;
   /** Checks a client's token. The host then calls `verified`. */
   verify(link: LinkId, token: string | undefined, replica: ReplicaId): void;
+  /**
+   * Searches for spaces. `done` is called in a later input. Without this function, clients are not
+   * told that they can ask.
+   */
+  readonly search?: ((search: Search, done: (found: Searched) => void) => void) | undefined;
   log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
 }

@@ -1,7 +1,7 @@
 /** Finds out which rights a valid token gives for a space. */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
-import { either, type Ask, type Right } from '../space/right.js';
+import { either, includesRead, type Ask, type Right } from '../space/right.js';
 import type { Claims } from './outputs.js';
 
 /**
@@ -73,6 +73,10 @@ const renameAsked = (
   spaces: Claims['spaces'], rename: (pattern: string) => string,
 ): Claims['spaces'] => Object.fromEntries(Object.entries(spaces).map(([pattern, right]) =>
   [right === 'ask' ? rename(pattern) : pattern, right]));
+
+/** True if the token lets the user read the space, or lets the app's `access` decide. */
+export const mayGiveRead = (space: SpaceId, claims: Claims): boolean =>
+  includesRead(rightTo(space, claims)) || asks(space, claims);
 
 export const isExpired = ({ expiresAtMs }: Claims, now: number): boolean =>
   expiresAtMs !== undefined && expiresAtMs <= now;

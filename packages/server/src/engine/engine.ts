@@ -24,6 +24,12 @@ import type { StuckSpace } from '../transactions/participant.js';
 /** The group that every node has. It keeps the map, and all spaces that are in no partition. */
 export const SYSTEM_GROUP = 0;
 
+/**
+ * The first byte of the frames of `ServingEngine.tell`, on the channel `control`. No engine uses it
+ * for frames of its own. Older nodes drop such a frame.
+ */
+export const TOLD_FRAME = 16;
+
 export interface GroupLog extends Omit<CommitLog, 'propose'> {
   /** `batches`: what the payload says, for an engine that stores rows and not bytes. */
   propose(payload: Uint8Array, tag: number, batches: readonly SpaceEntries[]): void;
@@ -96,6 +102,8 @@ export interface EngineHost {
   spacesMoved(): void;
   /** A frame that another node has sent with `forward`. Returns false if it cannot be read. */
   forwarded(node: string, bytes: Uint8Array): boolean;
+  /** What another node has sent with `tell`. */
+  told(node: string, bytes: Uint8Array): void;
   /** Frames of `forward` to or from this node may have been lost. */
   cut(node: string): void;
   /** Only the first call counts. */
@@ -119,6 +127,12 @@ export interface ServingEngine {
   leaderOf(group: number): string | undefined;
   /** Sends a frame of a forwarded connection. Returns false if that is not possible. */
   forward(node: string, bytes: Uint8Array): boolean;
+  /** Sends a message to the host of another node. False: it is lost. Others may get lost, too. */
+  tell(node: string, bytes: Uint8Array): boolean;
+  /** The names of all nodes, also of those that are down. Undefined: this node does not know. */
+  readonly nodes: readonly string[] | undefined;
+  /** The stores of these groups have all spaces between them. */
+  readonly storingGroups: readonly number[];
 }
 
 /** What the process has measured, for the status. */

@@ -18,6 +18,7 @@ import type { NodeConfig, NodeParts } from './config.js';
 import { emptied, Group } from './group.js';
 import type { LoanNews } from './group-transactions.js';
 import { Introductions } from './peers/introductions.js';
+import { checkRights, type Readable } from './right-check.js';
 import { ServedClient, type ClientOwner } from './served-client.js';
 import type { MapChange } from './map-writer.js';
 import type { Contact } from '../clients/connection.js';
@@ -282,6 +283,29 @@ export class GroupMachine {
   erase(space: SpaceId, what: Erased, tag: number, now: number): void {
     this.#begin(now);
     this.#group.erase(space, what, tag);
+  }
+
+  /** See `ConnectionTable.reauthorize`. */
+  reauthorize(user: string, done: () => void, now: number): void {
+    this.#begin(now);
+    this.#connections.reauthorize(user, done);
+  }
+
+  /** See `checkRights`. */
+  checkRights(user: string, spaces: readonly SpaceId[], done: Readable, now: number): () => void {
+    this.#begin(now);
+    const { watches } = this.#group;
+    if (watches === undefined || !this.isLeading) {
+      done(undefined);
+      return () => undefined;
+    }
+    const giveUp = checkRights(watches, user, spaces, done);
+    if (!this.#isTicking) this.#wake();
+    return giveUp;
+  }
+
+  get isLeading(): boolean {
+    return this.#group.closedFor === undefined;
   }
 
   /** Changes the map of a partitioned cluster. It is in force when its commit is chosen. */

@@ -12,7 +12,10 @@ import type {
 } from '@oxbow/sdk/protocol';
 import type { Client, ClientConnection, ClientHandler } from '../clients/connection.js';
 import type { Claims } from '../clients/outputs.js';
-import { asks, hasAll, isExpired, isMap, rightTo, withAnswer } from '../clients/rights.js';
+import { RIGHT_ENDED } from '../clients/refused.js';
+import {
+  asks, hasAll, isExpired, isMap, mayGiveRead, rightTo, withAnswer,
+} from '../clients/rights.js';
 import { includesRead, type Ask, type Right } from '../space/right.js';
 import type { Author, SpaceActor } from '../space/actor.js';
 import type { PastFound } from '../space/state-store.js';
@@ -44,7 +47,7 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly user: string | null;
   readonly #replica: ReplicaId;
   readonly #version: number;
-  readonly #claims: Claims;
+  #claims: Claims;
   readonly #connection: ClientConnection;
   readonly #node: NodeParts;
   readonly #group: Group;
@@ -58,7 +61,7 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly #feeds = new Map<SpaceId, SpaceFeed>();
   /** For each space to which the app's `access` gives the right, or may give it. */
   readonly #watches = new Map<SpaceId, RightWatch>();
-  /** The spaces that `access` has refused. They stay watched, because the right may return. */
+  /** The spaces that were refused for lack of a right. The client hears if the right comes. */
   readonly #denied = new Set<SpaceId>();
   #beatMs: number;
   readonly #waiting = new WaitingUpdates();
@@ -88,8 +91,12 @@ export class ServedClient implements ClientHandler, PastReader {
       group.spaces, () => this.user, node.config.limits.retryMs);
     this.#beatMs = connection.openedMs;
     const { certifier } = node.config;
+    const presentClaims = (): Claims => this.#claims;
     this.#certified = certifier && new CertifiedClient(node, certifier, {
-      replica, claims, send: (frame) => connection.send(frame),
+      replica, send: (frame) => connection.send(frame),
+      get claims() {
+        return presentClaims();
+      },
       hasWritten: (space, id, whom) => this.#feeds.get(space)?.hasWritten(id, whom) === true,
     });
     this.#exchanges = new LinkExchanges({
@@ -320,6 +327,7 @@ export class ServedClient implements ClientHandler, PastReader {
     }
     if (!includesRead(given)) {
       this.#note('space-forbidden', { space });
+      this.#noteDenied(space);
       return this.#exchanges.refuse(space, 'forbidden', `You have no right to '${space}'.`);
     }
     this.#admit(space);
@@ -419,13 +427,38 @@ export class ServedClient implements ClientHandler, PastReader {
   #deny(space: SpaceId): void {
     if (this.#denied.has(space)) return;
     this.#close(space);
+    this.#noteDenied(space);
+    this.#note('access-ended', { space });
+    const message = `The app gives you no right to read '${space}'. Ask a member to invite you.`;
+    this.#exchanges.refuse(space, 'access-ended', message);
+  }
+
+  #noteDenied(space: SpaceId): void {
     this.#denied.add(space);
     // The client still asks for the oldest one from time to time.
     const [oldest = space] = this.#denied;
     if (this.#denied.size > protocolLimits.spacesPerLinkMax) this.#unwatch(oldest);
-    this.#note('access-ended', { space });
-    const message = `The app gives you no right to read '${space}'. Ask a member to invite you.`;
-    this.#exchanges.refuse(space, 'access-ended', message);
+  }
+
+  /** The client must open a space again if the token says something else about it now. */
+  changeClaims(claims: Claims): void {
+    const before = this.#claims;
+    this.#claims = claims;
+    for (const space of new Set([...this.#spaces, ...this.#watches.keys(), ...this.#denied])) {
+      const isSame = rightTo(space, before) === rightTo(space, claims) &&
+        asks(space, before) === asks(space, claims);
+      if (isSame) {
+        // A certificate has the rights to other spaces, too.
+        if (this.#feeds.has(space)) this.#sendCertificate(space);
+      } else if (mayGiveRead(space, claims)) {
+        this.spaceRefused(space, 'access-granted', `Your right to '${space}' has changed.`, true, 0);
+      } else if (mayGiveRead(space, before)) {
+        this.#leave(space);
+        this.#noteDenied(space);
+        this.#note('access-ended', { space });
+        this.#exchanges.refuse(space, RIGHT_ENDED.code, RIGHT_ENDED.message);
+      }
+    }
   }
 
   /** Returns the client as the author of updates in this space, with its present rights. */

@@ -12,6 +12,7 @@ export interface ClientSocketsParts {
   readonly verifier: Verifier;
   readonly logger: Logger;
   readonly meter?: Meter;
+  readonly search?: ConnectionOutputs['search'];
 }
 
 interface ConnectionInputs {
@@ -32,7 +33,7 @@ export class ClientSockets<Machine extends ConnectionInputs> {
   readonly #forwarded = new Set<LinkId>();
   #lastLink = 0;
 
-  constructor({ verifier, logger, meter }: ClientSocketsParts, input: Input<Machine>) {
+  constructor({ verifier, logger, meter, search }: ClientSocketsParts, input: Input<Machine>) {
     this.#meter = meter;
     this.#input = input;
     this.outputs = {
@@ -43,6 +44,7 @@ export class ClientSockets<Machine extends ConnectionInputs> {
         else if (result.cause !== undefined) logger.log('error', result.code, { error: result.cause });
         input((machine, now) => machine.verified(id, result, now));
       }),
+      search: search && ((wanted, done) => search(wanted, (found) => input(() => done(found)))),
       log: (level, event, fields) => {
         const { link } = fields;
         const address = typeof link === 'number' ? this.#links.get(link)?.address : undefined;

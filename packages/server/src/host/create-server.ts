@@ -21,6 +21,7 @@ import { processBytes } from '../drivers/process/process-memory.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { certifierOf } from '../drivers/peers/peers-file.js';
 import { createVerifier, type Verifier } from '../drivers/tokens/auth.js';
+import { isUser } from '../drivers/tokens/claims.js';
 import type { Certifier } from '../clients/certifier.js';
 import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/limits.js';
 import type { UserQuotas } from '../clients/user-quotas.js';
@@ -252,6 +253,25 @@ export class NodeServer implements OxbowServer {
     else done(STARTING);
   }
 
+  async reauthorize(user: string): Promise<void> {
+    if (!isUser(user)) {
+      throw new OxbowError('bad-argument', 'Expected the name of a user, as in `sub` of a token.');
+    }
+    const node = this.#node;
+    const unanswered = node &&
+      await new Promise<readonly string[] | undefined>((done) => node.reauthorize(user, done));
+    if (unanswered === undefined) {
+      throw new OxbowError('server-starting', 'This node does not serve yet, or any more. Ask another one, or try again.');
+    }
+    this.#logger.log('info', 'reauthorized', { user, unanswered });
+    if (unanswered.length === 0) return;
+    throw new OxbowError(
+      'node-unreachable',
+      `No answer from ${unanswered.join(', ')}: if they run, '${user}' may keep the old rights there. ` +
+        'All other nodes have checked them. Start or update these nodes, and try again.',
+    );
+  }
+
   reloadCertificates(): void {
     this.#prepared?.links?.reloadCertificates();
   }
@@ -331,6 +351,7 @@ export class NodeServer implements OxbowServer {
       readSpace: async (space, part) => this.#engine.readSpace(space, part),
       leaderOf: (space) => this.#engine.leaderOf(this.#engine.groupOf(space)),
       order: (order, done) => this.order(order, done),
+      reauthorize: (user) => this.reauthorize(user),
       preview: (order) => this.#node?.engine.preview(order) ?? STARTING,
       erasedBy: async (place) => this.#node?.engine.erasedBy(place) ?? [],
     };

@@ -376,6 +376,7 @@ class TestNode {
       opened: (done) => memory.opened(done),
       load: (space, done) => memory.load(space, done),
       unsettled: (done) => memory.unsettled(done),
+      readNames: (ask, done) => memory.readNames(ask, done),
       readPast: (ask, done) => memory.readPast(ask, done),
       apply: (slot, batches, done) => memory.apply(slot, batches, () => {
         if (this.isStoreHeld) this.#heldAnswers.push(done);

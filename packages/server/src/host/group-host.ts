@@ -23,11 +23,14 @@ import type { LoanNews } from '../group/group-transactions.js';
 import { GroupMachine } from '../group/machine.js';
 import type { MapChange } from '../group/map-writer.js';
 import type { Claims } from '../clients/outputs.js';
+import { isMap } from '../clients/rights.js';
+import type { Readable } from '../group/right-check.js';
 import type { FenceOutputs, NodeOutputs } from '../group/outputs.js';
 import type { AsApp } from '../space/actor.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
 import {
-  SpaceTooLarge, type GroupStore, type PastAsk, type SpaceEntries, type StorePlace,
+  SpaceTooLarge, type GroupStore, type PastAsk, type SpaceEntries, type StorePlace, type NamesAsk,
+  type NamesFound,
 } from '../space/state-store.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
@@ -68,6 +71,8 @@ export interface GroupHostParts {
   readonly budgets?: NodeConfig['budgets'];
   /** See `NodeOutputs.sayToSpace`. Set it if the cluster can have several groups. */
   readonly sayToSpace?: NodeOutputs['sayToSpace'];
+  /** See `ConnectionOutputs.search`. */
+  readonly search?: NodeOutputs['search'];
   /** See `OtherGroups.fences`. */
   readonly fences?: Fences | undefined;
 }
@@ -163,6 +168,35 @@ export class GroupHost {
       if (client === undefined) machine.linkOpened(id, now);
       else machine.linkForwarded(id, client.hello, client.claims, now);
     }, client !== undefined);
+  }
+
+  /** See `ConnectionTable.reauthorize`. */
+  reauthorize(user: string, done: () => void): void {
+    if (this.#machine === undefined || this.#isOver()) return done();
+    this.#input((machine, now) => machine.reauthorize(user, done, now));
+  }
+
+  /** Undefined: this node does not lead the group, or cannot read its store now. */
+  readNames(ask: NamesAsk, done: (found: NamesFound | undefined) => void): void {
+    const { log, logger, store } = this.#parts;
+    if (this.#machine?.isLeading !== true || this.#isOver()) return done(undefined);
+    log.flushed(() => store.readNames(ask, (found, error) => {
+      if (error !== undefined) logger.log('warn', 'names-not-read', { error });
+      done(found && { ...found, names: found.names.filter((name) => !isMap(name, this.#parts)) });
+    }));
+  }
+
+  /** See `checkRights`. Gives up after `waitMs`. */
+  checkRights(user: string, spaces: readonly SpaceId[], waitMs: number, done: Readable): void {
+    if (this.#machine === undefined || this.#isOver()) return done(undefined);
+    let giveUp = (): void => undefined;
+    const cancel = this.#parts.clock.after(waitMs, () => this.#input(() => giveUp()));
+    this.#input((machine, now) => {
+      giveUp = machine.checkRights(user, spaces, (readable) => {
+        cancel();
+        done(readable);
+      }, now);
+    });
   }
 
   /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */

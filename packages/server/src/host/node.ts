@@ -9,6 +9,7 @@
  * It touches neither network nor disk nor clock by itself, so the simulation runs it unchanged.
  */
 import type { OxbowError } from '@oxbow/sdk/protocol';
+import { allDone } from '../clients/all-done.js';
 import type { NodeLimits } from '../clients/limits.js';
 import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
 import type { Gauges } from '../drivers/process/metric-list.js';
@@ -18,7 +19,9 @@ import {
 import { NodeBudgets } from '../group/budgets.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
+import { NodeQuestions } from './node-questions.js';
 import { RouterHost } from './router-host.js';
+import { SpaceSearch } from './space-search.js';
 
 export interface NodeParts extends Pick<
   GroupHostParts, 'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp'
@@ -51,6 +54,9 @@ export class Node<E extends ServingEngine = Engine> {
   readonly #events: NodeEvents;
   readonly #hosts = new Map<number, GroupHost>();
   readonly #router: RouterHost;
+  readonly #questions: NodeQuestions;
+  readonly #search: GroupHostParts['search'] = (search, done) => this.#spaces.search(search, done);
+  readonly #spaces: SpaceSearch;
   /** Clients that the system group serves directly, until the cluster has its partitions. */
   readonly #early = new Set<ServerLink>();
   #hasSeveralGroups = false;
@@ -74,10 +80,22 @@ export class Node<E extends ServingEngine = Engine> {
       leaderChosen: (group) => this.#router.leaderChosen(group),
       spacesMoved: () => this.#spacesMoved(),
       forwarded: (node, bytes) => this.#router.forwarded.frame(node, bytes),
+      told: (node, bytes) => this.#questions.told(node, bytes),
       cut: (node) => this.#router.forwarded.cut(node),
     });
-    this.#router = new RouterHost({
-      ...parts, failed, engine: this.engine, hostOf: (group) => this.#hosts.get(group),
+    const { engine } = this;
+    const hostOf = (group: number): GroupHost | undefined => this.#hosts.get(group);
+    this.#router = new RouterHost({ ...parts, failed, engine, hostOf, search: this.#search });
+    this.#questions = new NodeQuestions({
+      ...parts, hostOf,
+      tell: (node, bytes) => engine.tell(node, bytes),
+      reauthorizeHere: (user, done) => allDone(
+        [this.#router, ...this.#hosts.values()], (host, next) => host.reauthorize(user, next),
+        () => done()),
+    });
+    this.#spaces = new SpaceSearch({
+      engine, clock: parts.clock, questions: this.#questions,
+      hasRule: parts.app.access !== undefined,
     });
   }
 
@@ -88,7 +106,22 @@ export class Node<E extends ServingEngine = Engine> {
   /** Completes accepted updates and closes everything, even after a failure. */
   stop(done: () => void): void {
     this.#router.stop();
+    this.#questions.stop();
     this.engine.stop(done);
+  }
+
+  /**
+   * Lets all nodes check the open connections of a user again. `done` gets the nodes that have not
+   * answered, or undefined if this node does not know the others.
+   */
+  reauthorize(user: string, done: (unanswered: readonly string[] | undefined) => void): void {
+    const { nodes } = this.engine;
+    const asked = [...new Set([this.#parts.name, ...nodes ?? []])].sort();
+    allDone<string, boolean>(
+      asked,
+      (node, next) => this.#questions.ask(node, { what: 'reauthorize', user }, (answer) =>
+        next(answer !== undefined)),
+      (answered) => done(nodes && asked.filter((_, at) => answered[at] !== true)));
   }
 
   #serve(group: OpenGroup): GroupHost {
@@ -98,6 +131,7 @@ export class Node<E extends ServingEngine = Engine> {
     this.#hasSeveralGroups ||= among !== undefined;
     const host = new GroupHost({
       ...this.#parts, ...among, log, store, logger, hasOthers, saved, budgets: this.budgets,
+      search: this.#search,
       committed: (batches) => {
         chosen?.(batches);
         committed?.(batches, id);

@@ -13,7 +13,7 @@ import { ForwardedConnections } from './forwarded-connections.js';
 import { Wake } from './wake.js';
 
 export interface RouterHostParts extends
-  Pick<GroupHostParts, 'app' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter'> {
+  Pick<GroupHostParts, 'app' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'search'> {
   /** This node's name. */
   readonly name: string;
   readonly limits: NodeLimits;
@@ -72,6 +72,10 @@ export class RouterHost {
   /** The server of a local group hears of its leader only after this call. So wait a turn. */
   leaderChosen(group: number): void {
     this.#parts.clock.soon(() => this.#input((router) => router.leaderChosen(group)));
+  }
+
+  reauthorize(user: string, done: () => void): void {
+    this.#input((router, now) => router.reauthorize(user, done, now));
   }
 
   spacesMoved(): void {

@@ -104,6 +104,13 @@ export interface OxbowServer {
   /** The address on which the server listens. Undefined before `listen` and after `close`. */
   readonly address: { readonly host: string; readonly port: number } | undefined;
   /**
+   * Checks the rights of the user's open connections again, on all nodes. Call it after you have
+   * changed them. `authorize` is called again, and clients are asked for a fresh token. Resolves
+   * when each connection has its new rights or is closed. Errors: `node-unreachable` names the
+   * nodes that have not answered; `server-starting`, `bad-argument`.
+   */
+  reauthorize(user: string): Promise<void>;
+  /**
    * Reads the certificates of the cluster again at once. The server also notices by itself when the
    * files have changed.
    */

@@ -78,6 +78,35 @@ export type PastFound =
   /** This server does not keep the past. */
   | { readonly kind: 'off' };
 
+/** The names with from ≤ name < to. */
+export interface NameRange {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** A question for the spaces that have data. */
+export interface NamesAsk {
+  /** In order, and without overlaps. */
+  readonly ranges: readonly NameRange[];
+  /** How many spaces the store may look at, deleted ones included. */
+  readonly max: number;
+}
+
+export interface NamesFound {
+  /** In order. A deleted space is left out until it has rows again. */
+  readonly names: readonly SpaceId[];
+  /** The store has not looked at this name and later ones. Undefined: it has looked at all. */
+  readonly until?: string | undefined;
+}
+
+/** Makes the answer from the first spaces in the ranges: up to one more than `max`. */
+export const namesFound = (
+  spaces: readonly { readonly space: SpaceId; readonly isPresent: boolean }[], max: number,
+): NamesFound => ({
+  names: spaces.slice(0, max).filter(({ isPresent }) => isPresent).map(({ space }) => space),
+  until: spaces[max]?.space,
+});
+
 /** What a group needs of a database. Every engine has one. */
 export interface GroupStore {
   /**
@@ -127,6 +156,8 @@ export interface GroupStore {
    * `store-closed`.
    */
   readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void;
+  /** The answer includes all earlier calls of `apply`. Errors: `store-damaged`, `store-closed`. */
+  readNames(ask: NamesAsk, done: (found: NamesFound | undefined, error?: Error) => void): void;
   /**
    * Closes the database. `isWhole` is stored with the data. True means that it includes all commits
    * that the log knows as confirmed. Undefined leaves the value as it was when the database was

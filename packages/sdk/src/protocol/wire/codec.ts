@@ -118,6 +118,8 @@ function readRareMessage(kind: Rare, fields: Fields): Message {
           keys: list(fields.keys, 'keys', limits.serverKeysMax, (key) =>
             text(key, '', limits.publicKeyCharsMax)),
         }),
+        ...(fields.lists === true && { lists: true }),
+        ...readRenewal(fields),
       };
     case 'open':
       return readOpen(fields);
@@ -190,10 +192,14 @@ function readHello(fields: Fields): Hello {
     ...(fields.unreachable !== undefined && {
       unreachable: linkUrl(fields.unreachable, 'unreachable'),
     }),
+    ...readRenewal(fields),
   };
   if (fields.token === undefined) return hello;
   return { ...hello, token: text(fields.token, 'token', limits.tokenCharsMax) };
 }
+
+const readRenewal = ({ renewal }: Fields): Pick<Hello, 'renewal'> =>
+  (renewal === undefined ? {} : { renewal: integer(renewal, 'renewal') });
 
 function readOpen(fields: Fields): Open {
   const wants = fields.wants;

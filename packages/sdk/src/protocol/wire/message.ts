@@ -22,6 +22,8 @@ export interface Hello {
    * can reach hands over to another node.
    */
   readonly unreachable?: string;
+  /** In a repeated hello: this is the answer to `Welcome.renewal`, with a fresh token. */
+  readonly renewal?: number;
 }
 /**
  * The answer to `hello`: the protocol version for this link, and the user whom the sender has
@@ -39,6 +41,13 @@ export interface Welcome {
    * (signed.ts).
    */
   readonly keys?: readonly string[];
+  /** True if the sender answers questions for the names of spaces (listing.ts). */
+  readonly lists?: boolean;
+  /**
+   * In a repeated welcome: "your rights may have changed, so repeat your hello with a fresh token
+   * and this number". Older clients ignore a repeated welcome.
+   */
+  readonly renewal?: number;
 }
 /**
  * "This is what I hold of the space. Send me the rest, and whatever comes later." Sending it again

@@ -9,6 +9,7 @@
  * | meta | space, `head` | the main record, with the number of the last commit |
  * | meta | space, `pages` | the list of pages, and the last commit that is in all of them |
  * | meta | space, `page-ends` | the last update of each earlier web page (page-ends.ts) |
+ * | meta | space, `right` | the user's right, as a server has told it last (known-right.ts) |
  * | meta | space, `conflict`, replica, seq | an update that was not applied as the user asked |
  * | meta | space, `undo`, replica, seq | how to undo one committed update |
  * | meta | space, `signed`, number | tentative updates as their authors have signed them |
@@ -60,6 +61,7 @@ export const spaceRange = (space: string): StoreRange => ({
 export const headKey = (space: string): string => keyOf(space, 'head');
 export const pagesKey = (space: string): string => keyOf(space, 'pages');
 export const pageEndsKey = (space: string): string => keyOf(space, 'page-ends');
+export const rightKey = (space: string): string => keyOf(space, 'right');
 export const conflictPrefix = (space: string): string => keyOf(space, 'conflict', '');
 export const conflictKey = (space: string, id: UpdateId): string =>
   keyOf(space, 'conflict', id.replica, padded(id.seq));

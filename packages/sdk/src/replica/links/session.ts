@@ -9,7 +9,7 @@
  */
 import {
   encodeMessage, OxbowError, protocolVersions,
-  type Fail, type Message, type ReplicaId, type SpaceId, type Welcome,
+  type Fail, type Hello, type Message, type ReplicaId, type SpaceId, type Welcome,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { Addresses } from './addresses.js';
@@ -175,6 +175,8 @@ export class Session {
    * for long.
    */
   #suspicions = 0;
+  /** The server has asked for a fresh token on the live link. See `Welcome.renewal`. */
+  #renewal: number | undefined;
   #nowMs = 0;
 
   constructor(config: SessionConfig) {
@@ -209,6 +211,11 @@ export class Session {
   /** The protocol version of the live link. */
   get version(): number | undefined {
     return this.#state.kind === 'live' ? this.#state.welcome.version : undefined;
+  }
+
+  /** See `Welcome.lists`. */
+  get lists(): boolean {
+    return this.#state.kind === 'live' && this.#state.welcome.lists === true;
   }
 
   /** Time from the latest greeting or ping to its answer, ms. Undefined before the first answer. */
@@ -333,7 +340,10 @@ export class Session {
   tokenFor(ask: Token, token: string | undefined, now: number): void {
     if (this.#ask !== ask) return;
     this.#tokenFailure = undefined;
-    this.#greetWith(token, now);
+    const renewal = this.#renewal;
+    this.#renewal = undefined;
+    if (renewal === undefined) this.#greetWith(token, now);
+    else this.#sayHello(token, { renewal });
   }
 
   tokenFailed(ask: Token, error: OxbowError, now: number): void {
@@ -355,14 +365,18 @@ export class Session {
   linkOpened(now: number): void {
     if (this.#state.kind !== 'connecting') return;
     const { link, token } = this.#state;
-    const { app, replica } = this.#config;
     const deadlineMs = now + Math.min(limits.helloTimeoutMs, this.#addresses.attemptMs);
     this.#become({ kind: 'greeting', link, deadlineMs });
     this.#askedMs = now;
     const { unreachable } = this.#addresses;
+    this.#sayHello(token, unreachable ? { unreachable } : {});
+  }
+
+  #sayHello(token: string | undefined, more: Pick<Hello, 'unreachable' | 'renewal'>): void {
+    const { app, replica } = this.#config;
     this.send({
       kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
-      ...(token === undefined ? {} : { token }), ...(unreachable && { unreachable }),
+      ...(token === undefined ? {} : { token }), ...more,
     });
   }
 
@@ -482,8 +496,12 @@ export class Session {
 
   #onWelcome(welcome: Welcome, now: number): void {
     if (this.#state.kind !== 'greeting') {
-      // A second welcome after the first says nothing new: some networks duplicate frames.
+      // A second welcome is no mistake: some networks duplicate frames.
       if (this.#state.kind !== 'live') this.refuse(unexpected('A welcome without a hello.'), now);
+      else if (welcome.renewal !== undefined) {
+        this.#renewal = welcome.renewal;
+        this.#askToken();
+      }
       return;
     }
     const [oldest, newest] = protocolVersions;
@@ -607,6 +625,7 @@ export class Session {
   #become(state: State): void {
     this.#state = state;
     this.#ask = undefined;
+    this.#renewal = undefined;
     this.#config.owner.onHealth();
   }
 

@@ -5,8 +5,8 @@
  * Other spaces go on.
  */
 import {
-  OxbowError, type Ack, type Holder, type LinkExchangesConfig, type Message, type Opened,
-  type ReplicaId, type SpaceFail, type SpaceId, type SpaceMessage, type Summary,
+  OxbowError, type Ack, type Holder, type LinkExchangesConfig, type Message, type Open,
+  type Opened, type ReplicaId, type SpaceFail, type SpaceId, type SpaceMessage, type Summary,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { LinkExchanges } from '../../protocol/exchange/link-exchanges.js';
@@ -144,6 +144,8 @@ const AUTHORITY: Role = {
   isAuthority: true, idIn: () => undefined, view: ({ replica }) => replica,
 };
 
+const NO_RIGHT: ReadonlySet<string> = new Set(['forbidden', 'access-ended']);
+
 export class SyncLink {
   readonly session: Connection;
   /** When the connection was ready for use, in ms since the replica started. */
@@ -244,6 +246,7 @@ export class SyncLink {
     const now = this.#nowMs;
     // A server asks only in reply to us. So it has sent this before it knew that we left.
     if (message.kind === 'open' && this.#role.isAuthority && !this.#talks.has(message.space)) return;
+    if (message.kind === 'open' && message.right) this.#setRight(message.space, message.right);
     if (message.kind === 'opened' && !this.#exchanges.isLate(message)) this.#onOpened(message);
     this.#exchanges.onMessage(message, chars, now);
     if (message.kind !== 'transferred') return;
@@ -366,6 +369,7 @@ export class SyncLink {
     talk.isRebased = false;
     this.#stop(talk, { code, message }, isToAsk ? 0 : retryMs, sendingOnly);
     if (!this.#role.isAuthority) return;
+    if (!sendingOnly && NO_RIGHT.has(code)) this.#setRight(space, undefined);
     if (code !== 'not-leader') this.session.leaderless?.delete(space);
     // Without a pause it means that there is a new leader. Otherwise the server has already waited
     // for an election.
@@ -376,6 +380,13 @@ export class SyncLink {
       this.#owner.onAccessEnded?.(talk.space);
     }
     if (remedyFor(code) === 'new-replica') this.#owner.onSpaceReplicaRefused(space, code);
+  }
+
+  #setRight(space: SpaceId, value: Open['right']): void {
+    const right = this.#talks.get(space)?.space.right;
+    if (right === undefined || right.value === value || !this.#role.isAuthority) return;
+    right.value = value;
+    this.#owner.onHealth();
   }
 
   #onLeaderless(space: SpaceId, refusal: Stall): void {

@@ -16,6 +16,7 @@ import { pageEndOf, withPageEnds, type PageEnd } from '../disk/page-ends.js';
 import type { Neighbours } from '../log/ground.js';
 import type { Change, PersistOp } from '../primitives/outputs.js';
 import type { Stall } from '../primitives/stall.js';
+import { KnownRight } from './known-right.js';
 import { SpaceReplica } from './space.js';
 
 /** The role of this tab among the tabs of one browser. */
@@ -76,6 +77,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * What that server said, perhaps on an earlier connection. Unset when a server opens the space.
    */
   forbidden: Stall | undefined;
+  readonly right: KnownRight;
   /** What could not be read when the space was opened. */
   readonly damage: OxbowError | undefined;
   /**
@@ -135,6 +137,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     const { seat, isKeeper } = place ?? { seat: 0, isKeeper: true };
     this.space = space;
     this.seat = seat;
+    this.right = new KnownRight(space);
     this.#layout = isKeeper ? reading.layout : UNKEPT;
     this.#owner = owner;
     this.replica = new SpaceReplica({
@@ -202,7 +205,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   }
 
   get hasChanges(): boolean {
-    return this.#layout.hasChanges || this.#added.length > 0;
+    return this.#layout.hasChanges || this.#added.length > 0
+      || (this.right.isOutdated && this.#layout !== UNKEPT);
   }
 
   /**
@@ -220,6 +224,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    */
   dropRows(forgotten?: () => void): void {
     this.staging.clear();
+    this.right.value = undefined;
     const isReset = this.replica.dropRows(forgotten !== undefined);
     const ops = this.#layout.added.map((key): PersistOp =>
       ({ kind: 'delete', collection: 'meta', key }));
@@ -285,7 +290,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     const added = this.#added;
     this.#added = [];
     return {
-      ops: this.#layout.take().concat(...added.map(({ ops }) => ops)),
+      ops: this.right.addTo(this.#layout.take()).concat(...added.map(({ ops }) => ops)),
       saved: () => {
         if (newest.length > 0) {
           if (this.#isStoreNew) {
@@ -312,6 +317,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   startOver(): void {
     this.#layout.startOver(this.replica);
     this.stores += 1;
+    this.right.stored = undefined;
     this.#isStoreNew = true;
     for (const update of this.replica.tentative) this.#noteNewest({ update });
   }

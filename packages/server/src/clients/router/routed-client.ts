@@ -14,7 +14,9 @@ import {
 import type { Fail, Message, SpaceId } from '@oxbow/sdk/protocol';
 import type { Client, ClientConnection, ClientHandler } from '../connection.js';
 import type { NodeLimits } from '../limits.js';
-import { SPACE_MOVED } from '../refused.js';
+import type { Claims } from '../outputs.js';
+import { RIGHT_ENDED, SPACE_MOVED } from '../refused.js';
+import { mayGiveRead } from '../rights.js';
 import type { Turn } from '../turn.js';
 import { headOf, peerHeadOf, type FrameHead } from './frame-head.js';
 import type { RouterOutputs, ForwardedId } from './outputs.js';
@@ -70,7 +72,7 @@ const PROOF_CHARS_MAX = 1_024;
 
 export class RoutedClient implements ClientHandler {
   readonly connection: ClientConnection;
-  readonly #client: Client;
+  #client: Client;
   readonly #parts: RouterParts;
   readonly #routes = new Map<number, Route>();
   readonly #flow = new ForwardedFlow();
@@ -306,6 +308,33 @@ export class RoutedClient implements ClientHandler {
     const route = this.#routes.get(group);
     if (route === undefined || route.forwarded !== undefined || route.lost.size === 0) return;
     this.#connect(route);
+  }
+
+  /**
+   * A leader knows only the claims with which a forwarded connection has begun. So all of them are
+   * replaced, as if the groups had new leaders. From now on no frame of the old ones is passed on.
+   */
+  changeClaims(claims: Claims): void {
+    const before = this.#client.claims;
+    this.#client = { ...this.#client, claims };
+    const isSame = before.payload === claims.payload &&
+      JSON.stringify(before.spaces) === JSON.stringify(claims.spaces);
+    if (isSame) return;
+    for (const route of this.#routes.values()) {
+      if (route.forwarded !== undefined) this.#parts.outputs.endForwarded(route.forwarded.id);
+      this.onForwardingEnded(route.group, 0);
+      for (const space of route.lost) {
+        if (mayGiveRead(space, claims)) continue;
+        // The route keeps the space, so that the client hears when the right returns.
+        route.lost.delete(space);
+        route.spaces.add(space);
+        if (mayGiveRead(space, before)) this.#refuseSpace(space, RIGHT_ENDED);
+      }
+      for (const space of route.spaces) {
+        if (mayGiveRead(space, claims) && route.spaces.delete(space)) this.#lose(route, [space]);
+      }
+      if (route.lost.size > 0) this.#connect(route);
+    }
   }
 
   /** Some spaces have moved to other groups. The client must open them again there. */

@@ -103,6 +103,11 @@ export class Router {
 
   // Inputs from the host.
 
+  reauthorize(user: string, done: () => void, now: number): void {
+    this.#parts.turn.pass(now);
+    this.#connections.reauthorize(user, done);
+  }
+
   /** `groupOf` has changed, because spaces have moved to other groups. */
   spacesMoved(now: number): void {
     this.#parts.turn.pass(now);

@@ -6,10 +6,10 @@
  */
 import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import {
-  SpaceTooLarge,
-  type PastAsk, type PastFound, type SpaceEntries, type StateStore, type StoredSpace,
-  type StorePlace,
+  SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore, type StoredSpace,
+  type StorePlace, type NamesAsk, type NamesFound,
 } from '../../space/state-store.js';
+import { readNames } from '../../store/records/space-names.js';
 import type {
   ImportHead, StateChunk, StateExport, StateHead, StateImport,
 } from '../../snapshots/state-transfer.js';
@@ -77,6 +77,10 @@ export class MemoryStore implements StateStore {
 
   unsettled(done: (words: readonly TransactionWord[] | undefined, error?: Error) => void): void {
     this.#enqueue(() => this.#answerWith(done, () => readUnsettled(this.#disk.records)));
+  }
+
+  readNames(ask: NamesAsk, done: (found: NamesFound | undefined, error?: Error) => void): void {
+    this.#enqueue(() => this.#answerWith(done, () => readNames(this.#disk.records, ask)));
   }
 
   readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void {

@@ -27,7 +27,7 @@ import type { LogShare } from '../../log/wal/log-share.js';
 import type { MovingSpaces } from '../../resharding/division.js';
 import type { StateExport } from '../../snapshots/state-transfer.js';
 import {
-  SYSTEM_GROUP, type Engine, type EngineHost, type Repair, type ServerFigures,
+  SYSTEM_GROUP, TOLD_FRAME, type Engine, type EngineHost, type Repair, type ServerFigures,
 } from '../engine.js';
 import { GroupPurging } from './groups/group-purging.js';
 import { Groups, type PartitionFiles } from './groups/groups.js';
@@ -115,7 +115,7 @@ export class EmbeddedEngine implements Engine {
     this.groups = groups;
     this.system = new SystemGroup({
       ...parts, groups, paxos: limits.paxos,
-      links: links && partitions ? this.#shared(links) : links,
+      links: links && this.#shared(links, partitions !== undefined),
       erase: (order, done) => this.#eraseHere(order, done),
       arrange: partitions && ((order, done) => this.map?.order(order, done) === true),
       among: partitions && {
@@ -155,21 +155,27 @@ export class EmbeddedEngine implements Engine {
     });
   }
 
-  /** Offers each event of the links to the partitions first, and the rest to the system group. */
-  #shared(links: NodeLinks): NodeLinks {
+  /** Offers each event of the links to host and partitions first, and the rest to the system group. */
+  #shared(links: NodeLinks, hasPartitions: boolean): NodeLinks {
     return {
       start: (system) => links.start({
         linked: (node, channel) => {
+          if (!hasPartitions) return system.linked(node, channel);
           this.groups.linked(node, channel);
           if (channel === 'passed') this.map?.ready.add(node);
           else system.linked(node, channel);
         },
         cut: (node, channel) => {
+          if (!hasPartitions) return system.cut(node, channel);
           this.groups.cut(node, channel);
           if (channel === 'passed') this.map?.ready.delete(node);
           else system.cut(node, channel);
         },
         frame: (node, channel, bytes) => {
+          if (channel === 'control' && bytes[0] === TOLD_FRAME) {
+            return this.#host.told(node, bytes.subarray(1));
+          }
+          if (!hasPartitions) return system.frame(node, channel, bytes);
           if (!this.groups.frame(node, channel, bytes)) system.frame(node, channel, bytes);
         },
       }),
@@ -218,6 +224,20 @@ export class EmbeddedEngine implements Engine {
 
   forward(node: string, bytes: Uint8Array): boolean {
     return this.#parts.links?.send(node, 'passed', bytes) === true;
+  }
+
+  tell(node: string, bytes: Uint8Array): boolean {
+    return this.#parts.links?.send(node, 'control', Uint8Array.of(TOLD_FRAME), bytes) === true;
+  }
+
+  get nodes(): readonly string[] | undefined {
+    if (this.#parts.links === undefined) return [this.#parts.node];
+    const { configuration: members } = this.system;
+    return members && [...members.voters, ...members.learners].map(({ name }) => name);
+  }
+
+  get storingGroups(): readonly number[] {
+    return [SYSTEM_GROUP, ...this.groups.allGroups];
   }
 
   // Damage.

@@ -8,8 +8,8 @@
  */
 import { decodeEntry, decodeRows, type Effect, type SpaceId } from '@oxbow/sdk/protocol';
 import {
-  SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries,
-  type StoredSpace, type StorePlace,
+  SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries, type StoredSpace,
+  type StorePlace, type NamesAsk, type NamesFound,
 } from '../../space/state-store.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
@@ -115,6 +115,12 @@ export class DatabaseStore implements GroupStore {
         done({ kind: 'rows', rows, ...(next === undefined ? {} : { next }) });
       }),
       () => done(undefined));
+  }
+
+  /** All nodes share the database, so these are the spaces of all groups. */
+  readNames(ask: NamesAsk, done: (found: NamesFound | undefined) => void): void {
+    const { database, calls } = this.#parts;
+    calls.once<NamesFound>((answer) => database.readNames(ask, answer), done, () => done(undefined));
   }
 
   opened(done: (at: StorePlace) => void): void {

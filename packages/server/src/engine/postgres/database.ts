@@ -11,6 +11,7 @@
  */
 import type { KeyText, OxbowError, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import type { Deletion, Erased } from '../../space/erasure.js';
+import type { NamesAsk, NamesFound } from '../../space/state-store.js';
 
 export type Answer<T> = { readonly kind: 'done'; readonly value: T } | Failure;
 
@@ -245,6 +246,7 @@ export interface Database {
     space: SpaceId, atUs: number, after: string | undefined,
     done: Done<RowPage & { readonly sinceUs: number }>,
   ): void;
+  readNames(ask: NamesAsk, done: Done<NamesFound>): void;
 
   // Tidying up. None of it needs a fence.
 

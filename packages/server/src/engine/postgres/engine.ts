@@ -16,7 +16,7 @@ import { RelayedLinks } from '../../cluster/relayed-links.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import type { Logger } from '../../drivers/process/log.js';
 import type { TransactionMessage } from '../../transactions/message.js';
-import type { EngineHost, ServingEngine } from '../engine.js';
+import { TOLD_FRAME, type EngineHost, type ServingEngine } from '../engine.js';
 import type { TermEnd } from './batches.js';
 import { Calls } from './calls.js';
 import type { Database, Kept, Meta, TermId } from './database.js';
@@ -99,7 +99,8 @@ export class PostgresEngine implements ServingEngine {
       linked: (node, channel) => this.#linked(node, channel),
       cut: (node, channel) => this.#cut(node, channel),
       frame: (node, channel, bytes) => {
-        if (channel === 'control') this.#peers.frame(node, bytes);
+        if (channel === 'control' && bytes[0] === TOLD_FRAME) this.#host.told(node, bytes.subarray(1));
+        else if (channel === 'control') this.#peers.frame(node, bytes);
         else if (channel === 'passed') this.#host.forwarded(node, bytes);
       },
     });
@@ -278,6 +279,18 @@ export class PostgresEngine implements ServingEngine {
 
   forward(node: string, bytes: Uint8Array): boolean {
     return this.#links.send(node, 'passed', bytes);
+  }
+
+  tell(node: string, bytes: Uint8Array): boolean {
+    return this.#links.send(node, 'control', Uint8Array.of(TOLD_FRAME), bytes);
+  }
+
+  get nodes(): readonly string[] | undefined {
+    return this.members.length === 0 ? undefined : this.members.map(({ node }) => node);
+  }
+
+  get storingGroups(): readonly number[] {
+    return [this.#term?.group ?? NO_GROUP];
   }
 
   // For operators.

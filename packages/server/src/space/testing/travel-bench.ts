@@ -93,6 +93,7 @@ class Bench {
       bind: (cluster, done) => store.bind(cluster, done),
       load: (of, done, bytesMax) => store.load(of, done, bytesMax),
       unsettled: (done) => store.unsettled(done),
+      readNames: (ask, done) => store.readNames(ask, done),
       readPast: (ask, done) => store.readPast(ask, done),
       apply: (slot, batches, done) => store.apply(slot, batches, done),
       exportAt: (slot, done) => store.exportAt(slot, done),

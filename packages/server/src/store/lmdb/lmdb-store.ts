@@ -10,14 +10,14 @@ import { nodeLimits } from '../../clients/limits.js';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';
 import {
-  SpaceTooLarge,
-  type PastAsk, type PastFound, type SpaceEntries, type StateStore, type StoredSpace,
-  type StorePlace,
+  SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore, type StoredSpace,
+  type StorePlace, type NamesAsk, type NamesFound,
 } from '../../space/state-store.js';
 import type { Gap } from '../../time/lone-time.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
 import { FormerRows } from '../records/former-rows.js';
 import { inSlices, Pace } from '../records/pace.js';
+import { readNames } from '../records/space-names.js';
 import { readPast } from '../records/past-rows.js';
 import { SlotMarks } from '../records/slot-marks.js';
 import { RecordExport } from '../records/state-chunks.js';
@@ -192,6 +192,10 @@ export class LmdbStore implements StateStore {
 
   unsettled(done: (words: readonly TransactionWord[] | undefined, error?: Error) => void): void {
     this.#answer(({ part }) => readUnsettled(part.viewOf()), done);
+  }
+
+  readNames(ask: NamesAsk, done: (found: NamesFound | undefined, error?: Error) => void): void {
+    this.#answer(({ part }) => readNames(part.viewOf(), ask), done);
   }
 
   readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void {

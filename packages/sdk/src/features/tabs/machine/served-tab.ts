@@ -4,7 +4,11 @@
  * what it was told last, and tells it the news at the end of each turn.
  */
 import type { AppDefinition } from '../../../model/index.js';
-import { seatId, type Barrier, type Holder, type SpaceId, type UpdateId } from '../../../protocol/index.js';
+import {
+  OxbowError, seatId, type Barrier, type Holder, type SpaceId, type UpdateId,
+} from '../../../protocol/index.js';
+import { decodeListQuestion, encodeListAnswer } from '../../../protocol/wire/listing.js';
+import { askForNames } from '../../../replica/list-questions.js';
 import { conflictText, undoText } from '../../../replica/outcomes/conflict-text.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
@@ -89,6 +93,20 @@ export class ServedTab<A extends AppDefinition> {
     }
     const { machine } = this.#config;
     machine.closed(space, machine.now);
+  }
+
+  /** The server answers, and this tab passes the answer on. */
+  passOnListQuestion(frame: string): void {
+    const { guest, machine } = this.#config;
+    try {
+      const [id, question] = decodeListQuestion(frame);
+      askForNames(machine, question, (answer) => {
+        if (guest.isLive) machine.out.send(guest.link, encodeListAnswer(id, answer));
+      });
+    } catch (error) {
+      if (!(error instanceof OxbowError)) throw error;
+      guest.refuse(error);
+    }
   }
 
   /** Tells the other tab what is new in its spaces, on the disk and on the network. */

@@ -17,6 +17,7 @@ import {
   type Ack, type Barrier, type ReplicaId, type SpaceId, type SpaceMessage,
 } from '../../../protocol/index.js';
 import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
+import { isListQuestion } from '../../../protocol/wire/listing.js';
 import { diskOf, fromDisk, toDisk } from './bring-together.js';
 import { readConflict, readUndo } from '../../../replica/outcomes/conflict-text.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
@@ -289,6 +290,10 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     const served = this.#served.get(link);
     if (served === undefined) return false;
     const { guest } = served;
+    if (isListQuestion(text)) {
+      served.passOnListQuestion(text);
+      return true;
+    }
     const message = this.#machine.decoded(guest, text);
     if (message === undefined || !guest.onMessage(message, this.#machine.now)) return true;
     if (message.kind === 'barrier') this.#onBarrier(served, message);
@@ -476,6 +481,8 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     state.ids.noteFormer([...disk.insides.state.ids.former, ...state.ids.former]);
     state.ids.noteAnew(byReplica(disk.insides.state.ids.anew));
     open.keepIn(reading.layout, fresh);
+    // The former keeper has stored the right that it has told, if the space has any records.
+    open.right.stored = reading.stored && open.right.value;
     becomeKeeper(memory);
     const { log } = state.ground;
     log.withdraw(fresh.flatMap(({ id }) => log.get(id) ?? []).filter(({ own }) => own));
@@ -534,10 +541,12 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   #onStatus(status: KeeperStatus): void {
     const { identity, spaces } = this.#machine;
     this.#status = status;
-    for (const { space, stalled } of status.spaces ?? []) {
+    for (const { space, stalled, right } of status.spaces ?? []) {
+      const open = spaces.get(space);
+      if (open === undefined) continue;
       // Without any commit, the keeper has no empty rows to send in place of ours.
-      const open = stalled?.code === 'access-ended' ? spaces.get(space) : undefined;
-      if (open?.replica.csn === 0) open.replica.dropRows();
+      if (stalled?.code === 'access-ended' && open.replica.csn === 0) open.replica.dropRows();
+      open.right.value = right;
     }
     if (status.isOnline === this.#wish) this.#wish = undefined;
     if (this.#wish === undefined) for (const key of ['online true', 'online false']) this.#said.delete(key);

@@ -38,7 +38,7 @@ export interface KeeperStatus {
 }
 
 /** How far the keeper has come with a space. */
-export interface KeeperFacts extends Pick<SpaceFacts, 'arriving' | 'stalled'> {
+export interface KeeperFacts extends Pick<SpaceFacts, 'arriving' | 'stalled' | 'right'> {
   readonly space: SpaceId;
   /**
    * The number of the last commit that is known to exist. Undefined until a server has named one.
@@ -51,8 +51,8 @@ export function statusOf<A extends AppDefinition>(
 ): KeeperStatus {
   const { identity: { profile }, sessions, now } = machine;
   const spaces = open.map((space) => {
-    const { csn = 0, behind, arriving, stalled } = machine.facts(space, now) ?? {};
-    return { space, csn: behind && csn + behind, arriving, stalled };
+    const { csn = 0, behind, arriving, stalled, right } = machine.facts(space, now) ?? {};
+    return { space, csn: behind && csn + behind, arriving, stalled, right };
   });
   const { isOnline } = sessions;
   return { profile, isOnline, links: sessions.health(), spaces, storage, closesSpaces: true };

@@ -217,6 +217,7 @@ export class MemoryDatabase {
       loadCommits: (space, done) => send('loadCommits', done, () => tables.loadCommits(space)),
       loadLedger: (space, done) => send('loadLedger', done, () => tables.loadLedger(space)),
       loadRows: (space, after, done) => send('loadRows', done, () => tables.loadRows(space, after)),
+      readNames: (ask, done) => send('readNames', done, () => tables.readNames(ask)),
       readPast: (space, atUs, after, done) =>
         send('readPast', done, () => tables.readPast(space, atUs, after)),
       trim: (space, max, done) => send('trim', done, () => tables.trim(space, max)),

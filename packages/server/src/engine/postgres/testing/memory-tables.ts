@@ -11,6 +11,7 @@ import type {
   Batch, CommitRecord, ErasureRecord, FormerRecord, Guard, Kept, Look, Member, Meta, RowPage,
   RowRecord, Tenure, TermId,
 } from '../database.js';
+import { namesFound, type NamesAsk, type NamesFound } from '../../../space/state-store.js';
 
 export type Undo = () => void;
 
@@ -214,6 +215,19 @@ export class MemoryTables {
 
   loadRows(space: SpaceId, after: string | undefined): RowPage {
     return this.#page(this.#space(space).rows, after);
+  }
+
+  readNames({ ranges, max }: NamesAsk): NamesFound {
+    const spaces = [...this.#spaces]
+      .filter(([space, { head }]) =>
+        head !== undefined && ranges.some(({ from, to }) => from <= space && space < to))
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([space, { head, rows }]) => ({
+        space,
+        isPresent: head?.deleted === undefined ||
+          [...rows.values()].some(({ table, value }) => value !== null && !table.startsWith('.')),
+      }));
+    return namesFound(spaces, max);
   }
 
   readPast(

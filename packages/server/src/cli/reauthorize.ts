@@ -1,0 +1,21 @@
+/** `oxbow reauthorize`: the same as `OxbowServer.reauthorize`, for a server that runs by itself. */
+import { OxbowError } from '@oxbow/sdk/protocol';
+import { Command } from 'commander';
+import type { Answer } from './answer.js';
+import { askNode, URL_FLAG, type NodeFlags } from './ask-node.js';
+import { say } from './program/terminal.js';
+
+export function reauthorizeCommand(): Command {
+  return new Command('reauthorize')
+    .description('Checks the rights of a user\'s open connections again, on all nodes. Clients show a fresh token.')
+    .argument('<user>', 'the `sub` of the user\'s tokens')
+    .requiredOption(URL_FLAG, 'a running server, any node: http://127.0.0.1:8787')
+    .option('--admin-token-file <file>', 'the token of its operators')
+    .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token')
+    .action(async (user: string, flags: NodeFlags) => {
+      const path = `/cluster/reauthorize?user=${encodeURIComponent(user)}`;
+      const { code, message } = await askNode<Answer>(flags, { path, method: 'POST' });
+      if (code !== 'done') throw new OxbowError(code, message);
+      say(message);
+    });
+}

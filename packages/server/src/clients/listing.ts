@@ -1,0 +1,75 @@
+/**
+ * What one connection knows about listing spaces: where its token lets the server look, and how far
+ * the server has looked. The client never learns such a place, because it may be the name of a
+ * space that the user must not know.
+ */
+import { limits, type ListAnswer, type ListQuestion, type SpaceId } from '@oxbow/sdk/protocol';
+import type { NameRange } from '../space/state-store.js';
+import type { Claims, Search, Searched } from './outputs.js';
+
+const RANGES_MAX = 64;
+const PLACES_MAX = 16;
+/** Names have only the characters between these two. */
+const [BELOW, ABOVE] = [' ', '\x7f'];
+const STEM = /^[!-~]*$/;
+
+export class Listing {
+  readonly #claims: Claims;
+  /** The names that the token may give a right to read. */
+  readonly #readable: readonly NameRange[];
+  /** By pattern and last name: no later name before this place was readable. */
+  readonly #places = new Map<string, string>();
+
+  constructor(claims: Claims) {
+    this.#claims = claims;
+    this.#readable = merged(Object.entries(claims.spaces)
+      .flatMap(([pattern, right]) => (right === 'w' ? [] : rangeOf(pattern) ?? [])));
+  }
+
+  /** Returns the search for a question, and a function that makes the answer from its result. */
+  begin(question: ListQuestion): readonly [Search, (found: Searched) => ListAnswer] {
+    const { pattern, after, resumes } = question;
+    const start = (resumes ? this.#places.get(`${pattern} ${after}`) : undefined) ?? after + BELOW;
+    const wanted = rangeOf(pattern) ?? { from: '', to: '' };
+    const ranges = this.#readable.map(({ from, to }) => ({
+      from: later(later(from, wanted.from), start), to: to < wanted.to ? to : wanted.to,
+    })).filter(({ from, to }) => from < to);
+    const search = { claims: this.#claims, ranges: ranges.slice(0, RANGES_MAX) };
+    const rest = ranges[RANGES_MAX]?.from;
+    return [search, (found) =>
+      ('code' in found ? found : this.#answer(question, found.names, found.until ?? rest))];
+  }
+
+  #answer(
+    { pattern, after, limit }: ListQuestion, found: readonly SpaceId[], until: string | undefined,
+  ): ListAnswer {
+    const names = found.slice(0, limit);
+    const place = found[limit] ?? until;
+    const key = `${pattern} ${names.at(-1) ?? after}`;
+    this.#places.delete(key);
+    if (place !== undefined) this.#places.set(key, place);
+    const [oldest = key] = this.#places.keys();
+    if (this.#places.size > PLACES_MAX) this.#places.delete(oldest);
+    return { names, isEnd: place === undefined };
+  }
+}
+
+/** Undefined: the pattern matches no name. */
+function rangeOf(pattern: string): NameRange | undefined {
+  const isPrefix = pattern.endsWith('*');
+  const from = isPrefix ? pattern.slice(0, -1) : pattern;
+  if (from.length > limits.spaceCharsMax || !STEM.test(from)) return undefined;
+  return { from, to: from + (isPrefix ? ABOVE : BELOW) };
+}
+
+function merged(ranges: readonly NameRange[]): readonly NameRange[] {
+  const all: { from: string; to: string }[] = [];
+  for (const { from, to } of ranges.toSorted((a, b) => (a.from < b.from ? -1 : 1))) {
+    const last = all.at(-1);
+    if (last === undefined || last.to < from) all.push({ from, to });
+    else last.to = later(last.to, to);
+  }
+  return all;
+}
+
+const later = (a: string, b: string): string => (a > b ? a : b);

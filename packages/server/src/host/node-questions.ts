@@ -1,0 +1,107 @@
+/**
+ * What the hosts of two nodes ask each other, whatever their engine. A node asks itself in the same
+ * way. A question without an answer is normal: the node may be down, or too old to understand it.
+ */
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import { allDone } from '../clients/all-done.js';
+import { RENEWAL_MS } from '../clients/renewal.js';
+import { OpenQuestions } from '../cluster/open-questions.js';
+import type { HostClock } from '../drivers/process/host-clock.js';
+import type { NamesAsk, NamesFound } from '../space/state-store.js';
+import type { GroupHost } from './group-host.js';
+
+export type NodeQuestion =
+  | { readonly what: 'names'; readonly groups: readonly number[]; readonly ask: NamesAsk }
+  /** Which of the spaces of these groups does the app's `access` let the user read? */
+  | {
+    readonly what: 'readable'; readonly user: string;
+    readonly groups: readonly (readonly [group: number, spaces: readonly SpaceId[]])[];
+  }
+  | { readonly what: 'reauthorize'; readonly user: string };
+
+/** One item for each group of the question. Undefined: no answer. */
+export type NodeAnswer = readonly NamesFound[] | undefined;
+
+type Message =
+  | { readonly number: number; readonly question: NodeQuestion }
+  | { readonly number: number; readonly answer?: NodeAnswer };
+
+export interface NodeQuestionsParts {
+  /** This node's name. */
+  readonly name: string;
+  readonly clock: HostClock;
+  readonly tell: (node: string, bytes: Uint8Array) => boolean;
+  readonly hostOf: (group: number) => GroupHost | undefined;
+  readonly reauthorizeHere: (user: string, done: () => void) => void;
+}
+
+const SEARCH_MS = 4_000;
+/** A connection may have to end one renewal before it begins the next. */
+const REAUTHORIZE_MS = 2 * RENEWAL_MS + 2_000;
+
+export class NodeQuestions {
+  readonly #parts: NodeQuestionsParts;
+  readonly #open: OpenQuestions<NodeAnswer>;
+  /** Whom each open question was asked. */
+  readonly #nodes = new Map<number, string>();
+
+  constructor(parts: NodeQuestionsParts) {
+    this.#parts = parts;
+    this.#open = new OpenQuestions(parts.clock);
+  }
+
+  ask(node: string, question: NodeQuestion, done: (answer: NodeAnswer) => void): void {
+    const { name, clock } = this.#parts;
+    const ms = question.what === 'reauthorize' ? REAUTHORIZE_MS : SEARCH_MS;
+    const number = this.#open.ask((answer) => {
+      this.#nodes.delete(number);
+      // The answer may come from within a step of a machine.
+      clock.soon(() => done(answer));
+    }, { ms, answer: undefined });
+    this.#nodes.set(number, node);
+    if (node === name) this.#answer(question, (answer) => this.#open.answer(number, answer));
+    else if (!this.#tell(node, { number, question })) this.#open.answer(number, undefined);
+  }
+
+  told(node: string, bytes: Uint8Array): void {
+    // reason: the node has proven that it belongs to the cluster.
+    const message = JSON.parse(new TextDecoder().decode(bytes)) as Message;
+    const { number } = message;
+    if ('question' in message) {
+      this.#answer(message.question, (answer) => void this.#tell(node, { number, answer }));
+    } else if (this.#nodes.get(number) === node) this.#open.answer(number, message.answer);
+  }
+
+  stop(): void {
+    this.#open.answerAll(undefined);
+  }
+
+  #tell(node: string, message: Message): boolean {
+    return this.#parts.tell(node, Buffer.from(JSON.stringify(message)));
+  }
+
+  #answer(question: NodeQuestion, done: (answer: NodeAnswer) => void): void {
+    const { hostOf, reauthorizeHere } = this.#parts;
+    const ofAll = (found: readonly (NamesFound | undefined)[]): void =>
+      done(found.every((one) => one !== undefined) ? found : undefined);
+    switch (question.what) {
+      case 'names':
+        return allDone(question.groups, (group, next) => {
+          const host = hostOf(group);
+          if (host === undefined) next(undefined);
+          else host.readNames(question.ask, next);
+        }, ofAll);
+      case 'readable':
+        return allDone(question.groups, ([group, spaces], next) => {
+          const host = hostOf(group);
+          if (host === undefined) next(undefined);
+          else host.checkRights(question.user, spaces, SEARCH_MS, (names) => next(names && { names }));
+        }, ofAll);
+      case 'reauthorize':
+        return reauthorizeHere(question.user, () => done([]));
+      default:
+        // A newer node has asked.
+        return done(undefined);
+    }
+  }
+}
