@@ -31,7 +31,7 @@ export const PATIENT = { timeout: 60_000, interval: 100 };
 export type Device = Replica<typeof app>;
 
 interface DeviceOptions extends Partial<Omit<OpenOptions<typeof app>, 'app' | 'user'>> {
-  /** Default: every right in all spaces. */
+  /** Default: every right in all spaces. Each token has what this object says then. */
   readonly rights?: Readonly<Record<string, string>>;
   /** More claims of the token. */
   readonly claims?: Readonly<Record<string, string>>;
@@ -186,7 +186,7 @@ export class Site {
       rights = { '*': 'all' }, claims, urls = this.nodes.urls, sync = [], onFrame, ...rest
     } = options;
     const user = this.own(name);
-    const token = await new SignJWT({ ...claims, spaces: rights }).setProtectedHeader({ alg: 'HS256' })
+    const token = () => new SignJWT({ ...claims, spaces: rights }).setProtectedHeader({ alg: 'HS256' })
       .setSubject(user).setExpirationTime('1h').sign(Buffer.from(JWT_SECRET));
     const transport = server(urls, { token });
     const device = await openReplica({

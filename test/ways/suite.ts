@@ -9,17 +9,20 @@ import { access } from './topics/access.js';
 import { backups } from './topics/backups.js';
 import { damage } from './topics/damage.js';
 import { erasure } from './topics/erasure.js';
+import { listing } from './topics/listing.js';
 import { metrics } from './topics/metrics.js';
 import { order } from './topics/order.js';
 import { past } from './topics/past.js';
 import { peers } from './topics/peers.js';
 import { quotas } from './topics/quotas.js';
+import { reauthorize } from './topics/reauthorize.js';
 import { rules } from './topics/rules.js';
 import { transactions } from './topics/transactions.js';
 import type { Way } from './ways.js';
 
 const topics = {
-  metrics, order, transactions, rules, quotas, access, past, peers, erasure, damage, backups,
+  metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
+  damage, backups,
 };
 
 export function suite(way: Way): void {

@@ -451,7 +451,8 @@ export class ServedClient implements ClientHandler, PastReader {
         // A certificate has the rights to other spaces, too.
         if (this.#feeds.has(space)) this.#sendCertificate(space);
       } else if (mayGiveRead(space, claims)) {
-        this.spaceRefused(space, 'access-granted', `Your right to '${space}' has changed.`, true, 0);
+        this.#leave(space);
+        this.#exchanges.refuse(space, 'access-granted', `Your right to '${space}' has changed.`, 0);
       } else if (mayGiveRead(space, before)) {
         this.#leave(space);
         this.#noteDenied(space);

@@ -16,6 +16,9 @@ import { SPACE } from '../testing/exchange-pair.js';
 import { mutate, randomFrame, seededChance } from '../testing/mutate.js';
 import { NaiveHolder } from '../testing/naive-holder.js';
 import { bare, entry, messages, plainUpdate, rejected, richUpdate, S } from '../testing/sample.js';
+import {
+  decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion,
+} from './listing.js';
 
 const seed = Number(process.env.FUZZ_SEED ?? 20_260_101);
 
@@ -58,6 +61,16 @@ const peerMessages: readonly PeerMessage[] = [
 ];
 
 const targets: readonly Target[] = [
+  {
+    name: 'decodeListQuestion',
+    seeds: [encodeListQuestion(1, { pattern: 'cal/*', after: 'cal/ann', limit: 9, resumes: true })],
+    again: (text) => encodeListQuestion(...decodeListQuestion(text)),
+  },
+  {
+    name: 'decodeListAnswer',
+    seeds: [encodeListAnswer(1, { names: [S], isEnd: true }), encodeListAnswer(2, { code: 'x' })],
+    again: (text) => encodeListAnswer(...decodeListAnswer(text)),
+  },
   {
     name: 'decodePeerMessage', seeds: peerMessages.map(encodePeerMessage),
     again: (text) => encodePeerMessage(decodePeerMessage(text)),

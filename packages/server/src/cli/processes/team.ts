@@ -116,7 +116,7 @@ const FAILURES_MANY = 3;
  */
 const LOCKED_MAX = 5;
 
-export class ProcessTeam implements Omit<OxbowServer, 'address'> {
+export class ProcessTeam implements Omit<OxbowServer, 'address' | 'reauthorize'> {
   readonly #options: TeamOptions;
   readonly #logger: Logger;
   readonly #server: Server;

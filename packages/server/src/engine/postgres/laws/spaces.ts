@@ -5,6 +5,7 @@ import { FORM_TABLE } from '@oxbow/sdk/model';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { ANY_USER, type Deletion } from '../../../space/erasure.js';
 import { LIFTER } from '../../../space/lift.js';
+import type { NamesFound } from '../../../space/state-store.js';
 import type { ErasureRecord, Kept, RowPage, TermId } from '../database.js';
 import { ask, commitOf, rowOf, same, type Law, type Trial } from './trial.js';
 
@@ -23,6 +24,17 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
     same((await t.commits(one)).map((commit) => ({ ...commit, space: one })), commits);
     same([await t.values(one), await t.values(two)], [[text], ['NULL', '']]);
     same([await deletionOf(t, one), await t.lines(one)], [{ deleted: undefined }, []]);
+  },
+
+  'names of spaces come in order, from all ranges, and no more than were asked for': async (t) => {
+    const term = await t.join();
+    const spaces = [t.space(), t.space(), t.space(), t.space()].sort();
+    await t.write(term, { commits: spaces.map((space) => commitOf(space, 1, t.us(1))) });
+    const wanted = spaces.filter((_, at) => at !== 1);
+    const ranges = wanted.map((from) => ({ from, to: `${from} ` }));
+    const found = (max: number) => ask<NamesFound>((done) => t.b.readNames({ ranges, max }, done));
+    same(await found(2), { names: wanted.slice(0, 2), until: wanted[2] });
+    same(await found(3), { names: wanted, until: undefined });
   },
 
   'rows come by table and key, whatever the collation is': async (t) => {

@@ -55,6 +55,7 @@ const withoutSystemGroup = (groups: Groups, send: NodeLinks['send']): ServingEng
   groupOf: (space) => groups.groupOf(space),
   leaderOf: (group) => groups.leaderOf(group),
   forward: (node, bytes) => send(node, 'passed', bytes),
+  tell: () => false, nodes: undefined, storingGroups: [],
 });
 
 export class PartitionCluster extends VirtualCluster {
