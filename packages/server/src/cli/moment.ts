@@ -5,7 +5,10 @@ export const AT_FLAG = '--at <moment>';
 export const AT_HELP =
   'as it was then (needs --history): "2026-03-01 14:30", 2026-03-01T13:30Z, "2h ago", or a timestamp';
 
-const DATE = /^(\d{4})-(\d\d)-(\d\d)(?:[T ](\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?)? ?(Z|UTC|[+-]\d\d(?::?[0-5]\d)?)?$/i;
+const DAY = /(\d{4})-(\d\d)-(\d\d)/;
+const TIME = /[T ](\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?/;
+const ZONE = /Z|UTC|[+-]\d\d(?::?[0-5]\d)?/;
+const DATE = new RegExp(`^${DAY.source}(?:${TIME.source})? ?(${ZONE.source})?$`, 'i');
 const AGO = /^(\d{1,6}) ?([smhd]|(?:sec|second|min|minute|hour|day)s?) ago$/i;
 const UNIT_US: Readonly<Record<string, number>> = { s: 1e6, m: 60e6, h: 3_600e6, d: 86_400e6 };
 /** `Receipt.timestamp` is in milliseconds, with a fraction. */

@@ -1,4 +1,4 @@
-/** Turns commits into the records of one statement, and reads a space's ledger from such records. */
+/** Turns commits into the records of one statement, and reads a ledger from such records. */
 import {
   appliedEntry, decodeEntry, invariant, type AppliedEntry, type LedgerLine, type SpaceId,
 } from '@oxbow/sdk/protocol';

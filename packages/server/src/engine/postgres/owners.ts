@@ -195,7 +195,8 @@ export class Owners {
   }
 
   #leave(count: number): void {
-    const tenures = [...this.#turns].slice(-count).map(([partition, turn]) => ({ partition, turn }));
+    const tenures = [...this.#turns].slice(-count)
+      .map(([partition, turn]) => ({ partition, turn }));
     const leaving = { tenures, areClosed: false };
     this.#leaving = leaving;
     for (const { partition } of tenures) this.#turns.delete(partition);

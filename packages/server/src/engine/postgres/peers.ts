@@ -53,7 +53,8 @@ export class Peers {
 
   passOn(node: string, order: SpaceOrder, done: (result: OrderResult) => void): void {
     const number = this.#orders.ask(done, { ms: ORDER_MS, answer: unanswered(node) });
-    if (!this.#send(node, KIND.order, [number, order])) this.#orders.answer(number, unanswered(node));
+    const isSent = this.#send(node, KIND.order, [number, order]);
+    if (!isSent) this.#orders.answer(number, unanswered(node));
   }
 
   #send(node: string, kind: number, value: unknown): boolean {

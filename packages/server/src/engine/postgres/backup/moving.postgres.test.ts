@@ -197,7 +197,8 @@ test('waiting updates are done exactly once after a move into the database, and 
     for (let round = 0; round < 6; round++, given++) await home.mutate.give({ to: 'other', amount: 1 }).until('committed');
     replica.goOffline();
     const waiting = [home.mutate.give({ to: 'other', amount: 10 }), home.mutate.put({ id: long, text: `${given}` })];
-    // The server gets these updates before the move, from a file. Their author does not learn of it.
+    // The server gets these updates before the move, from a file. Their author does not learn of
+    // it.
     const imported = await (await replicaOf(running)).importUnsynced(await replica.exportUnsynced());
     for (const receipt of Object.values(imported).flat()) await receipt.until('committed');
     waiting.push(home.mutate.give({ to: 'other', amount: 20 }), home.mutate.put({ id: long, text: 'last' }));
