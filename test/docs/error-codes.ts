@@ -535,7 +535,7 @@ export const errors: readonly CodeGroup[] = [
         'Nothing. The operator can raise the [quota](server.md#quotas).',
       ],
       'space-contended': [
-        'The update uses spaces of several [partitions](partitions.md). For 10 s, others have changed their rows all the time, or one of the partitions did not answer. On PostgreSQL, a space is also closed for a moment if the node of such an update did not answer.',
+        'The update uses spaces of several [partitions](partitions.md). For 10 s, others have changed their rows, or a partition did not answer. On PostgreSQL, also: a lent space is loaded again.',
         'Nothing: the update is sent again. If it stays, `oxbow cluster doctor` says which partition has no leader.',
       ],
       'space-too-large': [

@@ -110,7 +110,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'taking-over': 'The other `node` has written nothing for 5 s. This node deletes its fence, and frees its partitions.',
   'history-renewed': 'The database may have lost commits, in a failover or a restore. A new history begins, and the authors of lost commits are told.',
   'settings-changed': 'This node was started with another `--together` or `--history` than the others, which now follow it.',
-  'settings-differ': 'This node follows the `--together` and `--history` of a node that was started later. Give all nodes the same.',
+  'settings-differ': 'This node follows the `--together` and `--history` that another node has stored. Give all nodes the same.',
   'database-trouble': 'A statement has failed with this `code`, and is tried again. The same code is logged at most every 10 s.',
   'database-back': 'After `database-trouble`: the node can write again.',
   'loan-lost': 'A batch has failed, because another node had taken back a space that it had lent. Clients send their updates again.',

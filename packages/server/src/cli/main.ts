@@ -76,7 +76,7 @@ function serveCommand(): Command {
     .option('--space-quota <MB>', 'memory that the rows of one space may take (default: by the memory that Node has)')
     .option('--user-quota <updates>', 'updates that one user may write in an hour (default: any number)')
     .option('--user-quota-mb <MB>', 'the same in megabytes')
-    .option('--history <time>', 'how long the past of all rows can be read, such as 30d (default: not at all)')
+    .option('--history <time>', 'how long the past of all rows can be read, such as 30d, or off (default: off; with --engine, as before)')
     .option('--reset-time', 'once, after a wrong date: let the time of the server go back to that of its clock')
     .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file')
     .option('--processes <count>', 'use this many cores of the machine: starts as many processes behind the port');

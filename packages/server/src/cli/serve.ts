@@ -187,6 +187,7 @@ const MEGABYTE = 1_000_000;
 
 function historyOf({ history }: ServeFlags): Partial<NodeLimits> {
   if (history === undefined) return {};
+  if (history === 'off') return { historyMs: 0 };
   const [, count = '', unit = ''] = /^([1-9]\d{0,4})([hd])$/.exec(history) ?? [];
   if (unit !== '') return { historyMs: Number(count) * (unit === 'd' ? 24 : 1) * HOUR_MS };
   throw new OxbowError(

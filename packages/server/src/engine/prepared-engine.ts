@@ -19,6 +19,8 @@ export interface EngineContext {
   readonly app: string;
   readonly version: string;
   readonly limits: NodeLimits;
+  /** True if `limits.historyMs` is 0 by the operator's word, and not by default. */
+  readonly endsPast?: boolean;
   readonly logger: Logger;
   readonly metrics: Metrics;
   /** Aborted when the server closes. */

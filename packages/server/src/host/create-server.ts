@@ -269,6 +269,7 @@ export class NodeServer implements OxbowServer {
     const prepared = await this.#chosen.prepare({
       app: this.#options.app.name, version: SERVER_VERSION, limits: this.#limits,
       logger: this.#logger, metrics: this.#metrics, closing: this.#abort.signal,
+      endsPast: this.#options.limits?.historyMs === 0,
     });
     this.#prepared = prepared;
     this.#mustGoOn();

@@ -87,6 +87,14 @@ it('makes all nodes follow the settings of the one that started last, and refuse
   expect(cluster.failures).toEqual([expect.stringMatching(/^c data-other-app/)]);
 });
 
+it('keeps the past if a node starts without the flag, and ends it only if told so', () => {
+  const settings = { app: 'test', together: [], historyMs: 60_000 };
+  const cluster = new DatabaseCluster().start('a', { settings }).start('b');
+  expect(cluster.node('b').engine.term?.settings.historyMs).toBe(60_000);
+  cluster.start('c', { endsPast: true }).pass(3_000);
+  expect(cluster.node('a').engine.term?.settings.historyMs).toBe(0);
+});
+
 it('trims old commits, and still knows which updates it has executed', () => {
   const kept = { entries: 4, chars: 1_000_000 };
   const cluster = new DatabaseCluster().start('a', { kept });

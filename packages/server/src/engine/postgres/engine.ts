@@ -26,7 +26,7 @@ import { Peers } from './peers.js';
 import { groupOfTerm, NO_GROUP, Term } from './term.js';
 
 export interface PostgresParts extends
-  Pick<JoiningParts, 'randomText' | 'member' | 'settings' | 'isSynchronous'> {
+  Pick<JoiningParts, 'randomText' | 'member' | 'settings' | 'endsPast' | 'isSynchronous'> {
   readonly database: Database;
   /** They need the channels `control` and `passed`. */
   readonly links: NodeLinks;
@@ -235,7 +235,9 @@ export class PostgresEngine implements ServingEngine {
   #linked(node: string, channel: NodeChannel): void {
     if (channel === 'control') this.#term?.owners.lookSoon();
     if (channel !== 'passed') return;
-    for (const [group, leader] of this.#leaders) if (leader === node) this.#host.leaderChosen(group);
+    for (const [group, leader] of this.#leaders) {
+      if (leader === node) this.#host.leaderChosen(group);
+    }
   }
 
   #cut(node: string, channel: NodeChannel): void {
@@ -318,7 +320,7 @@ export class PostgresEngine implements ServingEngine {
 
 const LOST = 'The database may have lost commits, in a failover or a restore. So a new history begins: ' +
   'clients take over its rows, and tell the authors of lost commits.';
-const FOLLOWS = 'A node with other flags was started after this one, and all nodes follow it. ' +
+const FOLLOWS = 'Another node was started with other flags, and this one follows it. ' +
   'Give all nodes the same --together and --history.';
 const NO_TERM: OrderResult = {
   code: 'not-leader', message: 'Nothing was erased: this node cannot reach its database now. Try again.',

@@ -14,6 +14,11 @@ export interface JoiningParts {
   readonly member: Omit<Member, 'term'>;
   /** What this node's flags say. */
   readonly settings: Settings;
+  /**
+   * True if the operator has said that no past is kept. Otherwise a node without `historyMs` leaves
+   * the stored one alone, so that a forgotten flag does not delete the past for all nodes.
+   */
+  readonly endsPast?: boolean | undefined;
   /** True: the operator promises that failovers lose nothing. */
   readonly isSynchronous: boolean;
   /**
@@ -62,7 +67,8 @@ function nextMeta(meta: Meta, present: Lineage, parts: JoiningParts): Meta | und
   const { settings: own, isSynchronous, isFirstTerm, lostHistory, randomText } = parts;
   const { lineage, settings: stored } = meta;
   if (stored !== undefined && stored.app !== own.app) throw otherApp(stored.app, own.app);
-  const settings = isFirstTerm ? own : stored ?? own;
+  const keptMs = own.historyMs > 0 || parts.endsPast === true ? undefined : stored?.historyMs;
+  const settings = isFirstTerm ? { ...own, historyMs: keptMs ?? own.historyMs } : stored ?? own;
   const isCopy = present.origin !== lineage.origin;
   const isNewTimeline = present.timeline !== undefined && present.timeline !== lineage.timeline;
   const mayHaveLost = isNewTimeline && lineage.timeline !== undefined && !isSynchronous;

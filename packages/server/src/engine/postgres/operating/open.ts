@@ -78,6 +78,7 @@ export class PreparedPostgres implements PreparedEngine {
         clientUrl: this.#options.clientUrl ?? port.urlAt(host),
       },
       settings: { app, together, historyMs: limits.historyMs },
+      endsPast: this.#context.endsPast,
       isSynchronous: synchronous,
       kept: { entries: limits.keptEntriesMax, chars: limits.keptCharsMax },
     }, engineHost));
