@@ -13,6 +13,7 @@ import { measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
 import { measureTransactions } from './transactions.js';
 import { measureTransfers } from './transfers.js';
+import { measureVisits } from './visits.js';
 
 interface Flags extends ClientFlags {
   readonly before?: string | undefined;
@@ -26,6 +27,7 @@ const benches: Readonly<Record<string, (flags: Flags) => Promise<Record<string, 
   processes: measureProcesses,
   transactions: measureTransactions,
   transfers: measureTransfers,
+  visits: measureVisits,
   checkouts: measureCheckouts,
   client: measureClient,
   peers: measurePeers,

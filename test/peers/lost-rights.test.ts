@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Revocation } from '../../packages/sdk/src/protocol/index.js';
 import type { Claims } from '../../packages/server/src/clients/outputs.js';
 import { keyNamed } from '../../packages/server/src/group/testing/test-certifier.js';
+import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
 import { World, type Member } from './world.js';
 
 /** The member reaches the server with these rights, and loses the server again. */
@@ -106,5 +107,45 @@ describe('a device to which the server has refused a space', () => {
     ann.add(1);
     world.settle();
     expect(bob.total() % 10).toBe(1);
+  });
+});
+
+describe('a device whose right to read has ended', () => {
+  it('keeps only its own updates, takes nothing from peers, and joins them again with the right', () => {
+    const world = new World();
+    const [ann, bob] = [world.member('ann'), world.member('bob')];
+    ann.add(1);
+    visit(world, ann, { '*': 'rw' });
+    visit(world, bob, { '*': 'rw' });
+    world.connect(ann, bob);
+    ann.add(10);
+    world.settle();
+    bob.add(100);
+    world.settle();
+    const kinds = () => [...new Set([...bob.meta.keys()].flatMap((key) =>
+      (key.startsWith('team') ? key.split('\u0000')[1] ?? [] : [])))].sort();
+    const hasAnns = () => [...bob.meta.values()].some((text) => /by\\":10\b/.test(text));
+    expect([bob.total(), hasAnns(), kinds()]).toEqual([111, true, expect.arrayContaining(['certificate'])]);
+
+    world.server.tokens.set('bob', { user: 'bob', spaces: { other: 'rw' } });
+    bob.online();
+    world.settle();
+    bob.hear({ kind: 'fail', space: spaceOf('team'), code: 'access-ended', message: 'No right.' });
+    world.pass(1);
+    bob.offline();
+    world.connect(ann, bob);
+    world.pass(5);
+    expect([bob.total(), bob.total('committed'), kinds()])
+      .toEqual([100, 0, ['forbidden', 'head', 'pages', 'signed']]);
+    expect(hasAnns()).toBe(false);
+
+    visit(world, bob, { '*': 'rw' });
+    expect(bob.total('committed')).toBe(101);
+    world.connect(ann, bob);
+    world.pass(5);
+    visit(world, ann, { '*': 'rw' });
+    visit(world, bob, { '*': 'rw' });
+    expect([ann.total('committed'), bob.total('committed')]).toEqual([111, 111]);
+    expect([...ann.reports, ...bob.reports]).toEqual([]);
   });
 });

@@ -43,6 +43,7 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
   };
 
   const plan = (isDue: (space: SpaceId) => boolean): void => stored(host, (names) => {
+    if (host.isClosed) return;
     if (!names.ok) return onReport?.(names.error);
     for (const space of names.value) if (isDue(space)) due.add(space);
     look();

@@ -12,9 +12,10 @@ import { inspect } from '../index.js';
 
 let replica: Replica<typeof app>;
 let space: Space<typeof app>;
+let server: TestServer;
 
 beforeEach(async () => {
-  const server = new TestServer(app);
+  server = new TestServer(app);
   replica = await openReplica({
     app, dev: true, storage: memory(), offline: true, user: 'ann',
     sync: [memoryTransport({ clock: systemClock, accept: server.accept })],
@@ -139,4 +140,16 @@ describe('an inspector', () => {
     expect(space.mutate.put(item('y')).outcome).toEqual({ kind: 'applied' });
     expect(() => next.steps('room')).toThrow(expect.objectContaining({ code: 'space-not-open' }));
   });
+});
+
+it('shows nothing of the rows after the right to read has ended', async () => {
+  const inspector = inspect(replica);
+  space.mutate.put(item('secret'));
+  await syncAll();
+  expect(inspector.steps('room')).not.toEqual([]);
+  server.deny('room');
+  await expect.poll(() => inspector.entries('room')).toEqual([]);
+  expect(inspector.steps('room')).toMatchObject([{ isReplay: true, runs: [] }]);
+  expect(JSON.stringify([inspector.rows('room'), inspector.rowsAt('room', 1)])).not.toMatch('secret');
+  inspector.close();
 });

@@ -124,6 +124,8 @@ export class RebaseRecorder implements RebaseWatch {
   }
 
   replayed(): void {
+    // The earlier steps show rows that the device may no longer keep.
+    if (this.#state.isDropped) this.#steps = [];
     this.#ran = this.#state.ground.log.size;
     this.#note(true);
   }

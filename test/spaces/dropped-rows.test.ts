@@ -1,0 +1,106 @@
+/** A device drops the rows of a space, with a real server, real stores and released builds. */
+import 'fake-indexeddb/auto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as sdk from '@oxbow/sdk/node';
+import { createServer, silentLogger } from '@oxbow/server';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { membersApp } from '../../packages/server/src/group/testing/members-app.js';
+import { app } from '../released/app.js';
+import { startNode } from '../released/servers.js';
+
+const WAIT = { timeout: 20_000, interval: 10 };
+
+let folder = '';
+let started: { close(): Promise<void> }[] = [];
+let reports: string[] = [];
+const onReport = ({ code }: sdk.OxbowError): void => void reports.push(code);
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'oxbow-dropped-'));
+  [started, reports] = [[], []];
+});
+afterEach(async () => {
+  for (const one of started.reverse()) await one.close();
+  rmSync(folder, { recursive: true, force: true });
+  expect(reports).toEqual([]);
+});
+
+test.each(['file', 'indexedDb'] as const)('a removed member keeps only own updates, also after a restart (%s)', async (kind) => {
+  const node = createServer({
+    app: membersApp, data: join(folder, 'server'), port: 0, logger: silentLogger,
+    auth: { authorize: (token) => ({ user: token, spaces: { '*': token === 'boss' ? 'rw' : 'ask' } }) },
+  });
+  started.push(node);
+  const { url } = await node.listen();
+  const opening = async (token: string, storage: sdk.Storage, offline = false) => {
+    const sync = [sdk.server(url, { token })];
+    const replica = await sdk.openReplica({ app: membersApp, storage, sync, offline, onReport });
+    started.push(replica);
+    return replica;
+  };
+  const site = await (await opening('boss', sdk.memory())).open('{a}');
+  const setRight = (right?: 'rw') =>
+    site.mutate.member({ site: '{a}', user: 'ann', ...(right && { right }) }).until('committed');
+  await setRight('rw');
+  await site.mutate.noteIn({ id: 'theirs', space: '{a}/may' }).until('committed');
+
+  const storage = () => (kind === 'file' ? sdk.file(join(folder, 'ann')) : sdk.indexedDb('ann'));
+  const before = await opening('ann', storage());
+  const [may, april] = [await before.open('{a}/may'), await before.open('{a}/april')];
+  for (const month of [may, april]) await month.mutate.note({ id: 'old' }).until('committed');
+  const notes = may.live((tx) => tx.note.all().map(({ id }) => id));
+  expect(notes.get()).toEqual(['old', 'theirs']);
+  before.goOffline();
+  april.mutate.noteIn({ id: 'waiting', space: '{a}/may' });
+  await setRight();
+  before.goOnline();
+  await expect.poll(() => notes.get(), WAIT).toEqual(['waiting']);
+  await expect(may.read(() => 0, { timeoutMs: 1 })).rejects.toMatchObject({ code: 'access-ended' });
+  await before.close();
+
+  const after = await opening('ann', storage(), true);
+  const again = await after.open('{a}/may');
+  const later = again.mutate.note({ id: 'later' });
+  const ids = () => again.query((tx) => tx.note.all().map(({ id }) => id));
+  expect(ids()).toEqual(['later', 'waiting']);
+  after.goOnline();
+  await expect.poll(() => again.health.stalled?.code, WAIT).toBe('access-ended');
+  await setRight('rw');
+  expect(await later.until('committed')).toEqual({ kind: 'applied' });
+  expect([later.id, ids()])
+    .toEqual([{ replica: before.id, seq: 2 }, ['later', 'old', 'theirs', 'waiting']]);
+});
+
+test.each(['a0870e5', '4166b556'])('build %s fetches a forgotten space again, and sends its waiting update once', async (build) => {
+  const servers = await startNode(join(folder, 'server'));
+  started.push(servers);
+  const [url = ''] = servers.urls;
+  const path = join(folder, 'replica');
+  // In development, `retitle` is reported while its row is missing.
+  const options = { onReport, dev: false };
+  const booking = { id: 'b', room: 'blue', hour: 9, title: '', day: new Date(0), guests: new Set<string>(), orElse: [] };
+  const replica = await sdk.openReplica({
+    app, storage: sdk.file(path), sync: [sdk.server(url, { token: 'dev:ann' })], ...options,
+  });
+  started.push(replica);
+  const team = await replica.open('team');
+  await team.mutate.book(booking).until('committed');
+  team.close();
+  await replica.forget('team');
+  expect(await replica.stored()).toEqual([]);
+  replica.goOffline();
+  await (await replica.open('team')).mutate.retitle({ id: 'b', title: 'one' }).until('saved');
+  await replica.close();
+
+  // reason: the file has the SDK of that build, and the app.
+  const old = await import(`../released/${build}/client.mjs`) as typeof sdk & { app: typeof app };
+  const older = await old.openReplica({
+    app: old.app, storage: old.file(path), sync: [old.server(url, { token: 'dev:ann' })], ...options,
+  });
+  started.push(older);
+  const there = await older.open('team');
+  await there.mutate.retitle({ id: 'b', title: 'two' }).until('committed');
+  expect(there.query((tx) => tx.booking.get('b'))).toMatchObject({ title: 'two', edits: 2 });
+  expect(there.conflicts).toEqual([]);
+});
