@@ -139,6 +139,8 @@ describe('a device whose right to read has ended', () => {
       .toEqual([100, 0, ['forbidden', 'head', 'pages', 'signed']]);
     expect(hasAnns()).toBe(false);
 
+    // Bob's update names Ann's as seen, and he can no longer bring that one.
+    bob.leavePeers();
     visit(world, bob, { '*': 'rw' });
     expect(bob.total('committed')).toBe(101);
     world.connect(ann, bob);
