@@ -29,7 +29,7 @@ afterEach(async () => {
 test.each(['file', 'indexedDb'] as const)('a removed member keeps only own updates, also after a restart (%s)', async (kind) => {
   const node = createServer({
     app: membersApp, data: join(folder, 'server'), port: 0, logger: silentLogger,
-    auth: { authorize: (token) => ({ user: token, spaces: { '*': token === 'boss' ? 'rw' : 'ask' } }) },
+    auth: { authorize: (token) => ({ user: token ?? null, spaces: { '*': token === 'boss' ? 'rw' : 'ask' } }) },
   });
   started.push(node);
   const { url } = await node.listen();
