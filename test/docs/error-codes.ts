@@ -495,11 +495,11 @@ export const errors: readonly CodeGroup[] = [
         "Nothing: clients try again. The server's log has the cause under the same code.",
       ],
       'access-ended': [
-        "The app's `access` gives the user no right to read the space, or no longer. The device deletes the rows of the space, and keeps its own waiting updates.",
+        "The app's `access` gives the user no right to read the space, or no longer; or `reauthorize` has found that a right has ended. The device deletes the rows of the space, and keeps its own waiting updates.",
         'Ask a member for an invitation. The space then fills again by itself.',
       ],
       'access-granted': [
-        "The app's `access` gives the user the right to read a space that it had refused.",
+        "The app's `access` gives the user the right to read a space that it had refused, or `reauthorize` has found another right.",
         'Nothing: the replica opens the space again at once.',
       ],
       'access-failed': [

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { encodeMessage, type Message, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import { encodeListQuestion, encodeMessage, type Message, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
 import { startServer, type ServerProcess } from '../../packages/server/src/cli/testing/server-process.js';
 import { mintToken } from '../../packages/server/src/cli/token.js';
 import { RawClient } from '../../packages/server/src/drivers/testing/raw-client.js';
@@ -169,7 +169,12 @@ function valid(random: Random, replica: string): string {
     args: random.pick([{ id: 'a', text: 'b' }, null, [], 'x', { id: { id: 1 } }, { __proto__: null }]),
     at: random.below(2 ** 40),
   };
+  if (random.chance(0.1)) {
+    const question = { pattern: random.pick(['*', 'fuzz/*', space]), after: random.pick(['', space]), limit: 2 };
+    return encodeListQuestion(1, { ...question, resumes: random.chance(0.5) });
+  }
   return encodeMessage(random.pick<Message>([
+    { kind: 'hello', versions: [1, 1], app: 'test', appVersion: 1, replica: id.replica, renewal: 1 },
     hello(replica, 'other'),
     open(space),
     { kind: 'updates', space, updates: [update, update] },

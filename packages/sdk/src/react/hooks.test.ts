@@ -6,7 +6,7 @@ import type { Receipt } from '../api/receipt.js';
 import type { Replica } from '../api/replica.js';
 import { TestServer } from '../host/testing/test-server.js';
 import { shelfApp } from '../replica/testing/shelf-app.js';
-import { useConflicts, useHealth, usePending, useReceipt, useSpace } from './index.js';
+import { useConflicts, useHealth, usePending, useReceipt, useRight, useSpace } from './index.js';
 import { item, newPage, openShelves, probe, settled, type Shelves, type ShelfSpace } from './testing/page.js';
 
 let server: TestServer;
@@ -85,6 +85,24 @@ describe('usePending and useConflicts', () => {
     await page.show(element({}));
     await settled(() => space.mutate.put(item('x')).until('saved'));
     expect(page.text()).toBe('["saved"]');
+    await page.unmount();
+  });
+});
+
+describe('useRight', () => {
+  it('shows the right that the server tells, and its end', async () => {
+    const { element } = probe(() => useRight(space));
+    const page = newPage();
+    await page.show(element({}));
+    expect(page.text()).toBe('undefined');
+    server.space('room').right = 'rw';
+    await committed(space.mutate.put(item('x')));
+    expect(page.text()).toBe('"rw"');
+    await settled(async () => {
+      server.deny('room');
+      await vi.waitUntil(() => space.right === undefined, { interval: 5 });
+    });
+    expect(page.text()).toBe('undefined');
     await page.unmount();
   });
 });

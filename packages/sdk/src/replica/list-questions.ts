@@ -1,6 +1,7 @@
 /**
  * Sends questions for the names of spaces to a server, or to the tab that is connected to one, and
- * finds their answers. The core does not import this file: it joins a machine when it is first used.
+ * finds their answers. The core does not import this file: it joins a machine when it is first
+ * used.
  */
 import { OxbowError } from '../protocol/index.js';
 import {
@@ -37,7 +38,8 @@ class ListQuestions implements Extension {
     const { sessions: { all }, out } = this.#machine;
     const link = all.find(({ lists }) => lists)?.link;
     if (link === undefined) {
-      return answered(all.some(({ isLive }) => isLive) ? { code: 'server-outdated' } : NOT_CONNECTED);
+      const isConnected = all.some(({ isLive }) => isLive);
+      return answered(isConnected ? { code: 'server-outdated' } : NOT_CONNECTED);
     }
     if (this.#open.size >= OPEN_MAX) return answered({ code: 'server-busy' });
     this.#open.set(++this.#lastId, { link, answered });

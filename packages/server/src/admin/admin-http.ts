@@ -205,8 +205,9 @@ function answerReauthorize(
   if (method !== 'POST') {
     return json(response, 405, { code: 'method-not-allowed', message: 'Use POST to give orders.' });
   }
+  const message = `All connections of '${user}' were checked again.`;
   options.reauthorize(user).then(
-    () => json(response, 200, { code: 'done', message: `All connections of '${user}' were checked again.` }),
+    () => json(response, 200, { code: 'done', message }),
     (error: unknown) => {
       const result = failure(error);
       json(response, result.code === 'bad-argument' ? 400 : 409, result);

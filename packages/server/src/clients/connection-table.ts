@@ -81,7 +81,8 @@ export class ConnectionTable<Handler extends ClientHandler> {
 
   /** Calls `done` when all connections of the user have their present rights, or have ended. */
   reauthorize(user: string, done: () => void): void {
-    allDone([...this.#connections.values()], (one, next) => one.reauthorize(user, next), () => done());
+    const all = [...this.#connections.values()];
+    allDone(all, (one, next) => one.reauthorize(user, next), () => done());
   }
 
   refuseAll(why: Refused): void {

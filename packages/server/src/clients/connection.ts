@@ -264,7 +264,9 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
 
   // New rights.
 
-  /** Checks the rights again if this is a client of the user. A router does that for its clients. */
+  /**
+   * Checks the rights again if this is a client of the user. A router does that for its clients.
+   */
   reauthorize(user: string, done: () => void): void {
     const phase = this.#phase;
     const { outputs, turn } = this.#parts;

@@ -17,12 +17,16 @@ export interface Refused {
 export const SPACE_MOVED = 'space-moved';
 
 /** The refusal of a space to which a renewed token gives no right any more. */
-export const RIGHT_ENDED = { code: 'access-ended', message: 'Your right to read this space has ended.' };
+export const RIGHT_ENDED = {
+  code: 'access-ended', message: 'Your right to read this space has ended.',
+};
 
 export const TOO_DEEP: Refused = { code: 'bad-message', message: 'Cannot read the frame: it is nested too deeply.' };
 export const TOO_MANY_PATTERNS: Refused = { code: 'token-invalid', message: 'The token names too many spaces. Use patterns.' };
 export const EXPIRED: Refused = { code: 'token-expired', message: 'The token has expired. Come back with a new one.' };
-export const NOT_RENEWED: Refused = { code: 'token-expired', message: 'Your rights may have changed. Come back with a new token.' };
+export const NOT_RENEWED: Refused = {
+  code: 'token-expired', message: 'Your rights may have changed. Come back with a new token.',
+};
 export const LATE: Refused = { code: 'hello-timeout', message: 'No hello in time, or no verdict on its token.' };
 export const SILENT: Refused = { code: 'link-silent', message: 'Nothing was heard for too long: ping more often.' };
 export const SUPERSEDED: Refused = { code: 'superseded', message: 'The replica has a newer link.', isPassing: true };

@@ -94,8 +94,8 @@ export class NodeQuestions {
       case 'readable':
         return allDone(question.groups, ([group, spaces], next) => {
           const host = hostOf(group);
-          if (host === undefined) next(undefined);
-          else host.checkRights(question.user, spaces, SEARCH_MS, (names) => next(names && { names }));
+          if (host === undefined) return next(undefined);
+          host.checkRights(question.user, spaces, SEARCH_MS, (names) => next(names && { names }));
         }, ofAll);
       case 'reauthorize':
         return reauthorizeHere(question.user, () => done([]));

@@ -115,7 +115,9 @@ export class SpaceSearch {
       ? NO_LEADER : { names: [...given, ...found.flatMap((one) => one.names)].sort(), until }));
   }
 
-  /** Asks each node once, for all the groups that it leads. There is no answer if one is missing. */
+  /**
+   * Asks each node once, for all the groups that it leads. There is no answer if one is missing.
+   */
   #askLeaders(
     groups: readonly number[], questionFor: (groups: readonly number[]) => NodeQuestion,
     done: (answer: NodeAnswer) => void,

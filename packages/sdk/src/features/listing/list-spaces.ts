@@ -1,6 +1,6 @@
 /**
- * `replica.spaces`. One question costs the server a bounded amount of work, so it may find few names
- * or none. A page therefore takes several questions, and may still be short.
+ * `replica.spaces`. One question costs the server a bounded amount of work, so it may find few
+ * names or none. A page therefore takes several questions, and may still be short.
  *
  * The server remembers how far it has looked, because that place may be a name that the user must
  * not learn. A cursor is only the last name, with a blank at its end if the server has looked

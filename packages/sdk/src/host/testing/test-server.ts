@@ -14,6 +14,7 @@ import { Primary } from '../../replica/testing/primary.js';
 class ServerSpace implements Holder {
   readonly primary: Primary;
   readonly #held: Update[] = [];
+  right?: 'r' | 'rw';
   isCommitting = true;
   /** If this is false, the server commits updates but does not send the commits. */
   isTelling = true;

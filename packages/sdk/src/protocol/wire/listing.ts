@@ -1,6 +1,7 @@
 /**
- * The frames with which a client asks for the names of spaces. Few pages do that, so `decodeMessage`
- * does not know them. They are sent only to a side that has said `lists` in its welcome.
+ * The frames with which a client asks for the names of spaces. Few pages do that, so
+ * `decodeMessage` does not know them. They are sent only to a side that has said `lists` in its
+ * welcome.
  *
  * | frame | field | meaning |
  * | --- | --- | --- |
@@ -8,7 +9,7 @@
  * | | `after` | only names after this one; empty for all |
  * | | `limit` | the most names that the answer may have |
  * | | `resumes` | skip the names that the last answers with this `after` have found unreadable |
- * | `listed` | `names` | in order; the server may stop before it has found `limit` of them, or any |
+ * | `listed` | `names` | in order; there may be fewer than `limit`, or none |
  * | | `isEnd` | no more names follow |
  * | | `code` | instead of both: why there is no answer now |
  */

@@ -138,7 +138,8 @@ export class Guest implements Connection {
     this.#hello = hello;
     const { replica } = hello;
     if (this.#config.isMutual !== true) {
-      this.send({ kind: 'welcome', version: this.#version, replica, user: owner.user, lists: true });
+      const { user } = owner;
+      this.send({ kind: 'welcome', version: this.#version, replica, user, lists: true });
     }
     owner.onLive(this);
   }

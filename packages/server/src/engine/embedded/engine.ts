@@ -155,7 +155,9 @@ export class EmbeddedEngine implements Engine {
     });
   }
 
-  /** Offers each event of the links to host and partitions first, and the rest to the system group. */
+  /**
+   * Offers each event of the links to host and partitions first, and the rest to the system group.
+   */
   #shared(links: NodeLinks, hasPartitions: boolean): NodeLinks {
     return {
       start: (system) => links.start({

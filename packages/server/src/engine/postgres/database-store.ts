@@ -120,7 +120,8 @@ export class DatabaseStore implements GroupStore {
   /** All nodes share the database, so these are the spaces of all groups. */
   readNames(ask: NamesAsk, done: (found: NamesFound | undefined) => void): void {
     const { database, calls } = this.#parts;
-    calls.once<NamesFound>((answer) => database.readNames(ask, answer), done, () => done(undefined));
+    calls.once<NamesFound>(
+      (answer) => database.readNames(ask, answer), done, () => done(undefined));
   }
 
   opened(done: (at: StorePlace) => void): void {

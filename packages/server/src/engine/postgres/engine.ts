@@ -99,7 +99,8 @@ export class PostgresEngine implements ServingEngine {
       linked: (node, channel) => this.#linked(node, channel),
       cut: (node, channel) => this.#cut(node, channel),
       frame: (node, channel, bytes) => {
-        if (channel === 'control' && bytes[0] === TOLD_FRAME) this.#host.told(node, bytes.subarray(1));
+        const isForHost = channel === 'control' && bytes[0] === TOLD_FRAME;
+        if (isForHost) this.#host.told(node, bytes.subarray(1));
         else if (channel === 'control') this.#peers.frame(node, bytes);
         else if (channel === 'passed') this.#host.forwarded(node, bytes);
       },
