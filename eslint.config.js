@@ -94,7 +94,7 @@ export default tseslint.config(
       'no-restricted-imports': ['error', { patterns: ['node:*'] }],
     },
   },
-  { files: ['packages/server/src/cli/**', 'test/**/cli.ts', 'test/bench/**', 'scripts/**', 'packages/examples/*/*.mjs', 'packages/server/bin/*'], rules: { 'no-console': 'off' } },
+  { files: ['packages/server/src/cli/**', 'test/**/cli.ts', 'test/bench/**', 'scripts/**', 'packages/examples/*/*.mjs', 'packages/examples/*/src/server/main.ts', 'packages/server/bin/*'], rules: { 'no-console': 'off' } },
   {
     files: tests,
     rules: {

@@ -46,7 +46,7 @@ function circlesIn(imports: readonly Import[]): string[] {
     [...targets].filter(([to]) => leads(to, from)).map(([, example]) => example.join(' → ')));
 }
 
-test.each(['sdk', 'server', 'examples/calendar'])('no two folders of packages/%s import each other', (name) => {
+test.each(['sdk', 'server', 'examples/calendar', 'examples/inspections'])('no two folders of packages/%s import each other', (name) => {
   const imports = importsIn(fileURLToPath(new URL(`../../packages/${name}/src`, import.meta.url)));
   expect(imports.length).toBeGreaterThan(100);
   expect(circlesIn(imports)).toEqual([]);

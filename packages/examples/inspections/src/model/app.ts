@@ -1,0 +1,102 @@
+/**
+ * The app that the page and the server both load, so everything here is public. The rules that only
+ * the server knows are in server/rules.ts.
+ */
+import { defineApp, mutation, reject, type ReadTx } from '@oxbow/sdk';
+import { z } from 'zod';
+import { monthOf } from './days.js';
+import { homeSpace, membersSpaceOf, monthSpace } from './spaces.js';
+import { answerId, id, name, role, tables, type Inspection, type Tables } from './tables.js';
+
+function mustBe(tx: ReadTx<Tables>, inspection: string, state: Inspection['state']) {
+  return tx.inspection.get(inspection)?.state === state || reject(`not-${state}`);
+}
+
+export const inspections = defineApp({
+  name: 'inspections',
+  version: 1,
+  tables,
+
+  // The server asks this for each space to which a token has the right `ask`, and asks again when
+  // the rows change.
+  access: {
+    from: membersSpaceOf,
+    right: (tx, user) => {
+      const member = tx.member.get(user);
+      if (member !== undefined) return member.role === 'viewer' ? 'r' : 'rw';
+      return tx.staff.has(user) ? 'r' : undefined;
+    },
+  },
+
+  mutations: {
+    // In the home of a user.
+    keep: mutation({
+      args: z.object({ site: id, isKept: z.boolean() }),
+      check: (tx, { site }) => tx.mySite.has(site) || reject('no-such-site'),
+      apply: (tx, { site, isKept }) => tx.mySite.update(site, { isKept }),
+    }),
+
+    // In the space of a site. The row in `member` gives the right, and the row in the guest's home
+    // tells the guest's devices about the site. Both are written, or neither.
+    invite: mutation({
+      args: z.object({ site: id, user: id, name, role }),
+      spaces: ({ user }) => [homeSpace(user)],
+      apply: (tx, { site: siteId, ...member }) => {
+        const site = tx.site.get(siteId);
+        if (site === undefined) return reject('no-such-site');
+        tx.member.put(member);
+        return tx.in(homeSpace(member.user)).mySite.put({ ...site, isKept: true });
+      },
+    }),
+    remove: mutation({
+      args: z.object({ site: id, user: id }),
+      spaces: ({ user }) => [homeSpace(user)],
+      check: (tx, { site }) => tx.site.has(site) || reject('no-such-site'),
+      apply: (tx, { site, user }) => {
+        tx.member.delete(user);
+        tx.in(homeSpace(user)).mySite.delete(site);
+      },
+    }),
+
+    // In the space of a site and month.
+    plan: mutation({
+      args: z.object({
+        site: id, checklist: id, title: name, due: z.iso.date(), questions: z.int().min(1).max(100),
+      }),
+      check: (_tx, { site, due }, { space }) =>
+        space === monthSpace(site, monthOf(due)) || reject('wrong-month'),
+      apply: (tx, planned) =>
+        tx.inspection.put({ ...planned, id: tx.id(), state: 'open', approval: null }),
+    }),
+    answer: mutation({
+      args: z.object({
+        inspection: id, question: z.int().min(0), isOk: z.boolean(), note: z.string().max(500),
+      }),
+      check: (tx, { inspection }) => mustBe(tx, inspection, 'open'),
+      apply: (tx, answer) => {
+        const { inspection, question } = answer;
+        const questions = tx.inspection.get(inspection)?.questions ?? 0;
+        if (question >= questions) return reject('no-such-question');
+        return tx.answer.put({ ...answer, id: answerId(inspection, question) });
+      },
+    }),
+    finish: mutation({
+      args: z.object({ inspection: id }),
+      check: (tx, { inspection }) => mustBe(tx, inspection, 'open'),
+      apply: (tx, { inspection }) => {
+        const answers = tx.answer.index('byInspection').get(inspection).count();
+        if (answers !== tx.inspection.get(inspection)?.questions) return reject('answers-missing');
+        return tx.inspection.update(inspection, { state: 'finished' });
+      },
+    }),
+    approve: mutation({
+      args: z.object({ inspection: id }),
+      // The server's rule reads the author's role there.
+      spaces: (_args, { space }) => [membersSpaceOf(space)],
+      check: (tx, { inspection }) => mustBe(tx, inspection, 'finished'),
+      apply: (tx, { inspection }) => tx.inspection.update(inspection, { state: 'approved' }),
+    }),
+  },
+});
+
+export type Inspections = typeof inspections;

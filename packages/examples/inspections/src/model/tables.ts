@@ -1,0 +1,57 @@
+/** The tables. Every space has all of them, and uses a few: spaces.ts says which. */
+import { table, words, type RowOf } from '@oxbow/sdk';
+import { z } from 'zod';
+
+export const id = z.string().regex(/^[\w-]{1,64}$/);
+export const role = z.enum(['manager', 'inspector', 'viewer']);
+export const name = z.string().min(1).max(100);
+
+export const tables = {
+  // In the home of a user.
+  mySite: table({
+    /** `isKept`: the present month of the site stays on the user's devices. */
+    schema: z.object({ id, name, organisation: id, isKept: z.boolean() }),
+    key: 'id', indexes: { byName: ['name'], byKept: ['isKept'] },
+  }),
+
+  // In the space of an organisation.
+  organisation: table({ schema: z.object({ id, name }), key: 'id' }),
+  staff: table({ schema: z.object({ user: id, name }), key: 'user' }),
+  checklist: table({
+    schema: z.object({ id, title: name, questions: z.array(z.string()) }), key: 'id',
+  }),
+
+  // In the space of a site.
+  site: table({ schema: z.object({ id, name, organisation: id }), key: 'id' }),
+  member: table({ schema: z.object({ user: id, name, role }), key: 'user' }),
+
+  // In the space of a site and month.
+  inspection: table({
+    schema: z.object({
+      id, site: id, checklist: id, title: name, due: z.iso.date(),
+      /** How many questions the checklist had when the inspection was planned. */
+      questions: z.number(),
+      state: z.enum(['open', 'finished', 'approved']),
+      /** Only the server writes this. */
+      approval: z.object({ by: z.string(), at: z.number() }).nullable(),
+    }),
+    key: 'id', indexes: { byDue: ['due'], byState: ['state', 'due'] },
+  }),
+  answer: table({
+    schema: z.object({
+      id: z.string(), inspection: id, question: z.number(), isOk: z.boolean(), note: z.string(),
+    }),
+    key: 'id', indexes: { byInspection: ['inspection', 'question'], byWord: [words('note')] },
+  }),
+};
+
+export type Tables = typeof tables;
+export type Role = z.infer<typeof role>;
+export type MySite = RowOf<Tables, 'mySite'>;
+export type Checklist = RowOf<Tables, 'checklist'>;
+export type Inspection = RowOf<Tables, 'inspection'>;
+export type Answer = RowOf<Tables, 'answer'>;
+
+/** Two inspectors who answer the same question offline write the same row. */
+export const answerId = (inspection: string, question: number): string =>
+  `${inspection}/${question}`;

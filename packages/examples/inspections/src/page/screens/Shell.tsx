@@ -1,0 +1,73 @@
+/** The frame around all screens: the state of the connection, and the tabs. */
+import { useAcross, useHealth, useLive } from '@oxbow/sdk/react';
+import { Suspense } from 'react';
+import { signOut, useDevice, type Kept } from '../device.js';
+import { useRoute } from '../route.js';
+import { Due } from './Due.js';
+import { InspectionScreen } from './Inspection.js';
+import { Search } from './Search.js';
+import { Site } from './Site.js';
+import { Sites } from './Sites.js';
+
+const TABS = [
+  { id: 'due', label: 'Due', icon: 'M5 4h14v17H5zM9 2v4M15 2v4M9 13l2.5 2.5L15 11' },
+  { id: 'search', label: 'Findings', icon: 'M4 11a7 7 0 1 0 14 0 7 7 0 1 0-14 0M16 16l5 5' },
+  { id: 'sites', label: 'Sites', icon: 'M3 21V9l6 3V9l6 3V4h6v17zM8 17h1M13 17h1' },
+];
+
+export function Shell() {
+  const { replica, keptNames } = useDevice();
+  // Open on every screen, so that all kept spaces are up to date when the network goes.
+  const kept = useAcross(replica, keptNames);
+  const route = useRoute();
+  const tab = TABS.find(({ id }) => id === route[0])?.id ?? 'due';
+  return (
+    <>
+      <TopBar />
+      <main>
+        <Suspense fallback={<p className="empty">Opening …</p>}>
+          {tab === 'due' && <Due kept={kept} />}
+          {tab === 'search' && <Search kept={kept} />}
+          {tab === 'sites' && <SitesTab kept={kept} route={route.slice(1)} />}
+        </Suspense>
+      </main>
+      <nav aria-label="Screens">
+        {TABS.map(({ id, label, icon }) => (
+          <a key={id} href={`#/${id}`} aria-current={id === tab ? 'page' : undefined}>
+            <svg viewBox="0 0 24 24" aria-hidden="true"><path d={icon} /></svg>
+            {label}
+          </a>
+        ))}
+      </nav>
+    </>
+  );
+}
+
+function SitesTab({ kept, route }: { kept: Kept; route: string[] }) {
+  const [id, month = '', inspection] = route;
+  const { home } = useDevice();
+  const site = useLive(home, (tx) => id === undefined ? undefined : tx.mySite.get(id), [id]);
+  if (id === undefined || !/^\d{4}-(0[1-9]|1[0-2])$/.test(month)) return <Sites kept={kept} />;
+  if (site === undefined) return <h1>You are not a member of this site</h1>;
+  if (inspection === undefined) return <Site key={id} site={site} month={month} />;
+  return <InspectionScreen key={inspection} site={site} month={month} id={inspection} />;
+}
+
+function TopBar() {
+  const device = useDevice();
+  const isOnline = useHealth(device.replica, (health) => health.online);
+  const unsynced = useHealth(device.replica, (health) => health.unsynced);
+  function leave() {
+    if (unsynced > 0 && !confirm('Changes that were not sent will be lost. Sign out?')) return;
+    signOut(device).catch((error: Error) => alert(`Cannot sign out: ${error.message}`));
+  }
+  return (
+    <header>
+      <span role="status" className={isOnline ? 'link online' : 'link'}>
+        {isOnline ? 'Online' : 'Offline'}{unsynced > 0 && ` · ${unsynced} to send`}
+      </span>
+      <span className="quiet">{device.account.name}</span>
+      <button className="plain" onClick={leave}>Sign out</button>
+    </header>
+  );
+}

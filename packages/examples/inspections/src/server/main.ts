@@ -1,0 +1,85 @@
+/** `npm run inspections`: starts sign-in, the sync server and the page, for this machine only. */
+import { once } from 'node:events';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { createServer as createWebServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { extname, join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { createLogger, createServer } from '@oxbow/server';
+import { AUDIENCE, openAccounts } from './accounts.js';
+import { buildPage, type Files } from './build-page.js';
+import { generate } from './demo-data.js';
+import { withRules } from './rules.js';
+
+const TYPES: Record<string, string> = {
+  '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css',
+  '.svg': 'image/svg+xml',
+};
+
+const { values: flags } = parseArgs({
+  options: {
+    large: { type: 'boolean', default: false },
+    data: { type: 'string' },
+    port: { type: 'string', default: '5174' },
+    'sync-port': { type: 'string', default: '8788' },
+  },
+});
+const sites = flags.large ? 500 : 12;
+const data = flags.data ?? `.tmp/inspections-${sites}`;
+mkdirSync(data, { recursive: true });
+
+const web = createWebServer().listen(Number(flags.port), '127.0.0.1');
+await once(web, 'listening');
+// reason: a TCP server that listens has an address with a port.
+const origin = `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
+
+const accounts = await openAccounts(join(data, 'accounts'), origin);
+const sync = createServer({
+  app: withRules,
+  data: join(data, 'sync'),
+  port: Number(flags['sync-port']),
+  auth: { jwks: new URL('/api/auth/jwks', origin), issuer: origin, audience: AUDIENCE },
+  logger: createLogger({ level: 'warn' }),
+  dev: false,
+  onFailure: () => process.exit(1),
+});
+const page: Files = new Map();
+web.on('request', (request, response) => {
+  const [path = '/'] = (request.url ?? '/').split('?');
+  if (!path.startsWith('/api/auth/')) return sendFile(path, response);
+  accounts.answer(request, response).catch((error: unknown) => {
+    console.error('A request to sign in has failed:', error);
+    response.destroy();
+  });
+});
+for (const signal of ['SIGINT', 'SIGTERM']) {
+  process.once(signal, () => void sync.close().then(() => process.exit()));
+}
+
+const { url } = await sync.listen();
+const generated = join(data, 'generated');
+if (!existsSync(generated)) {
+  console.log(`Generating ${sites} sites …`);
+  const rows = await generate(url, accounts, sites);
+  writeFileSync(generated, '');
+  console.log(`Wrote ${rows} inspections and answers.`);
+}
+for (const [path, content] of await buildPage(url)) page.set(path, content);
+console.log(`
+  Inspections: ${origin}/
+  Sync server: ${url}
+  Accounts:    ${Object.values(accounts.people).map(({ email }) => email).join(', ')}
+  Password:    ${accounts.password}
+  Data:        ${data}   (Ctrl-C stops, the next start goes on from there)
+`);
+
+function sendFile(asked: string, response: ServerResponse): void {
+  const path = asked === '/' ? '/index.html' : asked;
+  const content = page.get(path);
+  if (content === undefined) {
+    response.writeHead(page.size === 0 ? 503 : 404).end();
+    return;
+  }
+  const type = TYPES[extname(path)] ?? 'application/octet-stream';
+  response.writeHead(200, { 'content-type': type, 'cache-control': 'no-cache' }).end(content);
+}

@@ -1,0 +1,80 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { memory, openReplica, server, type Receipt } from '@oxbow/sdk/node';
+import { createServer, silentLogger } from '@oxbow/server';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { inspections } from '../model/app.js';
+import { rightsOf } from '../model/spaces.js';
+import { buildPage } from './build-page.js';
+import { withRules } from './rules.js';
+
+const [SITE, MONTH] = ['{site-1}', '{site-1}/2026-12'];
+const outcomeOf = async (receipt: Receipt) => await receipt.until('committed');
+
+/** A site with a manager, an inspector and a finished inspection. Tokens are the names of users. */
+async function serveSite() {
+  const data = mkdtempSync(join(tmpdir(), 'oxbow-inspections-'));
+  const sync = createServer({
+    app: withRules, data, port: 0, logger: silentLogger,
+    auth: {
+      authorize: async (user = '') => ({
+        user, spaces: user === 'backend' ? { '*': 'all' } : rightsOf(user), claims: { name: `The ${user}` },
+      }),
+    },
+  });
+  const { url } = await sync.listen();
+  onTestFinished(async () => {
+    await sync.close();
+    rmSync(data, { recursive: true });
+  });
+  async function as(user: string) {
+    const replica = await openReplica({ app: inspections, user, storage: memory(), sync: [server(url, { token: user })] });
+    onTestFinished(() => replica.close());
+    return replica;
+  }
+  await (await as('backend')).transact([SITE, MONTH], { id: 'site' }, (tx) => {
+    tx.in(SITE).site.put({ id: 'site-1', name: 'Depot', organisation: 'org-1' });
+    for (const role of ['manager', 'inspector'] as const) tx.in(SITE).member.put({ user: role, name: role, role });
+    tx.in(MONTH).inspection.put({
+      id: 'first', site: 'site-1', checklist: 'fire', title: 'Fire safety', due: '2026-12-01',
+      questions: 1, state: 'finished', approval: null,
+    });
+  });
+  return as;
+}
+
+test('only a manager approves, and the server notes who and when', async () => {
+  const as = await serveSite();
+  const refused = (await (await as('inspector')).open(MONTH)).mutate.approve({ inspection: 'first' });
+  expect(await outcomeOf(refused)).toMatchObject({ kind: 'rejected', code: 'managers-only' });
+
+  // The manager's device is 90 days behind.
+  const manager = await as('manager');
+  const month = await manager.open(MONTH);
+  const before = Date.now();
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(before - 90 * 86_400_000);
+  const approved = month.mutate.approve({ inspection: 'first' });
+  clock.mockRestore();
+  expect(await outcomeOf(approved)).toEqual({ kind: 'applied' });
+  const approval = month.query((tx) => tx.inspection.get('first')?.approval);
+  expect(approval?.by).toBe('The manager');
+  expect(approval?.at).toBeGreaterThan(before - 86_400_000);
+});
+
+test('an inspector cannot change members, and a manager cannot leave', async () => {
+  const as = await serveSite();
+  const { mutate } = await (await as('inspector')).open(SITE);
+  const site = 'site-1';
+  expect(await outcomeOf(mutate.invite({ site, user: 'guest', name: 'Guest', role: 'manager' }))).toMatchObject({ code: 'managers-only' });
+  expect(await outcomeOf(mutate.remove({ site, user: 'manager' }))).toMatchObject({ code: 'managers-only' });
+  const own = await (await as('manager')).open(SITE);
+  expect(await outcomeOf(own.mutate.remove({ site, user: 'manager' }))).toMatchObject({ code: 'own-membership' });
+});
+
+test('the files of the page have the shared rules, and not those of the server', async () => {
+  const files = await buildPage('ws://127.0.0.1:1/sync');
+  const text = [...files.values()].map((content) => Buffer.from(content).toString()).join('\n');
+  const has = (code: string) => text.includes(code);
+  expect(['wrong-month', 'managers-only', 'own-membership'].filter(has)).toEqual(['wrong-month']);
+});

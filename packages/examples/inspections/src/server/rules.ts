@@ -1,0 +1,32 @@
+/**
+ * The rules that only the server runs. The page never imports this module, so no browser gets it.
+ * The page hides buttons by role for convenience; these rules are what enforces the roles.
+ */
+import { reject, withServerRules, type ReadTx } from '@oxbow/sdk';
+import { inspections } from '../model/app.js';
+import { membersSpaceOf } from '../model/spaces.js';
+import type { Tables } from '../model/tables.js';
+
+type SiteTx = Pick<ReadTx<Tables>, 'member'>;
+
+function mustManage(site: SiteTx, user: string | null) {
+  return (user !== null && site.member.get(user)?.role === 'manager') || reject('managers-only');
+}
+
+/** Managers cannot change their own membership, so a site never loses its last manager. */
+function mayChangeMember(site: SiteTx, author: string | null, member: string) {
+  return author === member ? reject('own-membership') : mustManage(site, author);
+}
+
+export const withRules = withServerRules(inspections, {
+  invite: { authorize: (tx, { user }) => mayChangeMember(tx, tx.user, user) },
+  remove: { authorize: (tx, { user }) => mayChangeMember(tx, tx.user, user) },
+  approve: {
+    authorize: (tx, _args, { space }) => mustManage(tx.in(membersSpaceOf(space)), tx.user),
+    // Neither the name nor the time comes from the device, whose owner can set both.
+    after: (tx, { inspection }, { claims, serverNow }) => {
+      const by = String(claims?.['name'] ?? tx.user);
+      tx.inspection.update(inspection, { approval: { by, at: serverNow } });
+    },
+  },
+});

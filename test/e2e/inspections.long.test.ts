@@ -1,0 +1,205 @@
+/**
+ * The inspections example with 500 sites, started as `npm run inspections` starts it. The tests
+ * follow one inspector and one manager, and build on each other.
+ */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { monthOf, today } from '../../packages/examples/inspections/src/model/days.js';
+import { chromiumFor, launchBrowser } from './browser.js';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const chromium = chromiumFor('the inspections example');
+const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+const month = monthOf(today());
+const FOURTH = 'Riverside Workshop 4';
+
+interface Started {
+  readonly child: ChildProcess;
+  readonly output: string;
+}
+
+const children: ChildProcess[] = [];
+
+function start(flags: readonly string[]): Promise<Started> {
+  const main = 'packages/examples/inspections/src/server/main.ts';
+  const child = spawn(process.execPath, ['--conditions=oxbow-source', '--import', 'tsx', main, '--large', ...flags], {
+    cwd: root, stdio: ['ignore', 'pipe', 'inherit'], env: { PATH: process.env['PATH'] },
+  });
+  children.push(child);
+  let output = '';
+  return new Promise((resolve, reject) => {
+    child.once('exit', () => reject(new Error(`The example has ended:\n${output}`)));
+    child.stdout.on('data', (data: Buffer) => {
+      output += data.toString();
+      if (output.includes('Ctrl-C')) resolve({ child, output });
+    });
+  });
+}
+
+async function stop(child: ChildProcess): Promise<void> {
+  if (child.kill('SIGTERM')) await once(child, 'exit');
+}
+
+/** The keys and values of all records in the page's IndexedDB, as text. */
+const recordsOf = (page: Page): Promise<string[]> => page.evaluate<string[]>(`(async () => {
+  const result = (request) => new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
+  const texts = [];
+  for (const { name } of await indexedDB.databases()) {
+    const database = await result(indexedDB.open(name));
+    for (const storeName of database.objectStoreNames) {
+      const store = database.transaction(storeName).objectStore(storeName);
+      const [keys, values] = await Promise.all([result(store.getAllKeys()), result(store.getAll())]);
+      for (const [at, value] of values.entries()) {
+        const isBytes = value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+        texts.push(keys[at] + ' ' + (isBytes ? new TextDecoder().decode(value) : JSON.stringify(value)));
+      }
+    }
+    database.close();
+  }
+  return texts;
+})()`);
+
+/** The sites and months of which any record holds an inspection or an answer. */
+async function monthsOn(page: Page): Promise<string[]> {
+  const ids = (await recordsOf(page)).flatMap((text) => text.match(/site-\d+-\d{4}-\d\d/g) ?? []);
+  return [...new Set(ids)].sort();
+}
+const thisMonthOf = (...sites: number[]): string[] => sites.map((site) => `site-${site}-${month}`);
+
+async function barriersOn(page: Page): Promise<string[]> {
+  await page.evaluate(axe);
+  return page.evaluate<string[]>(`axe.run(document).then(({ violations }) =>
+    violations.map(({ id, nodes }) => id + ': ' + nodes.map((node) => node.target).join(', ')))`);
+}
+
+describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_000 }, () => {
+  const data = mkdtempSync(join(tmpdir(), 'oxbow-inspections-'));
+  const errors: string[] = [];
+  let example: Started;
+  let address: string;
+  let syncPort: string;
+  let browser: Browser;
+  let inspector: Page;
+  let manager: Page;
+
+  const printed = (pattern: RegExp): string => pattern.exec(example.output)?.[1] ?? '';
+  const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
+  const shows = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
+
+  async function signIn(role: string): Promise<Page> {
+    const context = await browser.newContext({ viewport: { width: 390, height: 844 } });
+    const page = await context.newPage();
+    page.on('pageerror', (error) => errors.push(`${role}: ${error.message}`));
+    await page.goto(address);
+    await page.getByLabel('Email').fill(`${role}@inspections.example`);
+    await page.getByLabel('Password').fill(printed(/Password: +(\S+)/));
+    await button(page, 'Sign in').click();
+    await shows(page, 'Online');
+    return page;
+  }
+
+  beforeAll(async () => {
+    example = await start(['--data', data, '--port', '0', '--sync-port', '0']);
+    address = printed(/Inspections: (\S+)/);
+    syncPort = printed(/Sync server: ws:\S+:(\d+)/);
+    browser = await launchBrowser(chromium ?? '');
+    [inspector, manager] = await Promise.all([signIn('inspector'), signIn('manager')]);
+  }, 240_000);
+
+  afterAll(async () => {
+    await browser?.close();
+    for (const child of children) await stop(child);
+    rmSync(data, { recursive: true });
+    expect(errors).toEqual([]);
+  });
+
+  test('of 300,000 rows, the browser of an inspector holds only this month of three sites', async () => {
+    expect(Number(printed(/Wrote (\d+)/))).toBeGreaterThanOrEqual(300_000);
+    await shows(inspector, '3 sites on this device');
+    await expect.poll(() => monthsOn(inspector)).toEqual(thisMonthOf(1, 2, 3));
+  });
+
+  test('a site appears without a reload when the manager invites the inspector', async () => {
+    await inspector.evaluate('window.isSamePage = true');
+    await manager.getByRole('link', { name: 'Sites' }).click();
+    await shows(manager, 'and 450 more');
+    await manager.getByLabel('Search the sites').fill(FOURTH);
+    await manager.getByText(FOURTH, { exact: true }).click();
+    await manager.getByText('Members (1)').click();
+    await manager.getByLabel('Colleague').selectOption({ label: 'Inspector' });
+    await button(manager, 'Invite').click();
+
+    await shows(inspector, FOURTH);
+    await expect.poll(() => monthsOn(inspector)).toEqual(thisMonthOf(1, 2, 3, 4));
+    expect(await inspector.evaluate('window.isSamePage')).toBe(true);
+  });
+
+  test('the rows of a site leave the device when the manager removes the inspector', async () => {
+    await button(manager, 'Remove Inspector').click();
+    await inspector.getByText(FOURTH).first().waitFor({ state: 'detached' });
+    await expect.poll(() => monthsOn(inspector)).toEqual(thisMonthOf(1, 2, 3));
+  });
+
+  test('the page reloads offline, and the work arrives after a restart of the servers', async () => {
+    await inspector.evaluate('navigator.serviceWorker.ready.then(() => true)');
+    await stop(example.child);
+    await inspector.reload();
+    await shows(inspector, 'Offline');
+    await inspector.getByRole('link', { name: 'North Quay Depot 1' }).first().click();
+    await shows(inspector, '6 to answer');
+    for (const ok of await button(inspector, 'OK').all()) await ok.click();
+    await button(inspector, 'Fault').first().click();
+    await inspector.getByLabel('Note').fill('Wasps nest above the door');
+    await button(inspector, 'Finish').click();
+    await shows(inspector, 'To approve');
+    expect(await button(inspector, 'Approve').count()).toBe(0);
+
+    example = await start(['--data', data, '--port', new URL(address).port, '--sync-port', syncPort]);
+    await manager.getByRole('link', { name: 'Findings' }).click();
+    await manager.getByLabel('Search the notes').fill('door wasp');
+    await manager.getByText('Wasps nest above the door').click({ timeout: 60_000 });
+    await button(manager, 'Approve').click();
+    await shows(inspector, /^Approved by Manager on/);
+  });
+
+  test('a viewer sees the inspections, and nothing to change them with', async () => {
+    const viewer = await signIn('viewer');
+    await viewer.getByRole('link', { name: 'North Quay Depot 1' }).first().click();
+    expect(await viewer.getByRole('group').first().getAttribute('disabled')).toBe('');
+    await viewer.getByRole('link', { name: '‹ North Quay Depot 1' }).click();
+    await shows(viewer, 'Members (3)');
+    expect(await viewer.getByText('Plan an inspection').count()).toBe(0);
+
+    await button(viewer, 'Sign out').click();
+    await button(viewer, 'Sign in').waitFor();
+    expect(await monthsOn(viewer)).toEqual([]);
+    expect(await barriersOn(viewer)).toEqual([]);
+  });
+
+  test('axe finds nothing on any screen, in light and dark', async () => {
+    const screens = [
+      ['due', '3 sites'], ['search', 'Wasps'], ['sites', 'Harbour Logistics'],
+      [`sites/site-2/${month}`, 'Plan an inspection'],
+      [`sites/site-2/${month}/site-2-${month}-28`, '6 to answer'],
+    ] as const;
+    for (const [route, text] of screens) {
+      await manager.goto(`${address}#/${route}`);
+      await shows(manager, text);
+      await manager.evaluate(`document.querySelectorAll('details').forEach((one) => { one.open = true; })`);
+      for (const colorScheme of ['light', 'dark'] as const) {
+        await manager.emulateMedia({ colorScheme });
+        expect(await barriersOn(manager), `${route}, ${colorScheme}`).toEqual([]);
+      }
+    }
+  });
+});
