@@ -6,7 +6,8 @@ import type { AppDefinition } from '../../model/index.js';
 import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { readBundle, updatesIn, writeBundle } from '../../protocol/exchange/bundle.js';
 import {
-  decodeUpdate, OxbowError, profileOf, realHistory, type ReplicaId, type SpaceId, type Update, type UpdateId,
+  decodeUpdate, OxbowError, profileOf, realHistory,
+  type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import { isSameWish } from '../../replica/log/log.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
