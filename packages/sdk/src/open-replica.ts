@@ -147,7 +147,8 @@ export async function openReplica<A extends AppDefinition>(
 export const featuresWith = (peers: OpenedPeers | undefined): Features & AcrossFeature => ({
   across: () => loaded('queries over many spaces', import('./features/across/listed-spaces.js')),
   acrossSpaces: () => loaded('several spaces', import('./features/multi-space/across-spaces.js')),
-  storedSpaces: () => loaded('the stored spaces', import('./features/stored-spaces/forget.js')),
+  storedSpaces: () =>
+    loaded('the stored spaces', import('./features/stored-spaces/stored-spaces.js')),
   listing: () => loaded('the list of spaces', import('./features/listing/list-spaces.js')),
   bundles: () => loaded('bundles', import('./features/export/space-bundles.js')),
   unsyncedFiles: () => loaded('the export of unsynced updates', import('./features/export/rescue.js'))

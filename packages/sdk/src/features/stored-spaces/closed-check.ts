@@ -10,7 +10,7 @@ import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
-import { hasRows, stored } from './forget.js';
+import { hasRows, stored } from './stored.js';
 
 /** The spaces that the app opens at its start go first. */
 const START_MS = 3_000;

@@ -12,7 +12,7 @@ import type { SpaceReplica } from '../../replica/space/space.js';
 import { takeUnsynced, unsyncedIn } from '../export/rescued-space.js';
 import { TabHost } from '../tabs/tab-host.js';
 import { checkClosedSpaces } from './closed-check.js';
-import { forget, stored } from './forget.js';
+import { forget, stored } from './stored-spaces.js';
 
 const app = defineApp({
   name: 'notes',
