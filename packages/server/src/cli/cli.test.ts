@@ -107,13 +107,13 @@ test('a server with the same secret accepts a token that the command has made', 
   const secret = 'x'.repeat(40);
   writeFileSync(join(folder, 'secret'), `${secret}\n`);
   const flags = {
-    user: 'ann', space: ['team-*', 'cal/ann=r'], transact: ['stock/*'], claim: ['role=a=b'],
+    user: 'ann', space: ['team-*', 'cal/ann=r', '{*=ask'], transact: ['stock/*'], claim: ['role=a=b'],
     secretFile: join(folder, 'secret'), expires: '1h',
   };
   const token = await mintToken(flags);
   const verifier = createVerifier({ secret });
   const claims = await new Promise((done) => verifier.verify(token, 'r' as ReplicaId, done));
-  expect(claims).toMatchObject({ user: 'ann', spaces: { 'team-*': 'rw', 'cal/ann': 'r', 'stock/*': 'all' } });
+  expect(claims).toMatchObject({ user: 'ann', spaces: { 'team-*': 'rw', 'cal/ann': 'r', '{*': 'ask', 'stock/*': 'all' } });
   expect(claims).toMatchObject({ payload: expect.stringContaining('"role":"a=b"') });
   for (const claim of ['role', 'sub=bob']) {
     await expect(mintToken({ ...flags, claim: [claim] })).rejects.toMatchObject({ code: 'config-invalid' });

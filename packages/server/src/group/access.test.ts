@@ -292,6 +292,13 @@ describe('rights from rows in several groups', () => {
     expect(notesOf(ann)).toEqual(['first', 'later', 'own']);
   });
 
+  it('lets a device wait whose invitation another group has committed', () => {
+    const { groups, server } = changeUnheard({ user: 'bob', right: 'r' });
+    const bob = server.client('r3', 'bob', ASKS).open(MONTH);
+    groups.settle(1_000);
+    expect([bob.fails, notesOf(bob)[0]]).toEqual([[], 'first']);
+  });
+
   it('holds nothing back while another member is changed', () => {
     expect(notesOf(changeUnheard({ user: 'bob' }).ann)).toEqual(['first', 'later']);
   });

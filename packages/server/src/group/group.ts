@@ -132,6 +132,8 @@ export class Group {
   #lateReads: LateRead[] = [];
   /** See `tellWhenFree`. */
   readonly #toTell = new Set<SpaceId>();
+  /** Such spaces that are free now. That may happen after the `tell` of a turn. */
+  readonly #freed: SpaceId[] = [];
   #leaderships = 0;
   /** When updates that wait for the time look again. */
   #askTimeAtMs = 0;
@@ -345,6 +347,7 @@ export class Group {
 
   /** Tells the connections which of their spaces have new commits that they may send. */
   tell(): void {
+    for (const space of this.#freed.splice(0)) this.#changed.add(space);
     for (const space of this.#changed) {
       for (const guest of this.spaces.guests(space)) guest.spaceChanged(space);
     }
@@ -410,7 +413,7 @@ export class Group {
     this.#toTell.add(space);
     this.#transactions?.whenFree(space, () => {
       this.#toTell.delete(space);
-      this.#changed.add(space);
+      this.#freed.push(space);
     });
   }
 

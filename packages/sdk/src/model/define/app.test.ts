@@ -34,6 +34,7 @@ describe('defineApp', () => {
     ['an app without a version', { ...ok, version: 0 }, 'the version of the app'],
     ['an app with half a version', { ...ok, version: 1.5 }, 'the version of the app'],
     ['an app without tables', { ...ok, tables: undefined }, 'tables is not an object'],
+    ['access without a rule', { ...ok, access: { from: String } }, 'access needs the functions'],
     ['a table that is a plain object', { ...ok, tables: { a: { key: 'id' } } }, "table 'a' is not made by table"],
     ['a table with a name that tx itself uses', { ...ok, tables: { now: things } }, "table 'now'"],
     ['a table named like a method of all objects', { ...ok, tables: { toString: things } }, 'is reserved'],
