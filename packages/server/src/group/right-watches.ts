@@ -9,8 +9,8 @@
  *    behind earlier answers.
  * 2. Answers take effect in `Group.tell`, before the connections send the commits of that turn.
  * 3. While the right *may* have ended, the connection gets no commits. That is the case while such
- *    an answer waits, and while the rule space has voted for a transaction that writes what the rule
- *    has read: the home of that transaction may have committed it already.
+ *    an answer waits, and while the rule space has voted for a transaction that writes what the
+ *    rule has read: the home of that transaction may have committed it already.
  * 4. A deposed leader may lack an invitation, and `access-ended` makes a device delete its rows. So
  *    the first answer refuses only after the log has confirmed this leader.
  */
@@ -79,7 +79,9 @@ export class RightWatches {
       watches?.delete(watch);
       if (watches?.size === 0) readers.delete(name);
     }
-    for (const name of now) readers.set(name, (readers.get(name) ?? new Set<RightWatch>()).add(watch));
+    for (const name of now) {
+      readers.set(name, (readers.get(name) ?? new Set<RightWatch>()).add(watch));
+    }
     if (readers.size === 0) this.#readers.delete(space);
     else this.#readers.set(space, readers);
   }
