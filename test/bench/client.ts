@@ -3,6 +3,8 @@
  * TinyBase, Yjs, and IndexedDB itself. `--peers` chooses the libraries, `--metrics` what is
  * measured, and `--runs` how often. `--write-docs` writes docs/benchmarks.md and its chart from the
  * results.
+ *
+ * The first run of `open_300k_day_ms` takes minutes. Later runs find Dexie's rows in .tmp/bench.
  */
 import { writeClientDocs } from './client/docs.js';
 import { everything, measureClientPeers } from './client/measure.js';
