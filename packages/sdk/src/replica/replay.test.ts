@@ -58,7 +58,8 @@ class World {
       ['put', { id, shelf, rank }], ['remove', { id }], ['bump', { id: shelf }],
       ['place', { id, shelf, rank, orElse: ['b', 'c'].slice(0, b % 3), insist: c % 2 === 0 }],
       ['place', { id, shelf, rank, orElse: ['a'], insist: false }],
-      ['move', { id, shelf }], ['sweep', { shelf }], ['demote', { below: rank }],
+      ['move', { id, shelf }], ['sweep', { shelf }],
+      ['demote', { below: rank, ...(c % 2 === 0 && { word: shelf }) }],
       ['fuss', { id: shelf }], ['draw', { shelf }],
     ];
     const [name, args] = calls[Math.floor(b / 5) % calls.length] ?? ['remove', { id }];

@@ -291,7 +291,7 @@ export class SpaceActor {
     });
     this.#tables = new Tables(config.app);
     if (stored !== undefined) fill(this.#tables, stored.rows);
-    this.#size = new SpaceSize(config.limits, this.#tables, stored?.rows ?? []);
+    this.#size = new SpaceSize(config.app, config.limits, this.#tables, stored?.rows ?? []);
     if (isAhead(config.app, this.#tables)) throw ahead(space, config.app.version);
     this.#outcomes = new Outcomes({
       tables: this.#tables, bounds: config.limits, entries, csn: this.#head.csn,

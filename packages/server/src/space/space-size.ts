@@ -1,14 +1,19 @@
 /**
  * Estimates how much memory a space takes. The estimate need not be exact. But the code that reads
- * a space from disk must get the same number as the code that later changes its rows.
+ * a space from disk must never get a higher number than the code that later changes its rows. It
+ * gets a lower one if the app has multi-entry indexes, which the stores do not know.
  */
-import type { Reader } from '@oxbow/sdk/model';
-import type { Effect } from '@oxbow/sdk/protocol';
+import { placesOf } from '@oxbow/sdk/model';
+import type { Reader, Shapes, TableShape } from '@oxbow/sdk/model';
+import type { Effect, KeyText, Row } from '@oxbow/sdk/protocol';
 import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 import { rowBytes } from '../transactions/row-bytes.js';
 
 /** The memory for what the server remembers about one replica (space/ledger.ts). */
 export const LEDGER_LINE_BYTES = 350;
+
+/** The memory for one entry of a multi-entry index, without the chars of its index key. */
+const ENTRY_BYTES = 100;
 
 /** The share of `spaceBytesMax` that rows may take. The rest lets a full space be opened. */
 export const ROWS_SHARE = 0.8;
@@ -39,15 +44,17 @@ interface Bytes {
  * can neither see nor delete the rows that the server keeps for itself. Only memory limits those.
  */
 export class SpaceSize {
+  readonly #app: Shapes;
   readonly #bounds: SizeBounds;
   readonly #rows: Reader;
   #bytes: Bytes;
 
   /** `stored`: all rows that `rows` has now. */
-  constructor(bounds: SizeBounds, rows: Reader, stored: readonly Effect[]) {
+  constructor(app: Shapes, bounds: SizeBounds, rows: Reader, stored: readonly Effect[]) {
+    this.#app = app;
     this.#bounds = bounds;
     this.#rows = rows;
-    this.#bytes = sum({ all: 0, app: 0, ids: 0 }, stored, undefined);
+    this.#bytes = sum(app, { all: 0, app: 0, ids: 0 }, stored, undefined);
   }
 
   get bytes(): number {
@@ -62,7 +69,7 @@ export class SpaceSize {
 
   /** Call this before the rows are changed. */
   change(effects: readonly Effect[]): void {
-    this.#bytes = sum(this.#bytes, effects, this.#rows);
+    this.#bytes = sum(this.#app, this.#bytes, effects, this.#rows);
   }
 
   /**
@@ -71,7 +78,7 @@ export class SpaceSize {
    */
   whyFull(effects: readonly Effect[]): Full | undefined {
     const before = this.#bytes;
-    const { all, app, ids } = sum(before, effects, this.#rows);
+    const { all, app, ids } = sum(this.#app, before, effects, this.#rows);
     if (app > before.app && app > this.#bounds.spaceFullBytes) return 'full';
     if (all <= before.all || all <= this.#allMax) return undefined;
     return all - ids <= this.#allMax ? 'full-of-ids' : 'full';
@@ -85,14 +92,27 @@ export class SpaceSize {
 
 /** Adds the effects to these sizes. `replaced` has the rows that the effects replace. */
 function sum(
-  { all, app, ids }: Bytes, effects: readonly Effect[], replaced: Reader | undefined,
+  { shapes }: Shapes, { all, app, ids }: Bytes, effects: readonly Effect[],
+  replaced: Reader | undefined,
 ): Bytes {
   for (const { table, key, row } of effects) {
-    const growth = rowBytes(row) - rowBytes(replaced?.row(table, key));
+    const shape = shapes.get(table);
+    const growth = bytesOf(shape, key, row) - bytesOf(shape, key, replaced?.row(table, key));
     all += growth;
     // Names of the app's tables contain no dot.
     if (!table.startsWith('.')) app += growth;
     else if (table === TRANSACTED_TABLE) ids += growth;
   }
   return { all, app, ids };
+}
+
+/** The entries of a multi-entry index can take many times the memory of their row. */
+function bytesOf(shape: TableShape | undefined, key: KeyText, row: Row | null | undefined): number {
+  let bytes = rowBytes(row);
+  if (!row || shape === undefined) return bytes;
+  for (const index of shape.indexes) {
+    if (index.list === undefined) continue;
+    for (const place of placesOf(index, row, key)) bytes += ENTRY_BYTES + place.length;
+  }
+  return bytes;
 }

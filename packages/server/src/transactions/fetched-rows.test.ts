@@ -1,4 +1,4 @@
-import { ALL, PRIMARY, Tables } from '@oxbow/sdk/model';
+import { ALL, defineApp, each, PRIMARY, table, Tables } from '@oxbow/sdk/model';
 import type { Reader } from '@oxbow/sdk/model';
 import { describe, expect, it } from 'vitest';
 import { FetchedRows, find } from './fetched-rows.js';
@@ -36,6 +36,19 @@ describe('rows that were fetched from another group', () => {
         // One answer does not contain all of them.
         expect(rounds).toBeGreaterThan(3);
       }
+    }
+  });
+
+  it('come in several answers if few rows have many entries in an index', () => {
+    const post = table<{ id: string; tags: string[] }>()({ key: 'id', indexes: { by: [each('tags')] } });
+    const space = new Tables(defineApp({ name: 'tags', version: 1, tables: { post }, mutations: {} }));
+    const tags = Array.from({ length: 500 }, (_, i) => `tag-${i}`);
+    space.apply(['a', 'b', 'c', 'd'].map((letter) => letter.repeat(300)).map((id) =>
+      ({ table: 'post', key: id, row: { id, tags } })));
+    for (const reverse of [false, true]) {
+      const { result, rounds } = readAll(space, (rows) => keysIn(rows, 'by', reverse));
+      expect(result).toEqual(keysIn(space, 'by', reverse));
+      expect(rounds).toBeGreaterThan(2);
     }
   });
 

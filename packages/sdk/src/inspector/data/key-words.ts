@@ -12,6 +12,8 @@ const SEPARATOR = '\u0000';
  * The char after the separator. It ends a range of all index entries that begin with the same keys.
  */
 const BEHIND_SEPARATOR = '\u0001';
+/** The char that ends the range of `startsWith` or `search`. */
+const BEHIND_TEXT = '\uE000';
 
 /** What one execution of a mutation has read. */
 export interface ReadWords {
@@ -36,6 +38,10 @@ export function rangeWords({ from, to }: Pick<RangeRead, 'from' | 'to'>): string
   const prefix = from.endsWith(SEPARATOR) ? from.slice(0, -1) : from;
   if (to === prefix + BEHIND_SEPARATOR) return `= ${keyWords(prefix)}`;
   if (to === undefined) return `from ${keyWords(from)}`;
+  if (to.endsWith(BEHIND_TEXT)) {
+    const start = keyWords(to.slice(0, -1));
+    return keyWords(from) === start ? `= ${start}…` : `${keyWords(from)} through ${start}…`;
+  }
   const isThrough = to.endsWith(SEPARATOR) || to.endsWith(BEHIND_SEPARATOR);
   const end = `${isThrough ? 'through' : 'to before'} ${keyWords(isThrough ? to.slice(0, -1) : to)}`;
   return from === '' ? end : `${keyWords(from)} ${end}`;

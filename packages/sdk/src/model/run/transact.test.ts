@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { replicaId, spaceId } from '../../protocol/data/check.js';
 import {
-  defineApp, execute, reject, table, Tables, type SpacesTx, type Tx,
+  defineApp, execute, reject, table, Tables, words, type SpacesTx, type Tx,
 } from '../index.js';
 import { OtherSpaces } from './other-spaces.js';
 import { ALREADY_RUN, DECLINED, ROWS_CHANGED, transactApp, work } from './transact.js';
@@ -9,7 +9,9 @@ import { ALREADY_RUN, DECLINED, ROWS_CHANGED, transactApp, work } from './transa
 interface Item { readonly id: string; readonly shelf: string; readonly count: number }
 const app = defineApp({
   name: 'store', version: 1, mutations: {},
-  tables: { item: table<Item>()({ key: 'id', indexes: { byShelf: ['shelf'] } }) },
+  tables: {
+    item: table<Item>()({ key: 'id', indexes: { byShelf: ['shelf'], byWord: [words('shelf')] } }),
+  },
 });
 const north = spaceId('north', 'space');
 const south = spaceId('south', 'space');
@@ -58,6 +60,18 @@ function carry(tx: SpacesTx<Tx<typeof app>>): void {
 }
 
 describe('the work of one `transact` call', () => {
+  it('is refused if a row has come into a search by any of its words', () => {
+    const { apply, plan, run } = store();
+    apply('north', { id: 'pen', shelf: 'top tower', count: 1 });
+    const search = (id: string) => plan(id, (tx) => tx.in('north').item.index('byWord').search('to').count());
+    const [first, second] = [search('1'), search('2')];
+    expect(first.result).toBe(1);
+    apply('north', { id: 'ink', shelf: 'attic', count: 1 });
+    expect(run(first)).toBe('applied');
+    apply('north', { id: 'ink', shelf: 'attic tower', count: 1 });
+    expect(run(second)).toBe(ROWS_CHANGED);
+  });
+
   it('writes to all its spaces once, also if it is sent twice', () => {
     const { put, plan, run, count } = store();
     put('north', 'pen', 5);

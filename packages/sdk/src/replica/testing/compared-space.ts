@@ -28,6 +28,7 @@ const SCANS: readonly Query[] = [
   (tx) => tx.item.index('byShelf').reverse().all(),
   (tx) => tx.item.index('byRank').all(),
   (tx) => tx.item.index('byRank').reverse().all(),
+  (tx) => tx.item.index('byWord').from(['2']).reverse().all(),
   (tx) => tx.counter.scan().all(),
 ];
 
@@ -36,6 +37,7 @@ const QUERIES: readonly Query[] = [
   (tx) => tx.item.all(),
   (tx) => tx.item.index('byShelf').get('a').all(),
   (tx) => tx.item.index('byRank').reverse().limit(2).all(),
+  (tx) => tx.item.index('byWord').search('B r').limit(2).all(),
   (tx) => tx.counter.get('a')?.value,
   (tx) => tx.item.index('byShelf').between(['a', 1], ['b', 3]).count(),
   (tx) => {

@@ -1,5 +1,5 @@
 /** An app for tests. Its mutations depend on the state in every possible way, and can conflict. */
-import { defineApp, mutation, reject, table, unchecked } from '../../model/index.js';
+import { defineApp, mutation, reject, table, unchecked, words } from '../../model/index.js';
 
 export interface Item {
   readonly id: string;
@@ -13,7 +13,12 @@ export interface Counter {
 }
 
 const tables = {
-  item: table<Item>()({ key: 'id', indexes: { byShelf: ['shelf', 'rank'], byRank: ['rank'] } }),
+  item: table<Item>()({
+    key: 'id',
+    indexes: {
+      byShelf: ['shelf', 'rank'], byRank: ['rank'], byWord: [words('shelf', 'id', 'by'), 'rank'],
+    },
+  }),
   counter: table<Counter>()({ key: 'id' }),
 };
 
@@ -68,9 +73,12 @@ const mutations = {
   }),
   /** Reads a range in reverse and stops early. What it finds decides which row it writes. */
   demote: declared({
-    args: unchecked<{ below: number }>(),
+    args: unchecked<{ below: number; word?: string }>(),
     apply: (tx, a) => {
-      const top = tx.item.index('byRank').before([a.below]).reverse().first();
+      const lower = a.word === undefined
+        ? tx.item.index('byRank').before([a.below])
+        : tx.item.index('byWord').before([a.word, a.below]);
+      const top = lower.reverse().first();
       if (top === undefined) return reject('none');
       tx.item.update(top.id, { rank: top.rank - 1 });
       return undefined;

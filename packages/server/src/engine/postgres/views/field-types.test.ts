@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import type { TableShape } from '@oxbow/sdk/model';
+import { each, type TableShape } from '@oxbow/sdk/model';
 import { fieldsOf } from './field-types.js';
 
 function found(schema: TableShape['schema']): object {
@@ -40,4 +40,10 @@ test.each([
   })],
 ])('only the key and the indexed fields are known if %s', (gap, schema) => {
   expect(found(schema)).toEqual({ id: 'key', room: 'key', gap });
+});
+
+test('without a schema, the list of a multi-entry index is a column of JSON', () => {
+  const indexes = [{ name: 'byTag', fields: ['due'], list: { ...each('tags'), at: 0 } }];
+  const shape = { name: 'item', key: 'id', indexes, schema: undefined, steps: new Map() };
+  expect(Object.fromEntries(fieldsOf(shape).fields)).toEqual({ id: 'key', due: 'key', tags: 'json' });
 });

@@ -1,0 +1,26 @@
+import { defineApp, table, Tables, words } from '@oxbow/sdk/model';
+import { expect, test } from 'vitest';
+import { SpaceSize } from './space-size.js';
+
+const app = defineApp({
+  name: 'notes', version: 1, mutations: {},
+  tables: {
+    note: table<{ id: string; text: string }>()({ key: 'id', indexes: { by: [words('text')] } }),
+  },
+});
+
+test('the entries of a multi-entry index count towards the size of a space', () => {
+  const note = (text: string) => [{ table: 'note', key: 'a', row: { id: 'a', text } }];
+  const tables = new Tables(app);
+  const bounds = { spaceBytesMax: 10_000, spaceFullBytes: 5_000 };
+  const size = new SpaceSize(app, bounds, tables, []);
+  const hundred = Array.from({ length: 100 }, (_, i) => `w${i}`);
+  expect(size.whyFull(note(hundred.join('')))).toBeUndefined();
+  expect(size.whyFull(note(hundred.join(' ')))).toBe('full');
+
+  for (const effects of [note('one two three'), note('four')]) {
+    size.change(effects);
+    tables.apply(effects);
+    expect(size.bytes).toBe(new SpaceSize(app, bounds, tables, effects).bytes);
+  }
+});
