@@ -54,3 +54,7 @@ test('the example in docs/app.md that splits an app over several files works', a
   `);
   expect(await runs('fill-shelves.js')).toEqual({ stdout: '{"id":"a","books":3} check-failed\n', stderr: '' });
 });
+
+test('the example of tags and search in docs/app.md finds what its comments say', async () => {
+  expect((await runs('recipes.js')).stdout).toBe("[ 1, 2, 2, 'a' ]\n");
+});

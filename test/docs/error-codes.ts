@@ -67,7 +67,7 @@ export const errors: readonly CodeGroup[] = [
     intro: 'The functions of `tx` throw these codes. If a mutation does not catch the error, its update is rejected with `mutation-failed`.',
     codes: {
       'bad-key': [
-        'A key or an indexed field is `NaN`, an invalid date, undefined or an object, or it is longer than 400 characters.',
+        'A key or an indexed field is `NaN`, an invalid date, undefined or an object, or it is longer than 400 characters. Or a row has more than 2,000 entries in one index.',
         'Use a string, number, boolean, null, date or bigint, and shorten it if necessary.',
       ],
       'bad-row': [
@@ -79,7 +79,7 @@ export const errors: readonly CodeGroup[] = [
         'Use `put`, or check with `has` first.',
       ],
       'bad-query': [
-        'A scan names an index that does not exist, has more parts than the index, or has a limit that is not a count.',
+        'A scan names an index that does not exist, has more parts than the index, or has a limit that is not a count. Or `search` is called on an index without `words`, or `startsWith` without a string.',
         'Use the indexes that the app declares.',
       ],
       'bad-value': [

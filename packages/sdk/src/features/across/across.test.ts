@@ -96,6 +96,8 @@ describe('a query across spaces', () => {
     (tx) => tx.item.index('byShelf').from(['b', 1]).none(),
     (tx) => tx.item.index('byWord').reverse().limit(4).all(),
     (tx) => tx.item.index('byWord').search('a b').all(),
+    (tx) => tx.item.index('byWord').reverse().limit(4).all(),
+    (tx) => tx.item.index('byWord').search('1 A').all(),
     (tx) => [tx.item.get('0p'), tx.item.has('1r')],
   ];
   const space = fc.constantFrom(...NAMES);
