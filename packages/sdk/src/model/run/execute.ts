@@ -39,7 +39,10 @@ interface Run {
 }
 
 type Question = 'authorize' | 'check';
-type Predicates<C> = { readonly [N in Question]?: (tx: TxCore, args: Value, context: C) => Verdict };
+interface Predicates<C> {
+  readonly rules: { readonly [N in Question]?: (tx: TxCore, args: Value, context: C) => Verdict };
+  readonly context: C;
+}
 
 const APPLIED: Outcome = Object.freeze({ kind: 'applied' });
 const MERGED: Outcome = Object.freeze({ kind: 'merged' });
@@ -213,10 +216,11 @@ function settle(run: Run, args: Value, outcome: Outcome, result: unknown): Outco
  * arguments do not fit the rows, and undefined if they fit.
  */
 const misfitOf = (run: Run, args: Value): Rejection | undefined =>
-  refusal(run, args, run.definition, 'check', run.context) ?? serverRefusal(run, args, 'check');
+  refusal(run, args, { rules: run.definition, context: run.context }, 'check') ??
+    serverRefusal(run, args, 'check');
 
 const serverRefusal = (run: Run, args: Value, name: Question): Rejection | undefined =>
-  run.server && refusal(run, args, run.server.rules, name, run.server.context);
+  run.server && refusal(run, args, run.server, name);
 
 /**
  * Runs one rule, `check` or `authorize`. Returns the reason if the rule refuses the arguments.
@@ -225,7 +229,7 @@ const serverRefusal = (run: Run, args: Value, name: Question): Rejection | undef
  * `true`.
  */
 function refusal<C>(
-  { transaction, tx }: Run, args: Value, rules: Predicates<C>, name: Question, context: C,
+  { transaction, tx }: Run, args: Value, { rules, context }: Predicates<C>, name: Question,
 ): Rejection | undefined {
   if (rules[name] === undefined) return undefined;
   transaction.enter('reading');
