@@ -15,13 +15,15 @@
  * --sharing 1: users work across spaces that are not all open. With it, --rights 1: some have only
  * the right `w`. --rights 2: also, rights end. --erasure 1: spaces are deleted. --files 1: people
  * carry files of unsynced updates. --closing 1: clients close spaces and open them again.
+ * --members 1: rights come from rows. Clients also forget spaces, and keep queries across them.
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
  * three servers), --world partitions (the same, with four partitions), --world clocks (the same,
  * with two partitions and a timestamp for each commit), --world past (the same, with the past),
  * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
- * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1).
+ * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1),
+ * --world members (programs and one server, with --members 1).
  */
 import { parseArgs } from 'node:util';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
@@ -33,12 +35,13 @@ import type { Scene } from './swarm.js';
 
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
-  '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--outage NAME] [--world NAME] [--trace]';
+  '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
+  ['members', 0, 1],
 ] as const;
 
 const WORLDS: Readonly<Record<string, Scene>> = {
@@ -46,6 +49,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   tabs: { servers: 1, programs: 0 },
   mesh: { servers: 1, browsers: 0, peers: 1 },
   sharing: { servers: 1, browsers: 0, sharing: 1 },
+  members: { servers: 1, browsers: 0, members: 1 },
   cluster: { servers: 3, browsers: 0, partitions: 0 },
   partitions: { servers: 3, browsers: 0, partitions: 4 },
   clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },
@@ -78,6 +82,7 @@ function parsed() {
         erasure: { type: 'string' },
         files: { type: 'string' },
         closing: { type: 'string' },
+        members: { type: 'string' },
         outage: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },

@@ -13,11 +13,13 @@
  * gives the same run. To add a kind of client, write a `Part` (setting.ts) and list it here. To add
  * a fault, see swarm.ts. A check is a function that throws a `Violation` (checks/checkers.ts).
  */
+import { AccessChecks } from './checks/access.js';
 import { Authors } from './checks/authors.js';
 import {
   checkCounters, checkLifts, checkMoney, checkNeeds, checkNoDoubleBooking, checkUndos, rowsAfter, Truth,
   Violation,
 } from './checks/checkers.js';
+import { checkDevices } from './checks/devices.js';
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { Parts } from './checks/parts.js';
@@ -96,15 +98,17 @@ class Run {
   constructor({ world, random, swarm }: { world: World; random: Random; swarm: Swarm }) {
     const network = new Network(world, { random: random.fork('network'), faults: swarm.network });
     const options = { isOnce: remembersReissues(swarm), keptEntries: surelyKept(swarm) };
-    const truths = new Map(swarm.spaces.map((space) => [space, new Truth(options)]));
+    const access = swarm.members && new AccessChecks(world);
+    const truths = new Map(swarm.spaces.map((space) =>
+      [space, new Truth({ ...options, onChosen: (entry) => access?.chosen(space, entry) })]));
     const events = new EventCounter();
     this.#setting = {
       world, seeds: random, swarm, network, certifier: swarm.mesh && certifierOf(swarm.mesh, world),
       addresses: Array.from({ length: swarm.servers.count }, (_, index) => `ws://n${index + 1}`),
       truths, parts: new Parts(truths), moments: new Moments(events), timestamps: new TimestampChecks(),
-      authors: new Authors(world, truths),
+      authors: new Authors(world, truths), access,
       rights: new Rights({
-        world, swarm, random: random.fork('rights'),
+        world, swarm, access, random: random.fork('rights'),
         cut: (user) => network.cutWhere((client) => userNamed(client) === user, 'other rights'),
       }),
       orders: new Map(hasReads(swarm) ? swarm.spaces.map((space) => [space, new OrderHistory(events)]) : []),
@@ -129,15 +133,19 @@ class Run {
   }
 
   play(): void {
-    const { world, network, swarm, rights } = this.#setting;
+    const { world, network, swarm, rights, access } = this.#setting;
     for (const part of this.#parts) part.begin();
-    rights.begin([...new Set([...this.#programs.names, ...this.#browsers.names].map(userNamed))]);
+    const users = [...new Set([...this.#programs.names, ...this.#browsers.names].map(userNamed))];
+    rights.begin(users, (...change) => this.#programs.invite(...change));
     world.run(swarm.turmoilMs);
     rights.freeze();
     this.#programs.gather();
     network.healAll();
     for (const part of this.#parts) part.heal();
     this.#settle();
+    if (access !== undefined) {
+      checkDevices(this.#setting, access, [...this.#programs.devices, ...this.#browsers.devices]);
+    }
     for (const part of this.#parts) part.lastActs();
     rights.returnAll();
     this.#settle();

@@ -2,6 +2,7 @@
  * A simulated run has servers, programs in Node, and browsers. This file has what they all share
  * (`Setting`), and the interface that each of the three kinds implements (`Part`).
  */
+import type { AccessChecks } from './checks/access.js';
 import type { Authors } from './checks/authors.js';
 import type { Truth } from './checks/checkers.js';
 import type { Moments } from './checks/moments.js';
@@ -45,6 +46,8 @@ export interface Setting {
   /** What each client has written, to check the commits against it. */
   readonly authors: Authors;
   readonly rights: Rights;
+  /** Undefined: all rights come from tokens. */
+  readonly access: AccessChecks | undefined;
 }
 
 /** All servers, all programs in Node, or all browsers of a run. */

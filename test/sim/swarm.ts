@@ -14,6 +14,7 @@ import {
   DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
+import { drawMembers, SITE_SPACES, type Members } from './members.js';
 import { drawMesh, type Mesh } from './mesh.js';
 import { drawOutage, type Outage } from './outage.js';
 import { drawSharing, SHARED_MONEY, type Sharing, type SharingScene } from './sharing.js';
@@ -47,6 +48,8 @@ export interface Scene extends SharingScene {
   readonly peers?: number;
   /** 1: users work across spaces that are not all open or allowed (sharing.ts). */
   readonly sharing?: number;
+  /** 1: rights come from rows, and clients forget spaces and read across them (members.ts). */
+  readonly members?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
   readonly outage?: Outage | 'none';
   /** These faults replace those that the seed draws. */
@@ -54,7 +57,7 @@ export interface Scene extends SharingScene {
 }
 
 type SceneFaults =
-  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'outage' | 'database'>> & {
+  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'members' | 'outage' | 'database'>> & {
     /** Fields that are missing here get the values for an app that does not change. */
     readonly app?: Partial<AppChanges>;
     readonly servers?: Partial<Omit<ServerSwarm, 'paxos'>> & { readonly paxos?: Partial<PaxosLimits> };
@@ -62,6 +65,7 @@ type SceneFaults =
     readonly browsers?: Partial<BrowserSwarm>;
     readonly mesh?: Partial<Mesh>;
     readonly sharing?: Partial<Sharing>;
+    readonly members?: Partial<Members>;
     readonly database?: Partial<DatabaseSwarm>;
   };
 
@@ -101,6 +105,8 @@ export interface Swarm {
   readonly mesh: Mesh | undefined;
   /** Undefined: everybody has all rights, and programs always open the same spaces. */
   readonly sharing: Sharing | undefined;
+  /** Undefined: all rights come from tokens. */
+  readonly members: Members | undefined;
   readonly outage: Outage | undefined;
   /** Undefined: the servers use the embedded engine. */
   readonly database: DatabaseSwarm | undefined;
@@ -356,9 +362,9 @@ const CALM_MS = 1_500;
 const DATABASE_TURMOIL_MS = [8_000, 20_000] as const;
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
-  const all = drawAll(random, scene);
+  const all = scene.members === 1 ? drawWithMembers(random, scene) : drawAll(random, scene);
   const drawn = all.database === undefined ? all : slowedDown(all);
-  const { app, servers, programs, browsers, mesh, sharing, database, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, sharing, members, database, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     app: app === undefined ? drawn.app : { ...STEADY_APP, ...app },
@@ -367,7 +373,27 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
     browsers: { ...drawn.browsers, ...browsers },
     mesh: drawn.mesh && { ...drawn.mesh, ...mesh },
     sharing: drawn.sharing && { ...drawn.sharing, ...sharing },
+    members: drawn.members && { ...drawn.members, ...members },
     database: drawn.database && { ...drawn.database, ...database },
+  };
+}
+
+/**
+ * The checks of rights need one history with all rows of members, and one device for each replica.
+ * So nothing is restored, deleted, migrated or copied, and no peer lies.
+ */
+function drawWithMembers(random: Random, scene: Scene): Swarm {
+  const all = drawAll(random, {
+    sharing: 1, closing: 1, ...scene, rights: 0, erasure: 0, files: 0,
+    faults: { ...scene.faults, database: { ...scene.faults?.database, isSynchronous: true } },
+  });
+  const { app, programs, browsers, mesh } = all;
+  const least = browsers.count > 0 ? 1 : 2;
+  return {
+    ...all, members: drawMembers(random.fork('members')), spaces: SITE_SPACES, restore: undefined,
+    app: { ...STEADY_APP, pins: app.pins },
+    programs: { ...programs, count: Math.max(programs.count, least), isCopied: false },
+    mesh: mesh && { ...mesh, liars: 0 },
   };
 }
 
@@ -428,7 +454,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   const outage = scene.outage ??
     drawOutage(random.fork('outage'), mesh !== undefined, database && DATABASE_OUTAGES);
   return {
-    mesh, sharing, database,
+    mesh, sharing, database, members: undefined,
     outage: isGroup && owesService && outage !== 'none' ? outage : undefined,
     servers: {
       ...servers, partitions, hasClocks, historyMs, isStrict,
@@ -452,7 +478,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'members' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

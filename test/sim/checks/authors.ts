@@ -100,12 +100,13 @@ export class Authors {
  * before it by their numbers, which a copy or a program without power uses twice. And after a
  * restore, the updates of a file get new numbers behind those that the replica has already.
  */
-function keepsOrder({ programs, restore, mesh, sharing }: Swarm): boolean {
+function keepsOrder({ programs, restore, mesh, sharing, members }: Swarm): boolean {
   const { count, isCopied, powerLoss, files } = programs;
   // A liar signs two updates under one number, as a copy does.
   const reusesNumbers = isCopied || powerLoss > 0 || (mesh?.liars ?? 0) > 0;
   // A file or a peer may have an update from before it was marked as overtaken.
-  if ((sharing?.revokeEveryMs ?? 0) > 0 && (files.everyMs > 0 || mesh !== undefined)) return false;
+  const doRightsEnd = members !== undefined || (sharing?.revokeEveryMs ?? 0) > 0;
+  if (doRightsEnd && (files.everyMs > 0 || mesh !== undefined)) return false;
   return count === 0 || (!reusesNumbers && (restore === undefined || files.everyMs === 0));
 }
 

@@ -36,6 +36,8 @@ export interface TruthOptions {
   readonly isOnce?: boolean;
   /** The server's log keeps at least this many of the newest commits. Default: all. */
   readonly keptEntries?: number;
+  /** Called with each new commit. */
+  readonly onChosen?: (entry: CommitEntry) => void;
 }
 
 /**
@@ -201,6 +203,7 @@ export class Truth {
       this.liftedCsn = Math.min(this.liftedCsn, entry.csn);
     }
     this.#seqByReplica.set(entry.id.replica, entry.id.seq);
+    this.#options.onChosen?.(entry);
   }
 
   /**

@@ -27,6 +27,7 @@ function rowsOf(tx: SimTx): RowsByTable {
     purse: tx.purse.all().map((row) => [row.id, row] as const),
     list: tx.list.all().map((row) => [row.id, row] as const),
     found: tx.found.all().map((row) => [row.id, row] as const),
+    member: tx.member.all().map((row) => [row.id, row] as const),
   };
 }
 
@@ -91,6 +92,7 @@ export function checkViews(
     purse: [...tables.rows('purse')].map(([key, row]) => [key, row] as const),
     list: [...tables.rows('list')].map(([key, row]) => [key, row] as const),
     found: [...tables.rows('found')].map(([key, row]) => [key, row] as const),
+    member: [...tables.rows('member')].map(([key, row]) => [key, row] as const),
   };
   checkEqualRows(tentativeRows(space), replayed, `the tentative view of ${client.name} is a replay of its log`);
 }

@@ -10,6 +10,7 @@
  * - `give` moves money to other spaces. The sum of all money must stay the same.
  * - `append` appends a value to lists in several spaces, and notes what it has read there.
  * - `post` writes a pin to other spaces, if a booking is there. `answer` depends on such a pin.
+ * - `shift` moves a booking to another space. `invite` sets the right of a user to a site.
  * - Version 2 marks each counter once, and renames the argument `by` of `add` to `amount`.
  */
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
@@ -92,7 +93,7 @@ export interface Answer {
   readonly post: string;
 }
 /** The mutations that name other spaces. Commits do not keep their arguments. */
-export const OVER_SPACES: ReadonlySet<string> = new Set(['give', 'append', 'post']);
+export const OVER_SPACES: ReadonlySet<string> = new Set(['give', 'append', 'post', 'shift', 'invite']);
 /** What the pin of a post has in place of a booking. */
 export const POSTED = 'posted';
 
@@ -105,7 +106,23 @@ export const EUROS = 20;
 export const moneyIn = (tx: { readonly purse: { get(key: string): Purse | undefined } }): number =>
   tx.purse.get('money')?.euros ?? EUROS;
 
-function makeApp(version: 1 | 2) {
+export type MemberRight = 'none' | 'r' | 'w' | 'rw';
+/** A user without such a row has the right `rw`, so that a run is busy from its start. */
+export interface Member {
+  readonly id: string;
+  readonly right: MemberRight;
+}
+export const siteOf = (space: string): string => space.split('/')[0] ?? space;
+
+const access = {
+  from: siteOf,
+  right: (tx: { readonly member: { get(key: string): Member | undefined } }, user: string) => {
+    const { right = 'rw' } = tx.member.get(user) ?? {};
+    return right === 'none' ? undefined : right;
+  },
+};
+
+function makeApp(version: 1 | 2, hasAccess = false) {
   const fresh = version === 1 ? {} : { lifts: 1 };
   /**
    * The number to add. Version 1 of the app calls this argument `by`, version 2 calls it `amount`.
@@ -114,6 +131,7 @@ function makeApp(version: 1 | 2) {
   return defineApp({
     name: 'simulated',
     version,
+    ...(hasAccess && { access }),
     tables: {
       booking: table<Booking>()({ key: 'id', indexes: { bySlot: ['room', 'hour'] } }),
       counter: table<Counter>()({
@@ -126,6 +144,7 @@ function makeApp(version: 1 | 2) {
       purse: table<Purse>()({ key: 'id' }),
       list: table<List>()({ key: 'id' }),
       found: table<Found>()({ key: 'id' }),
+      member: table<Member>()({ key: 'id' }),
     },
     mutations: {
       book: mutation({
@@ -212,6 +231,25 @@ function makeApp(version: 1 | 2) {
         apply: (tx, { id, post }) => tx.pin.put({ id, booking: post, isThere: tx.pin.has(post) }),
         ifNeededIsRefused: 'reject',
       }),
+      shift: mutation({
+        args: unchecked<{ id: string; to: string }>(),
+        spaces: ({ to }) => [to],
+        apply: (tx, { id, to }) => {
+          const row = tx.booking.get(id);
+          if (row === undefined) return reject('gone');
+          const { booking } = tx.in(to);
+          if (!booking.index('bySlot').get(row.room, row.hour).none()) return reject('room-taken');
+          tx.booking.delete(id);
+          booking.put(row);
+          return undefined;
+        },
+      }),
+      invite: mutation({
+        args: unchecked<Member & { site: string }>(),
+        spaces: ({ site }, { space }) => (site === space ? [] : [site]),
+        apply: (tx, { id, right, site }, { space }) =>
+          (site === space ? tx : tx.in(site)).member.put({ id, right }),
+      }),
       brittle: mutation({
         args: unchecked<{ id: string }>(),
         apply: (tx, a) => {
@@ -225,5 +263,11 @@ function makeApp(version: 1 | 2) {
 
 export const app = makeApp(1);
 
-export const apps = { 1: app, 2: makeApp(2) } as const;
+const apps = { 1: app, 2: makeApp(2) } as const;
 export type Version = keyof typeof apps;
+
+const appWithAccess = makeApp(1, true);
+
+/** Runs with members have no second version. */
+export const appOf = ({ members }: { readonly members: unknown }, version: Version): typeof app =>
+  (members === undefined ? apps[version] : appWithAccess);

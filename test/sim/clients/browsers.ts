@@ -6,6 +6,7 @@
 import { updateKey } from '@oxbow/sdk/protocol';
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { checkRolledBack, rowsAfter, Violation, type Truth } from '../checks/checkers.js';
+import type { Device } from '../checks/devices.js';
 import type { Customer } from '../checks/service.js';
 import type { Part, Setting } from '../setting.js';
 import type { BrowserSwarm } from '../swarm.js';
@@ -60,6 +61,10 @@ export class Browsers implements Part {
   }
 
   get customers(): readonly Customer[] {
+    return this.#tabs.filter(({ canWrite }) => canWrite);
+  }
+
+  get devices(): readonly Device[] {
     return this.#tabs.filter(({ canWrite }) => canWrite);
   }
 

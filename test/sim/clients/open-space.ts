@@ -6,7 +6,7 @@ import { updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import {
   checkDetail, checkEqualRows, checkJoined, checkLearned, checkNoDoubleBooking, liftedRows, rowsAfter, SessionChecker,
-  type RowsByTable, type Truth,
+  Violation, type RowsByTable, type Truth,
 } from '../checks/checkers.js';
 import { userNamed } from '../world/network.js';
 import { checkViews, committedRows } from '../checks/oracle.js';
@@ -56,6 +56,10 @@ export class OpenSpace {
     const { replica } = this;
     const { csn } = replica.head;
     this.noteHistory();
+    const { name, user } = this.#viewer;
+    if (this.#isDropped && this.#setting.access?.isExcused(user, this.name) !== true) {
+      throw new Violation('only `access-ended` and `forget` delete rows', `${this.name} at ${name}`);
+    }
     if (csn !== this.#checkedCsn) {
       const entries = replica.entriesAfter(this.#checkedCsn, 100_000);
       this.#checkedCsn = csn;
@@ -84,7 +88,7 @@ export class OpenSpace {
     const { replica, truth } = this;
     const { name, user } = this.#viewer;
     const rows = committedRows(replica);
-    const decided = rowsAfter(truth.entries.slice(0, replica.head.csn));
+    const decided = rowsAfter(this.#isDropped ? [] : truth.entries.slice(0, replica.head.csn));
     checkEqualRows(rows, shownBy(this.#viewer, decided), `the committed view of ${name} is the server's order`);
     checkNoDoubleBooking(rows, `the committed view of ${name}`);
     checkViews(replica, { name, user }, truth);
@@ -106,7 +110,11 @@ export class OpenSpace {
   get isUpToDate(): boolean {
     const truth = truthOf(this.#setting, this.name);
     const { csn, history } = this.replica.head;
-    return csn === truth.entries.length && truth.of(history) === truth;
+    return csn === truth.entries.length && truth.of(history) === truth && !this.#isDropped;
+  }
+
+  get #isDropped(): boolean {
+    return this.replica.insides.state.isDropped;
   }
 
   get state(): string {

@@ -153,6 +153,11 @@ export class ProfileDisk {
       key >= from && key < to && record.includes(line));
   }
 
+  /** True if the collection has records of the space. */
+  has(collection: Collection, space: string): boolean {
+    return this.#read(collection, spaceRange(space)).length > 0;
+  }
+
   /** True if the profile has ever had this id. */
   everKnew(profile: ReplicaId): boolean {
     return this.#ids.has(profile);

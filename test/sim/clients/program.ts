@@ -9,6 +9,7 @@ import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
+import { checkClosedSpaces } from '../../../packages/sdk/src/features/stored-spaces/closed-check.js';
 import {
   checkEqualRows, checkReceipt, checkRolledBack, firstIdOf, Violation, type RowsByTable, type ToldOfRestores,
 } from '../checks/checkers.js';
@@ -21,8 +22,10 @@ import { forgetsNothing, learnsOutcomes, programsKeepAll, showsGone } from '../s
 import { userOf } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
-import { apps, type app, type Version } from './app.js';
+import { AcrossView } from './across-view.js';
+import { appOf, type app, type Member, type Version } from './app.js';
 import { Cashier } from './cashier.js';
+import { forgetSpace } from './forgetting.js';
 import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
 import { ProgramDisk } from './program-disk.js';
@@ -91,6 +94,7 @@ export class SimProgram implements Viewer, Customer {
   readonly #disk: ProgramDisk;
   readonly #cashier: Cashier;
   #host: ReplicaHost<typeof app> | undefined;
+  #across: AcrossView | undefined;
   #isStarted = false;
   #spaces = new Map<string, ProgramSpace>();
   /** The spaces that the program has closed since its start. They must not go back in time. */
@@ -113,6 +117,10 @@ export class SimProgram implements Viewer, Customer {
 
   get host(): ReplicaHost<typeof app> | undefined {
     return this.#host;
+  }
+
+  get disk(): ProgramDisk {
+    return this.#disk;
   }
 
   get openSpaces(): readonly string[] {
@@ -151,7 +159,7 @@ export class SimProgram implements Viewer, Customer {
     this.#wanted = new Set(this.#parts.spaces.filter(() => !unopened.chance(swarm.sharing?.unopened ?? 0)));
     if (this.#wanted.size === 0) this.#wanted.add(unopened.pick(this.#parts.spaces));
     const ids = random.fork(`ids-${world.now}`);
-    const app = apps[this.version];
+    const app = appOf(swarm, this.version);
     const host = new ReplicaHost({
       app,
       storage: this.#disk,
@@ -179,6 +187,10 @@ export class SimProgram implements Viewer, Customer {
     host.start(this.process.bound((result) => {
       if (!result.ok) throw result.error;
       this.#isStarted = true;
+      if (swarm.members !== undefined) {
+        this.#across = new AcrossView(this.name, host);
+        checkClosedSpaces(host);
+      }
       for (const space of this.#wanted) this.#open(host, space);
     }));
   }
@@ -201,7 +213,8 @@ export class SimProgram implements Viewer, Customer {
 
   /** Closes one of the spaces, or opens it if it is closed. */
   openOrClose(): void {
-    const name = this.#parts.random.pick(this.#parts.spaces);
+    const { setting, random, spaces } = this.#parts;
+    const name = random.pick(spaces);
     const space = this.#spaces.get(name);
     if (space === undefined) return this.withSpaces([name], () => undefined);
     this.#trace(`closes ${name}`);
@@ -210,7 +223,29 @@ export class SimProgram implements Viewer, Customer {
     this.#wanted.delete(name);
     // The replica may not have noticed yet that its store is gone.
     if (this.#deletions === 0) this.#closed.set(name, space.open);
+    this.#across?.closed(name);
+    const { members } = setting.swarm;
+    const isForgotten = members !== undefined && random.chance(members.forgets);
+    if (isForgotten) this.#dismissAll(space.open);
     this.#host?.closeSpace(spaceId(name));
+    if (!isForgotten || this.#host === undefined) return;
+    this.#closed.delete(name);
+    forgetSpace(setting, this.process, this.#host, name);
+  }
+
+  #dismissAll({ replica }: OpenSpace): void {
+    for (const { id } of replica.conflicts()) {
+      this.#acknowledged.add(updateKey(id));
+      replica.dismiss(id);
+    }
+  }
+
+  invite(home: string, site: string, member: Member): void {
+    this.withSpaces([home], () => {
+      const open = this.#spaces.get(home)?.open;
+      const args = { ...member, site, wish: this.#parts.random.uint32() };
+      if (open !== undefined) this.#wrote(open, open.replica.mutate('invite', args, this.process.clock.now()));
+    });
   }
 
   /** Opens the spaces that this program has left out so far. */
@@ -231,6 +266,7 @@ export class SimProgram implements Viewer, Customer {
     if (programs.store.evicted > 0 && random.chance(programs.store.evicted)) this.#evict();
     if (random.chance(programs.powerLoss)) this.#losePower();
     this.#host = undefined;
+    this.#across = undefined;
     this.#spaces = new Map();
     network.cutWhere((client) => client === this.name, 'client crashed');
     this.#parts.nearby?.gone(this.name);
@@ -380,8 +416,10 @@ export class SimProgram implements Viewer, Customer {
    * Call this when an update cannot be undone. That is an error if the update was applied and its
    * mutation has an inverse, unless one of the exceptions below explains it.
    */
-  #mustBeUndoable({ open: { replica, truth }, openedCsn }: ProgramSpace, id: UpdateId): void {
-    const { swarm } = this.#parts.setting;
+  #mustBeUndoable({ open: { name, replica, truth }, openedCsn }: ProgramSpace, id: UpdateId): void {
+    const { swarm, access } = this.#parts.setting;
+    // The undos leave the device with the rows.
+    if (access?.isExcused(this.user, name) === true) return;
     // A replica that receives all rows instead of single commits may not learn what its own updates
     // did.
     const mayGetBase = swarm.keptEntries < 1_000 || swarm.restore !== undefined || truth.wasErased;
@@ -470,10 +508,12 @@ export class SimProgram implements Viewer, Customer {
 
   look(): void {
     for (const space of this.#spaces.values()) this.#look(space);
+    this.#across?.check();
   }
 
   #look(space: ProgramSpace): void {
     space.open.look();
+    this.#checkIdentity(space.open);
     this.#parts.nearby?.look(this.name, space.open);
     if (!this.#parts.random.chance(0.1)) return;
     this.#checkConflicts(space.open);
@@ -481,6 +521,12 @@ export class SimProgram implements Viewer, Customer {
     space.open.compareRows();
     const { gifts } = this.#parts.setting.swarm.money;
     if (gifts > 0 && this.#host !== undefined) checkTogether(this.name, this.#host.machine);
+  }
+
+  #checkIdentity({ name, replica: { lost } }: OpenSpace): void {
+    const { swarm } = this.#parts.setting;
+    if (swarm.members === undefined || lost === undefined || !forgetsNothing(swarm)) return;
+    throw new Violation('no replica is taken for a copy', `${this.name} in ${name}: ${lost}`);
   }
 
   /**
@@ -567,6 +613,7 @@ export class SimProgram implements Viewer, Customer {
       const stop = replica.subscribe(this.process.bound(() => this.#look(space)));
       const space: ProgramSpace = { open, openedCsn: replica.head.csn, stop };
       this.#spaces.set(name, space);
+      this.#across?.opened(name, replica);
       for (const pending of replica.pending()) {
         if (pending.own && pending.receipt !== undefined) this.#follow(name, pending.receipt);
       }

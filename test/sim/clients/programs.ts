@@ -2,11 +2,13 @@
  * All simulated clients that run in Node. This class plans their faults, and what their users do.
  */
 import { rowsAfter } from '../checks/checkers.js';
+import type { Device } from '../checks/devices.js';
 import type { Customer, Pair } from '../checks/service.js';
 import type { Part, Setting } from '../setting.js';
 import type { ProgramSwarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
+import type { Member } from './app.js';
 import { Drawer } from './files.js';
 import { Nearby } from './nearby.js';
 import { SimProgram } from './program.js';
@@ -55,6 +57,15 @@ export class Programs implements Part {
 
   get customers(): readonly Customer[] {
     return this.#programs;
+  }
+
+  get devices(): readonly Device[] {
+    return this.#programs;
+  }
+
+  /** The first program is that of the owner (members.ts). */
+  invite(home: string, site: string, member: Member): void {
+    this.#programs[0]?.invite(home, site, member);
   }
 
   /** Links two programs. Undefined: there are no two that can sync without a server. */

@@ -12,6 +12,7 @@ import { TabHost } from '../../../packages/sdk/src/features/tabs/tab-host.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
+import { checkClosedSpaces } from '../../../packages/sdk/src/features/stored-spaces/closed-check.js';
 import { checkEqualRows, checkReceipt, Violation, type RowsByTable, type Truth } from '../checks/checkers.js';
 import { committedRows, tentativeRows } from '../checks/oracle.js';
 import type { Customer } from '../checks/service.js';
@@ -19,7 +20,9 @@ import { checkTogether } from '../checks/together.js';
 import { truthOf, type Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
-import { apps, type app, type Version } from './app.js';
+import { AcrossView } from './across-view.js';
+import { appOf, type app, type Version } from './app.js';
+import { forgetSpace } from './forgetting.js';
 import type { Losses } from './losses.js';
 import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
@@ -116,6 +119,7 @@ export class SimTab implements Viewer, Customer {
    */
   readonly #receipts = new Map<Receipt, { readonly space: string; first: UpdateId }>();
   readonly #written = new Set<Receipt>();
+  #across: AcrossView | undefined;
   #isClosing = false;
   #lastAt = 0;
 
@@ -133,7 +137,7 @@ export class SimTab implements Viewer, Customer {
     const ids = random.fork('ids');
     const { disk, isAlone } = profile;
     this.#config = {
-      app: apps[this.version],
+      app: appOf(swarm, this.version),
       storage: isAlone ? disk.storageForOne(this.process) : disk.storageFor(this.process),
       transports: [network.transport(this.process, addresses)],
       clock: this.process.clock,
@@ -153,6 +157,7 @@ export class SimTab implements Viewer, Customer {
     this.#host = this.#newHost(this.#config);
     this.#host.start(this.process.bound((started) => {
       if (!started.ok) throw started.error;
+      this.#useMembers();
       for (const space of this.#wanted) this.#open(space);
     }));
   }
@@ -161,12 +166,23 @@ export class SimTab implements Viewer, Customer {
     return this.#host;
   }
 
+  get disk(): ProfileDisk {
+    return this.#parts.profile.disk;
+  }
+
   get openSpaces(): readonly string[] {
     return [...this.#spaces.keys()];
   }
 
   get user(): string {
     return this.#parts.profile.name;
+  }
+
+  /** Starts what a page has in a run with members. Call this for each new host. */
+  #useMembers(): void {
+    if (this.#parts.setting.swarm.members === undefined) return;
+    this.#across = new AcrossView(this.name, this.#host);
+    checkClosedSpaces(this.#host);
   }
 
   #newHost(config: HostConfig<typeof app>): ReplicaHost<typeof app> {
@@ -218,11 +234,13 @@ export class SimTab implements Viewer, Customer {
     this.#host = next;
     this.#next = undefined;
     this.#isAway = false;
+    this.#useMembers();
     for (const space of this.#spaces.values()) {
       const { open } = space;
       const replica = isSpaceId(open.name) ? next.machine.space(open.name) : undefined;
       if (replica === undefined) throw new Violation('a page that comes back has its spaces', open.name);
       open.replica = replica;
+      this.#across?.opened(open.name, replica);
       space.profileId = replica.profile;
       for (const [{ id }, of] of this.#receipts) {
         if (of.space === open.name) of.first = replica.insides.state.held(id)?.firstId ?? of.first;
@@ -235,7 +253,8 @@ export class SimTab implements Viewer, Customer {
   /** Closes one of the spaces, or opens it if it is closed. The last one stays open. */
   openOrClose(): void {
     if (!this.canWrite || !this.isReady) return;
-    const name = this.#parts.random.pick(this.#parts.setting.swarm.spaces);
+    const { setting, random } = this.#parts;
+    const name = random.pick(setting.swarm.spaces);
     const space = this.#spaces.get(name);
     if (space === undefined) {
       this.#wanted = [...this.#wanted, name];
@@ -246,7 +265,13 @@ export class SimTab implements Viewer, Customer {
     space.stop();
     this.#spaces.delete(name);
     this.#wanted = this.#wanted.filter((other) => other !== name);
+    this.#across?.closed(name);
+    const { members } = setting.swarm;
+    const isForgotten = members !== undefined && random.chance(members.forgets);
+    const { replica } = space.open;
+    if (isForgotten) for (const { id } of replica.conflicts()) replica.dismiss(id);
     this.#host.closeSpace(spaceId(name));
+    if (isForgotten) forgetSpace(setting, this.process, this.#host, name);
   }
 
   /** Opens the spaces that this tab has left out so far. */
@@ -336,6 +361,7 @@ export class SimTab implements Viewer, Customer {
   look(): void {
     if (this.process.isPaused) return;
     for (const space of this.#spaces.values()) this.#look(space);
+    if (!this.#isAway) this.#across?.check();
   }
 
   crash(): void {
@@ -433,6 +459,7 @@ export class SimTab implements Viewer, Customer {
       const stop = replica.subscribe(this.process.bound(() => this.#look(space)));
       const space: TabSpace = { open, profileId: replica.profile, stop };
       this.#spaces.set(name, space);
+      this.#across?.opened(name, replica);
       const firsts = new Map(replica.tentative.map(({ id, formerly }) => [updateKey(id), formerly ?? id]));
       for (const { own, id, receipt } of replica.pending()) {
         if (own && receipt !== undefined) this.#follow(name, receipt, firsts.get(updateKey(id)));

@@ -21,6 +21,13 @@ export const CANNOT_UNDO = new Set(['undo-rejected', 'undo-unknown', 'app-outdat
  * the checkers can see whether a call is applied twice.
  */
 export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, swarm: Swarm): Drawn {
+  if (swarm.members !== undefined && random.chance(swarm.members.shifts)) {
+    const id = anyBooking(random, replica)?.id;
+    const to = random.pick(swarm.spaces.filter((name) => name !== replica.insides.state.space));
+    if (id !== undefined) return { name: 'shift', args: { id, to, wish: random.uint32() } };
+    const book = drawWish(random, replica, swarm);
+    return { name: book.name, args: { ...book.args, wish: random.uint32() } };
+  }
   if (swarm.sharing !== undefined && random.chance(swarm.sharing.posts)) return drawPost(random, replica, swarm);
   const { gifts } = swarm.money;
   if (gifts > 0 && random.chance(gifts)) {

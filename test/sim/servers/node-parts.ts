@@ -4,9 +4,10 @@
 import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
 import type { Node, NodeParts } from '../../../packages/server/src/host/node.js';
 import { Violation } from '../checks/checkers.js';
-import { apps, type Version } from '../clients/app.js';
+import { appOf, type Version } from '../clients/app.js';
 import type { Setting } from '../setting.js';
 import { keptCharsMaxOf, payloadBytesMaxOf, TRUSTED_PPM, type Swarm } from '../swarm.js';
+import { userNamed } from '../world/network.js';
 import type { Process } from '../world/world.js';
 
 /** A server that is paused notices later that a token has expired. */
@@ -30,7 +31,7 @@ export function nodePartsOf(
 ): NodeParts {
   const tokenMs = tokenMsOf(swarm);
   return {
-    name, app: apps[version], dev: true, clock, certifier,
+    name, app: appOf(swarm, version), dev: true, clock, certifier,
     verifier: {
       warnings: [],
       verify: (token, _replica, done) => {
@@ -63,18 +64,22 @@ export function nodePartsOf(
   };
 }
 
-/** Lets clients connect to the node, and checks that no link outlives its token. */
-export function listen({ world, swarm, network }: Setting, process: Process, node: Pick<Node, 'accept'>): void {
+/** Lets clients connect to the node, and checks that no link outlives its token or its right. */
+export function listen(
+  { world, swarm, network, access }: Setting, process: Process, node: Pick<Node, 'accept'>,
+): void {
   const tokenMs = tokenMsOf(swarm);
   network.listen(process, {
     accept: (link) => {
       const since = world.now;
+      const check = access?.watch(userNamed(link.client));
       return node.accept({
         send: (frame) => {
           const ageMs = world.now - since;
           if (tokenMs > 0 && ageMs > tokenMs + TOKEN_LATE_MS) {
             throw new Violation('a link ends when its token expires', `a link of ${process.name} is ${ageMs} ms old`);
           }
+          check?.(frame);
           link.send(frame);
         },
         close: () => link.close(),

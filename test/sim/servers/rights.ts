@@ -1,8 +1,12 @@
 /**
  * The rights that the servers find in the tokens of clients. Some users may only write to one of
  * the spaces. Others lose the right to a space, for a while or until all other work is settled.
+ * In runs with members, the tokens say `ask`, and the owner changes rows instead.
  */
 import type { Claims } from '../../../packages/server/src/clients/outputs.js';
+import type { AccessChecks } from '../checks/access.js';
+import { siteOf, type Member } from '../clients/app.js';
+import { OWNER } from '../members.js';
 import type { Swarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
@@ -13,11 +17,17 @@ type Right = 'none' | 'r' | 'w' | 'all';
 /** Probability that a right returns while the faults last, and after how long on average. */
 const RETURNS = 0.6;
 const RETURN_MS = 2_000;
+/** A second change follows so soon that the first one is often not chosen yet. */
+const FLICKER_MS = 5;
+
+/** Lets the owner write the row of a member, by an update in the space `home`. */
+type Invite = (home: string, site: string, member: Member) => void;
 
 export interface RightsParts {
   readonly world: World;
   readonly random: Random;
   readonly swarm: Swarm;
+  readonly access: AccessChecks | undefined;
   /** Ends the links of this user, because a link keeps the rights with which it began. */
   readonly cut: (user: string) => void;
 }
@@ -27,6 +37,7 @@ export class Rights {
   readonly #turmoil: Turmoil;
   /** For each user, the spaces to which they lack a part of the rights. */
   readonly #limited = new Map<string, Map<string, Right>>();
+  #inviteAll: (() => void) | undefined;
 
   constructor(parts: RightsParts) {
     this.#parts = parts;
@@ -34,10 +45,11 @@ export class Rights {
   }
 
   /** Gives these users their first rights, and plans the changes. */
-  begin(users: readonly string[]): void {
+  begin(users: readonly string[], invite: Invite): void {
     const turmoil = this.#turmoil;
     const { random, swarm: { sharing, spaces } } = this.#parts;
     if (sharing === undefined) return;
+    this.#planMembers(users.filter((user) => user !== OWNER), invite);
     for (const user of users) {
       if (random.chance(sharing.writeOnly)) this.#set(user, random.pick(spaces), 'w');
     }
@@ -52,6 +64,23 @@ export class Rights {
     });
   }
 
+  #planMembers(guests: readonly string[], invite: Invite): void {
+    const { random, swarm: { members, spaces } } = this.#parts;
+    if (members === undefined || guests.length === 0) return;
+    const sites = [...new Set(spaces.map(siteOf))];
+    this.#turmoil.every(members.changeEveryMs, () => {
+      const [id, site] = [random.pick(guests), random.pick(sites)];
+      const home = random.chance(0.7) ? site : random.pick(spaces);
+      const change = (): void =>
+        invite(home, site, { id, right: random.pick(['none', 'none', 'r', 'w', 'rw', 'rw', 'rw']) });
+      change();
+      if (random.chance(members.flickers)) this.#turmoil.later(FLICKER_MS, change);
+    });
+    this.#inviteAll = () => {
+      for (const site of sites) for (const id of guests) invite(site, site, { id, right: 'rw' });
+    };
+  }
+
   /** Ends the changes. The rights stay as they are. */
   freeze(): void {
     this.#turmoil.end();
@@ -59,6 +88,7 @@ export class Rights {
 
   /** Everybody gets all rights. */
   returnAll(): void {
+    this.#inviteAll?.();
     for (const [user, spaces] of this.#limited) {
       for (const space of spaces.keys()) this.#set(user, space, 'all');
       this.#parts.cut(user);
@@ -66,15 +96,17 @@ export class Rights {
   }
 
   of(user: string, space: string): Right {
-    return this.#limited.get(user)?.get(space) ?? 'all';
+    const right = this.#parts.access?.rightOf(user, space) ?? this.#limited.get(user)?.get(space);
+    return right === undefined || right === 'rw' ? 'all' : right;
   }
 
   /** True if the user lacks a part of the rights to the space, or has ever done so. */
   wasLimited(user: string, space: string): boolean {
-    return this.#limited.get(user)?.has(space) === true;
+    return this.#parts.access?.wasLimited(user, space) ?? this.#limited.get(user)?.has(space) === true;
   }
 
   inTokenOf(user: string | null): Claims['spaces'] {
+    if (this.#parts.access !== undefined && user !== OWNER) return { '{*': 'ask' };
     if (user === null || !this.#limited.has(user)) return { '*': 'all' };
     return Object.fromEntries(this.#parts.swarm.spaces.flatMap((space) => {
       const right = this.of(user, space);

@@ -26,6 +26,7 @@ export const QUIET_NETWORK: NetworkFaults = {
 
 /** The server's side of one link. */
 export interface AcceptedLink {
+  readonly client: string;
   send(frame: string): void;
   close(): void;
 }
@@ -227,7 +228,9 @@ class Wire {
     const { client, server, world, random } = this.#parts;
     const toClient = (frame: string): void => this.#send(frame, this.#clientEnd);
     const toServer = (frame: string): void => this.#send(frame, this.#serverEnd);
-    const serverSide = acceptor.accept({ send: toClient, close: () => this.#close('closed by server') });
+    const serverSide = acceptor.accept({
+      client: this.client, send: toClient, close: () => this.#close('closed by server'),
+    });
     this.#serverEnd = {
       received: server.bound((frame: string) => serverSide.received(frame)),
       closed: server.bound(() => serverSide.closed('cut')),
