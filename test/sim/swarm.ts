@@ -359,6 +359,7 @@ export const TRUSTED_PPM = 1_000;
 const STORE_LAG_MS = 500;
 /** Without faults, the servers have made their partitions after this time. */
 const CALM_MS = 1_500;
+const MEMBERS_TURMOIL_MS = [5_000, 10_000] as const;
 const DATABASE_TURMOIL_MS = [8_000, 20_000] as const;
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
@@ -385,13 +386,20 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
 function drawWithMembers(random: Random, scene: Scene): Swarm {
   const all = drawAll(random, {
     sharing: 1, closing: 1, ...scene, rights: 0, erasure: 0, files: 0,
-    faults: { ...scene.faults, database: { ...scene.faults?.database, isSynchronous: true } },
+    faults: {
+      turmoilMs: random.fork('turmoil').int(...MEMBERS_TURMOIL_MS), ...scene.faults,
+      database: { ...scene.faults?.database, isSynchronous: true },
+    },
   });
   const { app, programs, browsers, mesh } = all;
   const least = browsers.count > 0 ? 1 : 2;
   return {
     ...all, members: drawMembers(random.fork('members')), spaces: SITE_SPACES, restore: undefined,
     app: { ...STEADY_APP, pins: app.pins },
+    // Four spaces with their transactions cost enough without many updates at once.
+    burst: Math.min(all.burst, 3),
+    // A segment must hold an update over all spaces.
+    segmentBytes: Math.max(all.segmentBytes, 32 * 1_024),
     programs: { ...programs, count: Math.max(programs.count, least), isCopied: false },
     mesh: mesh && { ...mesh, liars: 0 },
   };

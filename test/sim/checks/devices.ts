@@ -2,9 +2,11 @@
  * Checks what devices hold while rights are missing and nobody writes: members have all rows of a
  * space, and former members have none, in memory or on disk.
  */
+import { LEDGER_TABLE } from '@oxbow/sdk/protocol';
 import type { Collection } from '../../../packages/sdk/src/drivers/storage/storage.js';
-import type { Setting } from '../setting.js';
-import { truthOf } from '../setting.js';
+import { readPage } from '../../../packages/sdk/src/replica/disk/pages.js';
+import type { Records } from '../../../packages/sdk/src/replica/disk/store-keys.js';
+import { truthOf, type Setting } from '../setting.js';
 import { spaceId } from '../clients/open-space.js';
 import { mayRead, type AccessChecks } from './access.js';
 import { canonical, rowsAfter, Violation } from './checkers.js';
@@ -13,12 +15,11 @@ import type { Customer } from './service.js';
 
 const RESTED_MS = 120_000;
 const LOOK_EVERY_MS = 250;
-const WITH_ROWS: readonly Collection[] = ['pages', 'entries'];
 
 /** A program or a tab. */
 export interface Device extends Pick<Customer, 'name' | 'host'> {
   readonly user: string;
-  readonly disk: { has(collection: Collection, space: string): boolean };
+  readonly disk: { records(collection: Collection, space: string): Records };
   openRest(): void;
 }
 
@@ -49,7 +50,10 @@ function faultOf(
       : new Violation('a member has all rows', `${name} has ${held} of ${space}, at csn ${replica.csn}`);
   }
   const others = replica.pending().filter(({ own }) => !own).length;
-  const stored = WITH_ROWS.filter((collection) => disk.has(collection, space));
-  return held + others + stored.length === 0 ? undefined : new Violation(
+  // The ledger keeps the numbers of the device's own updates.
+  const pages = disk.records('pages', space)
+    .filter(([, record]) => readPage(0, record)?.slot.table !== LEDGER_TABLE);
+  const stored = pages.length + disk.records('entries', space).length;
+  return held + others + stored === 0 ? undefined : new Violation(
     'a former member has no rows', `${name} has ${canonical({ held, others, stored })} of ${space}`);
 }

@@ -86,7 +86,8 @@ export class AcrossView {
     this.check();
     this.#open.set(name, replica);
     const space = {
-      id: name, health: {}, close: () => undefined, subscribe: (fn: () => void) => replica.subscribe(fn),
+      id: name, health: { loaded: replica.isLoaded, links: [] }, close: () => undefined,
+      subscribe: (fn: () => void) => replica.subscribe(fn),
     };
     // reason: the feature uses other parts only for what is not asked here.
     this.#opening.get(name)?.(space as unknown as Space<App>);

@@ -11,7 +11,7 @@ import type {
   Collection, Done, KeyRange, Storage, Store, StoreOp,
 } from '../../../packages/sdk/src/drivers/storage/storage.js';
 import { storeRenewalsMax } from '../../../packages/sdk/src/protocol/data/limits.js';
-import { spaceRange } from '../../../packages/sdk/src/replica/disk/store-keys.js';
+import { spaceRange, type Records } from '../../../packages/sdk/src/replica/disk/store-keys.js';
 import { Violation } from '../checks/checkers.js';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';
@@ -153,9 +153,8 @@ export class ProfileDisk {
       key >= from && key < to && record.includes(line));
   }
 
-  /** True if the collection has records of the space. */
-  has(collection: Collection, space: string): boolean {
-    return this.#read(collection, spaceRange(space)).length > 0;
+  records(collection: Collection, space: string): Records {
+    return this.#read(collection, spaceRange(space));
   }
 
   /** True if the profile has ever had this id. */

@@ -8,7 +8,7 @@ import type {
 } from '../../../packages/sdk/src/drivers/storage/storage.js';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { COLLECTIONS } from '../../../packages/sdk/src/drivers/storage/storage.js';
-import { spaceRange } from '../../../packages/sdk/src/replica/disk/store-keys.js';
+import { spaceRange, type Records } from '../../../packages/sdk/src/replica/disk/store-keys.js';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';
 import type { StoreFaults } from '../swarm.js';
@@ -95,9 +95,8 @@ export class ProgramDisk implements Storage {
     this.#undo.length = 0;
   }
 
-  /** True if the collection has records of the space. */
-  has(collection: Collection, space: string): boolean {
-    return this.#read(collection, spaceRange(space)).length > 0;
+  records(collection: Collection, space: string): Records {
+    return this.#read(collection, spaceRange(space));
   }
 
   open(done: Done<Store>): void {

@@ -25,10 +25,7 @@ export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, 
     const id = anyBooking(random, replica)?.id;
     const to = random.pick(swarm.spaces.filter((name) => name !== replica.insides.state.space));
     if (id !== undefined) return { name: 'shift', args: { id, to, wish: random.uint32() } };
-    const book = drawWish(random, replica, swarm);
-    return { name: book.name, args: { ...book.args, wish: random.uint32() } };
-  }
-  if (swarm.sharing !== undefined && random.chance(swarm.sharing.posts)) return drawPost(random, replica, swarm);
+  } else if (swarm.sharing !== undefined && random.chance(swarm.sharing.posts)) return drawPost(random, replica, swarm);
   const { gifts } = swarm.money;
   if (gifts > 0 && random.chance(gifts)) {
     const others = swarm.spaces.filter((name) => name !== replica.insides.state.space);
@@ -42,7 +39,8 @@ export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, 
     }
     return { name: 'give', args: { to, euros: random.int(1, 8), wish: random.uint32() } };
   }
-  const isPin = swarm.app.pins > 0 && random.chance(swarm.app.pins);
+  // A pin on a moved booking depends on another space. The checks expect that only of answers.
+  const isPin = swarm.members === undefined && swarm.app.pins > 0 && random.chance(swarm.app.pins);
   const { name, args } = isPin ? drawPin(random, replica) : drawWish(random, replica, swarm);
   return { name, args: { ...inForm(replica, args), wish: random.uint32() } };
 }
