@@ -57,9 +57,12 @@ export class OpenSpace {
     const { csn } = replica.head;
     this.noteHistory();
     const { name, user } = this.#viewer;
-    if (this.#isDropped && this.#setting.access?.isExcused(user, this.name) !== true) {
+    const mayDrop = this.#setting.access?.isExcused(user, this.name) === true;
+    if (this.#isDropped && !mayDrop) {
       throw new Violation('only `access-ended` and `forget` delete rows', `${this.name} at ${name}`);
     }
+    // A space that has lost its rows begins anew, and may get an older copy first.
+    if (mayDrop && csn < this.#checkedCsn) this.session = new SessionChecker(name, this.truth);
     if (csn !== this.#checkedCsn) {
       const entries = replica.entriesAfter(this.#checkedCsn, 100_000);
       this.#checkedCsn = csn;

@@ -79,7 +79,8 @@ export function listen(
           if (tokenMs > 0 && ageMs > tokenMs + TOKEN_LATE_MS) {
             throw new Violation('a link ends when its token expires', `a link of ${process.name} is ${ageMs} ms old`);
           }
-          check?.(frame);
+          // The server would catch a violation that is thrown here.
+          if (check !== undefined) world.soon(() => check(frame));
           link.send(frame);
         },
         close: () => link.close(),
