@@ -21,4 +21,15 @@ describe('a simulation of servers and clients with faults', () => {
   ])('keeps every guarantee across shared spaces with %s, for %i seeds', async (_, seeds, scene) => {
     await mustHold(1, seeds, { ...scene, sharing: 1 });
   });
+
+  test.each([
+    ['one server', 12, { servers: 1, browsers: 0 }],
+    ['tabs', 12, { servers: 1, programs: 1, browsers: 2 }],
+    ['peers', 8, { servers: 1, programs: 4, browsers: 0, peers: 1 }],
+    ['a cluster', 6, { servers: 3, browsers: 0, partitions: 0 }],
+    ['partitions', 6, { servers: 3, browsers: 0, partitions: 4 }],
+    ['a database', 12, { postgres: 1 }],
+  ])('keeps every guarantee while members change with %s, for %i seeds', async (_, seeds, scene) => {
+    await mustHold(1, seeds, { ...scene, members: 1 });
+  });
 });

@@ -34,6 +34,10 @@ describe('a simulation of servers and clients with faults', () => {
     await mustHold(1, 6, { servers: 1, browsers: 0, sharing: 1, rights: 2, erasure: 1, files: 1, closing: 1 });
   });
 
+  test('keeps every guarantee while members change, rows move and spaces are forgotten', async () => {
+    await mustHold(1, 3, { servers: 1, browsers: 0, members: 1 });
+  });
+
   test('has the same trace when a seed runs twice', () => {
     for (const seed of [3, 7, 11]) {
       const [first, second] = [runSeed(seed, { keepLog: true }), runSeed(seed, { keepLog: true })];
