@@ -14,7 +14,7 @@ import { committedRows } from './oracle.js';
 import type { Customer } from './service.js';
 
 const RESTED_MS = 120_000;
-const LOOK_EVERY_MS = 250;
+const LOOK_EVERY_MS = 1_000;
 
 /** A program or a tab. */
 export interface Device extends Pick<Customer, 'name' | 'host'> {
