@@ -97,8 +97,8 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
       name: 'across-misses-arrival',
       what: 'a space that arrives later marks no query across spaces',
       file: `${sdk}/features/across/listed-spaces.ts`,
-      find: 'this.#parts.lives.onReplaced();',
-      put: 'if (missing.length > 0 || !areRowsNew) this.#parts.lives.onReplaced();',
+      find: 'this.#look(true);',
+      put: 'this.missing = this.missing.filter((name) => name !== member.name);',
     },
     {
       name: 'across-reverse-merges-forwards',
