@@ -40,8 +40,11 @@ describe('rows that were fetched from another group', () => {
   });
 
   it('come in several answers if few rows have many entries in an index', () => {
-    const post = table<{ id: string; tags: string[] }>()({ key: 'id', indexes: { by: [each('tags')] } });
-    const space = new Tables(defineApp({ name: 'tags', version: 1, tables: { post }, mutations: {} }));
+    const post = table<{ id: string; tags: string[] }>()({
+      key: 'id', indexes: { by: [each('tags')] },
+    });
+    const app = defineApp({ name: 'tags', version: 1, tables: { post }, mutations: {} });
+    const space = new Tables(app);
     const tags = Array.from({ length: 500 }, (_, i) => `tag-${i}`);
     space.apply(['a', 'b', 'c', 'd'].map((letter) => letter.repeat(300)).map((id) =>
       ({ table: 'post', key: id, row: { id, tags } })));

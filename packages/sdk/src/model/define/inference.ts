@@ -19,7 +19,9 @@ export type KeyField<R> = {
 export type NoIndexes = Readonly<Record<never, never>>;
 
 /** Fields of a row that hold a `V`, if they hold anything. */
-type FieldOf<R, V> = { [F in keyof R]-?: NonNullable<R[F]> extends V ? F : never }[keyof R] & string;
+type FieldOf<R, V> = {
+  [F in keyof R]-?: NonNullable<R[F]> extends V ? F : never;
+}[keyof R] & string;
 
 export type IndexPart<R> =
   | KeyField<R>
@@ -75,11 +77,12 @@ type TextPrefix<P extends readonly unknown[]> = number extends P['length'] ? [..
     : never;
 
 /** Adds `search` to the scan `S` if the index `F` has `words()`, or is not known. */
-type Searchable<R, F, S, Head extends unknown[] = []> = F extends readonly [infer First, ...infer Rest]
-  ? First extends Words<string>
-    ? S & Search<[...Head, text: string], S>
-    : Searchable<R, Rest, S, [...Head, EntryPart<R, First>]>
-  : F extends readonly [] ? S : S & Search<[...Key[], text: string], S>;
+type Searchable<R, F, S, Head extends unknown[] = []> =
+  F extends readonly [infer First, ...infer Rest]
+    ? First extends Words<string>
+      ? S & Search<[...Head, text: string], S>
+      : Searchable<R, Rest, S, [...Head, EntryPart<R, First>]>
+    : F extends readonly [] ? S : S & Search<[...Key[], text: string], S>;
 
 interface Search<P extends unknown[], S> {
   /**

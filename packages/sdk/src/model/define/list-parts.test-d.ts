@@ -11,7 +11,8 @@ interface Note {
 }
 
 const indexes = {
-  byTag: [each('tags'), 'stars'], byYear: [each('years')], byWord: ['stars', words('title', 'tags')],
+  byTag: [each('tags'), 'stars'], byYear: [each('years')],
+  byWord: ['stars', words('title', 'tags')],
 } as const;
 export const tables = {
   note: table<Note>()({ key: 'id', indexes }),
@@ -19,7 +20,8 @@ export const tables = {
 };
 
 export const queries = ({ note, loose }: ReadTx<typeof tables>): void => {
-  expectTypeOf(note.index('byWord').search(5, 'caf').limit(1).all()).toEqualTypeOf<Readonly<Note>[]>();
+  expectTypeOf(note.index('byWord').search(5, 'caf').limit(1).all())
+    .toEqualTypeOf<Readonly<Note>[]>();
   note.index('byTag').get('red', 5).startsWith('re');
   note.index('byYear').between([null], [2026]);
   loose.index('byWord').search(5, 'caf');

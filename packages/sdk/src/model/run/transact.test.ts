@@ -63,7 +63,8 @@ describe('the work of one `transact` call', () => {
   it('is refused if a row has come into a search by any of its words', () => {
     const { apply, plan, run } = store();
     apply('north', { id: 'pen', shelf: 'top tower', count: 1 });
-    const search = (id: string) => plan(id, (tx) => tx.in('north').item.index('byWord').search('to').count());
+    const search = (id: string) =>
+      plan(id, (tx) => tx.in('north').item.index('byWord').search('to').count());
     const [first, second] = [search('1'), search('2')];
     expect(first.result).toBe(1);
     apply('north', { id: 'ink', shelf: 'attic', count: 1 });

@@ -45,5 +45,6 @@ test.each([
 test('without a schema, the list of a multi-entry index is a column of JSON', () => {
   const indexes = [{ name: 'byTag', fields: ['due'], list: { ...each('tags'), at: 0 } }];
   const shape = { name: 'item', key: 'id', indexes, schema: undefined, steps: new Map() };
-  expect(Object.fromEntries(fieldsOf(shape).fields)).toEqual({ id: 'key', due: 'key', tags: 'json' });
+  expect(Object.fromEntries(fieldsOf(shape).fields))
+    .toEqual({ id: 'key', due: 'key', tags: 'json' });
 });
