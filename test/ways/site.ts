@@ -152,8 +152,8 @@ export class Site {
     }, PATIENT).toBe(1);
   }
 
-  request(path: string, node = 0): Promise<Response> {
-    return fetch(this.nodes.http(node, path), { headers: { authorization: `Bearer ${ADMIN_TOKEN}` } });
+  request(path: string, node = 0, method = 'GET'): Promise<Response> {
+    return fetch(this.nodes.http(node, path), { method, headers: { authorization: `Bearer ${ADMIN_TOKEN}` } });
   }
 
   async get(path: string, node = 0): Promise<string> {

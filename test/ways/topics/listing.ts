@@ -32,7 +32,8 @@ export function listing(site: Site): void {
     expect((await pagesOf(ann, '*')).flat()).toEqual([note, ...readable]);
     expect(frames.join()).not.toContain('hidden');
 
-    await site.must('space', 'delete', note, '--yes', ...site.door());
+    // The command would also wait until the disks are purged.
+    expect((await site.request(`/cluster/space/delete?name=${note}`, 0, 'POST')).status).toBe(200);
     expect(await pagesOf(boss, `${stem}/*`)).toEqual([[letter]]);
     await put(await site.device('clerk'), note, 'again');
     expect(await pagesOf(boss, `${stem}/*`)).toEqual([[letter, note]]);

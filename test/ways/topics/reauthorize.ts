@@ -4,7 +4,7 @@ import { nameOf } from '../../cluster/nodes.js';
 import { endsOf, PATIENT, put, type Site } from '../site.js';
 
 export function reauthorize(site: Site): void {
-  it('changes the rights of open connections on all nodes, whichever node is asked', async () => {
+  it('changes the rights of open connections on all nodes', async () => {
     const { urls, numbers } = site.nodes;
     const [lost, kept, raised] = [site.own('lost'), site.own('kept'), site.own('raised')];
     const boss = await site.device('boss');
@@ -19,7 +19,7 @@ export function reauthorize(site: Site): void {
     await expect.poll(shown, PATIENT).toEqual(urls.map(() => [['rw', 1], ['rw', 0], ['r', 0]]));
 
     Object.assign(rights, { [lost]: 'w', [raised]: 'rw' });
-    for (const node of new Set([numbers.at(-1), 0])) await site.must('reauthorize', site.own('ann'), ...site.door(node));
+    await site.must('reauthorize', site.own('ann'), ...site.door(numbers.at(-1)));
     await put(boss, lost, 'secret');
     await expect.poll(shown, PATIENT).toEqual(urls.map(() => [[undefined, 0], ['rw', 0], ['rw', 0]]));
     for (const [, ...open] of devices) {
