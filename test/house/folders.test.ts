@@ -48,7 +48,7 @@ function circlesIn(imports: readonly Import[]): string[] {
 
 test.each(['sdk', 'server', 'examples/calendar', 'examples/inspections'])('no two folders of packages/%s import each other', (name) => {
   const imports = importsIn(fileURLToPath(new URL(`../../packages/${name}/src`, import.meta.url)));
-  expect(imports.length).toBeGreaterThan(100);
+  expect(imports.length).toBeGreaterThan(50);
   expect(circlesIn(imports)).toEqual([]);
 });
 

@@ -1,6 +1,6 @@
 import { createRoot } from 'react-dom/client';
-import { followOtherTabs, rememberedAccount } from './account.js';
-import { DeviceContext, openDevice } from './device.js';
+import { followOtherTabs, rememberedAccount } from './session/account.js';
+import { DeviceContext, openDevice } from './session/device.js';
 import { Shell } from './screens/Shell.js';
 import { SignIn } from './screens/SignIn.js';
 

@@ -1,8 +1,8 @@
 /** The open inspections of all kept sites: one live query over their spaces. */
 import { useHealth, useLive } from '@oxbow/sdk/react';
 import { today } from '../../model/days.js';
-import { useDevice, type Kept } from '../device.js';
-import { dayName, monthName } from '../wording.js';
+import { useDevice, type Kept } from '../session/device.js';
+import { dayName, monthName } from './wording.js';
 import { InspectionList } from './InspectionList.js';
 import { Refusals } from './Refusals.js';
 

@@ -2,9 +2,9 @@
 import { useHealth, useLive, useRight, useSpace } from '@oxbow/sdk/react';
 import { monthSpace, organisationSpace } from '../../model/spaces.js';
 import type { Answer, MySite } from '../../model/tables.js';
-import { useDevice } from '../device.js';
-import { siteLink } from '../route.js';
-import { dayName, momentName } from '../wording.js';
+import { useDevice } from '../session/device.js';
+import { siteLink } from './route.js';
+import { dayName, momentName } from './wording.js';
 import { StateBadge } from './InspectionList.js';
 import { useIsManager } from './Members.js';
 import { Refusals } from './Refusals.js';

@@ -1,7 +1,7 @@
 import { today } from '../../model/days.js';
 import type { Inspection } from '../../model/tables.js';
-import { inspectionLink } from '../route.js';
-import { dayName } from '../wording.js';
+import { inspectionLink } from './route.js';
+import { dayName } from './wording.js';
 
 interface Props {
   readonly inspections: readonly Inspection[];

@@ -3,7 +3,7 @@ import { useLive, useSpace } from '@oxbow/sdk/react';
 import type { SubmitEvent } from 'react';
 import { organisationSpace, siteSpace } from '../../model/spaces.js';
 import { role as roles, type MySite } from '../../model/tables.js';
-import { useDevice } from '../device.js';
+import { useDevice } from '../session/device.js';
 import { Refusals } from './Refusals.js';
 
 export function useIsManager(site: MySite): boolean {

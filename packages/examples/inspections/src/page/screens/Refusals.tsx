@@ -1,7 +1,7 @@
 import type { Across, Space } from '@oxbow/sdk';
 import { useConflicts } from '@oxbow/sdk/react';
 import type { Inspections } from '../../model/app.js';
-import { reasonOf } from '../wording.js';
+import { reasonOf } from './wording.js';
 
 /** Changes that looked fine on this device, and that the server has rejected. */
 export function Refusals({ of }: { of: Space<Inspections> | Across<Inspections> }) {

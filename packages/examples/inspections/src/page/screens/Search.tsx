@@ -3,9 +3,9 @@ import type { ReadTx } from '@oxbow/sdk';
 import { useLive } from '@oxbow/sdk/react';
 import { useState } from 'react';
 import type { Inspections } from '../../model/app.js';
-import type { Kept } from '../device.js';
-import { inspectionLink } from '../route.js';
-import { dayName } from '../wording.js';
+import type { Kept } from '../session/device.js';
+import { inspectionLink } from './route.js';
+import { dayName } from './wording.js';
 
 function findings(tx: ReadTx<Inspections>, text: string) {
   return tx.answer.index('byWord').search(text).all()

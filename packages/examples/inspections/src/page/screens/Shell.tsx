@@ -1,8 +1,8 @@
 /** The frame around all screens: the state of the connection, and the tabs. */
 import { useAcross, useHealth, useLive } from '@oxbow/sdk/react';
 import { Suspense } from 'react';
-import { signOut, useDevice, type Kept } from '../device.js';
-import { useRoute } from '../route.js';
+import { signOut, useDevice, type Kept } from '../session/device.js';
+import { useRoute } from './route.js';
 import { Due } from './Due.js';
 import { InspectionScreen } from './Inspection.js';
 import { Search } from './Search.js';

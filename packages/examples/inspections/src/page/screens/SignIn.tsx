@@ -1,5 +1,5 @@
 import { useState, type SubmitEvent } from 'react';
-import { signIn } from '../account.js';
+import { signIn } from '../session/account.js';
 
 export function SignIn() {
   const [failure, setFailure] = useState<string>();

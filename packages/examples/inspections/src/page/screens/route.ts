@@ -1,7 +1,7 @@
 /** The address names the screen: `#/sites/site-7/2026-12/<inspection>`. */
 import { useSyncExternalStore } from 'react';
-import { monthOf } from '../model/days.js';
-import type { Inspection } from '../model/tables.js';
+import { monthOf } from '../../model/days.js';
+import type { Inspection } from '../../model/tables.js';
 
 function subscribe(changed: () => void): () => void {
   addEventListener('hashchange', changed);

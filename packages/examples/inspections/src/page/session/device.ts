@@ -7,9 +7,9 @@ import {
   type Across, type LiveQuery, type ReadTx, type Replica, type Space,
 } from '@oxbow/sdk';
 import { createContext, use } from 'react';
-import { inspections, type Inspections } from '../model/app.js';
-import { monthOf, today } from '../model/days.js';
-import { homeSpace, monthSpace, organisationSpace, siteSpace } from '../model/spaces.js';
+import { inspections, type Inspections } from '../../model/app.js';
+import { monthOf, today } from '../../model/days.js';
+import { homeSpace, monthSpace, organisationSpace, siteSpace } from '../../model/spaces.js';
 import { endSession, fetchToken, showSignIn, type Account } from './account.js';
 
 declare const SYNC_URL: string;
