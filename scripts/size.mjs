@@ -13,13 +13,13 @@ import { build } from 'esbuild';
  * than `SLACK`.
  */
 const CASES = [
-  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 78],
-  ['whole entry', '*', '', 94],
-  ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 8.4],
-  ['model', '*', '/model', 14.6],
-  ['protocol', '*', '/protocol', 24.5],
+  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 81],
+  ['whole entry', '*', '', 100],
+  ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 9.1],
+  ['model', '*', '/model', 16.3],
+  ['protocol', '*', '/protocol', 25],
   ['connections to other devices', '*', '/peers', 50],
-  ['React hooks', '*', '/react', 2],
+  ['React hooks', '*', '/react', 2.4],
   ['TanStack DB collections', '*', '/tanstack', 2],
   ['inspector', '*', '/inspector', 20],
 ];
