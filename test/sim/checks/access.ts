@@ -73,11 +73,12 @@ export class AccessChecks {
         this.#sent(user, message.space, message.csn);
       }
       if (message.kind !== 'fail' || message.space === undefined) return;
-      if (message.code === 'access-failed') throw new Violation('a sound rule does not fail', frame);
+      if (message.code === 'access-failed') throw new Violation('a sound rule answers', frame);
       if (message.code !== 'access-ended') return;
       this.excuse(user, message.space);
       if (!this.#rightsIn(user, message.space, begun, Infinity).every(mayRead)) return;
-      throw new Violation('no member is told that the right has ended', `${user} in ${message.space}`);
+      throw new Violation('no member is told that the right has ended',
+        `${user} in ${message.space}`);
     };
   }
 
@@ -108,7 +109,7 @@ export class AccessChecks {
         : this.#rightsIn(user, space, event - 1, event);
       if (rights.some((right) => right === 'rw' || (right === 'w' && space !== home))) continue;
       throw new Violation('an applied update had the right at its place',
-        `${updateKey(entry.id)} of ${user}, csn ${csn} of ${home}, has '${rights.join()}' to ${space}`);
+        `${updateKey(entry.id)} of ${user} in ${home} has '${rights.join()}' to ${space}`);
     }
   }
 

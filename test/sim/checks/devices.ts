@@ -9,7 +9,7 @@ import type { Records } from '../../../packages/sdk/src/replica/disk/store-keys.
 import { truthOf, type Setting } from '../setting.js';
 import { spaceId } from '../clients/open-space.js';
 import { mayRead, type AccessChecks } from './access.js';
-import { canonical, rowsAfter, Violation } from './checkers.js';
+import { canonical, rowsAfter, Violation, type RowsByTable } from './checkers.js';
 import { committedRows } from './oracle.js';
 import type { Customer } from './service.js';
 
@@ -24,7 +24,9 @@ export interface Device extends Pick<Customer, 'name' | 'host'> {
 }
 
 /** A server tells a device about the spaces that it opens, so all devices open all of them. */
-export function checkDevices(setting: Setting, access: AccessChecks, devices: readonly Device[]): void {
+export function checkDevices(
+  setting: Setting, access: AccessChecks, devices: readonly Device[],
+): void {
   const { world, swarm: { spaces } } = setting;
   const deadline = world.now + RESTED_MS;
   for (const device of devices) device.openRest();
@@ -42,12 +44,12 @@ function faultOf(
 ): Violation | undefined {
   const replica = host?.machine.space(spaceId(space));
   if (replica === undefined) return new Violation('a space can be opened', `${space} at ${name}`);
-  const count = (tables: ReturnType<typeof rowsAfter>): number => Object.values(tables).flat().length;
+  const count = (tables: RowsByTable): number => Object.values(tables).flat().length;
   const held = count(committedRows(replica));
   if (isMember) {
     const { entries } = truthOf(setting, space);
     return replica.csn === entries.length && held === count(rowsAfter(entries)) ? undefined
-      : new Violation('a member has all rows', `${name} has ${held} of ${space}, at csn ${replica.csn}`);
+      : new Violation('a member has all rows', `${name} has ${held} of ${space}`);
   }
   const others = replica.pending().filter(({ own }) => !own).length;
   // The ledger keeps the numbers of the device's own updates.
@@ -55,5 +57,5 @@ function faultOf(
     .filter(([, record]) => readPage(0, record)?.slot.table !== LEDGER_TABLE);
   const stored = pages.length + disk.records('entries', space).length;
   return held + others + stored === 0 ? undefined : new Violation(
-    'a former member has no rows', `${name} has ${canonical({ held, others, stored })} of ${space}`);
+    'a former member has no rows', `${name}, ${space}: ${canonical({ held, others, stored })}`);
 }

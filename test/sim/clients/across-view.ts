@@ -28,7 +28,11 @@ interface Query {
 }
 
 const QUERIES: readonly Query[] = [
-  { name: 'all', view: 'committed', run: (tx) => tx.booking.index('bySlot').all(), plainly: (all) => all },
+  {
+    name: 'all', view: 'committed',
+    run: (tx) => tx.booking.index('bySlot').all(),
+    plainly: (all) => all,
+  },
   {
     name: 'the last three', view: 'tentative',
     run: (tx) => tx.booking.index('bySlot').reverse().limit(3).all(),
@@ -110,7 +114,8 @@ export class AcrossView {
       const union = [...this.#open.values()]
         .flatMap((replica) => replica.query((tx: ReadTx<App>) => tx.booking.all(), { view }))
         .sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1));
-      const [shown, meant] = [live.get(), plainly(union)].map((rows) => canonical(rows.map(placeOf)));
+      const [shown, meant] = [live.get(), plainly(union)]
+        .map((rows) => canonical(rows.map(placeOf)));
       if (shown === meant) continue;
       throw new Violation('`across` equals the query on the union of the rows',
         `${name} at ${this.#client}: ${shown} / ${meant}`);

@@ -93,7 +93,8 @@ export interface Answer {
   readonly post: string;
 }
 /** The mutations that name other spaces. Commits do not keep their arguments. */
-export const OVER_SPACES: ReadonlySet<string> = new Set(['give', 'append', 'post', 'shift', 'invite']);
+export const OVER_SPACES: ReadonlySet<string> =
+  new Set(['give', 'append', 'post', 'shift', 'invite']);
 /** What the pin of a post has in place of a booking. */
 export const POSTED = 'posted';
 

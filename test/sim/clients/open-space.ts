@@ -59,7 +59,8 @@ export class OpenSpace {
     const { name, user } = this.#viewer;
     const mayDrop = this.#setting.access?.isExcused(user, this.name) === true;
     if (this.#isDropped && !mayDrop) {
-      throw new Violation('only `access-ended` and `forget` delete rows', `${this.name} at ${name}`);
+      throw new Violation('only `access-ended` and `forget` delete rows',
+        `${this.name} at ${name}`);
     }
     // A space that has lost its rows begins anew, and may get an older copy first.
     if (mayDrop && csn < this.#checkedCsn) this.session = new SessionChecker(name, this.truth);

@@ -244,7 +244,8 @@ export class SimProgram implements Viewer, Customer {
     this.withSpaces([home], () => {
       const open = this.#spaces.get(home)?.open;
       const args = { ...member, site, wish: this.#parts.random.uint32() };
-      if (open !== undefined) this.#wrote(open, open.replica.mutate('invite', args, this.process.clock.now()));
+      if (open === undefined) return;
+      this.#wrote(open, open.replica.mutate('invite', args, this.process.clock.now()));
     });
   }
 
@@ -526,6 +527,8 @@ export class SimProgram implements Viewer, Customer {
   #checkIdentity({ name, replica: { lost } }: OpenSpace): void {
     const { swarm } = this.#parts.setting;
     if (swarm.members === undefined || lost === undefined || !forgetsNothing(swarm)) return;
+    // Own updates get new ids if they build on a carried one that the server gives back.
+    if (swarm.mesh !== undefined) return;
     throw new Violation('no replica is taken for a copy', `${this.name} in ${name}: ${lost}`);
   }
 

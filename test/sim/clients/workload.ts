@@ -25,7 +25,9 @@ export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, 
     const id = anyBooking(random, replica)?.id;
     const to = random.pick(swarm.spaces.filter((name) => name !== replica.insides.state.space));
     if (id !== undefined) return { name: 'shift', args: { id, to, wish: random.uint32() } };
-  } else if (swarm.sharing !== undefined && random.chance(swarm.sharing.posts)) return drawPost(random, replica, swarm);
+  } else if (swarm.sharing !== undefined && random.chance(swarm.sharing.posts)) {
+    return drawPost(random, replica, swarm);
+  }
   const { gifts } = swarm.money;
   if (gifts > 0 && random.chance(gifts)) {
     const others = swarm.spaces.filter((name) => name !== replica.insides.state.space);

@@ -19,6 +19,7 @@ const RETURNS = 0.6;
 const RETURN_MS = 2_000;
 /** A second change follows so soon that the first one is often not chosen yet. */
 const FLICKER_MS = 5;
+const MEMBER_RIGHTS = ['none', 'none', 'r', 'w', 'rw', 'rw', 'rw'] as const;
 
 /** Lets the owner write the row of a member, by an update in the space `home`. */
 type Invite = (home: string, site: string, member: Member) => void;
@@ -72,7 +73,7 @@ export class Rights {
       const [id, site] = [random.pick(guests), random.pick(sites)];
       const home = random.chance(0.7) ? site : random.pick(spaces);
       const change = (): void =>
-        invite(home, site, { id, right: random.pick(['none', 'none', 'r', 'w', 'rw', 'rw', 'rw']) });
+        invite(home, site, { id, right: random.pick(MEMBER_RIGHTS) });
       change();
       if (random.chance(members.flickers)) this.#turmoil.later(FLICKER_MS, change);
     });
@@ -102,7 +103,8 @@ export class Rights {
 
   /** True if the user lacks a part of the rights to the space, or has ever done so. */
   wasLimited(user: string, space: string): boolean {
-    return this.#parts.access?.wasLimited(user, space) ?? this.#limited.get(user)?.has(space) === true;
+    return this.#parts.access?.wasLimited(user, space) ??
+      this.#limited.get(user)?.has(space) === true;
   }
 
   inTokenOf(user: string | null): Claims['spaces'] {
