@@ -24,9 +24,10 @@ export class MemoryStore extends QueuedStore {
   protected override pairs(
     collection: Collection, range: KeyRange, settle: Done<readonly Pair[]>,
   ): void {
-    const pairs = [...this.#records[collection]].filter(
-      ([key]) => key >= range.from && key < range.to,
-    );
+    const pairs: Pair[] = [];
+    this.#records[collection].forEach((value, key) => {
+      if (key >= range.from && key < range.to) pairs.push([key, value]);
+    });
     settle(succeeded(pairs.sort(([a], [b]) => (a < b ? -1 : 1))));
   }
 

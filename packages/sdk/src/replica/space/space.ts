@@ -96,6 +96,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   #listeners = newListeners();
   #changedReceipts = new Set<UpdateReceipt>();
   readonly #onWrite = (change: RowChange): void => this.#lives.onWrite(change);
+  #insides: SpaceInsides<A> | undefined;
   readonly #report = (error: OxbowError): void => this.#owner.report(error);
   #pending: readonly PendingUpdate[] | undefined;
   /** True if the owner was asked to end this turn without waiting for the disk. */
@@ -633,7 +634,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
 
   /** For the code that connects the profile's tabs (tab-side.ts). */
   get insides(): SpaceInsides<A> {
-    return {
+    // Made once, because each turn asks all open spaces for it.
+    return this.#insides ??= {
       state: this.#state, settler: this.#settler, owner: this.#owner,
       onWrite: this.#onWrite,
       changed: () => this.#somethingChanged(),
