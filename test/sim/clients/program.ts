@@ -612,7 +612,9 @@ export class SimProgram implements Viewer, Customer {
       const replica = result.value;
       const open = new OpenSpace(name, replica, { setting: this.#parts.setting, viewer: this });
       const former = this.#closed.get(name);
-      if (former?.truth === open.truth) open.session = former.session;
+      // An earlier `forget` may have ended since the space was closed.
+      const mayBeGone = this.#parts.setting.access?.isExcused(this.user, name) === true;
+      if (former?.truth === open.truth && !mayBeGone) open.session = former.session;
       const stop = replica.subscribe(this.process.bound(() => this.#look(space)));
       const space: ProgramSpace = { open, openedCsn: replica.head.csn, stop };
       this.#spaces.set(name, space);
