@@ -275,8 +275,8 @@ const bugs: readonly ListedBug[] = [
     name: 'resumed-at-the-wrong-row',
     what: 'a transfer of all rows that was cut off continues one row too late',
     file: `${sdk}/protocol/exchange/transfer-sender.ts`,
-    find: '=== head.hash)?.rows ?? 0;',
-    put: '=== head.hash)?.rows ?? 0; if (from > 0) lines.splice(from, 1);',
+    find: 'let from = held < rows.length ? held : 0;',
+    put: 'let from = held < rows.length ? held : 0; if (from > 0) lines.splice(from, 1);',
     without: {
       file: `${sdk}/protocol/exchange/transfer-receiver.ts`,
       find: 'if (!more && pageHash(table, encodeRows(rows)) !== hash) {',
