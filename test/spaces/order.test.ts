@@ -207,6 +207,17 @@ describe('a user who has lost the right to a space in which an update waits', ()
     expect(moneyAt(server, 'home')).toBe(6);
   });
 
+  it('overtakes an update that it follows only through a second forbidden space', () => {
+    const { server, ann, allow } = scene('home', 'site', 'team');
+    const plain = ann.open('team').mutate('add', { id: 'money', by: 1 }, 2);
+    const between = ann.open('site').mutate('setMoney', { team: 2 }, 3);
+    ann.open('home').mutate('setMoney', { team: 3 }, 4);
+    allow('home');
+    ann.online();
+    pass(server, [ann], 12);
+    expect(ends(plain, between)).toEqual(['saved overtaken', 'saved overtaken']);
+  });
+
   it('keeps the order of the updates before and after the overtaken one', () => {
     const { server, ann, allow } = scene('a', 'team', 'z');
     ann.open('z').mutate('setMoney', { inbox: 1 }, 2);

@@ -10,7 +10,7 @@ import { OxbowError } from '../../../protocol/index.js';
 import type { Predecessor, SpaceId, UpdateId } from '../../../protocol/index.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
-import { isOverSpaces, type Placed } from './predecessors.js';
+import { isOverSpaces, spacesOf, type Placed } from './predecessors.js';
 
 interface Lookups {
   predecessorsOf(entry: LogEntry): readonly Predecessor[];
@@ -20,18 +20,14 @@ interface Lookups {
   isStuckBehind(earlier: Placed, later: Placed): boolean;
 }
 
-/**
- * `isWhole`: the later update uses the forbidden space itself, so it also overtakes the updates
- * that use only that space. Otherwise these keep waiting for the right.
- */
-type Planned = Placed & { readonly later: Placed; readonly isWhole: boolean };
+type Planned = Placed & { readonly later: Placed };
 
 export class Overtaking {
   readonly #machine: ReplicaMachine;
   readonly #lookups: Lookups;
   #planned: Planned[] = [];
-  /** Updates that may be overtaken now, like all before them. The value is `isWhole`. */
-  readonly #passed = new WeakMap<LogEntry, boolean>();
+  /** Updates that may be overtaken now, like all before them, and in which spaces (`#usedBy`). */
+  readonly #passed = new WeakMap<LogEntry, readonly SpaceId[]>();
   /** Spaces whose marks may not be on disk yet. */
   readonly #unsaved = new Set<SpaceId>();
   readonly #marked = new Map<SpaceId, readonly UpdateId[]>();
@@ -42,13 +38,13 @@ export class Overtaking {
   }
 
   /** True if a later update may be sent before this one. */
-  isDone({ home, entry }: Placed, isWhole: boolean): boolean {
-    return this.#isPassed(entry, isWhole) && !this.#unsaved.has(home);
+  isDone({ home, entry }: Placed, later: Placed): boolean {
+    return this.#isPassed(entry, this.#usedBy(later)) && !this.#unsaved.has(home);
   }
 
   /** Logs must not change while a link sends, so this takes effect at the next end of a turn. */
-  plan(placed: Placed, later: Placed, isWhole: boolean): void {
-    this.#planned.push({ ...placed, later, isWhole });
+  plan(placed: Placed, later: Placed): void {
+    this.#planned.push({ ...placed, later });
     this.#machine.onHealth();
   }
 
@@ -88,9 +84,18 @@ export class Overtaking {
     this.#marked.delete(home);
   }
 
-  #isPassed(entry: LogEntry, isWhole: boolean): boolean {
-    const wasWhole = this.#passed.get(entry);
-    return wasWhole === true || (wasWhole === false && !isWhole);
+  /**
+   * The forbidden spaces that the later update uses itself. There it also overtakes the updates
+   * that use only that space, even if it follows them only through others. Elsewhere these keep
+   * waiting for the right.
+   */
+  #usedBy(later: Placed): readonly SpaceId[] {
+    return spacesOf(later).filter((space) => this.#lookups.isForbidden(space));
+  }
+
+  #isPassed(entry: LogEntry, used: readonly SpaceId[]): boolean {
+    const passedIn = this.#passed.get(entry);
+    return passedIn !== undefined && used.every((space) => passedIn.includes(space));
   }
 
   /**
@@ -98,19 +103,23 @@ export class Overtaking {
    * predecessor waits, because the later update follows that one, too. Returns true if it has
    * passed any.
    */
-  #pass({ home, entry: last, later, isWhole }: Planned): boolean {
+  #pass({ home, entry: last, later }: Planned): boolean {
+    const used = this.#usedBy(later);
+    const isWhole = used.includes(home);
     const state = this.#machine.spaces.get(home)?.replica.insides.state;
     const { replica } = last.update.id;
     const entries: LogEntry[] = [];
     for (let { seq } = last.update.id; ; seq--) {
       const entry = state?.held({ replica, seq });
-      if (entry === undefined || this.#isPassed(entry, isWhole)) break;
+      if (entry === undefined || this.#isPassed(entry, used)) break;
       entries.push(entry);
     }
     const stop = entries.reverse().findIndex((entry) =>
       !this.#lookups.predecessorsOf(entry).every((one) => this.#isOutOfTheWay(one, home, later)));
     const passed = stop < 0 ? entries : entries.slice(0, stop);
-    for (const entry of passed) this.#passed.set(entry, isWhole);
+    for (const entry of passed) {
+      this.#passed.set(entry, [...new Set([...this.#passed.get(entry) ?? [], ...used])]);
+    }
     const ids = passed
       .filter((entry) => (isWhole || isOverSpaces(entry)) && !entry.update.order?.isOvertaken)
       .map(({ update }) => update.id);
@@ -126,9 +135,9 @@ export class Overtaking {
   /** True if the predecessor is settled, passed or stuck. If it can be passed, that is planned. */
   #isOutOfTheWay(one: Predecessor, home: SpaceId, later: Placed): boolean {
     const entry = one.space === home ? undefined : this.#lookups.find(one);
-    if (entry?.isAwaited !== true || this.#isPassed(entry, false)) return true;
+    if (entry?.isAwaited !== true || this.#isPassed(entry, this.#usedBy(later))) return true;
     if (this.#lookups.isForbidden(one.space)) {
-      this.#planned.push({ home: one.space, entry, later, isWhole: false });
+      this.#planned.push({ home: one.space, entry, later });
       return false;
     }
     return this.#lookups.isStuckBehind({ home: one.space, entry }, later);

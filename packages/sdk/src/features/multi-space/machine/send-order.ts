@@ -20,7 +20,7 @@ import type { AuthorOrder, ReplicaMachine } from '../../../replica/machine.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { lacksRight, type Stall } from '../../../replica/primitives/stall.js';
 import { Overtaking } from './overtaking.js';
-import { spacesOf, type Placed, type Predecessors } from './predecessors.js';
+import type { Placed, Predecessors } from './predecessors.js';
 
 /** A right that was just given needs a new token and a new connection. */
 const FORBIDDEN_MS = 5_000;
@@ -163,12 +163,11 @@ export class SendOrder implements AuthorOrder {
   #mayOvertake(placed: Placed, before: Placed): boolean {
     const { home } = before;
     if (!lacksRight(this.#refusalOf(home))) return false;
-    const isWhole = spacesOf(placed).includes(home);
-    if (this.overtaking.isDone(before, isWhole)) return true;
+    if (this.overtaking.isDone(before, placed)) return true;
     if (this.#givenUp.get(placed.home)?.has(home) === true ||
       this.#hasWaited(placed.entry, FORBIDDEN_MS)) {
       this.#giveUp(placed.home, home);
-      this.overtaking.plan(before, placed, isWhole);
+      this.overtaking.plan(before, placed);
     }
     return false;
   }
