@@ -137,7 +137,8 @@ describe('key text', () => {
   });
 
   it('that stands for no key is refused, and every other text gives a valid key', () => {
-    for (const text of ['', '\u0001', '\u0001x', '\ud7ff', '\ud7ff!', '\u0005~', '\u00060', '\u0000']) {
+    const texts = ['', '\u0001', '\u0001x', '\ud7ff', '\ud7ff!', '\u0005~', '\u00060', '\u0007z', '\u0000'];
+    for (const text of texts) {
       expect(() => keyValue(text)).toThrow(expect.objectContaining({ code: 'bad-key' }));
     }
     fc.assert(

@@ -81,7 +81,7 @@ export function keyValue(text: KeyText): Key {
     case BIGINT_TAG:
       return bigintOf(rest, text);
     case DATE_TAG:
-      return new Date(numberOf(rest, text));
+      return dateOf(rest, text);
     case STRING_TAG:
       return unescaped(rest);
     default:
@@ -289,6 +289,12 @@ function turned(text: string): string {
 }
 
 const BIGINT_FORM = /^[01][-0-9A-Z_a-z]{2}[0-9a-f]+$/;
+
+function dateOf(digits: string, text: KeyText): Date {
+  const date = new Date(numberOf(digits, text));
+  if (Number.isNaN(date.getTime())) throw badText(text);
+  return date;
+}
 
 function bigintOf(digits: string, text: KeyText): bigint {
   if (!BIGINT_FORM.test(digits)) throw badText(text);
