@@ -52,7 +52,7 @@ test('a node reads nothing from a standby to which a pooler has moved its connec
   await write(node, 0);
   const load = (): Promise<unknown> => ask<unknown>((done) => node.loadCommits(SPACE, done));
   await load();
-  await server.admin("copy (select) to program 'touch standby.signal'");
+  await server.admin("copy (select) to program 'cat > standby.signal'");
   await server.stop();
   await server.start();
   expect(await refusal(load())).toMatch(/^passing database-standby: .*it is a standby\./);
