@@ -11,11 +11,24 @@ import type { Claims } from './outputs.js';
  */
 export function rightTo(space: SpaceId, { spaces }: Claims): Right {
   let right: Right = Object.hasOwn(spaces, space) ? both('none', spaces[space]) : 'none';
-  for (let length = 0; length <= space.length && right !== 'rw'; length++) {
+  for (const length of prefixLengths(spaces)) {
+    if (length > space.length || right === 'rw') break;
     const pattern = `${space.slice(0, length)}*`;
     if (Object.hasOwn(spaces, pattern)) right = both(right, spaces[pattern]);
   }
   return right;
+}
+
+const knownLengths = new WeakMap<Claims['spaces'], readonly number[]>();
+
+/** The lengths of the patterns without their `*`, in rising order. Claims never change. */
+function prefixLengths(spaces: Claims['spaces']): readonly number[] {
+  const known = knownLengths.get(spaces);
+  if (known !== undefined) return known;
+  const patterns = Object.keys(spaces).filter((name) => name.endsWith('*'));
+  const lengths = [...new Set(patterns.map(({ length }) => length - 1))].sort((a, b) => a - b);
+  knownLengths.set(spaces, lengths);
+  return lengths;
 }
 
 /**
@@ -50,7 +63,8 @@ export const asks = (space: SpaceId, claims: Claims): boolean => gives('ask', sp
 function gives(right: 'all' | 'ask', space: SpaceId, { spaces }: Claims): boolean {
   const isIt = (pattern: string): boolean =>
     Object.hasOwn(spaces, pattern) && spaces[pattern] === right;
-  for (let length = 0; length <= space.length; length++) {
+  for (const length of prefixLengths(spaces)) {
+    if (length > space.length) break;
     if (isIt(`${space.slice(0, length)}*`)) return true;
   }
   return isIt(space);
