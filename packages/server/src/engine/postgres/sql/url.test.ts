@@ -90,5 +90,5 @@ test('no part of a password that was pasted as it is shows in an error or in the
       shown = inspect(error);
     }
     expect(shown).not.toContain('s3cret');
-  }), { numRuns: 1000 });
+  }), { numRuns: 1000, seed: 1, examples: [['@', '', '?password=']] });
 });

@@ -110,8 +110,12 @@ function split(rest: string): Record<'login' | 'address' | 'path' | 'query', str
   const known = rest.search(PARAMETERS);
   const at = rest.lastIndexOf('@', known === -1 ? Infinity : known);
   const login = rest.slice(0, Math.max(at, 0));
-  if (/@.*\/|^[^:]*[/?]/.test(login)) throw wrong('it is not clear where its host begins', ENCODE);
   const [place, query] = cut(rest.slice(at + 1), '?');
+  // What looks like a query may be the end of a password. Its beginning would be shown as the host.
+  const mayBePassword = /@.*\//.test(query) && (login.includes(':') || /:(?!\d)/.test(place));
+  if (mayBePassword || /@.*\/|^[^:]*[/?]/.test(login)) {
+    throw wrong('it is not clear where its host begins', ENCODE);
+  }
   const [address, path] = cut(place, '/');
   return { login, address, path, query };
 }
