@@ -6,7 +6,7 @@
  * But the node may have lost the space, or the database its last commits, without the node knowing.
  * So each read ends with a batch, which succeeds only if neither has happened.
  */
-import { decodeEntry, decodeRows, type Effect, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeEntry, decodeRows, type SpaceId } from '@oxbow/sdk/protocol';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries, type StoredSpace,
   type StorePlace, type NamesAsk, type NamesFound,
@@ -50,13 +50,7 @@ export class DatabaseStore implements GroupStore {
     this.#read(space, bytesMax, (finish) => this.#parts.afterWrite(() => {
       if (this.#loads.get(space) !== done) return;
       this.#loads.delete(space);
-      let stored: StoredSpace | undefined;
-      try {
-        stored = finish();
-      } catch (error) {
-        return done(undefined, error instanceof Error ? error : new Error(String(error)));
-      }
-      done(stored);
+      answerWith<StoredSpace | undefined>(finish, done);
     }));
   }
 
@@ -106,13 +100,8 @@ export class DatabaseStore implements GroupStore {
       (page) => afterWrite(() => {
         const { sinceUs, next } = page;
         if (atUs < sinceUs) return done({ kind: 'missing', sinceUs });
-        let rows: readonly Effect[];
-        try {
-          rows = rowsOf(page);
-        } catch (error) {
-          return done(undefined, error instanceof Error ? error : new Error(String(error)));
-        }
-        done({ kind: 'rows', rows, ...(next === undefined ? {} : { next }) });
+        const more = next === undefined ? {} : { next };
+        answerWith<PastFound>(() => ({ kind: 'rows', rows: rowsOf(page), ...more }), done);
       }),
       () => done(undefined));
   }
@@ -144,6 +133,17 @@ export class DatabaseStore implements GroupStore {
   close(done: () => void): void {
     done();
   }
+}
+
+/** Text that cannot be decoded fails one read, and not the node. */
+function answerWith<T>(decode: () => T, done: (value: T | undefined, error?: Error) => void): void {
+  let value: T;
+  try {
+    value = decode();
+  } catch (error) {
+    return done(undefined, error instanceof Error ? error : new Error(String(error)));
+  }
+  done(value);
 }
 
 /** Collects the rows of a space. Once they take more than `bytesMax`, it only measures them. */
