@@ -158,7 +158,7 @@ export class Group {
     const rule = app.access && new AccessRule({
       app, dev, asApp: asApp ?? ((run) => run()),
       // Which partitions share a node changes, so only the names count.
-      areTogether: (space, other) => config.hasSpace === undefined ||
+      areAlwaysInOneGroup: (space, other) => config.hasSpace === undefined ||
         (hashedPart(space) === hashedPart(other) && !isMap(other, config)),
       log: ({ space, reason }) => outputs.log('error', 'access-failed', { space, reason }),
     });

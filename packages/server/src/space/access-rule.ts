@@ -28,8 +28,7 @@ export interface AccessRuleConfig {
   readonly dev: boolean;
   /** See `AsApp`. */
   readonly asApp: <T>(run: () => T) => T;
-  /** True if the two spaces are always in one group. */
-  readonly areTogether: (space: SpaceId, ruleSpace: SpaceId) => boolean;
+  readonly areAlwaysInOneGroup: (space: SpaceId, ruleSpace: SpaceId) => boolean;
   readonly log: (failure: RuleFailure) => void;
 }
 
@@ -50,7 +49,7 @@ export class AccessRule {
   spaceOf(space: SpaceId): SpaceId | RuleFailure {
     const known = this.#ruleSpaces.get(space);
     if (known !== undefined) return known;
-    const { app, asApp, areTogether } = this.#config;
+    const { app, asApp, areAlwaysInOneGroup } = this.#config;
     let named: unknown;
     try {
       named = asApp(() => app.access?.from(space));
@@ -58,7 +57,7 @@ export class AccessRule {
       return { space, reason: `access.from has thrown: ${errorMessage(error)}` };
     }
     if (!isSpaceId(named)) return { space, reason: 'access.from must return the name of a space.' };
-    if (!areTogether(space, named)) {
+    if (!areAlwaysInOneGroup(space, named)) {
       const cure = 'Give both names the same part in braces.';
       return { space, reason: `access.from names '${named}', which may be in another group. ${cure}` };
     }

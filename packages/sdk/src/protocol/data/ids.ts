@@ -63,6 +63,6 @@ export const droppedHistory = (history: string): string => DROPPED + realHistory
 
 export const isDroppedHistory = (history: string): boolean => history.startsWith(DROPPED);
 
-/** The name that the server has given to the history. */
+/** The history without the mark of a space whose rows were dropped. */
 export const realHistory = (history: string): string =>
   (isDroppedHistory(history) ? history.slice(DROPPED.length) : history);

@@ -8,7 +8,7 @@ import type { Done } from './database.js';
 
 export interface CallsParts {
   readonly clock: HostClock;
-  /** Called for each call that fails and may be tried again. */
+  /** A statement has failed with a transient error. */
   readonly troubled: (error: OxbowError) => void;
   readonly failed: (error: OxbowError) => void;
 }
