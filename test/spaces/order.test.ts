@@ -1,6 +1,6 @@
 /** The order of one device's updates across spaces, also if predecessors do not come. */
-import { describe, expect, it } from 'vitest';
-import type { Update } from '../../packages/sdk/src/protocol/index.js';
+import { describe, expect, it, vi } from 'vitest';
+import { decodeMessage, type Update } from '../../packages/sdk/src/protocol/index.js';
 import type { Receipt } from '../../packages/sdk/src/replica/log/receipt.js';
 import type { OpenSpace } from '../../packages/sdk/src/replica/space/open-space.js';
 import { spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
@@ -74,6 +74,26 @@ describe('updates that wait for each other across spaces', () => {
     pass(server, [ann], 2);
     const commits = server.store.stored(spaceOf('a'))?.entries.slice(1);
     expect(commits?.map(({ of }) => of?.space ?? 'a')).toEqual(homes);
+  });
+
+  it('do not go before an indirect predecessor that must be sent again to a new leader', () => {
+    const { server, ann } = scene('a', 'b', 'c', 'd');
+    ann.online();
+    settle(server, [ann]);
+    const frames = vi.spyOn(server.machine, 'frame');
+    const give = (home: string, to: string): Receipt => {
+      const receipt = ann.open(home).mutate('give', { to, amount: 1 }, server.now);
+      while (ann.step('turn') || ann.step('disk'));
+      return receipt;
+    };
+    const gifts = [give('a', 'b'), give('b', 'c')];
+    ann.loseLeader('a', 100);
+    gifts.push(give('c', 'd'));
+    while (ann.step('send'));
+    const sent = frames.mock.calls.map(([, frame]) => decodeMessage(frame));
+    expect(sent.flatMap((one) => (one.kind === 'updates' ? [one.space] : []))).toEqual(['a', 'b']);
+    pass(server, [ann], 1);
+    expect(gifts.map(({ stage }) => stage)).toEqual(['committed', 'committed', 'committed']);
   });
 
   it('name only the last update that has used a common space, however many homes there are', () => {

@@ -55,6 +55,8 @@ export class SendOrder implements AuthorOrder {
   readonly #refused = new WeakSet<LogEntry>();
   /** Updates that go first, because their predecessors wait for them. */
   readonly #outOfCircle = new WeakSet<LogEntry>();
+  /** For a space, the last update of each other space for which its sent updates wait. */
+  readonly #sentAfter = new Map<SpaceId, Map<SpaceId, LogEntry>>();
   /** See `hold`. */
   readonly #holds = new Set<{ readonly what: 'all' | 'imported' }>();
   deadlineMs = Infinity;
@@ -82,6 +84,7 @@ export class SendOrder implements AuthorOrder {
 
   /** `mustWait`: another reason to hold an update back. */
   delays(home: SpaceId, link: Sending, mustWait?: (update: Update) => boolean): Delays {
+    this.#sentAfter.delete(home);
     const toSend = (update: Update): Update | undefined => this.#toSend(home, update, link);
     return new DelayedUpdates(
       (update) => mustWait?.(update) === true || toSend(update) === undefined,
@@ -113,11 +116,32 @@ export class SendOrder implements AuthorOrder {
     if (held === undefined) return this.#ofAbsent(placed, one, link);
     if (held.isDecided === true) return 'dropped';
     const isSent = link.hasSent(space, held.update.id);
-    if (isSent && link.keepsOrder) return { ...one, ...held.update.id };
+    if (isSent && link.keepsOrder && !this.#awaitsUnsent(space, placed.home, link)) {
+      const after = this.#sentAfter.get(placed.home) ?? new Map<SpaceId, LogEntry>();
+      this.#sentAfter.set(placed.home, after.set(space, held));
+      return { ...one, ...held.update.id };
+    }
     if (!isSent && this.#isInVain(placed, { home: space, entry: held })) {
       return without(one, held.isAwaited ? 'refused' : 'unknown');
     }
     return this.#waits(placed, space, isSent ? undefined : held);
+  }
+
+  /**
+   * True if the sent updates of `space` wait for one that must be sent again, because its group has
+   * a new leader. An update of `home` must not go before that one: in the same group, it would stop
+   * it until the server gives up. The earlier updates of `home` itself are sent.
+   */
+  #awaitsUnsent(space: SpaceId, home: SpaceId, link: Sending): boolean {
+    const spaces = new Set([space]);
+    for (const one of spaces) {
+      for (const [other, { removed, isDecided, update }] of this.#sentAfter.get(one) ?? []) {
+        if (other === home || removed || isDecided === true) continue;
+        if (!link.hasSent(other, update.id)) return true;
+        spaces.add(other);
+      }
+    }
+    return false;
   }
 
   /** The predecessor is in no log here. Usually it is settled. */
@@ -285,6 +309,7 @@ export class SendOrder implements AuthorOrder {
 
   closed(space: SpaceId): void {
     this.#blocked.delete(space);
+    this.#sentAfter.delete(space);
     this.overtaking.closed(space);
   }
 
