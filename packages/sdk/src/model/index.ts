@@ -24,7 +24,7 @@ export type {
   MutationOptions, NoIndexes, Patch, Prefix, ReadTx, RowOf, ScanOf, TableOf, TableReadTx, TableTx,
   Tx, UpdateFacts,
 } from './define/inference.js';
-export type { AcrossTx, KeyOf, TableName } from './define/inference.js';
+export type { AcrossTx, KeyOf, PresenceIn, PresenceOf, TableName } from './define/inference.js';
 export { inverseOf } from './run/inverse.js';
 export type { Done, DoneThere } from './run/inverse.js';
 export { isApp, mustBeApp } from './define/is-app.js';

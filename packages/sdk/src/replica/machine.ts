@@ -111,6 +111,8 @@ export type JoinSpaces = (machine: ReplicaMachine) => JointSpaces;
  * connections of its own: to other tabs (tab-machine.ts), or to other replicas (peer-machine.ts).
  */
 export interface Extension {
+  /** The keeper announces this name to the other tabs (`Welcome.features`). */
+  readonly feature?: string;
   readonly deadlineMs: number;
   /**
    * A space was opened. `stored`: its records on disk. Also called when this tab takes over the

@@ -260,9 +260,11 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   #sayWelcome(client: Client, more?: Pick<Welcome, 'renewal' | 'leader'>): void {
     const { hello: { replica }, version, claims: { user } } = client;
     const { app: { version: appVersion }, certifier, outputs } = this.#parts;
+    const features = featuresOf(this.#parts);
     this.send(encodeMessage({
       kind: 'welcome', version, replica, user, appVersion,
       ...(certifier && { keys: certifier.publicKeys }),
+      ...(features.length > 0 && { features }),
       ...(outputs.search && { lists: true }), ...more,
     }));
   }
@@ -386,6 +388,13 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     this.#ended(code);
     this.#renewal?.end();
   }
+}
+
+/** See `Welcome.features`. A router and a leader may announce different ones. */
+function featuresOf({ app }: ConnectionParts): readonly string[] {
+  const features: string[] = [];
+  if (app.presence !== undefined) features.push('presence');
+  return features;
 }
 
 const isComplaint = ({ unreachable }: Hello, closed: Refused | undefined): boolean =>

@@ -25,14 +25,19 @@ import { RESERVED, txClass } from '../rows/tx.js';
  *       mutations: { book: mutation({ args: BookArgs, check: …, apply: … }) },
  *     });
  */
-export function defineApp<const T extends AnyTables, M extends Record<string, unknown>>(options: {
+export function defineApp<
+  const T extends AnyTables, M extends Record<string, unknown>,
+  P extends AnySchema | undefined = undefined,
+>(options: {
   readonly name: string;
   readonly version: number;
   readonly tables: T;
   readonly mutations: { readonly [N in keyof M]: MutationOf<T, M[N]> };
   /** Takes rights from rows, for the spaces to which a token gives the right `ask`. */
   readonly access?: AccessRule<ReadTx<NoInfer<T>>>;
-}): App<T, M> {
+  /** The schema of the value that each tab shows to the others in `space.presence`. */
+  readonly presence?: P;
+}): App<T, M> & { readonly presence: P } {
   must(typeof options === 'object' && options !== null, 'defineApp takes an object');
   const { name, version, tables, mutations } = options;
   mustBeName(name, 'the app');
@@ -54,8 +59,11 @@ export function defineApp<const T extends AnyTables, M extends Record<string, un
     const isRule = typeof access?.from === 'function' && typeof access.right === 'function';
     must(isRule, 'access needs the functions from and right');
   }
+  // reason: without the option, P is undefined.
+  const presence = options.presence as P;
+  if (presence !== undefined) mustBeSchema(presence, 'presence');
   return Object.freeze({
-    access,
+    access, presence,
     name, version, tables, shapes, definitions, Tx: txClass(shapes.values()),
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types
     // that M lists.

@@ -97,6 +97,7 @@ export interface AccessRule<Tx = TxCore> {
 
 export interface AppDefinition extends Shapes {
   readonly access?: AccessRule | undefined;
+  readonly presence?: AnySchema | undefined;
   readonly name: string;
   readonly version: number;
   readonly definitions: ReadonlyMap<string, MutationDefinition>;

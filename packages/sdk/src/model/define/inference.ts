@@ -314,6 +314,13 @@ export interface App<T = unknown, M = unknown> extends AppDefinition {
   readonly schemas: M;
 }
 
+/** The value that `space.presence.set` takes. */
+export type PresenceIn<A> =
+  A extends { readonly presence: StandardSchemaV1<infer In, unknown> } ? In : never;
+/** The value of an entry of `space.presence.others`. */
+export type PresenceOf<A> =
+  A extends { readonly presence: StandardSchemaV1<unknown, infer Out> } ? Out : unknown;
+
 type TablesIn<A> = A extends App<infer T> ? T : A;
 type SchemasIn<A> = A extends App<unknown, infer M> ? M : never;
 

@@ -50,6 +50,8 @@ export const seatsMax = 64;
 export const tableCharsMax = 64;
 export const nameCharsMax = 128;
 export const codeCharsMax = 64;
+/** The features that one side can announce (`Welcome.features`). */
+export const featuresMax = 64;
 export const textCharsMax = 2 * KI;
 export const userCharsMax = 256;
 export const keyCharsMax = 4 * KI;

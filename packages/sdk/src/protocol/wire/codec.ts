@@ -11,7 +11,7 @@ import { OxbowError } from '../data/error.js';
 import type { Summary } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import type {
-  BarrierMessage, BegunPage, Fail, Hello, Message, Open, Opened, Page,
+  BarrierMessage, BegunPage, Fail, Hello, Message, Open, Opened, Page, Welcome,
 } from './message.js';
 import {
   encodeEntry, encodeRows, encodeUpdate, parsed, readEntry, readMark, readRows, readUpdate,
@@ -119,6 +119,7 @@ function readRareMessage(kind: Rare, fields: Fields): Message {
             text(key, '', limits.publicKeyCharsMax)),
         }),
         ...(fields.lists === true && { lists: true }),
+        ...readFeatures(fields),
         ...(fields.leader !== undefined && { leader: linkUrl(fields.leader, 'leader') }),
         ...readRenewal(fields),
       };
@@ -198,6 +199,12 @@ function readHello(fields: Fields): Hello {
   if (fields.token === undefined) return hello;
   return { ...hello, token: text(fields.token, 'token', limits.tokenCharsMax) };
 }
+
+export const readFeatures = ({ features }: Fields): Pick<Welcome, 'features'> =>
+  (features === undefined ? {} : {
+    features: list(features, 'features', limits.featuresMax, (one) =>
+      text(one, '', limits.codeCharsMax)),
+  });
 
 const readRenewal = ({ renewal }: Fields): Pick<Hello, 'renewal'> =>
   (renewal === undefined ? {} : { renewal: integer(renewal, 'renewal') });

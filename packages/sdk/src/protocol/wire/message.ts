@@ -44,6 +44,11 @@ export interface Welcome {
   /** True if the sender answers questions for the names of spaces (listing.ts). */
   readonly lists?: boolean;
   /**
+   * The names of optional features whose frames the sender understands, such as `presence`. Older
+   * programs end the link at an unknown frame, so a frame is sent only if its feature is named.
+   */
+  readonly features?: readonly string[];
+  /**
    * In a repeated welcome: "your rights may have changed, so repeat your hello with a fresh token
    * and this number". Older clients ignore a repeated welcome.
    */

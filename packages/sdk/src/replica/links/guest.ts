@@ -26,6 +26,8 @@ export interface GuestConfig {
   readonly now: number;
   /** Both ends are replicas, which say `hello` to each other. Nobody says `welcome`. */
   readonly isMutual?: boolean;
+  /** See `Welcome.features`. */
+  readonly features?: readonly string[];
   readonly out: Pick<ReplicaOutputs, 'send' | 'cut' | 'report'>;
   readonly owner: GuestOwner;
 }
@@ -125,7 +127,7 @@ export class Guest implements Connection {
 
   #onHello(hello: Hello): void {
     if (this.#hello !== undefined) return;
-    const { app, owner } = this.#config;
+    const { app, owner, features = [] } = this.#config;
     if (hello.app !== app) {
       return this.refuse(new OxbowError('app-unknown', `This is a replica of '${app}', not of '${hello.app}'.`));
     }
@@ -139,7 +141,7 @@ export class Guest implements Connection {
     const { replica } = hello;
     if (this.#config.isMutual !== true) {
       const { user } = owner;
-      this.send({ kind: 'welcome', version: this.#version, replica, user, lists: true });
+      this.send({ kind: 'welcome', version: this.#version, replica, user, lists: true, features });
     }
     owner.onLive(this);
   }

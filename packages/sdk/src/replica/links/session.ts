@@ -218,6 +218,11 @@ export class Session {
     return this.#state.kind === 'live' && this.#state.welcome.lists === true;
   }
 
+  /** See `Welcome.features`. False while no link is live. */
+  has(feature: string): boolean {
+    return this.#state.kind === 'live' && this.#state.welcome.features?.includes(feature) === true;
+  }
+
   /** Time from the latest greeting or ping to its answer, ms. Undefined before the first answer. */
   get roundTripMs(): number | undefined {
     return this.#roundTripMs;

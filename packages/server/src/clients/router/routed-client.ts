@@ -48,6 +48,8 @@ interface Route {
   forwarded: ForwardedTotals | undefined;
   /** This leader has said that it certifies replicas, so it understands the messages for that. */
   isCertifying: boolean;
+  /** What this leader has announced. It must get no frame of another feature. */
+  features: readonly string[];
   /** Spaces that the client has opened at this leader. */
   readonly spaces: Set<SpaceId>;
   /** Spaces that the client must open again. */
@@ -213,7 +215,7 @@ export class RoutedClient implements ClientHandler {
     if (known !== undefined) return known;
     const route: Route = {
       group, forwarded: undefined, isCertifying: false, spaces: new Set(), lost: new Set(),
-      barriers: new Map(), lostMs: 0, retryMs: 0, updates: 0,
+      barriers: new Map(), lostMs: 0, retryMs: 0, updates: 0, features: [],
     };
     this.#routes.set(group, route);
     return route;
@@ -224,6 +226,7 @@ export class RoutedClient implements ClientHandler {
     const id = this.#parts.newForwarded(this, route.group);
     route.forwarded = { id, given: 0, taken: 0, acked: 0 };
     route.isCertifying = false;
+    route.features = [];
     // The token stays here, because this node has checked it.
     const { kind, versions, app, appVersion, replica } = hello;
     const bare = { kind, versions, app, appVersion, replica };
@@ -236,10 +239,14 @@ export class RoutedClient implements ClientHandler {
     if (route?.forwarded === undefined) return;
     const { kind } = peerHeadOf(frame) ?? headOf(frame);
     switch (kind) {
-      case 'welcome':
-        route.isCertifying = isCertifying(frame);
+      case 'welcome': {
+        const welcome = decodeMessage(frame);
+        if (welcome.kind !== 'welcome') return;
+        route.isCertifying = welcome.keys !== undefined;
+        route.features = welcome.features ?? [];
         this.#askToCertify(route, this.#proofs);
         return this.#onLeader(route);
+      }
       case 'ack': {
         const ack = decodeMessage(frame);
         if (ack.kind === 'ack') this.#flow.tookUpTo(route.forwarded, ack.received);
@@ -425,11 +432,6 @@ export class RoutedClient implements ClientHandler {
   #send(message: Message): void {
     this.connection.send(encodeMessage(message));
   }
-}
-
-function isCertifying(frame: string): boolean {
-  const welcome = decodeMessage(frame);
-  return welcome.kind === 'welcome' && welcome.keys !== undefined;
 }
 
 /** Updates and commits count, with signatures or without. */

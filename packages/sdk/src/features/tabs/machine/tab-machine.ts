@@ -272,6 +272,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
       }
       const guest = new Guest({
         link, app: app.name, now, out,
+        features: this.#machine.extensions.flatMap(({ feature }) => feature ?? []),
         owner: {
           get user() {
             return identity.user;
