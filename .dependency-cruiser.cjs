@@ -1,5 +1,5 @@
 /** The allowed directions of imports. They hold for imports of types, too. */
-const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group))/';
+const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group|files))/';
 const test = '(\\.test\\.ts|\\.test-d\\.ts|/testing/)';
 
 /**
@@ -23,14 +23,14 @@ const sdkFolders = [
 
 const serverFolders = [
   'paxos', 'log', 'time', 'transactions', 'snapshots', 'space', 'cluster', 'clients', 'group',
-  'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'cli',
+  'files', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'cli',
 ];
 
 module.exports = {
   forbidden: [
     // The core is everything below `features`. Only the entries, in `.`, put the two together.
     ...rooms('src', sdkFolders, undefined, 'packages/sdk'),
-    ...rooms('protocol', ['data', 'wire', 'exchange', '.']),
+    ...rooms('protocol', ['data', 'wire', 'exchange', 'files', '.']),
     ...rooms('model', ['values', 'rows', 'define', 'run', '.']),
     ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'across', 'listing']),
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),

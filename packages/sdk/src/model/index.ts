@@ -16,6 +16,8 @@ export {
 export type { Form } from './define/form.js';
 export { withServerRules } from './define/server-rules.js';
 export { droppedStep, stepsRunAfter } from './define/steps-run.js';
+export { FILE_TABLE, fileKey, fileOfRow } from './rows/file-row.js';
+export type { FileRow } from './rows/file-row.js';
 export { freezeValue } from './values/freeze.js';
 // The class itself is imported from guard.js: pages load it only in development.
 export type { Guard, NewGuard, ReportMutation } from './run/guard.js';

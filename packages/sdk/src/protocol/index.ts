@@ -59,3 +59,6 @@ export {
   decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion, isListAnswer,
   isListQuestion, LISTED_NAMES_MAX, type ListAnswer, type ListQuestion,
 } from './wire/listing.js';
+export * from './files/file-id.js';
+export * from './files/routes.js';
+export * from './files/ticket.js';

@@ -32,6 +32,8 @@ export function defineApp<
   readonly name: string;
   readonly version: number;
   readonly tables: T;
+  /** Lets the server take files. `bytesMax` is the size of one file, by default 1 GiB. */
+  readonly files?: { readonly bytesMax?: number };
   readonly mutations: { readonly [N in keyof M]: MutationOf<T, M[N]> };
   /** Takes rights from rows, for the spaces to which a token gives the right `ask`. */
   readonly access?: AccessRule<ReadTx<NoInfer<T>>>;
@@ -42,6 +44,9 @@ export function defineApp<
   const { name, version, tables, mutations } = options;
   mustBeName(name, 'the app');
   mustBeVersion(version, 'the app');
+  const { files } = options;
+  const isFiles = files === undefined || (typeof files === 'object' && (files?.bytesMax ?? 1) > 0);
+  must(isFiles, 'files is not {} or { bytesMax } with a number above 0');
   mustBeRecord(tables, 'tables', modelLimits.tablesMax);
   mustBeRecord(mutations, 'mutations', modelLimits.mutationsMax);
   const shapes = new Map<string, TableShape>();
@@ -65,6 +70,7 @@ export function defineApp<
   return Object.freeze({
     access, presence,
     name, version, tables, shapes, definitions, Tx: txClass(shapes.values()),
+    files,
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types
     // that M lists.
     schemas: schemas as M,

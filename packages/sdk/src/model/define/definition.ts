@@ -2,7 +2,7 @@
  * The types of an app's tables and mutations, as the client and the server need them to work with
  * any app. The types that the author of an app sees are in inference.ts.
  */
-import type { Needs, Outcome, Value } from '../../protocol/index.js';
+import type { FileOptions, Needs, Outcome, Value } from '../../protocol/index.js';
 import type { Rejection } from './rejection.js';
 import type { AnySchema } from '../values/schema.js';
 import type { Shapes } from '../rows/table-shape.js';
@@ -102,4 +102,6 @@ export interface AppDefinition extends Shapes {
   readonly version: number;
   readonly definitions: ReadonlyMap<string, MutationDefinition>;
   readonly Tx: TxClass;
+  /** Undefined: the server takes no files. */
+  readonly files?: FileOptions | undefined;
 }

@@ -1,0 +1,69 @@
+/**
+ * Where a node keeps the bytes of files. Each upload has a folder with the file's list and chunks.
+ * A store checks no hashes and decides nothing. It takes callbacks, so that the simulation can run
+ * its callers.
+ */
+import { isSpaceId, type OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+
+export interface Folder {
+  readonly space: SpaceId;
+  /** See `FileRow.place`. */
+  readonly place: string;
+}
+
+/** The code of the error is `files-disk-full` or `files-unavailable`. */
+export type Done = (error?: OxbowError) => void;
+/** With an error, the value is undefined. */
+export type Found<T> = (value: T | undefined, error?: OxbowError) => void;
+
+export interface ChunkStore {
+  /** True: all nodes use the same store, so one `put` counts as a majority. */
+  readonly isShared: boolean;
+  /** The piece is durable when `done` is called. A crash never leaves a part of it. */
+  put(folder: Folder, piece: Piece, bytes: Uint8Array, done: Done): void;
+  /** Undefined without an error: the store lacks the piece. */
+  get(folder: Folder, piece: Piece, done: Found<Uint8Array>): void;
+  /** The three lists have no order, and are empty for what does not exist. */
+  pieces(folder: Folder, done: Found<readonly Piece[]>): void;
+  places(space: SpaceId, done: Found<readonly string[]>): void;
+  spaces(done: Found<readonly SpaceId[]>): void;
+  /** For a damaged piece. It is no error to delete what does not exist. */
+  delete(folder: Folder, piece: Piece, done: Done): void;
+  /** With the last folder of a space, the name of the space goes, too. */
+  deleteFolder(folder: Folder, done: Done): void;
+}
+
+/** A piece has the key `SPACE/PLACE/PIECE`, in a file system and in a bucket. */
+export const folderKey = ({ space, place }: Folder): string => `${spaceKey(space)}/${place}`;
+
+const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
+
+/**
+ * The name in base32 (RFC 4648), in lower case and without padding. That is safe on file systems
+ * that ignore case, and 128 chars stay below their limit of 255. Unlike a hash, it lets a node see
+ * which spaces have files.
+ */
+export function spaceKey(space: SpaceId): string {
+  const bits = Array.from(space, (char) => char.charCodeAt(0).toString(2).padStart(8, '0'));
+  return (bits.join('').match(/.{1,5}/g) ?? [])
+    .map((five) => BASE32.charAt(parseInt(five.padEnd(5, '0'), 2))).join('');
+}
+
+/** Undefined: `spaceKey` has not made this name. */
+export function spaceOfKey(key: string): SpaceId | undefined {
+  const bits = Array.from(key, (char) => BASE32.indexOf(char).toString(2).padStart(5, '0'));
+  const space = (bits.join('').match(/.{8}/g) ?? [])
+    .map((eight) => String.fromCharCode(parseInt(eight, 2))).join('');
+  return isSpaceId(space) && spaceKey(space) === key ? space : undefined;
+}
+
+export const isPlace = (name: string): boolean => /^[1-9]\d{0,15}-[0-9a-f]{1,32}$/.test(name);
+
+/** The number of the commit that made the row with this place. */
+export const csnOfPlace = (place: string): number => parseInt(place, 10);
+
+/** Undefined: this is not the name of a piece. */
+export function pieceOfName(name: string): Piece | undefined {
+  if (name === 'list') return name;
+  return /^(?:0|[1-9]\d{0,14})$/.test(name) ? Number(name) : undefined;
+}
