@@ -19,6 +19,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/sqlite': 'the storage of native apps',
   '@oxbow/sdk/storage': 'writing a storage driver',
   '@oxbow/sdk/peers': 'direct connections between browsers',
+  '@oxbow/sdk/backend': 'locks, jobs, the change feed and reports',
   '@oxbow/sdk/react': 'hooks',
   '@oxbow/sdk/tanstack': 'collections for TanStack DB',
   '@oxbow/sdk/inspector': 'what a replica holds and does',

@@ -17,6 +17,7 @@ import { badSpace, spaceClosed } from '../host/host-errors.js';
 import type { Use } from '../host/replica-host.js';
 import type { Seen } from './session-wait.js';
 import { ReplicaHealth, SpaceHealth, type HealthSource } from './health.js';
+import { INSIDES } from './insides.js';
 import { INSPECTION, type Inspection } from './inspection.js';
 import { promised } from '../host/promised.js';
 import type { Page } from '../host/page.js';
@@ -74,6 +75,11 @@ export class Replica<A extends AppDefinition> {
     parts.page.onDropped = ({ space, replica }) => {
       if (this.#used.has(space)) this.#used.set(space, seenIn(replica));
     };
+  }
+
+  /** Only for other entries of this package. It may change at any time. @hidden */
+  get [INSIDES](): CallParts<A> {
+    return this.#callParts();
   }
 
   /** Only for `@oxbow/sdk/inspector`. It may change at any time. */
@@ -408,7 +414,7 @@ export class Replica<A extends AppDefinition> {
   }
 
   #spaceOf(id: SpaceId, use: Use): Space<A> {
-    const { app, page, clock, features } = this.#parts;
+    const { app, page, clock, features, onReport: report } = this.#parts;
     // Receipts outlive their `Space`, and work again whenever the app has a space of this name.
     const mustReplica = (): SpaceReplica<A> => {
       if (use === 'app' && !this.#spaces.has(id)) throw spaceClosed(id);
@@ -426,7 +432,7 @@ export class Replica<A extends AppDefinition> {
       onChange: (fn) => this.#source.onChange(fn),
     });
     const space: Space<A> = new Space({
-      id, app, features, health, closing: this.#closing, clock, whenCurrent, onRefused,
+      id, app, features, health, closing: this.#closing, clock, whenCurrent, onRefused, report,
       close: () => this.#closeSpace(space),
       get replica() {
         return mustReplica();

@@ -1,7 +1,9 @@
 /** A space, as the app uses it. */
 import type { Clock } from '../drivers/clock.js';
 import type { AppDefinition, ArgsListOf, MutationName, ReadTx } from '../model/index.js';
-import type { BundleHeader, SpaceId, Summary, UpdateId, Value } from '../protocol/index.js';
+import type {
+  BundleHeader, OxbowError, SpaceId, Summary, UpdateId, Value,
+} from '../protocol/index.js';
 import type { ConflictRecord } from '../replica/outcomes/conflict.js';
 import type { LiveQuery } from '../replica/space/live.js';
 import type { SpaceRight } from '../replica/space/known-right.js';
@@ -15,6 +17,7 @@ import { Conflict, type ConflictOf } from './conflict.js';
 import type { Features } from './features.js';
 import type { SpaceHealth } from './health.js';
 import { spaceClosed } from '../host/host-errors.js';
+import { INSIDES } from './insides.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
 import type { OnRefused } from './refusal-watch.js';
 import { unread } from './unanswered.js';
@@ -41,7 +44,8 @@ export interface SpaceParts<A extends AppDefinition> {
   readonly health: SpaceHealth;
   readonly features: Features;
   readonly closing: Closing;
-  readonly clock: Pick<Clock, 'now' | 'after'>;
+  readonly clock: Clock;
+  readonly report: (error: OxbowError) => void;
   /**
    * For a linearizable read (`Space.read`). Calls `ready` once, when the committed view contains
    * every commit that anybody knew of at the time of this call. The returned function stops the
@@ -51,6 +55,12 @@ export interface SpaceParts<A extends AppDefinition> {
   readonly onRefused: OnRefused;
   /** Undoes one `open`. Returns true if that was the last one. */
   readonly close: () => boolean;
+}
+
+export interface SpaceInsides<A extends AppDefinition> {
+  readonly parts: SpaceParts<A>;
+  /** Calls `end` when the space is closed, or when the returned function is called. */
+  untilClosed(end: () => void): () => void;
 }
 
 /**
@@ -108,6 +118,11 @@ export class Space<A extends AppDefinition> {
     // reason: the names are those of the app; the types of their arguments are checked by each
     // mutation's schema.
     this.mutate = Object.freeze(Object.fromEntries(calls)) as Mutate<A>;
+  }
+
+  /** Only for other entries of this package. It may change at any time. @hidden */
+  get [INSIDES](): SpaceInsides<A> {
+    return { parts: this.#parts, untilClosed: (end) => this.#untilClosed(end) };
   }
 
   /**

@@ -963,8 +963,10 @@ export class SpaceActor {
     const parsed = isTransact ? undefined : guard?.parse(update);
     const invocation = {
       update, user, side, dev, refusal, others, guard, parsed, space: this.space,
-      serverContext: app.definitions.get(update.name)?.server &&
-        serverContext(this.space, author.payload, this.#atOf(this.#config.date?.() ?? now)),
+      serverContext: app.definitions.get(update.name)?.server && serverContext(
+        this.space, author.payload, this.#atOf(this.#config.date?.() ?? now),
+        hasAll?.(this.space) === true,
+      ),
     } as const;
     const asked = isTransact ? transactApp(app) : app;
     const ran = execute(asked, this.#tables, invocation);

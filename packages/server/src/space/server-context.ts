@@ -6,11 +6,11 @@ import { freezeValue, type ServerContext } from '@oxbow/sdk/model';
  * claims that are nested too deeply fail that rule instead of the server.
  */
 export function serverContext(
-  space: string, payload: string | undefined, serverNow: number,
+  space: string, payload: string | undefined, serverNow: number, isBackend: boolean,
 ): ServerContext {
   let claims: ServerContext['claims'];
   return {
-    space, serverNow,
+    space, serverNow, isBackend,
     get claims() {
       if (payload === undefined) return undefined;
       // reason: the verifier has made this text from an object.

@@ -41,6 +41,8 @@ export interface ServerContext extends MutationContext {
   readonly claims: Readonly<Record<string, unknown>> | undefined;
   /** The server's time in ms since 1970. `tx.now` is the author's. */
   readonly serverNow: number;
+  /** True if the author's token has the right `all` to the home. */
+  readonly isBackend: boolean;
 }
 
 /**

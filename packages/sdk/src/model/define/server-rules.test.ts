@@ -52,7 +52,7 @@ function pay(by: AppDefinition, args: string, role?: string, more: Partial<Invoc
   const claims = role === undefined ? undefined : { role };
   return execute(by, new Tables(by), {
     update, user: 'ann', side: 'server', dev: true, space: 'team',
-    serverContext: { space: 'team', claims, serverNow: 77 }, ...more,
+    serverContext: { space: 'team', claims, serverNow: 77, isBackend: false }, ...more,
   });
 }
 

@@ -89,7 +89,7 @@ function executeParsed(
   const server = rules && {
     rules,
     context: invocation.serverContext ??
-      { space, claims: undefined, serverNow: invocation.update.at },
+      { space, claims: undefined, serverNow: invocation.update.at, isBackend: false },
   };
   const guard = dev ? invocation.guard : undefined;
   const others = definition.spaces && invocation.others;

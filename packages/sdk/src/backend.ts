@@ -1,0 +1,14 @@
+/**
+ * What backend processes do around the data: locks, leader election, and jobs after a commit.
+ * A page that imports only `coordination`, `enqueue` and the queries loads none of the rest.
+ */
+export { coordination } from './features/backend/rows/coordination.js';
+export { holderOf, holds } from './features/backend/rows/tickets.js';
+export type { Holder } from './features/backend/rows/tickets.js';
+export { enqueue, failedJobs } from './features/backend/rows/jobs.js';
+export type { EnqueueOptions, FailedJob } from './features/backend/rows/jobs.js';
+export { lead } from './features/backend/locks/lead.js';
+export type { LeadOptions, Lock } from './features/backend/locks/lead.js';
+export { discard, retry, work } from './features/backend/jobs/work.js';
+export type { Handler, Job, WorkOptions } from './features/backend/jobs/work.js';
+export type { Schedule, ScheduledRun } from './features/backend/jobs/timetable.js';

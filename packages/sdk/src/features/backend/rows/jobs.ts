@@ -1,0 +1,184 @@
+/**
+ * Jobs as a transactional outbox: a job is a row that is committed with the update that makes it.
+ * The holder of the space's lock runs the jobs (jobs/worker.ts), and notes each attempt with these
+ * mutations.
+ */
+import { reject, table, type ReadTx, type Tx } from '../../../model/index.js';
+import type { Invocation } from '../../../model/run/execution.js';
+import type { TxCore } from '../../../model/rows/tx.js';
+import { Chance } from '../../../model/rows/chance.js';
+import { OxbowError, type ReplicaId, type Value } from '../../../protocol/index.js';
+import { backendMutation } from './backend-mutation.js';
+import { holds, LOCK_LOST, type TicketTables } from './tickets.js';
+
+export interface JobError {
+  readonly code: string;
+  readonly message: string;
+}
+
+export interface JobRow {
+  readonly key: string;
+  readonly kind: string;
+  /**
+   * `ready`: due whatever the worker's clock says, and `dueAt` only orders these jobs. `planned`:
+   * due at `dueAt`. `tried`: an attempt has begun, and the next one is due at `dueAt`. `failed`:
+   * given up at `dueAt`.
+   */
+  readonly state: 'ready' | 'planned' | 'tried' | 'failed';
+  readonly dueAt: number;
+  readonly attempts: number;
+  readonly error: JobError | null;
+}
+
+export interface ScheduleRow {
+  /** The kind of its jobs. */
+  readonly kind: string;
+  /** The pattern and the time zone. */
+  readonly rule: string;
+  /** No run is owed for a time up to this one. */
+  readonly until: number;
+  readonly lastRunAt: number | null;
+}
+
+export const jobTables = {
+  oxbowJob: table<JobRow>()({ key: 'key', indexes: { byDue: ['state', 'dueAt'] } }),
+  /**
+   * The arguments stand apart, because each attempt writes the job's row again. Some large jobs
+   * would otherwise exceed the limit of one update, and stop the worker.
+   */
+  oxbowJobArgs: table<{ readonly key: string; readonly args?: Value }>()({ key: 'key' }),
+  oxbowSchedule: table<ScheduleRow>()({ key: 'kind' }),
+};
+
+export type JobTables = typeof jobTables;
+type JobsTx = Pick<Tx<JobTables>, 'oxbowJob' | 'oxbowJobArgs'>;
+
+/** One attempt of a job, and when the next one is due. Null: there is no next one. */
+export interface Attempt<Due = number> {
+  readonly key: string;
+  readonly attempt: number;
+  readonly dueAt: Due;
+}
+export interface Failure extends Attempt<number | null> {
+  readonly error: JobError;
+}
+
+export const NOT_FAILED = 'job-not-failed';
+const KIND_CHARS_MAX = 64;
+const define = backendMutation<JobTables & TicketTables>();
+
+export const jobMutations = {
+  oxbowBeginJobs: define<{ ticket: string; jobs: readonly Attempt[] }>((tx, { ticket, jobs }) => {
+    if (!holds(tx, { ticket })) return reject(LOCK_LOST);
+    for (const { key, attempt, dueAt } of jobs) {
+      const job = tx.oxbowJob.get(key);
+      if (job?.attempts !== attempt - 1 || job.state === 'failed') continue;
+      tx.oxbowJob.put({ ...job, state: 'tried', attempts: attempt, dueAt });
+    }
+    return undefined;
+  }),
+  /** It needs no lock: a job is done even if its worker has lost the lock meanwhile. */
+  oxbowEndJobs: define<{ keys: readonly string[] }>((tx, { keys }) => {
+    for (const key of keys) remove(tx, key);
+  }),
+  oxbowFailJobs: define<{ jobs: readonly Failure[] }>((tx, { jobs }, { serverNow }) => {
+    for (const { key, attempt, dueAt, error } of jobs) {
+      const job = tx.oxbowJob.get(key);
+      if (job?.attempts !== attempt || job.state !== 'tried') continue;
+      const state = dueAt === null ? 'failed' : 'tried';
+      tx.oxbowJob.put({ ...job, state, dueAt: dueAt ?? serverNow, error });
+    }
+  }),
+  oxbowRetryJob: define<{ key: string }>((tx, { key }, { serverNow }) => {
+    const job = tx.oxbowJob.get(key);
+    if (job?.state !== 'failed') return reject(NOT_FAILED);
+    return tx.oxbowJob.put({ ...job, state: 'ready', dueAt: serverNow, attempts: 0 });
+  }),
+  oxbowDiscardJob: define<{ key: string }>((tx, { key }) =>
+    (tx.oxbowJob.get(key)?.state === 'failed' ? remove(tx, key) : reject(NOT_FAILED))),
+  /** Makes the job of the run at `until`. Without `isRun`, the schedule only begins there. */
+  oxbowSchedule: define<Omit<ScheduleRow, 'lastRunAt'> & { ticket: string; isRun: boolean }>(
+    (tx, { ticket, kind, rule, until, isRun }, { space, serverNow }) => {
+      if (!holds(tx, { ticket })) return reject(LOCK_LOST);
+      const known = tx.oxbowSchedule.get(kind);
+      const since = known?.lastRunAt ?? null;
+      if (isRun && until <= (known?.until ?? Infinity)) return undefined;
+      tx.oxbowSchedule.put({ kind, rule, until, lastRunAt: isRun ? until : since });
+      if (!isRun) return undefined;
+      const key = keyOf(`${space} ${kind} ${until}`);
+      return add(tx, { key, kind, state: 'ready', dueAt: serverNow }, { at: until, since });
+    },
+  ),
+};
+
+/** Options of `enqueue`. */
+export interface EnqueueOptions {
+  /** The job does not run before this date, or these ms since 1970. Default: at once. */
+  readonly at?: Date | number | undefined;
+}
+
+/**
+ * Adds a job to the space of `tx`, in a mutation or in `transact`. The job runs at least once if
+ * the update is applied, and never otherwise. `kind` names its handler, which gets `args`. Errors:
+ * `bad-job`, and those of `put`.
+ *
+ * @example
+ * server: { after: (tx, { id }) => enqueue(tx.in('jobs/mail'), 'confirm', { booking: id }) }
+ */
+export function enqueue(
+  tx: JobsTx & { id(): string }, kind: string, args?: Value, { at }: EnqueueOptions = {},
+): void {
+  const dueAt = at === undefined ? undefined : new Date(at).getTime();
+  if (!isKind(kind) || Number.isNaN(dueAt)) {
+    throw new OxbowError('bad-job', 'A job needs a kind of 1 to 64 characters. `at` must be a date.');
+  }
+  const { space, serverContext, update } = callOf(tx);
+  // Each space numbers its updates by itself, so two homes can give the same `tx.id()`. And an
+  // author has some influence on that id, so it must never replace another job.
+  let key: string;
+  do key = keyOf(`${space} ${tx.id()}`); while (tx.oxbowJob.has(key));
+  const state = dueAt === undefined ? 'ready' : 'planned';
+  add(tx, { key, kind, state, dueAt: dueAt ?? serverContext?.serverNow ?? update.at }, args);
+}
+
+/** A job that has used up its attempts. */
+export interface FailedJob {
+  readonly key: string;
+  readonly kind: string;
+  readonly args: Value;
+  readonly attempts: number;
+  /** When it was given up, in ms since 1970. */
+  readonly failedAt: number;
+  /** Why the last attempt failed. */
+  readonly error: JobError | null;
+}
+
+/** For queries. The failed jobs of a space, the oldest first, at most `limit`. */
+export function failedJobs(
+  tx: Pick<ReadTx<JobTables>, 'oxbowJob' | 'oxbowJobArgs'>, limit = 1_000,
+): FailedJob[] {
+  return tx.oxbowJob.index('byDue').get('failed').limit(limit).all()
+    .map(({ key, kind, attempts, dueAt: failedAt, error }) =>
+      ({ key, kind, args: tx.oxbowJobArgs.get(key)?.args, attempts, failedAt, error }));
+}
+
+export const isKind = (kind: unknown): boolean =>
+  typeof kind === 'string' && kind !== '' && kind.length <= KIND_CHARS_MAX;
+
+function add(tx: JobsTx, job: Omit<JobRow, 'attempts' | 'error'>, args: Value): void {
+  tx.oxbowJob.put({ ...job, attempts: 0, error: null });
+  tx.oxbowJobArgs.put({ key: job.key, args });
+}
+
+function remove(tx: JobsTx, key: string): void {
+  tx.oxbowJob.delete(key);
+  tx.oxbowJobArgs.delete(key);
+}
+
+// reason: any text can be a replica id.
+const keyOf = (text: string): string => new Chance({ replica: text as ReplicaId, seq: 0 }, 0).id();
+
+/** The update that `tx` runs. The app may have its own copy of this package, so ask its class. */
+const callOf = (tx: object): Pick<Invocation, 'update' | 'space' | 'serverContext'> =>
+  // reason: the class of each `tx` extends `TxCore`.
+  (tx.constructor as typeof TxCore).transaction(tx as TxCore).callNow();

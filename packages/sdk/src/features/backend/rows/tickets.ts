@@ -1,0 +1,85 @@
+/**
+ * A lock is a queue of tickets, and the first ticket holds it. The server keeps no timer and no
+ * session for a lock. It only runs these mutations in order, and the processes time the leases
+ * (locks/ticket.ts).
+ */
+import { reject, table, type ReadTx } from '../../../model/index.js';
+import { backendMutation } from './backend-mutation.js';
+
+export const LOCK_LOST = 'lock-lost';
+
+export interface TicketRow {
+  readonly id: string;
+  /** The name of the lock. */
+  readonly name: string;
+  readonly token: number;
+  readonly leaseMs: number;
+  readonly user: string | null;
+  readonly label: string | null;
+}
+
+export const ticketTables = {
+  oxbowTicket: table<TicketRow>()({ key: 'id', indexes: { queue: ['name', 'token'] } }),
+  /**
+   * How often each ticket was renewed, and the last token. If the count stood in the ticket, each
+   * renewal would disturb a `transact` that checks the lock.
+   */
+  oxbowCount: table<{ readonly id: string; readonly count: number }>()({ key: 'id' }),
+};
+
+export type TicketTables = typeof ticketTables;
+type TicketsTx = Pick<ReadTx<TicketTables>, 'oxbowTicket'>;
+
+const LAST_TOKEN = 'last token';
+const define = backendMutation<TicketTables>();
+
+export const ticketMutations = {
+  oxbowTake: define<Omit<TicketRow, 'token' | 'user'>>((tx, ticket, { serverNow }) => {
+    // The date keeps tokens growing after a restore or a deletion has taken the last one back.
+    const token = Math.max(serverNow, (tx.oxbowCount.get(LAST_TOKEN)?.count ?? 0) + 1);
+    tx.oxbowCount.put({ id: LAST_TOKEN, count: token });
+    tx.oxbowTicket.put({ ...ticket, token, user: tx.user });
+    tx.oxbowCount.put({ id: ticket.id, count: 0 });
+  }),
+  oxbowRenew: define<{ id: string }>((tx, { id }) => {
+    const count = tx.oxbowCount.get(id)?.count;
+    return count === undefined ? reject(LOCK_LOST) : tx.oxbowCount.put({ id, count: count + 1 });
+  }),
+  /** With `count`, it evicts another's ticket, unless that was renewed since. */
+  oxbowLeave: define<{ id: string; count?: number }>((tx, { id, count }) => {
+    if (count !== undefined && tx.oxbowCount.get(id)?.count !== count) return;
+    tx.oxbowTicket.delete(id);
+    tx.oxbowCount.delete(id);
+  }),
+};
+
+const firstOf = (tx: TicketsTx, name: string): TicketRow | undefined =>
+  tx.oxbowTicket.index('queue').get(name).first();
+
+/**
+ * Whether the author of this update holds the lock. Call it in `transact` or in a `server` rule,
+ * with the `tx` of the lock's space. The server then refuses the write of a process that has lost
+ * the lock. A mutation needs only `{ ticket: lock.ticket }` in its arguments.
+ */
+export function holds(
+  tx: TicketsTx & { readonly user: string | null }, lock: { readonly ticket: string },
+): boolean {
+  const ticket = tx.oxbowTicket.get(lock.ticket);
+  // All readers of the space know the ticket, so it counts only for its own user.
+  if (ticket === undefined || ticket.user !== tx.user) return false;
+  return firstOf(tx, ticket.name)?.id === ticket.id;
+}
+
+/** The process that holds a lock, or has held it last and is not replaced yet. */
+export interface Holder {
+  readonly user: string | null;
+  /** The `label` that the process gave. */
+  readonly label: string | null;
+  readonly token: number;
+}
+
+/** For queries. Undefined if the lock is free. `work` takes the lock `jobs`. */
+export function holderOf(tx: TicketsTx, name: string): Holder | undefined {
+  const first = firstOf(tx, name);
+  return first && { user: first.user, label: first.label, token: first.token };
+}
