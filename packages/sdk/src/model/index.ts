@@ -27,6 +27,7 @@ export type {
   Tx, UpdateFacts,
 } from './define/inference.js';
 export type { AcrossTx, KeyOf, PresenceIn, PresenceOf, TableName } from './define/inference.js';
+export type { ReportOf } from './define/inference.js';
 export { inverseOf } from './run/inverse.js';
 export type { Done, DoneThere } from './run/inverse.js';
 export { isApp, mustBeApp } from './define/is-app.js';

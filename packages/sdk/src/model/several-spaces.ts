@@ -1,7 +1,10 @@
 /**
- * The parts of the model that a server needs for updates over several spaces. They are not exported
- * from the main entry of the model, so that pages load them only for apps with such updates.
+ * The parts of the model that a server needs for updates and reports over several spaces. They are
+ * not exported from the main entry of the model, so that pages load them only when they use them.
  */
+export { inPresentForm } from './define/past-form.js';
+export { reportOf } from './define/report.js';
+export { mapSpace } from './run/map-reduce.js';
 export { OtherSpaces } from './run/other-spaces.js';
 export { TRANSACT } from './run/parse-args.js';
 export { ALREADY_RUN, digestOf, ROWS_CHANGED, transactApp, workIdOf } from './run/transact.js';

@@ -62,3 +62,7 @@ export {
 export * from './files/file-id.js';
 export * from './files/routes.js';
 export * from './files/ticket.js';
+export {
+  decodeTaskArgs, isReportTask, readReportTask, TASKS_PER_LINK_MAX, type ReportTask,
+  type TaskResult,
+} from './wire/report-task.js';

@@ -134,6 +134,12 @@ export interface NodeLimits {
    */
   readonly stepsPerTurnMax: number;
   /**
+   * How long the `map` of a report may run in one space. Then it is stopped, and the report fails
+   * with `report-too-slow`. The server does nothing else meanwhile, and after a second of silence a
+   * cluster elects another leader.
+   */
+  readonly reportMapMs: number;
+  /**
    * The size of what the server sends to clients in one turn. Rows count even if the client turns
    * out to have them already.
    */
@@ -201,6 +207,7 @@ export const nodeLimits: NodeLimits = {
   waitingCharsPerLinkMax: protocolLimits.windowChars + 2 * protocolLimits.frameCharsMax,
   waitingCharsMax: 256 * MI,
   stepsPerTurnMax: 500_000,
+  reportMapMs: 500,
   toldCharsPerTurnMax: 4 * protocolLimits.windowChars,
   payloadBytesMax: 12 * MI,
   slotsInFlightMax: 128,

@@ -57,6 +57,7 @@ export type Counter =
   | 'updates_duplicate'
   | 'updates_refused'
   | 'barriers_answered'
+  | 'report_tasks'
   | 'entries_committed'
   | 'entries_rejected'
   | 'slots_proposed'

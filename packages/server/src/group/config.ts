@@ -20,6 +20,11 @@ export interface Utf8 {
   decode(bytes: Uint8Array): string;
 }
 
+/** `starved`: the time is over, but this process hardly had a processor. */
+export type Timed<T> =
+  | { readonly kind: 'done'; readonly result: T }
+  | { readonly kind: 'too-slow' | 'starved' };
+
 export interface NodeConfig {
   readonly app: AppDefinition;
   /**
@@ -52,6 +57,8 @@ export interface NodeConfig {
   /** See `CommitLog.lacksTime`. Default: never. */
   readonly lacksTime?: () => boolean;
   readonly asApp?: AsApp;
+  /** Stops `run` after this time. Errors: those of `run`. Default: it is never stopped. */
+  readonly withinTime?: (<T>(limitMs: number, run: () => T) => Timed<T>) | undefined;
   /**
    * Whether the space belongs to this group. Default: the node has one group, and it has all
    * spaces.

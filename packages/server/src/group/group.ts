@@ -48,6 +48,7 @@ import { MapWriter, type MapChange } from './map-writer.js';
 import { PastReads } from './past-reads.js';
 import { Pipeline } from './pipeline.js';
 import { Predecessors } from './predecessors.js';
+import { ReportTasks } from './report-tasks.js';
 import { Reservations } from './reservations.js';
 import { RightWatches } from './right-watches.js';
 import { SpaceDirectory } from './space-directory.js';
@@ -103,6 +104,7 @@ export class Group {
   readonly spaces: SpaceDirectory;
   readonly barriers: Barriers;
   readonly past: PastReads;
+  readonly reports: ReportTasks;
   /** Both are undefined if the app has no `access`. */
   readonly accessRule: AccessRule | undefined;
   readonly watches: RightWatches | undefined;
@@ -176,6 +178,9 @@ export class Group {
       isHeld: (space) => this.isHeld(space),
       votedEffects: (space) => this.#transactions?.votedEffects(space),
       tellWhenFree: (space) => this.tellWhenFree(space),
+    });
+    this.reports = new ReportTasks({
+      node, spaces: this.spaces, past: this.past, watches: this.watches,
     });
     this.#predecessors = new Predecessors(node, this.spaces, rule);
     this.#transactions = config.hasSpace && new GroupTransactions({
@@ -359,6 +364,7 @@ export class Group {
     this.#answerReads();
     this.#predecessors.tick();
     this.past.tick();
+    this.reports.tick();
     for (const space of this.#changed) this.spaces.actor(space)?.releaseSnapshot();
     this.#changed = emptied(this.#changed);
   }

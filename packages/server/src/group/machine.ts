@@ -273,7 +273,7 @@ export class GroupMachine {
     this.#isTurnAsked = false;
     // Ask for another turn if this one had no time for everything.
     const isMore = !this.#group.isFull && this.#canAnyGoOn;
-    if (isMore || this.#toPump.size > 0) this.#begin(now);
+    if (isMore || this.#toPump.size > 0 || this.#group.reports.isDue) this.#begin(now);
   }
 
   /**

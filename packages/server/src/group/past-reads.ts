@@ -28,6 +28,8 @@ export interface ClientPastAsk extends Omit<PastAsk, 'isSettled'> {
   readonly reader: PastReader;
   /** See `PastQuestion.isNow`. */
   readonly isNow?: boolean | undefined;
+  /** Called after step 3. The database is asked only if the reader then calls `read`. */
+  readonly settled?: ((read: () => void) => void) | undefined;
 }
 
 /** The connection of the client that asks. */
@@ -104,6 +106,8 @@ export class PastReads {
   }
 
   #read(ask: ClientPastAsk, isSettled: boolean): void {
+    const { settled, ...rest } = ask;
+    if (settled !== undefined) return settled(() => this.#read(rest, isSettled));
     const tag = ++this.#lastTag;
     this.#asked.set(tag, ask);
     const { space, atUs, after } = ask;

@@ -5,7 +5,7 @@
  */
 import {
   BARRIERS_SINCE, LinkExchanges, decodePeerMessage, encodeMessage, encodePastPage,
-  encodePeerMessage, isPeerFrame, limits as protocolLimits, readPastQuestion,
+  encodePeerMessage, isPeerFrame, isReportTask, limits as protocolLimits, readPastQuestion,
 } from '@oxbow/sdk/protocol';
 import type {
   Barrier, Message, ReplicaId, SignedUpdates, SpaceId, SpaceMessage, Unsigned, Update, Updates,
@@ -20,6 +20,7 @@ import { includesRead, type Ask, type Right } from '../space/right.js';
 import type { Author, SpaceActor } from '../space/actor.js';
 import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
+import { ClientTasks } from './client-tasks.js';
 import { CertifiedClient } from './peers/certified-client.js';
 import type { NodeParts } from './config.js';
 import type { Group } from './group.js';
@@ -68,6 +69,8 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly #awaited: AwaitedSpaces;
   #barriersWaiting = 0;
   #pastsWaiting = 0;
+  /** Undefined until the client runs a report. */
+  #tasks: ClientTasks | undefined;
   /**
    * How often events have happened that a client can cause without end. Only the first one is
    * logged at once.
@@ -214,7 +217,9 @@ export class ServedClient implements ClientHandler, PastReader {
       case 'barrier-failed':
         return this.#connection.onMessage(message);
       case 'barrier':
-        return this.#onBarrier(message);
+        if (!isReportTask(message.past)) return this.#onBarrier(message);
+        this.#tasks ??= new ClientTasks(this.#connection, this.#group.reports);
+        return this.#tasks.begin(message, this.#claims);
       case 'ack':
         return this.#exchanges.onMessage(message, chars, this.#node.turn.elapsedMs);
       case 'fail':
@@ -444,6 +449,7 @@ export class ServedClient implements ClientHandler, PastReader {
   changeClaims(claims: Claims): void {
     const before = this.#claims;
     this.#claims = claims;
+    this.#tasks?.claimsChanged();
     for (const space of new Set([...this.#spaces, ...this.#watches.keys(), ...this.#denied])) {
       const isSame = rightTo(space, before) === rightTo(space, claims) &&
         asks(space, before) === asks(space, claims);
@@ -591,6 +597,7 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#owner.waitingChanged(this, -this.#waiting.clear());
     this.#awaited.letGo();
     this.#certified?.end();
+    this.#tasks?.end();
     for (const space of this.#spaces) this.#group.spaces.leave(space, this);
     for (const watch of this.#watches.values()) watch.end();
     for (const [event, count] of this.#noted) {

@@ -12,6 +12,7 @@ import { answerBackup } from '../admin/backup-http.js';
 import type { PastWanted } from '../backup/past-state.js';
 import type { HttpServer, Readiness, SharedPort } from '../admin/http.js';
 import { asApp } from '../drivers/process/app-work.js';
+import { withinTime } from '../drivers/process/time-limit.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
 import { systemClock } from '../drivers/process/host-clock.js';
 import { createLogger, type Logger } from '../drivers/process/log.js';
@@ -319,6 +320,7 @@ export class NodeServer implements OxbowServer {
     });
     this.#node = new Node({
       app, dev, limits, logger, asApp, name: prepared.node, meter: metrics, clock: datedClock(),
+      withinTime,
       verifier: this.#verifier,
       certifier: this.#certifier,
       committed: (batches, group) => {

@@ -51,6 +51,8 @@ export interface GroupHostParts {
   readonly dev: boolean;
   readonly limits?: NodeLimits;
   readonly asApp?: AsApp;
+  /** See `NodeConfig.withinTime`. */
+  readonly withinTime?: NodeConfig['withinTime'];
   /** See `NodeConfig.certifier`. */
   readonly certifier?: NodeConfig['certifier'];
   /** Called with all commits, in order. After a crash, it may get the last ones again. */
@@ -351,6 +353,7 @@ export class GroupHost {
       timestamp: (leastUs: number) => this.#parts.log.timestamp?.(leastUs),
       hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
       date: this.#parts.clock.date,
+      withinTime: this.#parts.withinTime,
       awaitsTime: () => this.#parts.log.awaitsTime?.() === true,
       isDateAhead: () => this.#parts.log.isDateAhead?.() === true,
       lacksTime: () => this.#parts.log.lacksTime?.() === true,

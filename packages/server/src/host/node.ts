@@ -24,7 +24,8 @@ import { RouterHost } from './router-host.js';
 import { SpaceSearch } from './space-search.js';
 
 export interface NodeParts extends Pick<
-  GroupHostParts, 'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp'
+  GroupHostParts,
+  'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp' | 'withinTime'
 > {
   readonly name: string;
   readonly limits: NodeLimits;

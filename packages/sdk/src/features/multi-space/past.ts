@@ -5,12 +5,12 @@
  */
 import type { Clock } from '../../drivers/clock.js';
 import {
-  droppedStep, formOf, Tables, type AppDefinition, type Reader, type ReadTx, type SpacesTx,
+  Tables, type AppDefinition, type Reader, type ReadTx, type SpacesTx,
 } from '../../model/index.js';
-import { OxbowError, type PastQuestion, type Row, type SpaceId } from '../../protocol/index.js';
+import { inPresentForm, type PastRows } from '../../model/define/past-form.js';
+import { OxbowError, type PastQuestion, type SpaceId } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { PastAnswer } from './machine/past-questions.js';
-import { Lifting } from '../../replica/log/lifting.js';
 import type { PastOptions } from '../../host/closing.js';
 import { queryRows, type MomentParts, type ReadParts } from './moment.js';
 import { unread } from '../../api/unanswered.js';
@@ -76,13 +76,7 @@ export function momentOf(at: Date | number): number {
 }
 
 /** The value for which `momentOf` returns this moment. */
-const timestampOf = (us: number): number => (us % 1_000 === 999 ? us - 999 : us) / 1_000;
-
-/** The rows of a space as the server sent them, and the row with its present form. */
-interface Sent {
-  readonly rows: Tables;
-  readonly form: Row | undefined;
-}
+export const timestampOf = (us: number): number => (us % 1_000 === 999 ? us - 999 : us) / 1_000;
 
 export class PastRead<A extends AppDefinition> {
   readonly #parts: PastParts<A>;
@@ -90,7 +84,7 @@ export class PastRead<A extends AppDefinition> {
   atUs: number;
   #isNow = false;
   readonly #events: PastEvents;
-  readonly #rows = new Map<SpaceId, Sent>();
+  readonly #rows = new Map<SpaceId, PastRows>();
   #chars = 0;
   #isOver = false;
   #stopAsking = (): void => undefined;
@@ -122,9 +116,7 @@ export class PastRead<A extends AppDefinition> {
     if (space !== undefined) return this.#ask(space, undefined, new Tables(this.#app));
     this.#isOver = true;
     const shown = new Map<SpaceId, Reader>();
-    for (const [name, sent] of this.#rows) {
-      shown.set(name, withoutOldForms(this.#app, sent, lifted(this.#app, sent.rows, report)));
-    }
+    for (const [name, sent] of this.#rows) shown.set(name, inPresentForm(this.#app, sent, report));
     this.#events.found(shown);
   }
 
@@ -171,41 +163,9 @@ export class PastRead<A extends AppDefinition> {
   }
 }
 
-/** Migrates the rows to the version of the app that runs. */
-function lifted(
-  app: AppDefinition, rows: Tables, report: (error: OxbowError) => void,
-): Tables {
-  const lifting = new Lifting(app, report);
-  lifting.begin(rows);
-  if (lifting.isIdle) return rows;
-  const shown = new Tables(app);
-  for (const table of rows.names()) shown.load(table, lifting.rows(table, rows.rows(table)));
-  return shown;
-}
-
-/** Reading a table fails if the app has dropped a step that its rows would need. */
-function withoutOldForms(app: AppDefinition, { rows, form }: Sent, shown: Reader): Reader {
-  const { version, from = version } = formOf(rows);
-  const dropped = new Map(rows.names().filter((table) => app.shapes.has(table))
-    .map((table) => [table, droppedStep(form, app, table, from)]));
-  const readerOf = (table: string): Reader => {
-    const step = dropped.get(table);
-    if (step === undefined) return shown;
-    throw new OxbowError(
-      'bad-migration',
-      `At that moment the rows of '${table}' were of version ${from} of the app, and its \`migrate\` ` +
-        `step to version ${step} is gone. Put the step back, or read a later moment.`,
-    );
-  };
-  return {
-    row: (table, key) => readerOf(table).row(table, key),
-    scan: (table, index, range, reverse) => readerOf(table).scan(table, index, range, reverse),
-  };
-}
-
 /** Undefined: ask again. */
-function refusalOf(
-  space: SpaceId, { code, since }: Extract<PastAnswer, { readonly kind: 'failed' }>,
+export function refusalOf(
+  space: string, { code, since }: { readonly code: string; readonly since?: number | undefined },
 ): OxbowError | undefined {
   if (code === 'history-off') {
     return new OxbowError(

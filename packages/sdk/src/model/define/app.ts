@@ -5,12 +5,14 @@
  */
 import { isReserved, OxbowError } from '../../protocol/index.js';
 import type { AccessRule, MutationDefinition, RefusalPolicy, ServerRules } from './definition.js';
-import type { AnyTables, App, MutationOf, ReadTx } from './inference.js';
+import type { AnyTables, App, MutationOf, ReadTx, ReportOf } from './inference.js';
 import * as modelLimits from '../values/limits.js';
 import type { AnySchema } from '../values/schema.js';
 import { TableDefinition } from './table.js';
 import type { IndexShape, ListPart, TableShape } from '../rows/table-shape.js';
 import { RESERVED, txClass } from '../rows/tx.js';
+
+type Reports<T, R> = { readonly [N in keyof R]: ReportOf<T, R[N]> };
 
 /**
  * Declares an app. `name` and `version` (a whole number from 1) are sent to every peer. Errors:
@@ -27,7 +29,7 @@ import { RESERVED, txClass } from '../rows/tx.js';
  */
 export function defineApp<
   const T extends AnyTables, M extends Record<string, unknown>,
-  P extends AnySchema | undefined = undefined,
+  P extends AnySchema | undefined = undefined, R = unknown,
 >(options: {
   readonly name: string;
   readonly version: number;
@@ -39,7 +41,9 @@ export function defineApp<
   readonly access?: AccessRule<ReadTx<NoInfer<T>>>;
   /** The schema of the value that each tab shows to the others in `space.presence`. */
   readonly presence?: P;
-}): App<T, M> & { readonly presence: P } {
+  /** Queries over many spaces, for `runReport` and `liveReport`. */
+  readonly reports?: Reports<T, R>;
+}): App<T, M> & { readonly presence: P; readonly reports: Reports<T, R> } {
   must(typeof options === 'object' && options !== null, 'defineApp takes an object');
   const { name, version, tables, mutations } = options;
   mustBeName(name, 'the app');
@@ -67,8 +71,14 @@ export function defineApp<
   // reason: without the option, P is undefined.
   const presence = options.presence as P;
   if (presence !== undefined) mustBeSchema(presence, 'presence');
+  // reason: without the option, R has no keys.
+  const reports = options.reports ?? {} as Reports<T, R>;
+  for (const [report, given] of Object.entries(reports)) {
+    mustBeName(report, `report '${report}'`);
+    must(typeof given === 'function', `report '${report}' is not made by report({…})`);
+  }
   return Object.freeze({
-    access, presence,
+    access, presence, reports,
     name, version, tables, shapes, definitions, Tx: txClass(shapes.values()),
     files,
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types

@@ -100,6 +100,8 @@ export interface AccessRule<Tx = TxCore> {
 export interface AppDefinition extends Shapes {
   readonly access?: AccessRule | undefined;
   readonly presence?: AnySchema | undefined;
+  /** By name, as `report()` returns them. */
+  readonly reports?: object;
   readonly name: string;
   readonly version: number;
   readonly definitions: ReadonlyMap<string, MutationDefinition>;

@@ -308,6 +308,12 @@ export interface ServerRulesOf<T, S> {
  */
 export type MutationOf<T, S> = () => MutationOptions<T, S>;
 
+/**
+ * A report as `report()` returns it: a function, like a mutation. The fields only carry types. `X`
+ * has the schema of the arguments and the type of the values.
+ */
+export type ReportOf<T, X> = () => { readonly tables?: T; readonly types?: X };
+
 /** What `defineApp` returns. `T`: the tables. `M`: the schemas of the arguments, by mutation. */
 export interface App<T = unknown, M = unknown> extends AppDefinition {
   readonly tables: T;

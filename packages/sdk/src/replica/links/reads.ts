@@ -8,7 +8,7 @@
  */
 import {
   BARRIERS_SINCE, OxbowError,
-  type BarrierAt, type BarrierFailed,
+  type BarrierAt, type BarrierFailed, type SpaceId,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { LinkId } from '../primitives/outputs.js';
@@ -123,14 +123,16 @@ export class Reads {
 
   /**
    * Sends a question about the space, and calls `ready` once: at once if no server can be asked
-   * now. `past` and `reserves`: see `Barrier`.
+   * now. `past` and `reserves`: see `Barrier`. The task of a report gives only the space's name,
+   * because the space need not be open. It goes to the server that tells the heads.
    */
-  ask(of: OpenSpace, ready: OnAnswer, past?: unknown, reserves?: boolean): void {
+  ask(of: OpenSpace | SpaceId, ready: OnAnswer, past?: unknown, reserves?: boolean): void {
+    const space = typeof of === 'string' ? of : of.space;
     for (const [link, peer] of this.#peers) {
       if (!this.#canAsk(link, peer, of)) continue;
       const id = ++this.#lastId;
       this.#questions.set(id, { link, ready });
-      peer.session.send({ kind: 'barrier', space: of.space, id, past, reserves });
+      peer.session.send({ kind: 'barrier', space, id, past, reserves });
       return;
     }
     ready();
@@ -157,8 +159,11 @@ export class Reads {
     return bySpace;
   }
 
-  #canAsk(link: LinkId, peer: SyncLink, of: OpenSpace): boolean {
-    if (!this.#isAbout(peer, of) || peer.historyOf(of.space) === undefined) return false;
+  #canAsk(link: LinkId, peer: SyncLink, of: OpenSpace | SpaceId): boolean {
+    const isServed = typeof of === 'string'
+      ? peer.session.has('heads')
+      : this.#isAbout(peer, of) && peer.historyOf(of.space) !== undefined;
+    if (!isServed) return false;
     if ((peer.session.version ?? 0) < BARRIERS_SINCE) return false;
     let open = 0;
     for (const question of this.#questions.values()) if (question.link === link) open++;

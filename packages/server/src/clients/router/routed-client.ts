@@ -13,7 +13,8 @@
  * their sockets itself.
  */
 import {
-  decodeMessage, encodeMessage, isCounted, isLinkUrl, limits as protocolLimits, OxbowError,
+  decodeMessage, encodeMessage, isCounted, isLinkUrl, isReportTask, limits as protocolLimits,
+  OxbowError,
 } from '@oxbow/sdk/protocol';
 import type { Fail, Message, SpaceId } from '@oxbow/sdk/protocol';
 import type { Client, ClientConnection, ClientHandler } from '../connection.js';
@@ -146,9 +147,9 @@ export class RoutedClient implements ClientHandler {
     const route = this.#routeOf(this.#parts.groupOf(space));
     if (kind === 'open') {
       if (!this.#mayOpen(route, space)) return this.#refuseSpace(space, TOO_MANY_SPACES);
-      const isDue = this.#parts.turn.elapsedMs >= route.retryMs;
-      if (route.forwarded === undefined && isDue) this.#connect(route);
+      this.#maybeConnect(route);
     }
+    if (kind === 'barrier') this.#onBarrier(route, frame);
     const { forwarded } = route;
     if (kind === 'open') {
       if (forwarded === undefined) this.#lose(route, [space]);
@@ -158,7 +159,6 @@ export class RoutedClient implements ClientHandler {
       }
     }
     if (kind === 'updates') route.updates += 1;
-    if (kind === 'barrier') this.#onBarrier(route, frame);
     this.#forward(kind, frame, forwarded);
     if (kind === 'leave') this.#left(route, space);
   }
@@ -178,10 +178,13 @@ export class RoutedClient implements ClientHandler {
    * A client waits for the answer as long as its link lives. So if the leader is lost, the router
    * answers that the barrier has failed.
    */
-  #onBarrier({ forwarded, barriers }: Route, frame: string): void {
+  #onBarrier(route: Route, frame: string): void {
     const barrier = decodeMessage(frame);
     if (barrier.kind !== 'barrier') return;
-    const { space, id } = barrier;
+    const { space, id, past } = barrier;
+    // The task of a report needs no open space.
+    if (isReportTask(past)) this.#maybeConnect(route);
+    const { forwarded, barriers } = route;
     if (forwarded === undefined) this.#send({ kind: 'barrier-failed', space, id, code: 'not-leader' });
     else if (barriers.size < protocolLimits.barriersPerLinkMax) barriers.set(id, space);
   }
@@ -219,6 +222,11 @@ export class RoutedClient implements ClientHandler {
     };
     this.#routes.set(group, route);
     return route;
+  }
+
+  #maybeConnect(route: Route): void {
+    const isDue = this.#parts.turn.elapsedMs >= route.retryMs;
+    if (route.forwarded === undefined && isDue) this.#connect(route);
   }
 
   #connect(route: Route): void {

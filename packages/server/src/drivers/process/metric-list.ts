@@ -119,6 +119,7 @@ const CLIENTS = {
   frames_received_total: counter('Frames received'),
   frames_sent_total: counter('Frames sent'),
   barriers_answered_total: counter('Linearizable reads that were confirmed to clients'),
+  report_tasks_total: counter('Spaces on which the map of a report has run'),
   user_quota_used_ratio: gauge(
     'The part of the hourly quota that the busiest user has used', ({ node }) => node.userQuotaUsed),
 };

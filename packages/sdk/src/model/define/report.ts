@@ -1,0 +1,91 @@
+/** `report()` defines a report: a MapReduce job over many spaces (docs/reports.md). */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { OxbowError, type Value } from '../../protocol/index.js';
+import type { TxCore } from '../rows/tx.js';
+import type { AnySchema } from '../values/schema.js';
+import type { AppDefinition } from './definition.js';
+import type { App, ArgsIn, ArgsOut, ReadTx, ReportOf } from './inference.js';
+
+/** The last parameter of `map`. */
+export interface ReportContext {
+  /** The name of the space whose rows `map` reads. */
+  readonly space: string;
+}
+
+export interface ReportOptions<T, S, V> {
+  /** Any Standard Schema, or `unchecked<T>()`. Without it the report takes no arguments. */
+  readonly args?: S;
+  /** A query on one space, which the server runs. It calls `emit` for each value that counts. */
+  readonly map: (
+    tx: ReadTx<App<T>>, args: ArgsOut<S>, emit: (key: string, value: NoInfer<V>) => void,
+    context: ReportContext,
+  ) => void;
+  /**
+   * Combines two values of one key. It must be associative and commutative. It may change `a` and
+   * return it. Values are numbers, unless you give the parameters a type.
+   */
+  readonly reduce: (a: V, b: V) => NoInfer<V>;
+}
+
+/** A report of any app. */
+export interface ReportDefinition {
+  readonly args?: AnySchema;
+  readonly map: (
+    tx: TxCore, args: Value, emit: (key: string, value: Value) => void, context: ReportContext,
+  ) => unknown;
+  readonly reduce: (a: Value, b: Value) => Value;
+}
+
+type ReportsIn<A> = A extends { readonly reports: infer R } ? R : never;
+export type ReportName<A> = keyof ReportsIn<A> & string;
+export type ReportArgs<A, N extends ReportName<A>> =
+  ReportsIn<A>[N] extends ReportOf<unknown, [infer S, unknown]> ? ArgsIn<S> : never;
+export type ReportValue<A, N extends ReportName<A>> =
+  ReportsIn<A>[N] extends ReportOf<unknown, [unknown, infer V]> ? V : never;
+
+/**
+ * Defines a report. Within `defineApp` all types are inferred:
+ *
+ *     hoursByRoom: report({
+ *       args: z.object({ from: z.number() }),
+ *       map: (tx, { from }, emit) => {
+ *         for (const b of tx.booking.index('byStart').from([from])) emit(b.room, b.hours);
+ *       },
+ *       reduce: (a, b) => a + b,
+ *     })
+ *
+ * In a module of its own: `report<typeof tables>()({…})`. Both functions must be synchronous, and
+ * depend on nothing but their parameters. Errors: `bad-app`.
+ */
+export function report<T>(): <S = undefined, V = number>(
+  options: ReportOptions<T, S, V>,
+) => ReportOf<T, [S, V]>;
+export function report<T, S = undefined, V = number>(
+  options: ReportOptions<T, S, V>,
+): ReportOf<T, [S, V]>;
+export function report(options?: unknown): unknown {
+  return options === undefined ? checked : checked(options);
+}
+
+function checked(options: unknown): () => unknown {
+  const { args, map, reduce }: Partial<Record<keyof ReportDefinition, unknown>> = Object(options);
+  const schema: Partial<StandardSchemaV1> = Object(args);
+  if (typeof map !== 'function' || typeof reduce !== 'function') {
+    throw new OxbowError('bad-app', 'Cannot define the report: it needs the functions map and reduce.');
+  }
+  if (args !== undefined && typeof schema['~standard']?.validate !== 'function') {
+    throw new OxbowError('bad-app', 'Cannot define the report: args is not a Standard Schema.');
+  }
+  return () => options;
+}
+
+/** Errors: `report-unknown`. */
+export function reportOf({ reports = {} }: AppDefinition, name: string): ReportDefinition {
+  const made = new Map<string, unknown>(Object.entries(reports)).get(name);
+  // reason: `report` has checked these options.
+  if (typeof made === 'function') return made() as ReportDefinition;
+  throw new OxbowError(
+    'report-unknown',
+    `The app has no report '${name}'. Add it to defineApp({ reports }), for the server, too.`,
+  );
+}

@@ -1,0 +1,318 @@
+/**
+ * Carries out the tasks of reports (docs/internals/reports.md). A task runs `map` on the rows that
+ * one space had at a past moment:
+ *
+ * 1. The client must have the right to read. If the app's `access` gives it, it is watched until
+ *    the answer is sent.
+ * 2. The task opens the space, as a client would. So it ends if the space moves or is erased.
+ * 3. It waits until no commit of that moment can still come (past-reads.ts).
+ * 4. If the space has no later commit, the rows in memory are those of the moment. Otherwise the
+ *    task reads them from the database, page by page.
+ * 5. It runs `map`. That blocks the server, so each turn runs only one, and for a limited time.
+ *
+ * The leader keeps nothing of a task after its answer. If it fails, the client asks the next one.
+ */
+import { FORM_TABLE, formRowOf, Tables, type Reader } from '@oxbow/sdk/model';
+import {
+  decodeTaskArgs, limits as protocolLimits, OxbowError, type PageRow, type ReportTask,
+  type SpaceId, type TaskResult,
+} from '@oxbow/sdk/protocol';
+import { inPresentForm, mapSpace, reportOf } from '@oxbow/sdk/several-spaces';
+import type { Claims } from '../clients/outputs.js';
+import { asks, isMap, rightTo } from '../clients/rights.js';
+import { ACCESS_FAILED } from '../space/access-rule.js';
+import type { SpaceActor } from '../space/actor.js';
+import { includesRead } from '../space/right.js';
+import type { PastFound } from '../space/state-store.js';
+import { rowBytes } from '../transactions/row-bytes.js';
+import type { NodeParts, Timed } from './config.js';
+import type { PastReader, PastReads } from './past-reads.js';
+import { RightWatch, type RightWatches } from './right-watches.js';
+import type { SpaceDirectory } from './space-directory.js';
+
+export type TaskAnswer =
+  | { readonly result: TaskResult }
+  /** `past`: see protocol/wire/report-task.ts, and `BarrierFailed`. */
+  | { readonly code: string; readonly past?: string | number | undefined };
+
+export interface TaskCall {
+  readonly space: SpaceId;
+  readonly task: ReportTask;
+  readonly claims: Claims;
+  /** Called once, unless the task is cancelled. */
+  readonly answered: (answer: TaskAnswer) => void;
+}
+
+export interface ReportTasksParts {
+  readonly node: NodeParts;
+  readonly spaces: Pick<SpaceDirectory, 'want' | 'leave'>;
+  readonly past: Pick<PastReads, 'ask'>;
+  readonly watches: RightWatches | undefined;
+}
+
+/** How many tasks may hold rows of the past. */
+const READING_MAX = 2;
+/** These rows do not count as those of open spaces, so a task gets only a part of a space's room. */
+const READ_SHARE = 1 / 8;
+
+/** The tasks of one group. */
+export class ReportTasks {
+  readonly parts: ReportTasksParts;
+  /** Tasks that wait for their turn, in order. */
+  readonly #due = new Set<Task>();
+  /** Tasks that wait until they may read the past, in order, and how to begin. */
+  readonly #toRead = new Map<Task, () => void>();
+  readonly #reading = new Set<Task>();
+  /** A time by which a space had this commit already. */
+  readonly #seen = new WeakMap<SpaceActor, { readonly csn: number; readonly us: number }>();
+
+  constructor(parts: ReportTasksParts) {
+    this.parts = parts;
+  }
+
+  /** True if another turn is needed. */
+  get isDue(): boolean {
+    return this.#due.size > 0 || (this.#toRead.size > 0 && this.#reading.size < READING_MAX);
+  }
+
+  /** Call this at the end of each turn, after `PastReads.tick`. */
+  tick(): void {
+    const [next] = this.#due;
+    if (next !== undefined && this.#due.delete(next)) next.takeTurn();
+    for (const [task, read] of this.#toRead) {
+      if (this.#reading.size >= READING_MAX) return;
+      this.#toRead.delete(task);
+      this.#reading.add(task);
+      read();
+    }
+  }
+
+  awaitTurn(task: Task): void {
+    this.#due.add(task);
+  }
+
+  awaitReading(task: Task, read: () => void): void {
+    this.#toRead.set(task, read);
+  }
+
+  ended(task: Task): void {
+    this.#due.delete(task);
+    this.#toRead.delete(task);
+    this.#reading.delete(task);
+  }
+
+  /** True if the rows in memory are sure to be those of the moment, which must be settled. */
+  isUnchangedSince(actor: SpaceActor, atUs: number): boolean {
+    const csn = actor.chosenCsn;
+    if (actor.entriesInFlight > 0) return false;
+    if (csn === 0) return true;
+    const kept = actor.entriesAfter(csn - 1, 1);
+    const lastUs = kept === 'trimmed' ? undefined : kept[0]?.timestampUs;
+    if (lastUs !== undefined && lastUs <= atUs) return true;
+    // Erasures and the commits of older programs have no timestamp, and others may bear a wrong
+    // date. Without this, a live report would map such a space in every round.
+    const seen = this.#seen.get(actor);
+    if (seen?.csn === csn) return seen.us <= atUs;
+    const { hasPassed, timestamp } = this.parts.node.config;
+    const us = hasPassed?.(0) === true ? timestamp?.(0) : undefined;
+    if (us !== undefined) this.#seen.set(actor, { csn, us });
+    return false;
+  }
+}
+
+export class Task implements PastReader {
+  readonly #tasks: ReportTasks;
+  readonly #call: TaskCall;
+  #watch: RightWatch | undefined;
+  #isWanted = false;
+  #actor: SpaceActor | undefined;
+  /** Begins to read the past. Undefined before the moment is settled, and once it has begun. */
+  #read: (() => void) | undefined;
+  readonly #pastRows = new Map<string, PageRow[]>();
+  #pastBytes = 0;
+  #isOver = false;
+
+  constructor(tasks: ReportTasks, call: TaskCall) {
+    this.#tasks = tasks;
+    this.#call = call;
+  }
+
+  get user(): string | null {
+    return this.#call.claims.user;
+  }
+
+  get report(): string {
+    return this.#call.task.report;
+  }
+
+  // 1. The right.
+
+  start(): void {
+    const { node: { config }, watches } = this.#tasks.parts;
+    const { space, claims, task } = this.#call;
+    const { user } = claims;
+    if (task.appVersion !== config.app.version) {
+      return this.fail('app-outdated', `The server runs version ${config.app.version} of the app, and this is version ${task.appVersion}. A report needs the same version on both sides. Update this program.`);
+    }
+    if (this.#failing(() => reportOf(config.app, task.report)) === undefined) return;
+    if (isMap(space, config)) return this.fail('forbidden');
+    if (includesRead(rightTo(space, claims))) return this.#open();
+    if (watches === undefined || user === null || !asks(space, claims)) return this.fail('forbidden');
+    const watch: RightWatch = new RightWatch(watches, space, {
+      user, given: 'none',
+      rightChanged: () => (includesRead(watch.right) ? this.#open() : this.fail('forbidden')),
+      doubtEnded: () => undefined,
+      failed: (code, message, isPassing) =>
+        this.spaceRefused(space, code, message, isPassing && code !== ACCESS_FAILED),
+    });
+    this.#watch = watch;
+    watch.start();
+  }
+
+  // 2. The space.
+
+  #open(): void {
+    if (this.#isWanted || this.#isOver) return;
+    this.#isWanted = true;
+    this.#tasks.parts.spaces.want(this.#call.space, this);
+  }
+
+  spaceReady(actor: SpaceActor): void {
+    this.#actor = actor;
+    this.#ask(undefined, (read) => {
+      if (this.#isOver) return;
+      this.#read = read;
+      this.#tasks.awaitTurn(this);
+    });
+  }
+
+  spaceRefused(_space: SpaceId, code: string, message: string, isPassing: boolean): void {
+    this.fail(code, isPassing ? undefined : message);
+  }
+
+  // 3. and 4. The rows of the moment.
+
+  #ask(after: string | undefined, settled?: (read: () => void) => void): void {
+    const { space, task } = this.#call;
+    this.#tasks.parts.past.ask({ reader: this, space, id: 0, atUs: task.at, after, settled });
+  }
+
+  takeTurn(): void {
+    const [actor, read] = [this.#actor, this.#read];
+    if (actor === undefined) return;
+    const { app, limits } = this.#tasks.parts.node.config;
+    const isUnchanged = this.#tasks.isUnchangedSince(actor, this.#call.task.at);
+    const csn = isUnchanged ? actor.chosenCsn : undefined;
+    if (read === undefined) {
+      const past = { rows: new Tables(app), form: formRowOf(actor.rows) };
+      for (const [table, rows] of this.#pastRows) past.rows.load(table, rows.sort(byKey));
+      return this.#map(() => inPresentForm(app, past, this.#noteNotMigrated()), csn);
+    }
+    // A server that keeps no past must say so, whether a space is busy or not.
+    if (isUnchanged && limits.historyMs > 0) return this.#map(() => actor.rows, csn);
+    this.#read = undefined;
+    this.#tasks.awaitReading(this, read);
+  }
+
+  pastFound(space: SpaceId, _id: number, found: PastFound): void {
+    if (this.#isOver) return;
+    if (found.kind === 'off') return this.fail('history-off');
+    if (found.kind === 'missing') {
+      return this.fail('history-missing', found.sinceUs === Infinity ? undefined : found.sinceUs);
+    }
+    const { app, limits } = this.#tasks.parts.node.config;
+    for (const { table, key, row } of found.rows) {
+      if (row === null || (!app.shapes.has(table) && table !== FORM_TABLE)) continue;
+      const rows = this.#pastRows.get(table);
+      if (rows === undefined) this.#pastRows.set(table, [[key, row]]);
+      else rows.push([key, row]);
+      this.#pastBytes += rowBytes(row);
+    }
+    if (this.#pastBytes > limits.spaceBytesMax * READ_SHARE) {
+      return this.fail('report-too-large', `The rows that '${space}' had at that moment take too much of the server's memory. Cut the space into smaller ones, or give the server more memory.`);
+    }
+    if (found.next === undefined) this.#tasks.awaitTurn(this);
+    else this.#ask(found.next);
+  }
+
+  pastFailed(_space: SpaceId, _id: number, code: string): void {
+    // The client takes `space-not-open` for the answer of a server that knows no tasks.
+    this.fail(code === 'space-not-open' ? 'store-busy' : code);
+  }
+
+  /** Logs only the first row, because all rows of a table may fail for one reason. */
+  #noteNotMigrated(): (error: OxbowError) => void {
+    const { outputs } = this.#tasks.parts.node;
+    let count = 0;
+    return ({ code, message: reason }) => {
+      if (++count === 1) outputs.log('error', 'row-not-migrated', { space: this.#call.space, code, reason });
+    };
+  }
+
+  // 5. Map.
+
+  /** `rowsOf` runs within the time limit, too, because migrations are code of the app. */
+  #map(rowsOf: () => Reader, csn: number | undefined): void {
+    const { config, tally } = this.#tasks.parts.node;
+    const { app, dev, history, limits: { reportMapMs }, asApp = (run) => run() } = config;
+    const { space, task: { report, args } } = this.#call;
+    if (this.#watch?.isInDoubt() === true) return this.fail('store-busy');
+    const run = (): TaskResult['pairs'] =>
+      mapSpace(app, rowsOf(), { report, space, dev, args: decodeTaskArgs(args) });
+    const timed = this.#failing(() => asApp((): Timed<TaskResult['pairs']> =>
+      config.withinTime?.(reportMapMs, run) ?? { kind: 'done', result: run() }));
+    tally.add('report_tasks');
+    if (timed?.kind === 'done') this.#answer({ result: { pairs: timed.result, history, csn } });
+    else if (timed?.kind === 'starved') this.fail('server-busy');
+    else if (timed?.kind === 'too-slow') {
+      this.fail('report-too-slow', `The report '${report}' was stopped after ${reportMapMs} ms in '${space}'. Look for an endless loop, or narrow it by an index.`);
+    }
+  }
+
+  /** Undefined: `run` has thrown, and the task has failed. */
+  #failing<T>(run: () => T): T | undefined {
+    try {
+      return run();
+    } catch (error) {
+      if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
+      this.fail(error.code, error.message.slice(0, protocolLimits.textCharsMax));
+      return undefined;
+    }
+  }
+
+  // The end.
+
+  /** `past`: see `TaskAnswer`. */
+  fail(code: string, past?: string | number): void {
+    this.#answer({ code, past });
+  }
+
+  #answer(answer: TaskAnswer): void {
+    if (this.#isOver) return;
+    this.cancel();
+    this.#call.answered(answer);
+  }
+
+  cancel(): void {
+    this.#isOver = true;
+    this.#pastRows.clear();
+    this.#tasks.ended(this);
+    this.#watch?.end();
+    this.#tasks.parts.spaces.leave(this.#call.space, this);
+  }
+
+  spaceChanged(): void {
+    // The rows of the moment do not change.
+  }
+
+  barrierReached(): void {
+    // `PastReads` takes the answers of barriers.
+  }
+
+  barrierFailed(): void {
+    // `PastReads` takes the answers of barriers.
+  }
+}
+
+/** Stores order keys by their bytes. */
+const byKey = (a: PageRow, b: PageRow): number => (a[0] < b[0] ? -1 : 1);
