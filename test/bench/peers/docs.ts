@@ -3,16 +3,16 @@ export const PEERS = `## Connections between browsers
 
 \`npm run bench -- peers\` compares [peers](peers.md) with y-webrtc 10.3.0. Two browsers on one machine connect
 directly. Then the server that has introduced them ends. Both libraries store their data in IndexedDB, Yjs with
-y-indexeddb. They take turns on two cores. Each figure is the median of five runs.
+y-indexeddb. They take turns on two cores. Each figure is the median of three runs.
 
 |  | Oxbow | y-webrtc |
 | --- | ---: | ---: |
-| First connection, ms | 290 | **68** |
-| One update, until the other page sees it, ms | 5.3 | **1.7** |
-| 5,000 updates of 200 characters, s | **1.3** | 2.9 |
-| The same: processor time of both browsers, s | **2.2** | 5.8 |
-| Weight, KiB gzip | 123 | **58** |
-| 20 members: how often each sends an update | **4.4** | 19 |
+| First connection, ms | 272 | **48** |
+| One update, until the other page sees it, ms | 3.8 | **1.1** |
+| 5,000 updates of 200 characters, s | **1.0** | 2.7 |
+| The same: processor time of both browsers, s | **1.7** | 5.3 |
+| Weight, KiB gzip | 128 | **58** |
+| 20 members: how often each sends an update | **4.0** | 19 |
 
 - **Signatures** limit the speed. The author signs each update, and each receiver checks it, which is half of its work.
   y-webrtc accepts what anybody sends.
