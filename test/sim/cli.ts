@@ -17,6 +17,7 @@
  * carry files of unsynced updates. --closing 1: clients close spaces and open them again.
  * --members 1: rights come from rows. Clients also forget spaces, and keep queries across them.
  * --regrouping 1: groups are split and merged, and nodes are killed at each step (regrouping.ts).
+ * --backends 1: backends hold locks and run jobs (backends/). The seed also draws the engine.
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
@@ -25,7 +26,7 @@
  * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
  * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1),
  * --world members (programs and one server, with --members 1), --world regrouping
- * (--regrouping 1).
+ * (--regrouping 1), --world backends (--backends 1).
  */
 import { parseArgs } from 'node:util';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
@@ -39,13 +40,13 @@ import type { Scene } from './swarm.js';
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--regrouping N] ' +
-  '[--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
-  ['members', 0, 1], ['regrouping', 0, 1],
+  ['members', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1],
 ] as const;
 
 const WORLDS: Readonly<Record<string, Scene>> = {
@@ -60,6 +61,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   past: { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1 },
   postgres: { postgres: 1 },
   regrouping: { regrouping: 1 },
+  backends: { backends: 1 },
 };
 
 function misused(problem: string): never {
@@ -89,6 +91,7 @@ function parsed() {
         closing: { type: 'string' },
         members: { type: 'string' },
         regrouping: { type: 'string' },
+        backends: { type: 'string' },
         outage: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },

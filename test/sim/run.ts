@@ -13,6 +13,8 @@
  * gives the same run. To add a kind of client, write a `Part` (setting.ts) and list it here. To add
  * a fault, see swarm.ts. A check is a function that throws a `Violation` (checks/checkers.ts).
  */
+import { Backends } from './backends/backends.js';
+import { spacesOf } from './backends/draw.js';
 import { AccessChecks } from './checks/access.js';
 import { Authors } from './checks/authors.js';
 import {
@@ -96,14 +98,22 @@ class Run {
   readonly #servers: Servers | DatabaseServers;
   readonly #programs: Programs;
   readonly #browsers: Browsers;
+  readonly #backends: Backends | undefined;
   readonly #parts: readonly Part[];
 
   constructor({ world, random, swarm }: { world: World; random: Random; swarm: Swarm }) {
     const network = new Network(world, { random: random.fork('network'), faults: swarm.network });
     const options = { isOnce: remembersReissues(swarm), keptEntries: surelyKept(swarm) };
     const access = swarm.members && new AccessChecks(world);
-    const truths = new Map(swarm.spaces.map((space) =>
-      [space, new Truth({ ...options, onChosen: (entry) => access?.chosen(space, entry) })]));
+    const truths = new Map([...swarm.spaces, ...spacesOf(swarm.backends)].map((space) => [space, new Truth({
+      ...options,
+      // Backends call their mutations again with the same arguments.
+      ...(!swarm.spaces.includes(space) && { isOnce: false }),
+      onChosen: (entry) => {
+        access?.chosen(space, entry);
+        this.#backends?.chosen(space, entry);
+      },
+    })]));
     const events = new EventCounter();
     this.#setting = {
       world, seeds: random, swarm, network, certifier: swarm.mesh && certifierOf(swarm.mesh, world),
@@ -118,11 +128,13 @@ class Run {
     };
     this.#programs = new Programs(this.#setting);
     this.#browsers = new Browsers(this.#setting, this.#programs.nearby);
-    const clients = (): readonly string[] => [...this.#programs.names, ...this.#browsers.names];
+    this.#backends = swarm.backends && new Backends(this.#setting, swarm.backends);
+    const clients = (): readonly string[] =>
+      [...this.#programs.names, ...this.#browsers.names, ...this.#backends?.names ?? []];
     this.#servers = swarm.database === undefined
       ? new Servers(this.#setting, clients, () => this.#programs.customers)
       : new DatabaseServers(this.#setting, swarm.database, clients);
-    this.#parts = [this.#servers, this.#programs, this.#browsers];
+    this.#parts = [this.#servers, this.#programs, this.#browsers, ...(this.#backends ? [this.#backends] : [])];
   }
 
   get figures(): Pick<RunResult, 'mutations' | 'commits' | 'doneAgain' | 'pastReads' | 'killedAt'> {

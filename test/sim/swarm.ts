@@ -8,6 +8,7 @@
  * the servers, programs or browsers that suffer it.
  */
 import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/data/limits.js';
+import { drawBackends, type BackendSwarm } from './backends/draw.js';
 import {
   DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
@@ -51,6 +52,8 @@ export interface Scene extends SharingScene {
   readonly members?: number;
   /** 1: groups are split and merged, and nodes are killed at each step (regrouping.ts). */
   readonly regrouping?: number;
+  /** 1: backends hold locks and run jobs, on any engine (backends/). */
+  readonly backends?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
   readonly outage?: Outage | 'none';
   /** These faults replace those that the seed draws. */
@@ -58,7 +61,7 @@ export interface Scene extends SharingScene {
 }
 
 type SceneFaults =
-  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'members' | 'regrouping' | 'outage' | 'database'>> & {
+  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'members' | 'regrouping' | 'backends' | 'outage' | 'database'>> & {
     /** Fields that are missing here get the values for an app that does not change. */
     readonly app?: Partial<AppChanges>;
     readonly servers?: Partial<Omit<ServerSwarm, 'paxos'>> & { readonly paxos?: Partial<PaxosLimits> };
@@ -68,6 +71,7 @@ type SceneFaults =
     readonly sharing?: Partial<Sharing>;
     readonly members?: Partial<Members>;
     readonly regrouping?: Partial<Regrouping>;
+    readonly backends?: Partial<BackendSwarm>;
     readonly database?: Partial<DatabaseSwarm>;
   };
 
@@ -111,6 +115,8 @@ export interface Swarm {
   readonly members: Members | undefined;
   /** Missing: no kill is aimed at a regrouping. */
   readonly regrouping?: Regrouping;
+  /** Missing: the run has no backends. */
+  readonly backends?: BackendSwarm;
   readonly outage: Outage | undefined;
   /** Undefined: the servers use the embedded engine. */
   readonly database: DatabaseSwarm | undefined;
@@ -367,6 +373,7 @@ const STORE_LAG_MS = 500;
 const CALM_MS = 1_500;
 const MEMBERS_TURMOIL_MS = [5_000, 10_000] as const;
 const REGROUPING_MS = [1_500, 3_000] as const;
+const BACKENDS_MS = [5_000, 9_000] as const;
 const DIVIDED_AT_MS = 1_200;
 /** The fields that say how often a fault happens, and how many of them a regrouping run keeps. */
 const RATE = /EveryMs$|^(crashInSync|loss|reordering|holes)$/;
@@ -374,13 +381,15 @@ const FAULT_KEPT = 0.2;
 const DATABASE_TURMOIL_MS = [8_000, 20_000] as const;
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
-  const draw = scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping : drawAll;
+  const draw = scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping
+    : scene.backends === 1 ? drawWithBackends : drawAll;
   const all = draw(random, scene);
   const drawn = all.database === undefined ? all : slowedDown(all);
-  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     ...(drawn.regrouping && { regrouping: { ...drawn.regrouping, ...regrouping } }),
+    ...(drawn.backends && { backends: { ...drawn.backends, ...backends } }),
     app: app === undefined ? drawn.app : { ...STEADY_APP, ...app },
     servers: { ...drawn.servers, ...servers, paxos: { ...drawn.servers.paxos, ...servers?.paxos } },
     programs: { ...drawn.programs, ...programs },
@@ -439,11 +448,7 @@ function drawWithRegrouping(random: Random, scene: Scene): Swarm {
   const { servers, programs, network } = all;
   const eraseEveryMs = dice.maybe(0.2, 700);
   const money = eraseEveryMs > 0 ? NO_MONEY : drawMoney(dice.fork('gifts'), true);
-  const few = <T extends object>(faults: T): T => ({
-    ...faults,
-    ...Object.fromEntries(Object.keys(faults)
-      .filter((name) => RATE.test(name) && !dice.chance(FAULT_KEPT)).map((name) => [name, 0])),
-  });
+  const few = keepingFew(dice, FAULT_KEPT);
   return {
     ...all, regrouping, titleChars: 0,
     money: { ...money, swapEveryMs: 3 * money.swapEveryMs, countEveryMs: 2 * money.countEveryMs },
@@ -469,6 +474,45 @@ function drawWithRegrouping(random: Random, scene: Scene): Swarm {
         // The operator's orders decide where the groups are.
         together: [], moveEveryMs: 0, awayMs: 0, tokenMs: 0,
       },
+    },
+  };
+}
+
+/** Turns off each fault of an object, except with the probability `kept`. */
+const keepingFew = (dice: Random, kept: number) => <T extends object>(faults: T): T => ({
+  ...faults,
+  ...Object.fromEntries(Object.keys(faults)
+    .filter((name) => RATE.test(name) && !dice.chance(kept)).map((name) => [name, 0])),
+});
+
+/**
+ * The seed picks a single server, a cluster with partitions or a database. A lease needs a server
+ * that answers now and then, so about half of the usual faults are left out. Two programs move
+ * money, and the servers keep the past if they can.
+ */
+function drawWithBackends(random: Random, scene: Scene): Swarm {
+  const dice = random.fork('around backends');
+  const engine = dice.pick(['alone', 'alone', 'cluster', 'database']);
+  const postgres = scene.postgres ?? Number(scene.servers === undefined && engine === 'database');
+  const servers = scene.servers ?? (postgres === 1 ? dice.int(1, 4) : engine === 'cluster' ? 3 : 1);
+  const turmoilMs = dice.int(...(postgres === 1 ? DATABASE_TURMOIL_MS : BACKENDS_MS));
+  const all = drawAll(random, {
+    programs: 2, browsers: 0, peers: 0, sharing: 0, clocks: 1, history: 1, outage: 'none',
+    partitions: servers > 1 || postgres === 1 ? 4 : 0, ...scene, postgres, servers,
+    faults: { turmoilMs, ...scene.faults },
+  });
+  const few = keepingFew(dice, 0.5);
+  const { partitions, paxos } = all.servers;
+  return {
+    ...all, backends: drawBackends(random.fork('backends')),
+    app: { ...STEADY_APP, pins: all.app.pins },
+    mutateEveryMs: 600, burst: 1, titleChars: 0,
+    segmentBytes: Math.max(all.segmentBytes, 32 * 1_024),
+    network: { ...few(all.network), carriedChars: 0 },
+    programs: { ...all.programs, isCopied: false, runs: NO_RUNS, files: NO_FILES },
+    servers: {
+      ...few(all.servers), checkEveryMs: all.servers.checkEveryMs, partitions: partitions && few(partitions),
+      askTimeEveryMs: 130, paxos: { ...paxos, tickMs: 80, heartbeatMs: 80, holdMs: 1_000 },
     },
   };
 }
@@ -554,7 +598,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'members' | 'regrouping' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'members' | 'regrouping' | 'backends' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

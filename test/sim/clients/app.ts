@@ -14,6 +14,7 @@
  * - Version 2 marks each counter once, and renames the argument `by` of `add` to `amount`.
  */
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { withBackends } from '../backends/app.js';
 import { append, spacesOf, type AppendArgs, type Found, type List } from '../../checkers/list-workload.js';
 
 export interface Booking {
@@ -269,6 +270,13 @@ export type Version = keyof typeof apps;
 
 const appWithAccess = makeApp(1, true);
 
-/** Runs with members have no second version. */
-export const appOf = ({ members }: { readonly members: unknown }, version: Version): typeof app =>
-  (members === undefined ? apps[version] : appWithAccess);
+export const backendApp = withBackends(app);
+
+/** Runs with members or backends have no second version. */
+export function appOf(
+  { members, backends }: { readonly members: unknown; readonly backends?: unknown }, version: Version,
+): typeof app {
+  // reason: it has all tables and mutations of `app`, but its type names only the added mutations.
+  if (backends !== undefined) return backendApp as unknown as typeof app;
+  return members === undefined ? apps[version] : appWithAccess;
+}

@@ -1,0 +1,50 @@
+/**
+ * The app of a run with backends: that of the clients, `coordination`, and what the roles call.
+ *
+ * - `guarded` writes a note if its author holds the lock of the space `locks`.
+ * - `order` takes a slot, which may be taken, and makes a job.
+ */
+import { coordination, enqueue, holds } from '@oxbow/sdk/backend';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import type { app } from '../clients/app.js';
+
+export interface Note {
+  readonly id: string;
+  readonly ticket: string;
+  readonly token: number;
+}
+export interface Order {
+  readonly id: string;
+  readonly slot: number;
+  readonly at?: number;
+}
+
+export function withBackends(base: typeof app) {
+  const added = defineApp({
+    name: base.name, version: base.version,
+    tables: {
+      ...base.tables, ...coordination.tables,
+      note: table<Note>()({ key: 'id' }),
+      order: table<Order>()({ key: 'slot' }),
+    },
+    mutations: {
+      ...coordination.mutations,
+      guarded: mutation({
+        args: unchecked<Note>(),
+        spaces: () => ['locks'],
+        apply: (tx, note) => tx.note.put(note),
+        server: { check: (tx, note) => holds(tx.in('locks'), note) || reject('lock-lost') },
+      }),
+      order: mutation({
+        args: unchecked<Order>(),
+        spaces: () => ['jobs'],
+        check: (tx, { slot }) => !tx.order.has(slot),
+        apply: (tx, order) => tx.order.put(order),
+        server: { after: (tx, { id, at }) => enqueue(tx.in('jobs'), 'deliver', { id }, { at }) },
+      }),
+    },
+  });
+  return { ...added, definitions: new Map([...base.definitions, ...added.definitions]) };
+}
+
+export type BackendApp = ReturnType<typeof withBackends>;

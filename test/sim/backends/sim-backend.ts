@@ -1,0 +1,92 @@
+/** One backend process, with a real replica on its own disk, clock and network. */
+import { Guard } from '@oxbow/sdk/guard';
+import type { OxbowError } from '@oxbow/sdk/protocol';
+import { BackendSpace } from '../../../packages/sdk/src/features/backend/backend-space.js';
+import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
+import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
+import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
+import { Violation } from '../checks/checkers.js';
+import { backendApp } from '../clients/app.js';
+import { ProgramDisk } from '../clients/program-disk.js';
+import type { Setting } from '../setting.js';
+import type { Random } from '../world/random.js';
+import type { Process } from '../world/world.js';
+import type { BackendApp } from './app.js';
+
+export class SimBackend {
+  readonly name: string;
+  readonly process: Process;
+  readonly #setting: Setting;
+  readonly #random: Random;
+  readonly #disk: ProgramDisk;
+  #host: ReplicaHost<BackendApp> | undefined;
+
+  constructor(process: Process, setting: Setting, random: Random) {
+    this.name = process.name;
+    this.process = process;
+    this.#setting = setting;
+    this.#random = random;
+    const faults = { meanMs: random.pick([0.1, 2]), slow: 0, tears: false, broken: 0 };
+    this.#disk = new ProgramDisk(setting.world, process, { random: random.fork('disk'), faults });
+  }
+
+  /** Undefined while the backend is down, or still starts. */
+  get host(): ReplicaHost<BackendApp> | undefined {
+    return this.#host;
+  }
+
+  start(started: () => void): void {
+    const { network, addresses } = this.#setting;
+    const { process } = this;
+    process.start();
+    const host = new ReplicaHost({
+      app: backendApp, storage: this.#disk, clock: process.clock, joinSpaces, dev: true,
+      transports: [network.transport(process, addresses)],
+      entropy: { id: () => this.#random.uuid(), seed: () => this.#random.uint32() },
+      newGuard: (onReport) => new Guard(backendApp, onReport),
+      fallbackToMemory: false,
+      onReport: (error) => this.#report(error),
+    });
+    host.start(process.bound((result) => {
+      if (!result.ok) throw result.error;
+      this.#host = host;
+      started();
+    }));
+  }
+
+  crash(): void {
+    this.process.crash();
+    this.#disk.crash();
+    this.#host = undefined;
+    this.#setting.network.cutWhere((client) => client === this.name, 'client crashed');
+  }
+
+  open(id: string, done: (space: BackendSpace, replica: SpaceReplica<BackendApp>) => void): void {
+    const host = this.#host;
+    host?.open(id, this.process.bound((result) => {
+      if (!result.ok) throw result.error;
+      const { clock, entropy } = host.config;
+      const report = (error: OxbowError): void => this.#report(error);
+      done(new BackendSpace({ id, replica: result.value, clock, entropy, report }), result.value);
+    }));
+  }
+
+  /** Does nothing while the backend is down or frozen. */
+  mutate(space: string, name: string, args: unknown): void {
+    if (this.process.isPaused) return;
+    this.open(space, (_, replica) => replica.mutate(name, args, this.process.clock.now()));
+  }
+
+  /** How many own updates wait for the server. */
+  get waiting(): number {
+    const spaces = [...this.#host?.machine.spaces.values() ?? []];
+    return spaces.reduce((sum, { replica }) => sum + replica.unsettledCount, 0);
+  }
+
+  #report(error: OxbowError): void {
+    // The replica catches what its listeners throw, and reports it here.
+    if (error.cause instanceof Violation) throw error.cause;
+    if (error.code === 'invariant' || error.code === 'listener-failed') throw error;
+    this.#setting.world.trace(`${this.name} reports ${error.code}`);
+  }
+}
