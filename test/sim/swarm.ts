@@ -495,7 +495,7 @@ function drawWithBackends(random: Random, scene: Scene): Swarm {
   const engine = dice.pick(['alone', 'alone', 'cluster', 'database']);
   const postgres = scene.postgres ?? Number(scene.servers === undefined && engine === 'database');
   const servers = scene.servers ?? (postgres === 1 ? dice.int(1, 4) : engine === 'cluster' ? 3 : 1);
-  const turmoilMs = dice.int(...(postgres === 1 ? DATABASE_TURMOIL_MS : BACKENDS_MS));
+  const turmoilMs = postgres === 1 ? dice.int(...DATABASE_TURMOIL_MS) : dice.int(...BACKENDS_MS);
   const all = drawAll(random, {
     programs: 2, browsers: 0, peers: 0, sharing: 0, clocks: 1, history: 1, outage: 'none',
     partitions: servers > 1 || postgres === 1 ? 4 : 0, ...scene, postgres, servers,

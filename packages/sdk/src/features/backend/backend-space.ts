@@ -21,9 +21,7 @@ type ArgsOf<M> = M extends MutationOf<infer _T, infer S> ? ArgsIn<S> : never;
 
 export interface BackendSpaceParts {
   readonly id: string;
-  readonly replica: Pick<SpaceReplica, 'mutate' | 'conflicts' | 'dismiss' | 'subscribe'> & {
-    query(fn: (tx: never) => unknown, options: { readonly view: 'committed' }): unknown;
-  };
+  readonly replica: SpaceReplica;
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly report: (error: OxbowError) => void;
@@ -34,7 +32,7 @@ export class BackendSpace {
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly report: (error: OxbowError) => void;
-  readonly #replica: BackendSpaceParts['replica'];
+  readonly #replica: SpaceReplica;
 
   constructor({ id, replica, clock, entropy, report }: BackendSpaceParts) {
     this.id = id;
@@ -46,8 +44,8 @@ export class BackendSpace {
 
   /** Reads the committed rows. */
   query<R>(fn: (tx: CoordinationTx) => R): R {
-    // reason: the result is that of `fn`, and the app has the tables (`mustCoordinate`).
-    return this.#replica.query(fn, { view: 'committed' }) as R;
+    // reason: the app has these tables (`mustCoordinate`).
+    return this.#replica.query((tx) => fn(tx as unknown as CoordinationTx), { view: 'committed' });
   }
 
   /** Calls `fn` after each turn with commits. The returned function ends that. */

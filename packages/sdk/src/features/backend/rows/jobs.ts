@@ -5,6 +5,7 @@
  */
 import { reject, table, type ReadTx, type Tx } from '../../../model/index.js';
 import type { Invocation } from '../../../model/run/execution.js';
+import type { Call } from '../../../model/rows/transaction.js';
 import type { TxCore } from '../../../model/rows/tx.js';
 import { Chance } from '../../../model/rows/chance.js';
 import { OxbowError, type ReplicaId, type Value } from '../../../protocol/index.js';
@@ -179,6 +180,6 @@ function remove(tx: JobsTx, key: string): void {
 const keyOf = (text: string): string => new Chance({ replica: text as ReplicaId, seq: 0 }, 0).id();
 
 /** The update that `tx` runs. The app may have its own copy of this package, so ask its class. */
-const callOf = (tx: object): Pick<Invocation, 'update' | 'space' | 'serverContext'> =>
+const callOf = (tx: object): Call & Pick<Invocation, 'space' | 'serverContext'> =>
   // reason: the class of each `tx` extends `TxCore`.
   (tx.constructor as typeof TxCore).transaction(tx as TxCore).callNow();
