@@ -18,9 +18,9 @@ const PARTS: readonly string[] = ['authorize', 'check', 'after'] satisfies (keyo
  *       book: { authorize: (tx, args, { claims }) => claims?.['role'] === 'staff' },
  *     });
  */
-export function withServerRules<T, M>(
-  app: App<T, M>, rules: NoInfer<{ readonly [N in keyof M]?: ServerRulesOf<T, M[N]> }>,
-): App<T, M> {
+export function withServerRules<T, M, A = App<T, M>>(
+  app: A & App<T, M>, rules: NoInfer<{ readonly [N in keyof M]?: ServerRulesOf<T, M[N]> }>,
+): A {
   mustBeApp(app);
   const definitions = new Map(app.definitions);
   for (const [name, parts] of entriesOf(rules, 'the rules')) {

@@ -124,7 +124,7 @@ export class Reads {
   /**
    * Sends a question about the space, and calls `ready` once: at once if no server can be asked
    * now. `past` and `reserves`: see `Barrier`. The task of a report gives only the space's name,
-   * because the space need not be open. It goes to the server that tells the heads.
+   * because the space need not be open.
    */
   ask(of: OpenSpace | SpaceId, ready: OnAnswer, past?: unknown, reserves?: boolean): void {
     const space = typeof of === 'string' ? of : of.space;
@@ -160,9 +160,8 @@ export class Reads {
   }
 
   #canAsk(link: LinkId, peer: SyncLink, of: OpenSpace | SpaceId): boolean {
-    const isServed = typeof of === 'string'
-      ? peer.session.has('heads')
-      : this.#isAbout(peer, of) && peer.historyOf(of.space) !== undefined;
+    const isServed = typeof of === 'string' ||
+      (this.#isAbout(peer, of) && peer.historyOf(of.space) !== undefined);
     if (!isServed) return false;
     if ((peer.session.version ?? 0) < BARRIERS_SINCE) return false;
     let open = 0;
