@@ -3,7 +3,7 @@
  * `oxbow serve` does the same from a shell.
  */
 export { createServer } from './host/create-server.js';
-export type { OxbowServer, ServerOptions } from './host/server-options.js';
+export type { FilesOptions, OxbowServer, ServerOptions } from './host/server-options.js';
 export type { EngineOptions } from './engine/postgres/operating/options.js';
 export type { AuthOptions, KeyOptions, TokenRules } from './drivers/tokens/auth.js';
 export type { Authorize, Authorized } from './drivers/tokens/authorize.js';

@@ -28,6 +28,7 @@ test.each([
     upgrade: () => undefined,
     failedToAccept: () => undefined,
     admin: () => undefined,
+    files: () => undefined,
   });
   const client = connect(server.address.port, '127.0.0.1');
   client.resume().write('GET /livez HTTP/1.1\r\nhost: ');

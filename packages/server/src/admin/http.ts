@@ -1,6 +1,6 @@
 /**
- * The node's HTTP server: health checks, metrics, the routes for operators, and the upgrade to
- * WebSocket.
+ * The node's HTTP server: health checks, metrics, the routes for files and for operators, and the
+ * upgrade to WebSocket.
  *
  * `/livez` says "do not restart me", and `/readyz` says "send me traffic". A node that is still
  * starting, or about to stop, is alive but not ready. etcd #13340 and #16007 show what happens to
@@ -12,6 +12,7 @@ import type { Duplex } from 'node:stream';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { socketLimits } from '../clients/limits.js';
 import { endHandshake, SYNC_PATH } from '../drivers/client-links/client-links.js';
+import { FILES_PATH } from '../drivers/files/files-http.js';
 import { ADMIN_PATH } from './admin-http.js';
 
 export interface Readiness {
@@ -32,7 +33,7 @@ export interface HttpOptions {
   readonly shared?: SharedPort | undefined;
   /**
    * The limit for open connections. Beyond it, a new connection replaces the oldest one that is
-   * neither a WebSocket link nor a request of an operator.
+   * neither a WebSocket link nor busy with a file or a request of an operator.
    */
   readonly connectionsMax: number;
   /** How long a client may take to send a request's headers. Default: `socketLimits.headersMs`. */
@@ -47,6 +48,8 @@ export interface HttpOptions {
   failedToAccept(error: Error): void;
   /** Answers requests to `/cluster` and below. */
   admin(request: IncomingMessage, response: ServerResponse): void;
+  /** Answers requests below `/sync/files/`, and ends those that take too long. */
+  files(request: IncomingMessage, response: ServerResponse): void;
 }
 
 /** A port on which another process listens for this one. */
@@ -69,7 +72,8 @@ export function listenHttp(options: HttpOptions): Promise<HttpServer> {
     {
       maxHeaderSize: socketLimits.headerBytesMax,
       headersTimeout: headersMs,
-      requestTimeout: headersMs,
+      // A chunk of a file may take minutes. No other route waits for a body.
+      requestTimeout: 0,
       // How often Node looks for requests that are too late. The default, 30 s, is too rare.
       connectionsCheckingInterval: headersMs / 4,
       keepAliveTimeout: socketLimits.keepAliveMs,
@@ -129,9 +133,9 @@ function boundSockets(server: Server, connectionsMax: number): ReadonlySet<Socke
     oldest.destroy();
   });
   server.on('upgrade', ({ socket }) => strangers.delete(socket));
-  // A request to `/cluster` is not cut to make room, because a backup takes long.
+  // Backups and files take long, so they are not cut to make room.
   server.on('request', (request, response) => {
-    if (!isAdmin(pathOf(request))) return;
+    if (!isAdmin(pathOf(request)) && !pathOf(request).startsWith(FILES_PATH)) return;
     const { socket } = request;
     strangers.delete(socket);
     response.on('close', () => socket.destroyed || strangers.add(socket));
@@ -153,15 +157,13 @@ function started(
 
 function answer(request: IncomingMessage, response: ServerResponse, options: HttpOptions): void {
   const path = pathOf(request);
-  if (isAdmin(path)) {
-    // We do not read request bodies, and orders need none. Closing the connection discards a body.
-    if (request.method !== 'GET') response.setHeader('Connection', 'close');
-    options.admin(request, response);
-    return;
-  }
-  // We never read a request body, so the connection ends after the answer.
-  if (request.method !== 'GET' && request.method !== 'HEAD') {
-    response.setHeader('Connection', 'close');
+  if (path.startsWith(FILES_PATH)) return options.files(request, response);
+  // The other routes read no body. Closing the connection after the answer discards it.
+  const isRead = request.method === 'GET' || request.method === 'HEAD';
+  const hasBody = 'content-length' in request.headers || 'transfer-encoding' in request.headers;
+  if (!isRead || hasBody) response.setHeader('Connection', 'close');
+  if (isAdmin(path)) return options.admin(request, response);
+  if (!isRead) {
     reply(response, 405, 'text/plain', 'method-not-allowed\n');
     return;
   }

@@ -71,6 +71,10 @@ function serveCommand(): Command {
     .option('--user-quota <updates>', 'updates that one user may write in an hour (default: any number)')
     .option('--user-quota-mb <MB>', 'the same in megabytes')
     .option('--history <time>', 'how long the past of all rows can be read, such as 30d, or off (default: off; with --engine, as before)')
+    .option('--files-quota <MB>', 'size of all files of one space (default: 10 GiB)')
+    .option('--files-per-space <count>', 'number of files of one space (default: 100000)')
+    .option('--files-grace <time>', 'how long a file stays after the last row has named it (default: 30d)')
+    .option('--files-key-file <file>', 'secret for the tickets of files, the same on all nodes (default: the cluster\'s secret)')
     .option('--reset-time', 'once, after a wrong date: let the time of the server go back to that of its clock')
     .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file')
     .option('--processes <count>', 'use this many cores of the machine: starts as many processes behind the port');

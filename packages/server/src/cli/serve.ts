@@ -36,6 +36,10 @@ export interface ServeFlags extends EngineFlags {
   readonly userQuota?: string;
   readonly userQuotaMb?: string;
   readonly history?: string;
+  readonly filesQuota?: string;
+  readonly filesPerSpace?: string;
+  readonly filesGrace?: string;
+  readonly filesKeyFile?: string;
   readonly processes?: string;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent';
 }
@@ -120,7 +124,8 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     ...(flags.peers === undefined ? {} : { peers: { file: flags.peers } }),
     behindProxy: flags.behindProxy === true,
     resetTime: flags.resetTime === true,
-    limits: { ...quotasOf(flags), ...historyOf(flags) },
+    files: { key: flags.filesKeyFile && readSecret(flags.filesKeyFile, 'key for files') },
+    limits: { ...quotasOf(flags), ...historyOf(flags), ...fileLimitsOf(flags) },
   };
 }
 
@@ -189,11 +194,24 @@ const MEGABYTE = 1_000_000;
 
 function historyOf({ history }: ServeFlags): Partial<NodeLimits> {
   if (history === undefined) return {};
-  if (history === 'off') return { historyMs: 0 };
-  const [, count = '', unit = ''] = /^([1-9]\d{0,4})([hd])$/.exec(history) ?? [];
-  if (unit !== '') return { historyMs: Number(count) * (unit === 'd' ? 24 : 1) * HOUR_MS };
+  return { historyMs: history === 'off' ? 0 : durationOf('--history', history) };
+}
+
+function fileLimitsOf({ filesQuota, filesPerSpace, filesGrace }: ServeFlags): Partial<NodeLimits> {
+  return {
+    ...(filesQuota === undefined
+      ? {} : { spaceFileBytesMax: countOf('--files-quota', filesQuota) * MEGABYTE }),
+    ...(filesPerSpace === undefined
+      ? {} : { spaceFilesMax: countOf('--files-per-space', filesPerSpace) }),
+    ...(filesGrace === undefined ? {} : { fileGraceMs: durationOf('--files-grace', filesGrace) }),
+  };
+}
+
+function durationOf(flag: string, text: string): number {
+  const [, count = '', unit = ''] = /^([1-9]\d{0,4})([hd])$/.exec(text) ?? [];
+  if (unit !== '') return Number(count) * (unit === 'd' ? 24 : 1) * HOUR_MS;
   throw new OxbowError(
-    'config-invalid', `Cannot use --history '${history}': give a number of hours or days, such as 12h or 30d.`,
+    'config-invalid', `Cannot use ${flag} '${text}': give a number of hours or days, such as 12h or 30d.`,
   );
 }
 

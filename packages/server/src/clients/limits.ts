@@ -13,6 +13,7 @@ import { ROWS_SHARE } from '../space/space-size.js';
 
 const KI = 1024;
 const MI = 1024 * KI;
+const DAY_MS = 86_400_000;
 
 /** How much memory a server takes when no space is open. */
 const PROCESS_BYTES = 64 * MI;
@@ -81,6 +82,18 @@ export interface NodeLimits {
    * keeps no former values of rows.
    */
   readonly historyMs: number;
+  /**
+   * How many files one space may have, and their size together. Further uploads get
+   * `files-quota-used`. A file counts from the start of its upload until it is deleted.
+   */
+  readonly spaceFilesMax: number;
+  readonly spaceFileBytesMax: number;
+  /** A file is deleted when no row has named it for this long, and for `historyMs`. */
+  readonly fileGraceMs: number;
+  /** How often the server searches changed spaces for files that no row names. */
+  readonly fileSearchMs: number;
+  /** How long a ticket for files lasts, unless the token ends earlier. */
+  readonly fileTicketMs: number;
   /** A space that no client has had open for this long is removed from memory. */
   readonly idleMs: number;
   /**
@@ -197,6 +210,11 @@ export const nodeLimits: NodeLimits = {
   userUpdatesPerHourMax: Number.MAX_SAFE_INTEGER,
   userCharsPerHourMax: Number.MAX_SAFE_INTEGER,
   historyMs: 0,
+  spaceFilesMax: 100_000,
+  spaceFileBytesMax: 10 * KI * MI,
+  fileGraceMs: 30 * DAY_MS,
+  fileSearchMs: DAY_MS,
+  fileTicketMs: DAY_MS / 24,
   idleMs: 5 * 60_000,
   replicasActiveMax: 4_000,
   replicasPerSpaceMax: 100_000,
@@ -269,6 +287,10 @@ export interface SocketLimits {
   /** How long a client may take to send the headers of an HTTP request. */
   readonly headersMs: number;
   readonly headerBytesMax: number;
+  /** How many requests for files may be under way. Each holds one chunk in memory. */
+  readonly transfersMax: number;
+  /** Such a request is cut if no byte moves for this long. */
+  readonly transferSilentMs: number;
   /** How long an HTTP connection stays open without a request. */
   readonly keepAliveMs: number;
   /**
@@ -295,6 +317,8 @@ export const socketLimits: SocketLimits = {
   connectionsMax: 25_000,
   headersMs: 10_000,
   headerBytesMax: 16 * KI,
+  transfersMax: 256,
+  transferSilentMs: 30_000,
   keepAliveMs: 5_000,
   unreadMs: 60_000,
   drainMs: 10_000,

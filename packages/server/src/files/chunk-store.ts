@@ -59,8 +59,7 @@ export function spaceOfKey(key: string): SpaceId | undefined {
 
 export const isPlace = (name: string): boolean => /^[1-9]\d{0,15}-[0-9a-f]{1,32}$/.test(name);
 
-/** The number of the commit that made the row with this place. */
-export const csnOfPlace = (place: string): number => parseInt(place, 10);
+export { csnOfPlace } from '../space/file-orders.js';
 
 /** Undefined: this is not the name of a piece. */
 export function pieceOfName(name: string): Piece | undefined {

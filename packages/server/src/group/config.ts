@@ -1,7 +1,8 @@
 /** The settings of a server's state machine, and the objects that its parts share. */
 import type { AppDefinition } from '@oxbow/sdk/model';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId, Ticket } from '@oxbow/sdk/protocol';
 import type { AsApp } from '../space/actor.js';
+import type { Grant } from '../space/file-orders.js';
 import type { NodeBudgets } from './budgets.js';
 import type { Certifier } from '../clients/certifier.js';
 import type { Introductions } from './peers/introductions.js';
@@ -68,6 +69,8 @@ export interface NodeConfig {
   readonly budgets?: NodeBudgets;
   /** Undefined: replicas cannot sync with each other. */
   readonly certifier?: Certifier | undefined;
+  /** Undefined: clients get no files. */
+  readonly tickets?: { issue(grant: Grant, now: number): Ticket } | undefined;
 }
 
 export interface NodeParts {

@@ -41,6 +41,7 @@ import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { Barriers, readerOf, type ClientAsk } from './barriers.js';
 import type { NodeParts } from './config.js';
+import { FileTasks } from './file-tasks.js';
 import {
   GroupTransactions, type LoanNews, type Together, type Wait,
 } from './group-transactions.js';
@@ -103,6 +104,7 @@ const ERASED = {
 export class Group {
   readonly spaces: SpaceDirectory;
   readonly barriers: Barriers;
+  readonly files: FileTasks;
   readonly past: PastReads;
   readonly reports: ReportTasks;
   /** Both are undefined if the app has no `access`. */
@@ -182,6 +184,7 @@ export class Group {
     this.reports = new ReportTasks({
       node, spaces: this.spaces, past: this.past, watches: this.watches,
     });
+    this.files = new FileTasks(node, this);
     this.#predecessors = new Predecessors(node, this.spaces, rule);
     this.#transactions = config.hasSpace && new GroupTransactions({
       node, spaces: this.spaces, pipeline: this.#pipeline, barriers: this.barriers,
@@ -555,6 +558,7 @@ export class Group {
    * again.
    */
   forget(): void {
+    this.files.forget();
     this.barriers.forget();
     this.watches?.forget();
     this.past.forget();

@@ -9,12 +9,14 @@
 import type { Hello, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { LogLeadership } from '../log/commit-log.js';
 import type { Erased } from '../space/erasure.js';
+import type { FileAnswer, FileOrder } from '../space/file-orders.js';
 import type { PastFound, StoredSpace } from '../space/state-store.js';
 import type { TransactionWord } from '../transactions/log-words.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { NodeBudgets } from './budgets.js';
 import type { NodeConfig, NodeParts } from './config.js';
+import { NO_LEADER } from './file-tasks.js';
 import { emptied, Group } from './group.js';
 import type { LoanNews } from './group-transactions.js';
 import { Introductions } from './peers/introductions.js';
@@ -259,6 +261,7 @@ export class GroupMachine {
     const { turn, tally, outputs } = this.#node;
     turn.pass(now);
     this.#takeWaiting();
+    this.#group.files.step();
     this.#group.propose();
     this.#group.tell();
     this.#pump();
@@ -273,7 +276,8 @@ export class GroupMachine {
     this.#isTurnAsked = false;
     // Ask for another turn if this one had no time for everything.
     const isMore = !this.#group.isFull && this.#canAnyGoOn;
-    if (isMore || this.#toPump.size > 0 || this.#group.reports.isDue) this.#begin(now);
+    const { files, reports } = this.#group;
+    if (isMore || this.#toPump.size > 0 || reports.isDue || files.isDue) this.#begin(now);
   }
 
   /**
@@ -302,6 +306,15 @@ export class GroupMachine {
     const giveUp = checkRights(watches, user, spaces, done);
     if (!this.#isTicking) this.#wake();
     return giveUp;
+  }
+
+  orderFiles(
+    space: SpaceId, order: FileOrder, done: (answer: FileAnswer) => void, now: number,
+  ): void {
+    this.#begin(now);
+    if (!this.isLeading) return done(NO_LEADER);
+    this.#group.files.begin(space, order, done);
+    if (!this.#isTicking) this.#wake();
   }
 
   get isLeading(): boolean {

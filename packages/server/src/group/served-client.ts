@@ -5,7 +5,8 @@
  */
 import {
   BARRIERS_SINCE, LinkExchanges, decodePeerMessage, encodeMessage, encodePastPage,
-  encodePeerMessage, isPeerFrame, isReportTask, limits as protocolLimits, readPastQuestion,
+  encodePeerMessage, isPeerFrame, isReportTask, isTicketQuestion, limits as protocolLimits,
+  readPastQuestion,
 } from '@oxbow/sdk/protocol';
 import type {
   Barrier, Message, ReplicaId, SignedUpdates, SpaceId, SpaceMessage, Unsigned, Update, Updates,
@@ -512,6 +513,7 @@ export class ServedClient implements ClientHandler, PastReader {
     if (this.#barriersWaiting > protocolLimits.barriersPerLinkMax) {
       return this.barrierFailed(space, id, 'too-many-barriers');
     }
+    if (isTicketQuestion(past)) return this.#onTicket(space, id);
     if (past !== undefined) return this.#onPast(space, id, past);
     if (reserves !== undefined && hasAll(space, this.#claims)) {
       this.#group.reservations[reserves ? 'reserve' : 'release'](space, this.#replica);
@@ -538,6 +540,24 @@ export class ServedClient implements ClientHandler, PastReader {
   barrierFailed(space: SpaceId, id: number, code: string, past?: number): void {
     this.#barriersWaiting -= 1;
     this.#connection.send(encodeMessage({ kind: 'barrier-failed', space, id, code, past }));
+  }
+
+  // Files.
+
+  /** The ticket has the right that is in effect now, and keeps it until it ends. */
+  #onTicket(space: SpaceId, id: number): void {
+    const { config: { tickets, limits }, turn: { now } } = this.#node;
+    const csn = this.#group.spaces.actor(space)?.chosenCsn;
+    const right = this.#rightInEffect(space);
+    if (tickets === undefined) return this.barrierFailed(space, id, 'files-off');
+    if (csn === undefined || !this.#feeds.has(space) || (right !== 'r' && right !== 'rw')) {
+      return this.barrierFailed(space, id, 'space-not-open');
+    }
+    if (this.#watches.get(space)?.isInDoubt() === true) return this.barrierFailed(space, id, 'store-busy');
+    this.#barriersWaiting -= 1;
+    const endsAt = Math.min(now + limits.fileTicketMs, this.#claims.expiresAtMs ?? Infinity);
+    const past = tickets.issue({ space, user: this.user, right, endsAt, csn }, now);
+    this.#connection.send(encodeMessage({ kind: 'barrier-at', space, id, csn: 0, past }));
   }
 
   // The past.

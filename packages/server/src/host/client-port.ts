@@ -9,6 +9,7 @@ import { socketLimits } from '../clients/limits.js';
 import { clientAddress } from '../drivers/client-links/client-address.js';
 import { clientLinks } from '../drivers/client-links/client-links.js';
 import type { Accept } from '../drivers/client-links/server-link.js';
+import { FilesHttp, type FilesHttpOptions } from '../drivers/files/files-http.js';
 import type { Problem } from '../drivers/node-links/greeting.js';
 import { RefusalLog } from '../drivers/node-links/refusal-log.js';
 import type { Logger } from '../drivers/process/log.js';
@@ -21,6 +22,7 @@ export interface PortOptions extends
   readonly behindProxy: boolean;
   readonly accept: Accept;
   readonly admin: AdminOptions;
+  readonly fileRoutes: FilesHttpOptions['routes'];
   readonly logger: Logger;
 }
 
@@ -52,10 +54,12 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
       refusals.refused(originRefused(origin), performance.now(), address),
     full: (address) => fullness.refused(tooManyLinks(bounds), performance.now(), address),
   });
+  const files = new FilesHttp({ origins, logger, routes: options.fileRoutes });
   const http = await listenHttp({
     ...options,
     connectionsMax: bounds.connectionsMax,
     upgrade: (request, socket, head) => links.upgrade(request, socket, head),
+    files: (request, response) => files.answer(request, response),
     failedToAccept: (error) => logger.log('error', 'http-accept-failed', { error }),
     admin: (request, response) => {
       const address = clientAddress(request, behindProxy);

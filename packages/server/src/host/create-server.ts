@@ -38,6 +38,7 @@ import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js
 import { openPort, urlOf } from './client-port.js';
 import { EMPTY_GAUGES } from './group-host.js';
 import { Node, notYet } from './node.js';
+import { checkFilesOptions, openFiles, type OpenFiles } from './open-files.js';
 import type { OxbowServer, ServerOptions } from './server-options.js';
 import { SERVER_VERSION } from './version.js';
 
@@ -67,6 +68,7 @@ export interface SharedPlace {
 export function createNode(options: ServerOptions, shared?: SharedPlace): NodeServer {
   mustBeApp(options.app);
   mustBePort(options);
+  checkFilesOptions(options);
   const plainLogger = options.logger ?? createLogger({ level: 'info' });
   const verifier = createVerifier(options.auth, plainLogger);
   if (options.auditLog === undefined) {
@@ -120,6 +122,11 @@ const onlyEmbedded = (): OxbowError => new OxbowError(
 );
 
 const STARTING: OrderResult = { code: 'not-leader', message: 'This node is starting. Try again in a moment.' };
+const FILES_STARTING = { code: 'not-leader', message: STARTING.message } as const;
+const FILES_OFF = {
+  code: 'files-off',
+  message: 'This server takes no files. Give the app `files`. If it has, see the log of the server.',
+} as const;
 const NO_ADMIN = 'This node has certificates and no admin token: it refuses `oxbow cluster …` and backups. ' +
   'Start it with --admin-token-file, the same file on all nodes.';
 
@@ -153,6 +160,7 @@ export class NodeServer implements OxbowServer {
   #openNode: (() => Promise<Node>) | undefined;
   #node: Node | undefined;
   #prepared: PreparedEngine | undefined;
+  #files: OpenFiles | undefined;
   #newStarts = 0;
   #http: HttpServer | undefined;
   readonly #abort = new AbortController();
@@ -294,6 +302,7 @@ export class NodeServer implements OxbowServer {
     });
     this.#prepared = prepared;
     this.#mustGoOn();
+    this.#files = openFiles(this.#options, this.#logger);
     // Listen first, so that health checks get an answer while the log is read: the server is alive,
     // but not ready.
     const http = await this.#listenHttp();
@@ -323,6 +332,7 @@ export class NodeServer implements OxbowServer {
       withinTime,
       verifier: this.#verifier,
       certifier: this.#certifier,
+      files: this.#files,
       committed: (batches, group) => {
         if (group !== SYSTEM_GROUP || shared?.isFirst !== false) this.#audit?.committed(batches);
       },
@@ -339,6 +349,7 @@ export class NodeServer implements OxbowServer {
       readiness: () => this.#readiness(),
       metrics: () => shared?.metrics() ?? this.metrics(),
       admin: this.#adminOptions(),
+      fileRoutes: () => this.#node?.files?.routes ?? (this.#node ? FILES_OFF : FILES_STARTING),
     });
     this.#endLinks = endLinks;
     return http;
@@ -482,6 +493,7 @@ export class NodeServer implements OxbowServer {
     const audit = this.#audit;
     if (audit !== undefined) await within(socketLimits.drainMs, (done) => audit.close(done));
     if (prepared === undefined) return;
+    await this.#files?.close();
     await prepared.close();
     this.#logger.log('info', 'stopped', {});
   }

@@ -28,6 +28,7 @@ import type { Readable } from '../group/right-check.js';
 import type { FenceOutputs, NodeOutputs } from '../group/outputs.js';
 import type { AsApp } from '../space/actor.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
+import type { FileAnswer, FileOrder } from '../space/file-orders.js';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type SpaceEntries, type StorePlace, type NamesAsk,
   type NamesFound,
@@ -55,6 +56,8 @@ export interface GroupHostParts {
   readonly withinTime?: NodeConfig['withinTime'];
   /** See `NodeConfig.certifier`. */
   readonly certifier?: NodeConfig['certifier'];
+  /** See `NodeConfig.tickets`. */
+  readonly tickets?: NodeConfig['tickets'];
   /** Called with all commits, in order. After a crash, it may get the last ones again. */
   readonly committed?: ((batches: readonly SpaceEntries[]) => void) | undefined;
   /**
@@ -199,6 +202,12 @@ export class GroupHost {
         done(readable);
       }, now);
     });
+  }
+
+  /** `done` is not called if the group stops first. */
+  orderFiles(space: SpaceId, order: FileOrder, done: (answer?: FileAnswer) => void): void {
+    if (this.#machine === undefined || this.#isOver()) return done();
+    this.#input((machine, now) => machine.orderFiles(space, order, done, now));
   }
 
   /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */
@@ -353,6 +362,7 @@ export class GroupHost {
       timestamp: (leastUs: number) => this.#parts.log.timestamp?.(leastUs),
       hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
       date: this.#parts.clock.date,
+      tickets: this.#parts.tickets,
       withinTime: this.#parts.withinTime,
       awaitsTime: () => this.#parts.log.awaitsTime?.() === true,
       isDateAhead: () => this.#parts.log.isDateAhead?.() === true,

@@ -7,6 +7,8 @@ import { allDone } from '../clients/all-done.js';
 import { RENEWAL_MS } from '../clients/renewal.js';
 import { OpenQuestions } from '../cluster/open-questions.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
+import { patienceFor } from '../group/file-tasks.js';
+import type { FileAnswer, FileOrder } from '../space/file-orders.js';
 import type { NamesAsk, NamesFound } from '../space/state-store.js';
 import type { GroupHost } from './group-host.js';
 
@@ -22,9 +24,19 @@ export type NodeQuestion =
 /** One item for each group of the question. Undefined: no answer. */
 export type NodeAnswer = readonly NamesFound[] | undefined;
 
+export interface FileQuestion {
+  readonly what: 'files';
+  readonly group: number;
+  readonly space: SpaceId;
+  readonly order: FileOrder;
+}
+
+type Question = NodeQuestion | FileQuestion;
+type Answer = NodeAnswer | FileAnswer;
+
 type Message =
-  | { readonly number: number; readonly question: NodeQuestion }
-  | { readonly number: number; readonly answer?: NodeAnswer };
+  | { readonly number: number; readonly question: Question }
+  | { readonly number: number; readonly answer?: Answer };
 
 export interface NodeQuestionsParts {
   /** This node's name. */
@@ -41,7 +53,7 @@ const REAUTHORIZE_MS = 2 * RENEWAL_MS + 2_000;
 
 export class NodeQuestions {
   readonly #parts: NodeQuestionsParts;
-  readonly #open: OpenQuestions<NodeAnswer>;
+  readonly #open: OpenQuestions<Answer>;
   /** Whom each open question was asked. */
   readonly #nodes = new Map<number, string>();
 
@@ -51,8 +63,17 @@ export class NodeQuestions {
   }
 
   ask(node: string, question: NodeQuestion, done: (answer: NodeAnswer) => void): void {
-    const { name, clock } = this.#parts;
     const ms = question.what === 'reauthorize' ? REAUTHORIZE_MS : SEARCH_MS;
+    this.#ask(node, question, ms, (answer) => done(answer && 'length' in answer ? answer : undefined));
+  }
+
+  askForFiles(node: string, question: FileQuestion, done: (answer?: FileAnswer) => void): void {
+    this.#ask(node, question, patienceFor(question.order), (answer) =>
+      done(answer && 'length' in answer ? undefined : answer));
+  }
+
+  #ask(node: string, question: Question, ms: number, done: (answer: Answer) => void): void {
+    const { name, clock } = this.#parts;
     const number = this.#open.ask((answer) => {
       this.#nodes.delete(number);
       // The answer may come from within a step of a machine.
@@ -80,7 +101,7 @@ export class NodeQuestions {
     return this.#parts.tell(node, Buffer.from(JSON.stringify(message)));
   }
 
-  #answer(question: NodeQuestion, done: (answer: NodeAnswer) => void): void {
+  #answer(question: Question, done: (answer: Answer) => void): void {
     const { hostOf, reauthorizeHere } = this.#parts;
     const ofAll = (found: readonly (NamesFound | undefined)[]): void =>
       done(found.every((one) => one !== undefined) ? found : undefined);
@@ -97,6 +118,10 @@ export class NodeQuestions {
           if (host === undefined) return next(undefined);
           host.checkRights(question.user, spaces, SEARCH_MS, (names) => next(names && { names }));
         }, ofAll);
+      case 'files': {
+        const host = hostOf(question.group);
+        return host ? host.orderFiles(question.space, question.order, done) : done(undefined);
+      }
       case 'reauthorize':
         return reauthorizeHere(question.user, () => done([]));
       default:

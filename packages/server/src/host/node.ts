@@ -16,9 +16,11 @@ import type { Gauges } from '../drivers/process/metric-list.js';
 import {
   SYSTEM_GROUP, type Engine, type EngineHost, type OpenGroup, type ServingEngine,
 } from '../engine/engine.js';
+import type { Tickets } from '../files/tickets.js';
 import { NodeBudgets } from '../group/budgets.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
+import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';
 import { NodeQuestions } from './node-questions.js';
 import { RouterHost } from './router-host.js';
 import { SpaceSearch } from './space-search.js';
@@ -29,6 +31,8 @@ export interface NodeParts extends Pick<
 > {
   readonly name: string;
   readonly limits: NodeLimits;
+  /** Undefined: the node has no place for files. */
+  readonly files?: FileDrivers | undefined;
   /** Gets all commits of each group, in order. After a crash, it may get the last ones again. */
   readonly committed?: ((batches: readonly SpaceEntries[], group: number) => void) | undefined;
 }
@@ -51,9 +55,11 @@ export class Node<E extends ServingEngine = Engine> {
   readonly engine: E;
   /** The memory and the quotas that all groups share. */
   readonly budgets: NodeBudgets;
+  readonly files: NodeFiles | undefined;
   readonly #parts: NodeParts;
   readonly #events: NodeEvents;
   readonly #hosts = new Map<number, GroupHost>();
+  readonly #tickets: Tickets | undefined;
   readonly #router: RouterHost;
   readonly #questions: NodeQuestions;
   readonly #search: GroupHostParts['search'] = (search, done) => this.#spaces.search(search, done);
@@ -74,6 +80,7 @@ export class Node<E extends ServingEngine = Engine> {
     this.#parts = parts;
     this.#events = events;
     this.budgets = new NodeBudgets(parts.limits);
+    this.#tickets = ticketsOf(parts.app, parts.files);
     this.engine = openEngine({
       failed,
       serve: (group) => this.#serve(group),
@@ -94,6 +101,8 @@ export class Node<E extends ServingEngine = Engine> {
         [this.#router, ...this.#hosts.values()], (host, next) => host.reauthorize(user, next),
         () => done()),
     });
+    this.files = parts.files &&
+      new NodeFiles({ ...parts, engine, questions: this.#questions }, parts.files, this.#tickets);
     this.#spaces = new SpaceSearch({
       engine, clock: parts.clock, questions: this.#questions,
       hasRule: parts.app.access !== undefined,
@@ -101,11 +110,13 @@ export class Node<E extends ServingEngine = Engine> {
   }
 
   start(): void {
+    this.files?.collector.start();
     this.engine.start();
   }
 
   /** Completes accepted updates and closes everything, even after a failure. */
   stop(done: () => void): void {
+    this.files?.collector.stop();
     this.#router.stop();
     this.#questions.stop();
     this.engine.stop(done);
@@ -133,9 +144,11 @@ export class Node<E extends ServingEngine = Engine> {
     const host = new GroupHost({
       ...this.#parts, ...among, log, store, logger, hasOthers, saved, budgets: this.budgets,
       search: this.#search,
+      tickets: this.#tickets,
       committed: (batches) => {
         chosen?.(batches);
         committed?.(batches, id);
+        this.files?.collector.committed(batches);
       },
     }, {
       failed: group.failed,

@@ -7,6 +7,14 @@ import type { AuthOptions } from '../drivers/tokens/auth.js';
 import type { ClusterOptions } from '../engine/embedded/cluster-options.js';
 import type { EngineOptions } from '../engine/postgres/operating/options.js';
 
+export interface FilesOptions {
+  /**
+   * The secret from which all nodes make the tickets for files, at least 32 characters. Default:
+   * the cluster's secret. A single server with `data` makes its own.
+   */
+  readonly key?: string | undefined;
+}
+
 export interface ServerOptions {
   /** The app, as returned by `defineApp`. Import it from the same module that the clients load. */
   readonly app: AppDefinition;
@@ -20,6 +28,8 @@ export interface ServerOptions {
    * more options. The server then needs no disk. All servers with the same `engine` share the work.
    */
   readonly engine?: string | EngineOptions;
+  /** For an app with `files`. By default, their bytes are kept in `data`. */
+  readonly files?: FilesOptions;
   /** The port on which the server listens. Default: 8787. 0 means any free port. */
   readonly port?: number;
   /**

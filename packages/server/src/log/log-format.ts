@@ -19,6 +19,7 @@
  * | 4 | updates over spaces of several groups: `!4`, then the text of transactions/log-words.ts |
  * | 5 | timestamps: `!5`, eight bytes, then any other entry (time/timed-log.ts) |
  * | 6 | groups with many slots and regroupings in the map, and the word `encodeFormat` |
+ * | 7 | `.file` rows, whose marks a leader must clear (space/space-files.ts) |
  *
  * Programs of format 0 also stop at the `!`, because they take the entry for a damaged batch.
  * Programs of format 1 stop at `!2`, and those of format 3 at `!4` and `!5`, because no
@@ -27,7 +28,7 @@
 import { OxbowError } from '@oxbow/sdk/protocol';
 
 /** The newest format that this program reads. */
-export const LOG_FORMAT = 6;
+export const LOG_FORMAT = 7;
 /**
  * The first format with updates that write to several spaces. Such an update has a part in each
  * space.
@@ -37,6 +38,8 @@ export const PARTS_FORMAT = 2;
 export const TRANSACTIONS_FORMAT = 4;
 /** The first format in which a group may have several slots. */
 export const SLOTS_FORMAT = 6;
+/** The first format with files. */
+export const FILES_FORMAT = 7;
 
 const MARK = '!';
 /**

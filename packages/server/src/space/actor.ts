@@ -35,6 +35,7 @@ import { Outcomes, OUTCOMES } from './outcomes.js';
 import { PART } from './part-entry.js';
 import { Reissued } from './reissued.js';
 import { serverContext } from './server-context.js';
+import { FILES, SpaceFiles } from './space-files.js';
 import { LEDGER_LINE_BYTES, SpaceSize } from './space-size.js';
 import type { SizeBounds } from './space-size.js';
 import type { SpaceHead, StoredSpace } from './state-store.js';
@@ -242,6 +243,7 @@ const FORBIDDEN: Decision = {
 
 export class SpaceActor {
   readonly space: SpaceId;
+  readonly files: SpaceFiles;
   readonly #config: ActorConfig;
   readonly #tables: Tables;
   readonly #size: SpaceSize;
@@ -292,6 +294,7 @@ export class SpaceActor {
     this.#tables = new Tables(config.app);
     if (stored !== undefined) fill(this.#tables, stored.rows);
     this.#size = new SpaceSize(config.app, config.limits, this.#tables, stored?.rows ?? []);
+    this.files = new SpaceFiles(this.#tables);
     if (isAhead(config.app, this.#tables)) throw ahead(space, config.app.version);
     this.#outcomes = new Outcomes({
       tables: this.#tables, bounds: config.limits, entries, csn: this.#head.csn,
@@ -322,6 +325,20 @@ export class SpaceActor {
    */
   step(now: number): Executed {
     return this.#commitOwn(STEP, NO_EFFECTS, now);
+  }
+
+  /** Writes `.file` rows. */
+  commitFiles(effects: readonly Effect[], now: number): Executed {
+    return this.#commitOwn(FILES, effects, now);
+  }
+
+  hasRoomFor(effects: readonly Effect[]): boolean {
+    return this.#size.whyFull(effects) === undefined;
+  }
+
+  /** The commit with which the space was last deleted. 0: it never was. */
+  get deletedCsn(): number {
+    return this.#deleted?.csn ?? 0;
   }
 
   /**
@@ -793,10 +810,12 @@ export class SpaceActor {
 
   /**
    * Returns what the next commit writes if an update has these effects. The first commit of a space
-   * also records the version of its rows, even if its update is rejected.
+   * also records the version of its rows, even if its update is rejected. Later ones clear the
+   * marks of the files that they name.
    */
   #completed(effects: readonly Effect[]): readonly Effect[] {
-    if (this.nextCsn > 1 || formIn(effects) !== undefined) return effects;
+    if (this.nextCsn > 1) return this.files.withMarksCleared(effects, this.#head.at);
+    if (formIn(effects) !== undefined) return effects;
     const birth = birthEffects(this.#config.app);
     return birth.length === 0 ? effects : [...effects, ...birth];
   }
@@ -823,6 +842,7 @@ export class SpaceActor {
     this.#latest = undefined;
     if (this.#ledger.isRetired(update.id.replica)) this.#forgetSnapshots();
     this.#size.change(entry.effects);
+    this.files.change(entry.effects);
     this.#tables.apply(entry.effects);
     this.#ledger.execute(update, user);
     this.#refusals.note(entry);
@@ -915,7 +935,7 @@ export class SpaceActor {
   }
 
   /** The clock may be set back, but the times of commits never go back. */
-  #atOf(now: number): number {
+  atOf(now: number): number {
     return Math.max(Math.trunc(now), this.#head.at);
   }
 
@@ -929,7 +949,7 @@ export class SpaceActor {
     const { id, lamport } = update;
     const csn = this.#head.csn + 1;
     const effects = this.#completed(decided);
-    const at = this.#atOf(now);
+    const at = this.atOf(now);
     return new MadeEntry({
       csn, at, timestampUs, id, lamport, user, outcome, effects, body: update, parts, of,
     });
@@ -964,7 +984,7 @@ export class SpaceActor {
     const invocation = {
       update, user, side, dev, refusal, others, guard, parsed, space: this.space,
       serverContext: app.definitions.get(update.name)?.server && serverContext(
-        this.space, author.payload, this.#atOf(this.#config.date?.() ?? now),
+        this.space, author.payload, this.atOf(this.#config.date?.() ?? now),
         hasAll?.(this.space) === true,
       ),
     } as const;

@@ -4,7 +4,7 @@
  * each order may be repeated.
  */
 import type { FileRow } from '@oxbow/sdk/model';
-import type { FileCode, FileId } from '@oxbow/sdk/protocol';
+import type { FileCode, FileId, SpaceId } from '@oxbow/sdk/protocol';
 
 export type FileOrder =
   | { readonly kind: 'find'; readonly id: FileId }
@@ -43,3 +43,20 @@ export interface FileFacts {
 }
 
 export type FileAnswer = FileFacts | FileRefusal;
+
+/** What a ticket allows. */
+export interface Grant {
+  readonly space: SpaceId;
+  readonly user: string | null;
+  readonly right: 'r' | 'rw';
+  /** In ms since 1970. */
+  readonly endsAt: number;
+  /**
+   * The last commit of the space when the ticket was made. A ticket from before a deletion begins
+   * no upload, or a device that has not heard of the deletion would bring its files back.
+   */
+  readonly csn: number;
+}
+
+/** The number of the commit that made the row with this place. */
+export const csnOfPlace = (place: string): number => parseInt(place, 10);

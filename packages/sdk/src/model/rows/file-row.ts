@@ -19,6 +19,8 @@ export type FileRow = {
   readonly user: string | null;
   /** `stored`: a majority of the space's voters has every chunk on disk. */
   readonly state: 'coming' | 'stored';
+  /** The file was `stored`, and then all copies of a chunk were found missing or damaged. */
+  readonly isLost?: true;
   /** The mark of garbage collection: no row has named the file since this time, in ms. */
   readonly unnamedAt?: number;
 };

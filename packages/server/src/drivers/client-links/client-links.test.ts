@@ -73,6 +73,7 @@ async function start(
     readiness: () => readiness,
     metrics: () => metrics.render(),
     admin: (_request, response) => void response.writeHead(404).end(),
+    files: (_request, response) => void response.writeHead(404).end(),
     upgrade: (request, socket, head) => links.upgrade(request, socket, head),
     failedToAccept: (error) => unaccepted.push(error),
   });
@@ -345,7 +346,7 @@ test('a port that another program uses is reported as `port-in-use`', async () =
   const again = listenHttp({
     host: '127.0.0.1', port: http.address.port, connectionsMax: 1, readiness: () => readiness,
     metrics: () => Promise.resolve({ type: '', text: '' }), upgrade: () => undefined,
-    admin: () => undefined, failedToAccept: () => undefined,
+    admin: () => undefined, files: () => undefined, failedToAccept: () => undefined,
   });
   await expect(again).rejects.toMatchObject({ code: 'port-in-use' });
 });

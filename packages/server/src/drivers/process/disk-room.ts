@@ -27,6 +27,12 @@ function lowBytes(totalBytes: number): number {
 }
 
 /**
+ * Files are refused if they would leave less free space than this. So uploads stop after the first
+ * warning and before the second, and never stop the log.
+ */
+export const reservedBytes = (totalBytes: number): number => lowBytes(totalBytes) / 2;
+
+/**
  * `before` is the result of the last check. With it the level does not change back and forth while
  * the free space is close to a limit.
  */

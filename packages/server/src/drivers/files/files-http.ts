@@ -1,0 +1,197 @@
+/**
+ * The routes for files over HTTP: CORS, `Range`, and headers that keep a browser from running what
+ * a user has uploaded. A request holds one chunk in memory at a time. It ends only by silence,
+ * because a chunk takes minutes on a slow link.
+ */
+import { createHash } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { hashOfList, OCTET_STREAM, safeType, sizeOfFile } from '@oxbow/sdk/protocol';
+import { socketLimits } from '../../clients/limits.js';
+import type { PlacedFile } from '../../files/file-copies.js';
+import { refused } from '../../files/file-routes.js';
+import type { Admitted, Body, FileRoutes, Reply } from '../../files/file-routes.js';
+import { readRange } from '../../files/requests.js';
+import type { FileRefusal } from '../../space/file-orders.js';
+import { SYNC_PATH } from '../client-links/client-links.js';
+import { mayConnect, type Origins } from '../client-links/origins.js';
+import type { Logger } from '../process/log.js';
+
+export const FILES_PATH = `${SYNC_PATH}/files/`;
+
+export interface FilesHttpOptions {
+  /** Undefined: any page. */
+  readonly origins: Origins | undefined;
+  /** Or why the node serves no files now. */
+  readonly routes: () => FileRoutes | FileRefusal;
+  readonly logger: Logger;
+  readonly limits?: Pick<typeof socketLimits, 'transfersMax' | 'transferSilentMs'>;
+}
+
+const SAFE_HEADERS = new Map([
+  ['Cache-Control', 'no-store'],
+  ['Content-Security-Policy', 'sandbox'],
+  // The signature protects a file. This lets pages with `Cross-Origin-Embedder-Policy` show it.
+  ['Cross-Origin-Resource-Policy', 'cross-origin'],
+  ['Referrer-Policy', 'no-referrer'],
+  ['X-Content-Type-Options', 'nosniff'],
+  ['Access-Control-Allow-Headers', 'Content-Type, Range'],
+  ['Access-Control-Expose-Headers', 'Content-Range, Accept-Ranges'],
+]);
+
+/** No piece is longer. */
+const DISCARDED_BYTES_MAX = 1_048_576;
+const BUSY: FileRefusal = { code: 'server-busy', message: 'Too many files are under way. Try again.' };
+const FOREIGN: FileRefusal =
+  { code: 'origin-refused', message: 'Pages of this origin may not use this server (--origin).' };
+
+export class FilesHttp {
+  readonly #options: FilesHttpOptions;
+  /** How many requests each user has under way. */
+  readonly #shares = new Map<string | null, number>();
+  #transfers = 0;
+
+  constructor(options: FilesHttpOptions) {
+    this.#options = options;
+  }
+
+  answer(request: IncomingMessage, response: ServerResponse): void {
+    // A pipelined request must wait for its turn. Before that, it would not hear of a cut.
+    if (response.socket === null) {
+      response.once('socket', () => queueMicrotask(() => this.answer(request, response)));
+      return;
+    }
+    const { origins, logger, limits: { transfersMax, transferSilentMs } = socketLimits } =
+      this.#options;
+    const { method = '', url = '', headers } = request;
+    response.setTimeout(transferSilentMs, () => response.destroy());
+    response.setHeaders(SAFE_HEADERS);
+    if (origins !== undefined && !mayConnect(origins, headers)) {
+      return refuseEarly(request, response, FOREIGN);
+    }
+    response.setHeader('Access-Control-Allow-Origin', origins ? headers.origin ?? '*' : '*');
+    if (method === 'OPTIONS') return void response.writeHead(204, { Connection: 'close' }).end();
+    const routes = this.#options.routes();
+    if ('code' in routes) return refuseEarly(request, response, routes);
+    const admitted = routes.admit(method === 'HEAD' ? 'GET' : method, url.slice(FILES_PATH.length));
+    if ('code' in admitted) return refuseEarly(request, response, admitted);
+
+    // A user gets no more than is left for all others.
+    const { user } = admitted.grant;
+    const isRoom = (this.#shares.get(user) ?? 0) < transfersMax - this.#transfers;
+    if (!isRoom) return refuseEarly(request, response, BUSY);
+    this.#count(user, 1);
+    serve(routes, admitted, request, response).catch((error: unknown) => {
+      logger.log('error', 'internal-error', { error });
+      response.destroy();
+    }).finally(() => this.#count(user, -1));
+  }
+
+  #count(user: string | null, by: number): void {
+    const share = (this.#shares.get(user) ?? 0) + by;
+    this.#transfers += by;
+    if (share === 0) this.#shares.delete(user);
+    else this.#shares.set(user, share);
+  }
+}
+
+/** Resolves when the request takes no memory any more. */
+async function serve(
+  routes: FileRoutes, admitted: Admitted, request: IncomingMessage, response: ServerResponse,
+): Promise<void> {
+  const { piece, bodyBytes } = admitted;
+  const closed = new Promise((resolve) => response.once('close', resolve));
+  if (piece === undefined) await sendFile(routes, admitted, request, response);
+  else {
+    const body = bodyBytes === undefined ? undefined : await readBody(request, bodyBytes);
+    if (bodyBytes !== undefined && body === undefined) response.setHeader('Connection', 'close');
+    send(response, await new Promise((done) => routes.answer(admitted, body, done)));
+  }
+  await closed;
+}
+
+/** Undefined: the body is longer, or was cut. Hashing it in parts keeps each pause short. */
+function readBody(request: IncomingMessage, length: number): Promise<Body | undefined> {
+  return new Promise((resolve) => {
+    const bytes = Buffer.allocUnsafeSlow(length);
+    const hash = createHash('sha256');
+    let received = 0;
+    request.on('data', (part: Buffer) => {
+      received += part.length;
+      if (received > length) return resolve(undefined);
+      part.copy(bytes, received - part.length);
+      hash.update(part);
+    });
+    request.once('end', () =>
+      resolve({ bytes: bytes.subarray(0, received), hash: hash.digest('hex') }));
+    request.once('close', () => resolve(undefined));
+  });
+}
+
+async function sendFile(
+  routes: FileRoutes, admitted: Admitted, request: IncomingMessage, response: ServerResponse,
+): Promise<void> {
+  const file = await new Promise<PlacedFile | FileRefusal>((done) =>
+    routes.find(admitted, done, done));
+  if ('code' in file) return send(response, refused(file));
+  const size = sizeOfFile(file.id);
+  const range = readRange(request.headers.range ?? '', size);
+  if (range === 'unsatisfiable') {
+    response.setHeader('Content-Range', `bytes */${size}`);
+    return send(response, refused({ code: 'range-invalid', message: `The file has ${size} bytes.` }));
+  }
+  const { from, to } = range ?? { from: 0, to: size };
+  const type = safeType(admitted.type);
+  const begin = (): ServerResponse => response.writeHead(range === undefined ? 200 : 206, {
+    'Content-Type': type, 'Content-Length': to - from, 'Accept-Ranges': 'bytes',
+    'Content-Disposition': dispositionOf(type, admitted.name), ETag: `"${hashOfList(file.id)}"`,
+    ...(range && { 'Content-Range': `bytes ${from}-${to - 1}/${size}` }),
+  });
+  if (request.method === 'HEAD' || size === 0) return void begin().end();
+  const { chunkBytes } = routes;
+  for (let chunk = Math.floor(from / chunkBytes); chunk * chunkBytes < to; chunk++) {
+    const bytes = await new Promise<Uint8Array | FileRefusal>((done) =>
+      routes.read(file, chunk, done, done));
+    if (response.destroyed) return;
+    // After the headers, only a cut can show that the file is not complete.
+    if ('code' in bytes) return response.headersSent ? void response.destroy() : send(response, refused(bytes));
+    if (!response.headersSent) begin();
+    const start = chunk * chunkBytes;
+    await written(response, bytes.subarray(Math.max(0, from - start), to - start));
+  }
+  response.end();
+}
+
+function written(response: ServerResponse, bytes: Uint8Array): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      response.off('close', done);
+      resolve();
+    };
+    response.once('close', done).write(bytes, done);
+  });
+}
+
+/** RFC 6266 and RFC 8187. */
+function dispositionOf(type: string, name = ''): string {
+  const kind = type === OCTET_STREAM ? 'attachment' : 'inline';
+  const encoded = encodeURIComponent(name)
+    .replace(/['()*]/g, (char) => `%${char.charCodeAt(0).toString(16)}`);
+  return name === '' ? kind : `${kind}; filename*=UTF-8''${encoded}`;
+}
+
+/**
+ * Node discards the body if the connection stays. If it were closed during the upload, a browser
+ * would report a network error, and the client would not learn the code.
+ */
+function refuseEarly(request: IncomingMessage, response: ServerResponse, why: FileRefusal): void {
+  const { 'content-length': length = 0, 'transfer-encoding': encoding } = request.headers;
+  const isBounded = encoding === undefined && Number(length) <= DISCARDED_BYTES_MAX;
+  if (!isBounded) response.setHeader('Connection', 'close');
+  send(response, refused(why));
+}
+
+function send(response: ServerResponse, { status, body, isJson }: Reply): void {
+  response.writeHead(status, status === 204 ? {} : {
+    'Content-Type': isJson ? 'application/json' : OCTET_STREAM, 'Content-Length': body.length,
+  }).end(body);
+}

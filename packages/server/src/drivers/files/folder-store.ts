@@ -1,0 +1,165 @@
+/**
+ * Keeps chunks in a folder: `SPACE/PLACE/N`. A chunk is written beside its name, synced and
+ * renamed, so a crash leaves it whole or absent.
+ *
+ * One change and one read run at a time. Node has four threads for the disk, and the log must
+ * always find a free one, or commits would wait behind files.
+ */
+import * as fs from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { ensureSubfolder, fileModeIn, isDiskFull, syncBusyFolder } from '@oxbow/sdk/disk';
+import { errorMessage, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+import { folderKey, isPlace, pieceOfName, spaceKey, spaceOfKey } from '../../files/chunk-store.js';
+import type { ChunkStore, Done, Folder, Found } from '../../files/chunk-store.js';
+import { reservedBytes, sizeText } from '../process/disk-room.js';
+
+/** The folder of files in a data directory. */
+export const filesIn = (data: string): string => join(data, 'files');
+
+export type MeasureDisk =
+  (path: string) => Promise<{ bavail: number; blocks: number; bsize: number }>;
+
+const WAITING_MAX = 4_096;
+const SYNCED_FOLDERS_MAX = 1_024;
+
+export class FolderStore implements ChunkStore {
+  readonly isShared = false;
+  readonly #root: string;
+  readonly #measure: MeasureDisk;
+  readonly #changes = new Lane();
+  readonly #reads = new Lane();
+  /** Folders whose names are known to be on disk. */
+  readonly #synced = new Set<string>();
+
+  /** Creates nothing before the first `put`. */
+  constructor(root: string, measure: MeasureDisk = fs.statfs) {
+    this.#root = root;
+    this.#measure = measure;
+  }
+
+  put(folder: Folder, piece: Piece, bytes: Uint8Array, done: Done): void {
+    this.#change(async () => {
+      const path = this.#pathOf(folder);
+      await this.#mustHaveRoom(bytes.length);
+      await this.#make(path);
+      const beside = join(path, `${piece}.new`);
+      try {
+        await fs.writeFile(beside, bytes, { flush: true, mode: fileModeIn(path) });
+        await fs.rename(beside, join(path, String(piece)));
+      } catch (error) {
+        await fs.rm(beside, { force: true });
+        throw error;
+      }
+      await syncBusyFolder(path);
+    }, done);
+  }
+
+  get(folder: Folder, piece: Piece, done: Found<Uint8Array>): void {
+    const path = join(this.#pathOf(folder), String(piece));
+    this.#reads.run(() => unless('ENOENT', fs.readFile(path)), done);
+  }
+
+  pieces(folder: Folder, done: Found<readonly Piece[]>): void {
+    this.#list(this.#pathOf(folder), pieceOfName, done);
+  }
+
+  places(space: SpaceId, done: Found<readonly string[]>): void {
+    this.#list(join(this.#root, spaceKey(space)), (name) => (isPlace(name) ? name : undefined), done);
+  }
+
+  spaces(done: Found<readonly SpaceId[]>): void {
+    this.#list(this.#root, spaceOfKey, done);
+  }
+
+  /** Keeps the bytes as `N.damaged`: a photo with one wrong bit is still worth something. */
+  delete(folder: Folder, piece: Piece, done: Done): void {
+    const path = join(this.#pathOf(folder), String(piece));
+    this.#change(() => unless('ENOENT', fs.rename(path, `${path}.damaged`)), done);
+  }
+
+  deleteFolder(folder: Folder, done: Done): void {
+    this.#change(async () => {
+      const path = this.#pathOf(folder);
+      const ofSpace = dirname(path);
+      await fs.rm(path, { recursive: true, force: true });
+      await unless('ENOENT', syncBusyFolder(ofSpace));
+      await unless('ENOENT ENOTEMPTY EEXIST', fs.rmdir(ofSpace).then(() => syncBusyFolder(this.#root)));
+    }, done);
+  }
+
+  /** Resolves when all calls so far have ended. */
+  async close(): Promise<void> {
+    await Promise.all([this.#changes.last, this.#reads.last]);
+  }
+
+  #pathOf(folder: Folder): string {
+    return join(this.#root, folderKey(folder));
+  }
+
+  #change(task: () => Promise<void>, done: Done): void {
+    this.#changes.run(task, (_, error) => done(error));
+  }
+
+  #list<T>(path: string, read: (name: string) => T | undefined, done: Found<readonly T[]>): void {
+    this.#reads.run(async () => {
+      const names = await unless('ENOENT', fs.readdir(path)) ?? [];
+      return names.map(read).filter((one) => one !== undefined);
+    }, done);
+  }
+
+  async #mustHaveRoom(bytes: number): Promise<void> {
+    ensureSubfolder(this.#root);
+    const { bavail, blocks, bsize } = await this.#measure(this.#root);
+    const reserved = reservedBytes(blocks * bsize);
+    if (bavail * bsize - bytes >= reserved) return;
+    const message = `Only ${sizeText(bavail * bsize)} are free for '${this.#root}', and ` +
+      `${sizeText(reserved)} are kept for the log. Uploads wait until you make room.`;
+    throw new OxbowError('files-disk-full', message);
+  }
+
+  async #make(path: string): Promise<void> {
+    // An operator may have removed the folder.
+    if (this.#synced.has(path) && await unless('ENOENT', fs.stat(path)) !== undefined) return;
+    if (this.#synced.size >= SYNCED_FOLDERS_MAX) this.#synced.clear();
+    this.#synced.delete(path);
+    for (const level of [this.#root, dirname(path), path]) {
+      ensureSubfolder(level);
+      await syncBusyFolder(dirname(level));
+    }
+    this.#synced.add(path);
+  }
+}
+
+/** Runs tasks one after the other. */
+class Lane {
+  last: Promise<void> = Promise.resolve();
+  #waiting = 0;
+
+  run<T>(task: () => Promise<T | undefined>, done: Found<T>): void {
+    if (this.#waiting >= WAITING_MAX) {
+      return queueMicrotask(() => done(undefined, storeError('too many calls wait for the disk')));
+    }
+    this.#waiting += 1;
+    // Outside the chain, a bug in `done` is an uncaught error, and does not block the lane.
+    const end: Found<T> = (value, error) => {
+      this.#waiting -= 1;
+      queueMicrotask(() => done(value, error));
+    };
+    this.last = this.last.then(task).then(end, (cause) => end(undefined, storeError(cause)));
+  }
+}
+
+/** Undefined if the call fails with one of these codes of the system. */
+const unless = <T>(codes: string, call: Promise<T>): Promise<T | undefined> =>
+  call.catch((error: unknown) => {
+    const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+    if (codes.split(' ').includes(code)) return undefined;
+    throw error;
+  });
+
+function storeError(cause: unknown): OxbowError {
+  if (cause instanceof OxbowError) return cause;
+  const message = `Cannot use the folder of files: ${errorMessage(cause)}. Check its disk and rights.`;
+  return isDiskFull(cause) ? new OxbowError('files-disk-full', message, { cause })
+    : new OxbowError('files-unavailable', message, { cause });
+}

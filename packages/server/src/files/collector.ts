@@ -1,0 +1,81 @@
+/**
+ * Decides when the garbage of which space is collected. In each round, a node goes through the
+ * spaces that it leads and that have files, one at a time. It leaves out those that have not
+ * changed and have no mark that is due, because a search must load the whole space.
+ */
+import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceEntries } from '../space/state-store.js';
+import type { FileParts } from './file-parts.js';
+import type { FileService } from './file-service.js';
+import { inTurn } from './in-turn.js';
+
+/** The first round comes early, or a server that is restarted each night would never have one. */
+const FIRST_ROUND_SHARE = 1 / 24;
+/** A node misses the commits of a space while another one has it. */
+const QUIET_ROUNDS_MAX = 7;
+
+export class Collector {
+  readonly #parts: FileParts;
+  readonly #service: FileService;
+  /** The spaces that have not changed since their search began, and until when they can wait. */
+  #quiet = new Map<SpaceId, number>();
+  #cancel: (() => void) | undefined;
+
+  constructor(parts: FileParts, service: FileService) {
+    this.#parts = parts;
+    this.#service = service;
+  }
+
+  start(): void {
+    const { clock, limits: { fileSearchMs } } = this.#parts;
+    this.#cancel = clock.after(Math.ceil(fileSearchMs * FIRST_ROUND_SHARE), () => this.#round());
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+
+  /** Call this with all commits that the node learns. */
+  committed(batches: readonly SpaceEntries[]): void {
+    const { clock, store, isLeaderOf } = this.#parts;
+    for (const { space, erasure } of batches) {
+      this.#quiet.delete(space);
+      if (erasure?.what !== 'space' || (store.isShared && !isLeaderOf(space))) continue;
+      clock.after(0, () => {
+        if (this.#cancel) this.#service.sweep(space, (error) => this.#report(error, space));
+      });
+    }
+  }
+
+  #round(): void {
+    const { clock, store, isLeaderOf, limits: { fileSearchMs } } = this.#parts;
+    store.spaces((spaces = [], error) => {
+      this.#report(error);
+      const led = new Set(spaces.filter(isLeaderOf));
+      this.#quiet = new Map([...this.#quiet]
+        .filter(([space, until]) => led.has(space) && until > clock.now()));
+      const due = [...led].filter((space) => !this.#quiet.has(space)).sort();
+      inTurn(due, (space, next) => this.#collect(space, next), () => {
+        if (this.#cancel) this.#cancel = clock.after(fileSearchMs, () => this.#round());
+      });
+    });
+  }
+
+  #collect(space: SpaceId, next: () => void): void {
+    if (this.#cancel === undefined) return;
+    const { clock, limits: { fileSearchMs } } = this.#parts;
+    this.#quiet.set(space, 0);
+    this.#service.collect(space, false, (dueAt = 0, error) => {
+      this.#report(error, space);
+      const until = Math.min(dueAt, clock.now() + QUIET_ROUNDS_MAX * fileSearchMs);
+      if (this.#quiet.has(space)) this.#quiet.set(space, until);
+      next();
+    });
+  }
+
+  #report(error: OxbowError | undefined, space?: SpaceId): void {
+    if (error === undefined || this.#cancel === undefined) return;
+    this.#parts.log('warn', 'files-not-collected', { space, code: error.code, message: error.message });
+  }
+}

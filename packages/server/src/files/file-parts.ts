@@ -1,0 +1,28 @@
+/** What the machines for files get from their node. */
+import type { FileRules, SpaceId } from '@oxbow/sdk/protocol';
+import type { NodeLimits } from '../clients/limits.js';
+import type { ConnectionOutputs } from '../clients/outputs.js';
+import type { FileAnswer, FileOrder } from '../space/file-orders.js';
+import type { ChunkStore } from './chunk-store.js';
+
+/** Brings an order to the leader of the space. `done` is always called, in a later input. */
+export type AskLeader =
+  (space: SpaceId, order: FileOrder, done: (answer: FileAnswer) => void) => void;
+
+export interface FileParts {
+  readonly rules: FileRules;
+  readonly limits: NodeLimits;
+  readonly store: ChunkStore;
+  readonly ask: AskLeader;
+  readonly isLeaderOf: (space: SpaceId) => boolean;
+  readonly clock: {
+    now(): number;
+    /** Returns a function that cancels the task. */
+    after(delayMs: number, task: () => void): () => void;
+  };
+  /** In hex. */
+  readonly sha256: (bytes: Uint8Array) => string;
+  /** 16 random hex digits. */
+  readonly random: () => string;
+  readonly log: ConnectionOutputs['log'];
+}

@@ -1,0 +1,204 @@
+/**
+ * What a node does for a request to the routes for files (protocol/files/routes.ts of the SDK),
+ * without HTTP. `admit` decides from the address alone, so that no byte of a stranger's body is
+ * kept. A node remembers nothing about an upload: each request may go to another one.
+ */
+import type { FileRow } from '@oxbow/sdk/model';
+import {
+  chunkCount, FILE_STATUS, hashOfList, pieceBytes, sizeOfFile,
+} from '@oxbow/sdk/protocol';
+import type { FileRequest, OxbowError, Piece, Upload } from '@oxbow/sdk/protocol';
+import type { FileRefusal, Grant } from '../space/file-orders.js';
+import type { PlacedFile } from './file-copies.js';
+import type { FileParts } from './file-parts.js';
+import type { FileService } from './file-service.js';
+import { readTarget } from './requests.js';
+import type { Tickets } from './tickets.js';
+
+/** A request with a valid ticket. */
+export interface Admitted extends Omit<FileRequest, 'grant'> {
+  readonly grant: Grant;
+  /** The length that the body must have. Undefined: the request reads. */
+  readonly bodyBytes: number | undefined;
+}
+
+/** `hash` is the SHA-256 in hex. A driver calculates it while the bytes arrive. */
+export interface Body {
+  readonly bytes: Uint8Array;
+  readonly hash: string;
+}
+
+export interface Reply {
+  readonly status: number;
+  readonly body: Uint8Array;
+  readonly isJson?: true;
+}
+
+type Replied = (reply: Reply) => void;
+
+const MISSING_TOLD_MAX = 1_024;
+const FAILURES_LOGGED_MS = 60_000;
+const NO_BYTES = new Uint8Array();
+
+const REFUSALS = {
+  'bad-request': 'This is no request for a file.',
+  'ticket-invalid': 'The signature does not fit the ticket. Get a new ticket.',
+  'ticket-ended': 'The ticket has ended. Get a new one.',
+  forbidden: 'You may read the files of this space, but not add any. Ask for the right.',
+  'file-missing': 'The server does not have this. A device that has the file uploads it.',
+  'file-hash-wrong': 'The bytes do not fit the id of the file. Send them again.',
+  'files-disk-full': 'The server has no room for files. Its operator must free some.',
+  'files-unavailable': 'The server cannot reach its files now. Its log says why. Try again.',
+} as const;
+
+const refusal = (code: keyof typeof REFUSALS): FileRefusal => ({ code, message: REFUSALS[code] });
+
+export const refused = ({ code, message }: FileRefusal): Reply =>
+  json(FILE_STATUS[code], { code, message });
+
+/** All our messages are ASCII. */
+const json = (status: number, value: object): Reply => ({
+  status, isJson: true, body: Uint8Array.from(JSON.stringify(value), (char) => char.charCodeAt(0)),
+});
+
+export class FileRoutes {
+  readonly #parts: FileParts;
+  readonly #service: FileService;
+  readonly #tickets: Tickets;
+  readonly #loggedAt = new Map<string, number>();
+
+  constructor(parts: FileParts, service: FileService, tickets: Tickets) {
+    this.#parts = parts;
+    this.#service = service;
+    this.#tickets = tickets;
+  }
+
+  get chunkBytes(): number {
+    return this.#parts.rules.chunkBytes;
+  }
+
+  /** A whole request for a piece. `target` is the result of `fileTarget`. */
+  handle(method: string, target: string, bytes: Uint8Array | undefined, done: Replied): void {
+    const request = this.admit(method, target);
+    if ('code' in request) return done(refused(request));
+    this.answer(request, bytes && { bytes, hash: this.#parts.sha256(bytes) }, done);
+  }
+
+  admit(method: string, target: string): Admitted | FileRefusal {
+    const { clock, rules: { bytesMax, chunkBytes } } = this.#parts;
+    const request = readTarget(target);
+    if (request === undefined || (method !== 'GET' && method !== 'POST')) return refusal('bad-request');
+    const grant = this.#tickets.grantOf(method, request);
+    if (grant === undefined) return refusal('ticket-invalid');
+    if (grant.endsAt <= clock.now()) return refusal('ticket-ended');
+    const { id, piece } = request;
+    if (typeof piece === 'number' && piece >= chunkCount(id, chunkBytes)) return refusal('bad-request');
+    if (method === 'GET') return { ...request, grant, bodyBytes: undefined };
+    if (piece === undefined) return refusal('bad-request');
+    if (grant.right !== 'rw') return refusal('forbidden');
+    if (sizeOfFile(id) > bytesMax) {
+      const message = `The file has ${sizeOfFile(id)} bytes, and the app allows ${bytesMax} (files.bytesMax).`;
+      return { code: 'file-too-large', message };
+    }
+    return { ...request, grant, bodyBytes: pieceBytes(id, piece, chunkBytes) };
+  }
+
+  /** Answers a request for a piece. */
+  answer(request: Admitted, body: Body | undefined, done: Replied): void {
+    const { piece, bodyBytes } = request;
+    const refuse = (why: FileRefusal): void => done(refused(why));
+    if (piece === undefined) return refuse(refusal('bad-request'));
+    if (bodyBytes === undefined) {
+      return this.find(request, refuse, (file) =>
+        this.read(file, piece, refuse, (bytes) => done({ status: 200, body: bytes })));
+    }
+    if (body?.bytes.length !== bodyBytes) return refuse(refusal('file-hash-wrong'));
+    if (piece === 'list') this.#takeList(request, body, refuse, (upload) => done(json(200, upload)));
+    else this.#takeChunk(request, piece, body, refuse, () => done({ status: 204, body: NO_BYTES }));
+  }
+
+  find(
+    { id, grant: { space } }: Admitted, refuse: (why: FileRefusal) => void,
+    then: (file: PlacedFile) => void,
+  ): void {
+    this.#parts.ask(space, { kind: 'find', id }, (answer) => {
+      if ('code' in answer) return refuse(answer);
+      const [row] = answer.files;
+      if (row === undefined) refuse(refusal('file-missing'));
+      else then({ space, id, place: row.place });
+    });
+  }
+
+  read(
+    file: PlacedFile, piece: Piece, refuse: (why: FileRefusal) => void,
+    then: (bytes: Uint8Array) => void,
+  ): void {
+    this.#service.read(file, piece, (bytes, error) =>
+      (bytes === undefined ? refuse(this.#failure(error)) : then(bytes)));
+  }
+
+  #takeList(
+    { id, grant: { space, user, csn } }: Admitted, { bytes, hash }: Body,
+    refuse: (why: FileRefusal) => void, then: (upload: Upload) => void,
+  ): void {
+    if (hash !== hashOfList(id)) return refuse(refusal('file-hash-wrong'));
+    const { ask, random } = this.#parts;
+    ask(space, { kind: 'begin', id, user, random: random(), knownCsn: csn }, (answer) => {
+      if ('code' in answer) return refuse(answer);
+      const [row] = answer.files;
+      if (row?.state !== 'coming') return then({ state: 'stored', missing: [] });
+      const file = { space, id, place: row.place };
+      const complete = (mayPut: boolean): void => this.#service.complete(file, (missing, error) => {
+        if (missing === undefined) return refuse(this.#failure(error));
+        if (mayPut && missing[0] === 'list') {
+          return this.#put(file, 'list', bytes, refuse, () => complete(false));
+        }
+        const state: FileRow['state'] = missing.length === 0 ? 'stored' : 'coming';
+        then({ state, missing: missing.filter((one) => one !== 'list').slice(0, MISSING_TOLD_MAX) });
+      });
+      complete(true);
+    });
+  }
+
+  #takeChunk(
+    request: Admitted, chunk: number, { bytes, hash }: Body, refuse: (why: FileRefusal) => void,
+    then: () => void,
+  ): void {
+    this.find(request, refuse, (file) => this.#service.hashOf(file, chunk, (wanted, error) => {
+      if (wanted === undefined) return refuse(this.#failure(error));
+      if (hash !== wanted) return refuse(refusal('file-hash-wrong'));
+      this.#put(file, chunk, bytes, refuse, then);
+    }));
+  }
+
+  /** The row may be deleted and its folder swept during the put, which makes the folder again. */
+  #put(
+    file: PlacedFile, piece: Piece, bytes: Uint8Array, refuse: (why: FileRefusal) => void,
+    then: () => void,
+  ): void {
+    const { space, id, place } = file;
+    this.#service.copies.put(file, piece, bytes, (error) => {
+      this.#parts.ask(space, { kind: 'find', id }, (answer) => {
+        const isGone = !('code' in answer) && answer.files[0]?.place !== place;
+        if (isGone) return this.#service.sweep(space, () => refuse(refusal('file-missing')));
+        if ('code' in answer) refuse(answer);
+        else if (error !== undefined) refuse(this.#failure(error));
+        else then();
+      });
+    });
+  }
+
+  /** The message of a store may name paths and hosts, so it goes only into the log. */
+  #failure(error: OxbowError | undefined): FileRefusal {
+    if (error === undefined) return refusal('file-missing');
+    const { code, message } = error;
+    if (code === 'not-leader' || code === 'server-busy') return { code, message };
+    if (code === 'file-missing') return refusal(code);
+    const { clock, log } = this.#parts;
+    if (Math.abs(clock.now() - (this.#loggedAt.get(code) ?? -Infinity)) >= FAILURES_LOGGED_MS) {
+      this.#loggedAt.set(code, clock.now());
+      log('error', 'files-failed', { code, message });
+    }
+    return refusal(code === 'files-disk-full' ? code : 'files-unavailable');
+  }
+}

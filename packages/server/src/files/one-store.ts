@@ -1,0 +1,53 @@
+/** The copies of files if there is only one store: a bucket for all nodes, or a single server. */
+import { chunkCount, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+import type { Done, Found } from './chunk-store.js';
+import type { FileCopies, PlacedFile } from './file-copies.js';
+import type { FileParts } from './file-parts.js';
+import { inTurn } from './in-turn.js';
+
+const PLACES_PER_ORDER = 10_000;
+
+export class OneStore implements FileCopies {
+  readonly #parts: FileParts;
+
+  constructor(parts: FileParts) {
+    this.#parts = parts;
+  }
+
+  put(file: PlacedFile, piece: Piece, bytes: Uint8Array, done: Done): void {
+    this.#parts.store.put(file, piece, bytes, done);
+  }
+
+  get(file: PlacedFile, piece: Piece, hash: string, done: Found<Uint8Array>): void {
+    const { store, sha256, log } = this.#parts;
+    store.get(file, piece, (bytes, error) => {
+      if (bytes === undefined || sha256(bytes) === hash) return done(bytes, error);
+      log('error', 'chunk-damaged', { space: file.space, place: file.place, piece });
+      // It then counts as missing, so a device that has the file sends it again.
+      store.delete(file, piece, (failure) => done(undefined, failure));
+    });
+  }
+
+  missing(file: PlacedFile, done: Found<readonly Piece[]>): void {
+    const { store, rules: { chunkBytes } } = this.#parts;
+    store.pieces(file, (pieces, error) => {
+      if (pieces === undefined) return done(undefined, error);
+      const present = new Set(pieces);
+      const all: Piece[] = ['list', ...Array<never>(chunkCount(file.id, chunkBytes)).keys()];
+      done(all.filter((piece) => !present.has(piece)));
+    });
+  }
+
+  sweep(space: SpaceId, done: Done): void {
+    const { store, ask } = this.#parts;
+    store.places(space, (all, error) => {
+      if (all === undefined) return done(error);
+      const slices = Array.from({ length: Math.ceil(all.length / PLACES_PER_ORDER) }, (_, at) =>
+        all.slice(at * PLACES_PER_ORDER, (at + 1) * PLACES_PER_ORDER));
+      inTurn(slices, (places, next) => ask(space, { kind: 'unused', places }, (answer) => {
+        if ('code' in answer) return next(new OxbowError(answer.code, answer.message));
+        inTurn(answer.places ?? [], (place, gone) => store.deleteFolder({ space, place }, gone), next);
+      }), done);
+    });
+  }
+}

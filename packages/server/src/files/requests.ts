@@ -1,0 +1,46 @@
+/** Reads what strangers send to the routes for files. Nothing here throws. */
+import { isFileId, type FileRequest } from '@oxbow/sdk/protocol';
+import { pieceOfName } from './chunk-store.js';
+
+/** The reverse of `fileTarget`. Undefined: this is no address of a file. */
+export function readTarget(target: string): FileRequest | undefined {
+  const [, path = '', name, query = ''] = /^([^/?]*)(?:\/([^/?]*))?\?(.*)$/s.exec(target) ?? [];
+  const id = decoded(path);
+  const piece = name === undefined ? undefined : pieceOfName(name);
+  const fields = new Map(query.split('&').map((field) => {
+    const [key = '', ...value] = field.split('=');
+    return [key, decoded(value.join('='))];
+  }));
+  const [grant, signature] = [fields.get('grant'), fields.get('signature')];
+  if (!isFileId(id) || (name !== undefined && piece === undefined)) return undefined;
+  if (grant === undefined || signature === undefined) return undefined;
+  return { id, piece, grant, signature, type: fields.get('type'), name: fields.get('name') };
+}
+
+function decoded(text: string): string | undefined {
+  try {
+    return decodeURIComponent(text);
+  } catch (error) {
+    if (error instanceof URIError) return undefined;
+    throw error;
+  }
+}
+
+/** The bytes with from ≤ offset < to. */
+export interface ByteRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * Reads the header `Range` (RFC 9110 §14). Undefined: send the whole file, as the RFC allows for a
+ * header that is invalid or has several ranges.
+ */
+export function readRange(header: string, size: number): ByteRange | 'unsatisfiable' | undefined {
+  const [, first = '', last = ''] = /^bytes=(\d*)-(\d*)$/i.exec(header) ?? [];
+  if (first === '' && last === '') return undefined;
+  if (first !== '' && last !== '' && Number(last) < Number(first)) return undefined;
+  const from = first === '' ? Math.max(0, size - Number(last)) : Number(first);
+  const to = first === '' || last === '' ? size : Math.min(size, Number(last) + 1);
+  return from < to ? { from, to } : 'unsatisfiable';
+}

@@ -1,0 +1,262 @@
+/**
+ * Carries out orders about files (space/file-orders.ts) at the leader. A task opens its space like
+ * a client, and takes one step in each turn. Its commits are ordered with those of updates, so
+ * garbage collection cannot race with a row that names a file.
+ */
+import type { FileRow } from '@oxbow/sdk/model';
+import { sizeOfFile, type Effect, type SpaceId } from '@oxbow/sdk/protocol';
+import { FILES_FORMAT } from '../log/log-format.js';
+import type { Executed, SpaceActor } from '../space/actor.js';
+import {
+  csnOfPlace, type FileAnswer, type FileOrder, type FileRefusal,
+} from '../space/file-orders.js';
+import { fileDeletion, fileEffect, withoutMark } from '../space/space-files.js';
+import type { Barriers } from './barriers.js';
+import type { NodeParts } from './config.js';
+import type { Guest, SpaceDirectory } from './space-directory.js';
+
+/** What the tasks need of their group. */
+export interface FileGroup {
+  readonly spaces: SpaceDirectory;
+  readonly barriers: Barriers;
+  readonly isFull: boolean;
+  isHeld(space: SpaceId): boolean;
+  add(actor: SpaceActor, commits: readonly Executed[]): void;
+}
+
+/** Each `yield` says what the next step waits for. */
+type Steps = Generator<() => boolean, FileAnswer, undefined>;
+type Order<Kind> = FileOrder & { readonly kind: Kind };
+
+interface Task {
+  readonly space: SpaceId;
+  readonly guest: Guest;
+  readonly done: (answer: FileAnswer) => void;
+  /** In the time of `Turn.elapsedMs`. */
+  readonly untilMs: number;
+  steps?: Steps;
+  isDue: () => boolean;
+}
+
+/** How long a node waits for the answer to an order. */
+export const patienceFor = ({ kind }: FileOrder): number => (kind === 'collect' ? 120_000 : 10_000);
+
+const TASKS_MAX = 4_096;
+/** How many rows an answer or a commit has at most. */
+const ROWS_MAX = 256;
+/** Searching so much text takes about a millisecond. */
+const SEARCHED_CHARS_MAX = 64 * 1_024;
+const NEXT_TURN = (): boolean => true;
+const ignore = (): void => undefined;
+
+export const NO_LEADER: FileRefusal =
+  { code: 'not-leader', message: 'The space has a new leader, or none that answers. Try again.' };
+const BUSY: FileRefusal = { code: 'server-busy', message: 'Too much waits. Try again.' };
+const DELETED: FileRefusal =
+  { code: 'ticket-ended', message: 'The space was deleted after the ticket was made.' };
+
+export class FileTasks {
+  readonly #node: NodeParts;
+  readonly #group: FileGroup;
+  readonly #tasks = new Set<Task>();
+  /**
+   * All nodes have known files at some time. So uploads need not wait for a node that is down and
+   * has said nothing since this one started.
+   */
+  #areFilesKnown = false;
+
+  constructor(node: NodeParts, group: FileGroup) {
+    this.#node = node;
+    this.#group = group;
+  }
+
+  begin(space: SpaceId, order: FileOrder, done: Task['done']): void {
+    if (this.#tasks.size >= TASKS_MAX) return done(BUSY);
+    const task: Task = {
+      space, done, isDue: () => false, untilMs: this.#node.turn.elapsedMs + patienceFor(order),
+      guest: {
+        user: null, spaceChanged: ignore, barrierReached: ignore, barrierFailed: ignore,
+        spaceRefused: (_, __, message) => this.#end(task, { ...BUSY, message }),
+        spaceReady: (actor) => {
+          task.steps = this.#carryOut(actor, order);
+          task.isDue = NEXT_TURN;
+        },
+      },
+    };
+    this.#tasks.add(task);
+    this.#group.spaces.want(space, task.guest);
+  }
+
+  /** Call this once in each turn, before its commits are proposed. */
+  step(): void {
+    for (const task of this.#tasks) {
+      const step = task.isDue() ? task.steps?.next() : undefined;
+      if (step?.done === true) this.#end(task, step.value);
+      else if (step !== undefined) task.isDue = step.value;
+      else if (this.#node.turn.elapsedMs >= task.untilMs) this.#end(task, BUSY);
+    }
+  }
+
+  /** True if a task needs another turn. */
+  get isDue(): boolean {
+    for (const task of this.#tasks) if (task.isDue()) return true;
+    return false;
+  }
+
+  /** Call this when another server may lead. */
+  forget(): void {
+    for (const task of this.#tasks) this.#end(task, NO_LEADER);
+  }
+
+  #end(task: Task, answer: FileAnswer): void {
+    if (!this.#tasks.delete(task)) return;
+    task.steps?.return(answer);
+    this.#group.spaces.leave(task.space, task.guest);
+    task.done(answer);
+  }
+
+  *#carryOut(actor: SpaceActor, order: FileOrder): Steps {
+    const answer = yield* this.#answer(actor, order);
+    const csn = actor.nextCsn - 1;
+    if (actor.chosenCsn < csn) yield () => actor.chosenCsn >= csn;
+    return answer;
+  }
+
+  *#answer(actor: SpaceActor, order: FileOrder): Steps {
+    const { files } = actor;
+    this.#areFilesKnown ||= files.count > 0;
+    switch (order.kind) {
+      case 'find':
+        return found(files.find(order.id));
+      case 'list':
+        return { files: first(files.all(order.after), () => true) };
+      case 'begin':
+        return yield* this.#beginUpload(actor, order);
+      case 'set':
+        return yield* this.#set(actor, order);
+      case 'unused':
+        return yield* this.#unused(actor, order);
+      case 'collect':
+        return yield* this.#collect(actor, order);
+    }
+  }
+
+  *#beginUpload(actor: SpaceActor, { id, user, random, knownCsn }: Order<'begin'>): Steps {
+    yield* this.#untilWritable(actor);
+    if (knownCsn < actor.deletedCsn) return DELETED;
+    const { files, space } = actor;
+    const known = files.find(id);
+    if (known !== undefined) {
+      // A row is about to name the file.
+      if (known.unnamedAt !== undefined) this.#commit(actor, [fileEffect(withoutMark(known))]);
+      return found(files.find(id));
+    }
+    const outdated = this.#areFilesKnown ? undefined : this.#outdated();
+    if (outdated !== undefined) return outdated;
+    this.#areFilesKnown = true;
+    const { spaceFilesMax, spaceFileBytesMax } = this.#node.config.limits;
+    const file: FileRow = { id, place: `${actor.nextCsn}-${random}`, user, state: 'coming' };
+    const effects = [fileEffect(file)];
+    const isRoom = files.count < spaceFilesMax && actor.hasRoomFor(effects) &&
+      files.bytes + sizeOfFile(id) <= spaceFileBytesMax;
+    if (!isRoom) {
+      const message = `'${space}' has ${files.count} files with ${files.bytes} bytes, and no room for this one. ` +
+        'Delete rows that name files, or ask the operator for a larger quota.';
+      return { code: 'files-quota-used', message };
+    }
+    this.#commit(actor, effects);
+    return found(file);
+  }
+
+  *#set(actor: SpaceActor, { id, place, state }: Order<'set'>): Steps {
+    yield* this.#untilWritable(actor);
+    const known = actor.files.find(id);
+    if (known?.place === place && known.state !== state) {
+      const { user, unnamedAt } = known;
+      this.#commit(actor, [fileEffect({
+        id, place, user, state,
+        ...(state === 'coming' && { isLost: true }), ...(unnamedAt !== undefined && { unnamedAt }),
+      })]);
+    }
+    return found(actor.files.find(id));
+  }
+
+  /**
+   * A folder is made only after its row is chosen. So behind a barrier, a folder without a row is
+   * garbage. But one that is ahead of the commits is kept: the server was restored from an older
+   * backup, or has started with the wrong data, and the operator may want to go back.
+   */
+  *#unused(actor: SpaceActor, { places }: Order<'unused'>): Steps {
+    let isCurrent = false;
+    this.#group.barriers.ask({ then: () => void (isCurrent = true) });
+    yield () => isCurrent;
+    const unused = new Set(
+      places.filter((place) => csnOfPlace(place) < actor.nextCsn || actor.deletedCsn > 0));
+    for (const { place } of actor.files.all()) unused.delete(place);
+    return { files: [], places: [...unused] };
+  }
+
+  *#collect(actor: SpaceActor, { isAtOnce }: Order<'collect'>): Steps {
+    const { files } = actor;
+    // An older leader would not clear the marks.
+    const outdated = files.count > 0 ? this.#outdated() : undefined;
+    if (outdated !== undefined) return outdated;
+    const { config: { limits: { fileGraceMs, historyMs }, isDateAhead } } = this.#node;
+    const keptMs = Math.max(fileGraceMs, historyMs);
+    const search = files.search();
+    let dueAt = Infinity;
+    try {
+      while (!search.step(SEARCHED_CHARS_MAX)) yield NEXT_TURN;
+      for (let page = first(files.all(), () => true); page.length > 0;) {
+        yield NEXT_TURN;
+        yield* this.#untilWritable(actor);
+        const now = Math.trunc(this.#node.config.date?.() ?? this.#node.turn.now);
+        const effects: Effect[] = [];
+        for (const file of page.flatMap(({ id }) => files.find(id) ?? [])) {
+          const mark = files.markOf(file);
+          const isOld = mark !== undefined && now >= mark + keptMs && isDateAhead?.() !== true;
+          if (!search.unnamed.has(file.id)) {
+            if (file.unnamedAt !== undefined) effects.push(fileEffect(withoutMark(file)));
+          } else if (isAtOnce || isOld) effects.push(fileDeletion(file));
+          else {
+            const unnamedAt = mark ?? actor.atOf(now);
+            if (mark === undefined) effects.push(fileEffect({ ...file, unnamedAt }));
+            dueAt = Math.min(dueAt, unnamedAt + keptMs);
+          }
+        }
+        if (effects.length > 0) this.#commit(actor, effects);
+        page = first(files.all(page.at(-1)?.id), () => true);
+      }
+    } finally {
+      search.end();
+    }
+    const coming = first(files.all(), ({ state }) => state === 'coming');
+    return { files: coming, dueAt: dueAt === Infinity ? undefined : dueAt };
+  }
+
+  *#untilWritable({ space }: SpaceActor): Generator<() => boolean, void, undefined> {
+    const { awaitsTime, lacksTime } = this.#node.config;
+    const isWritable = (): boolean => !this.#group.isFull && !this.#group.isHeld(space) &&
+      awaitsTime?.() !== true && lacksTime?.() !== true;
+    if (!isWritable()) yield isWritable;
+  }
+
+  #commit(actor: SpaceActor, effects: readonly Effect[]): void {
+    this.#group.add(actor, [actor.commitFiles(effects, this.#node.turn.now)]);
+  }
+
+  #outdated(): FileRefusal | undefined {
+    const nodes = this.#node.config.unreadableBy(FILES_FORMAT);
+    const message = `These nodes have not said that they know files: ${nodes.join(', ')}. Update and start them.`;
+    return nodes.length === 0 ? undefined : { code: 'nodes-outdated', message };
+  }
+}
+
+const found = (file: FileRow | undefined): FileAnswer =>
+  ({ files: file === undefined ? [] : [file] });
+
+function first(files: Iterable<FileRow>, isWanted: (file: FileRow) => boolean): FileRow[] {
+  const page: FileRow[] = [];
+  for (const file of files) if (isWanted(file) && page.push(file) === ROWS_MAX) break;
+  return page;
+}

@@ -1,0 +1,72 @@
+/** Joins the machines for files (files/) to a node: its engine, its questions and its clock. */
+import { createHash, createHmac } from 'node:crypto';
+import type { AppDefinition } from '@oxbow/sdk/model';
+import { fileRules } from '@oxbow/sdk/protocol';
+import type { ServingEngine } from '../engine/engine.js';
+import type { ChunkStore } from '../files/chunk-store.js';
+import { Collector } from '../files/collector.js';
+import type { FileCopies } from '../files/file-copies.js';
+import type { FileParts } from '../files/file-parts.js';
+import { FileRoutes } from '../files/file-routes.js';
+import { FileService } from '../files/file-service.js';
+import { OneStore } from '../files/one-store.js';
+import { Tickets } from '../files/tickets.js';
+import { NO_LEADER } from '../group/file-tasks.js';
+import type { GroupHostParts } from './group-host.js';
+import type { NodeQuestions } from './node-questions.js';
+
+/** What a node needs of the world to keep files. */
+export interface FileDrivers {
+  readonly store: ChunkStore;
+  /** The secret for tickets, the same on all nodes. Undefined: clients get no files. */
+  readonly key: string | undefined;
+  /** 16 random hex digits. */
+  readonly random: () => string;
+  /** Default: `OneStore`. */
+  readonly copies?: ((parts: FileParts) => FileCopies) | undefined;
+}
+
+export interface NodeFilesParts extends Pick<GroupHostParts, 'app' | 'clock' | 'logger'> {
+  readonly name: string;
+  readonly limits: FileParts['limits'];
+  readonly engine: Pick<ServingEngine, 'groupOf' | 'leaderOf'>;
+  readonly questions: Pick<NodeQuestions, 'askForFiles'>;
+}
+
+export class NodeFiles {
+  readonly service: FileService;
+  /** It also runs if the app has no `files` any more, so that their bytes still go. */
+  readonly collector: Collector;
+  /** Undefined: clients get no files. */
+  readonly routes: FileRoutes | undefined;
+
+  constructor(
+    node: NodeFilesParts, { store, random, copies }: FileDrivers, tickets: Tickets | undefined,
+  ) {
+    const { app, name, limits, clock, logger, engine, questions } = node;
+    const parts: FileParts = {
+      limits, store, clock, random, sha256, rules: fileRules(app.files ?? {}),
+      log: (level, event, fields) => logger.log(level, event, fields),
+      isLeaderOf: (space) => engine.leaderOf(engine.groupOf(space)) === name,
+      ask: (space, order, done) => {
+        const group = engine.groupOf(space);
+        const leader = engine.leaderOf(group);
+        if (leader === undefined) return clock.soon(() => done(NO_LEADER));
+        questions.askForFiles(
+          leader, { what: 'files', group, space, order }, (answer) => done(answer ?? NO_LEADER));
+      },
+    };
+    this.service = new FileService(parts, copies?.(parts) ?? new OneStore(parts));
+    this.collector = new Collector(parts, this.service);
+    this.routes = tickets && new FileRoutes(parts, this.service, tickets);
+  }
+}
+
+/** Undefined: the app has no `files`, or the node has no key. */
+export const ticketsOf = (app: AppDefinition, drivers?: FileDrivers): Tickets | undefined =>
+  (app.files && drivers?.key !== undefined ? new Tickets(drivers.key, app.name, hmac) : undefined);
+
+const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
+
+const hmac = (key: string, text: string): string =>
+  createHmac('sha256', key).update(text).digest('hex');
