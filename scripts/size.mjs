@@ -19,6 +19,7 @@ const CASES = [
   ['model', '*', '/model', 16.3],
   ['protocol', '*', '/protocol', 25],
   ['connections to other devices', '*', '/peers', 50],
+  ['files', '*', '/files', 8],
   ['React hooks', '*', '/react', 2.4],
   ['TanStack DB collections', '*', '/tanstack', 1.7],
   ['inspector', '*', '/inspector', 15.2],

@@ -20,6 +20,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/storage': 'writing a storage driver',
   '@oxbow/sdk/peers': 'direct connections between browsers',
   '@oxbow/sdk/backend': 'locks, jobs, the change feed and reports',
+  '@oxbow/sdk/files': 'photos, PDFs and videos in rows',
   '@oxbow/sdk/react': 'hooks',
   '@oxbow/sdk/tanstack': 'collections for TanStack DB',
   '@oxbow/sdk/inspector': 'what a replica holds and does',

@@ -109,6 +109,7 @@ export async function openReplica<A extends AppDefinition>(
       : undefined,
     onReport,
   };
+  const files = app.files && await loaded('files', import('./features/files/open-files.js'));
   // Check the signal first, because a tab contacts other tabs as soon as its host is created.
   throwIfAborted(signal);
   const tabs = sync.find(isTabs);
@@ -135,9 +136,11 @@ export async function openReplica<A extends AppDefinition>(
   const stopChecks = app.access
     && loaded('the check of closed spaces', import('./features/stored-spaces/closed-check.js'))
       .then(({ checkClosedSpaces }) => page.ask(checkClosedSpaces), onReport);
+  const stopFiles = files?.openFiles(page);
   const stopHints = onNetworkHint(() => page.present.hurry());
   const onClose = (): void => {
     stopHints();
+    stopFiles?.();
     void stopChecks?.then((stop) => stop?.());
     peers?.close();
   };

@@ -3,7 +3,7 @@
  * return current values.
  */
 import type { StoreCondition } from '../drivers/storage/storage.js';
-import type { SpaceFacts } from '../replica/health.js';
+import type { FilesHealth, SpaceFacts } from '../replica/health.js';
 import type { Stall } from '../replica/primitives/stall.js';
 import type { LinkHealth } from '../replica/links/session.js';
 
@@ -33,7 +33,7 @@ export interface StorageHealth {
   readonly quotaBytes?: number;
   /**
    * Set if the store was empty although there had been data, or if it was deleted while it was
-   * open. Names the spaces whose unsynced updates were lost. Reported as `store-evicted`.
+   * open. Names the spaces whose unsynced updates or files were lost. Reported as `store-evicted`.
    */
   readonly evicted?: { readonly unsynced: readonly string[] };
 }
@@ -54,6 +54,7 @@ export interface HealthSource {
   };
   /** Counts the own updates that only this replica has, and those that are not even on its disk. */
   unshared(): Unshared;
+  files?(): FilesHealth | undefined;
   links(): readonly LinkHealth[];
   onChange(fn: () => void): () => void;
 }
@@ -99,6 +100,14 @@ export class ReplicaHealth {
   protected atRisk({ unsynced, unsaved }: Unshared): number {
     // Updates that are saved only in memory are lost with the page.
     return this.#source.storage().kind === 'memory' ? unsynced : unsaved;
+  }
+
+  /**
+   * The files on this device, in all tabs. Undefined if the app has no `files`, and for a moment
+   * after the start.
+   */
+  get files(): FilesHealth | undefined {
+    return this.#source.files?.();
   }
 
   /** The state of the connection over each transport. */

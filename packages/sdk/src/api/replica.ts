@@ -174,8 +174,8 @@ export class Replica<A extends AppDefinition> {
 
   /**
    * Deletes a closed space from this device. The server keeps it, and `open` fetches it again.
-   * Errors: `space-open` while any tab has it open, `space-unsynced` while updates or conflicts
-   * wait in it, `store-failed`, `part-unavailable`, and those of `open`.
+   * Errors: `space-open` while any tab has it open, `space-unsynced` while updates, conflicts
+   * or files wait in it, `store-failed`, `part-unavailable`, and those of `open`.
    */
   async forget(name: string): Promise<void> {
     if (!isSpaceId(name)) throw badSpace(name);
@@ -290,6 +290,8 @@ export class Replica<A extends AppDefinition> {
    * is reported and left out. With `peers()`, the file also has the updates of others in the open
    * spaces. Errors: `part-unavailable`, and if nothing else is unsynced, the reason why a space
    * could not be read: `bundle-too-large`, and those of `open`.
+   *
+   * It lacks the bytes of files. If some are unsynced, `files-left-out` is reported.
    *
    * @example
    * const file = new Blob([await replica.exportUnsynced()]);
@@ -422,6 +424,7 @@ export class Replica<A extends AppDefinition> {
     };
     const health = new SpaceHealth({
       ...this.#source, now: () => clock.now(), facts: () => page.present.facts(id) ?? CLOSED,
+      files: () => page.present.files?.health(id),
     });
     const whenCurrent = (ready: () => void): (() => void) => {
       mustReplica();
@@ -433,6 +436,7 @@ export class Replica<A extends AppDefinition> {
     });
     const space: Space<A> = new Space({
       id, app, features, health, closing: this.#closing, clock, whenCurrent, onRefused, report,
+      page, isOpen: () => this.#spaces.get(id)?.space === space,
       close: () => this.#closeSpace(space),
       get replica() {
         return mustReplica();
@@ -446,6 +450,7 @@ export class Replica<A extends AppDefinition> {
     return {
       storage: () => page.present.storage,
       unshared: () => page.present.unshared,
+      files: () => page.present.files?.health(),
       links: () => page.present.machine.links,
       onChange: (fn) => page.ask(({ machine }) => machine.onHealthChange(fn)),
     };

@@ -17,6 +17,7 @@ import { Conflict, type ConflictOf } from './conflict.js';
 import type { Features } from './features.js';
 import type { SpaceHealth } from './health.js';
 import { spaceClosed } from '../host/host-errors.js';
+import type { Page } from '../host/page.js';
 import { INSIDES } from './insides.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
 import type { OnRefused } from './refusal-watch.js';
@@ -53,6 +54,9 @@ export interface SpaceParts<A extends AppDefinition> {
    */
   readonly whenCurrent: (ready: () => void) => () => void;
   readonly onRefused: OnRefused;
+  readonly page: Pick<Page<A>, 'present'>;
+  /** False after the last `close` of this object. */
+  readonly isOpen: () => boolean;
   /** Undoes one `open`. Returns true if that was the last one. */
   readonly close: () => boolean;
 }

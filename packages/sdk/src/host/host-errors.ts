@@ -11,6 +11,12 @@ export const tooManySpaces = (): OxbowError =>
 export const spaceClosed = (space: string): OxbowError =>
   new OxbowError('space-not-open', `Space '${space}' was closed. Open it again.`);
 
+/**
+ * A store notes which spaces have unsynced updates. With this before its name, a space has unsynced
+ * files. No space has a blank in its name.
+ */
+export const FILES_MARK = 'the files of ';
+
 export function evicted(unsynced: readonly string[]): OxbowError {
   const loss = unsynced.length === 0
     ? 'All of it was synced and is loaded again.'

@@ -11,13 +11,13 @@ import type { OxbowError} from '../protocol/index.js';
 import { invariant, isSpaceId, type SpaceId } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import type { LinkId, PersistOp, ReplicaOutputs, Token } from '../replica/primitives/outputs.js';
-import type { SpaceFacts } from '../replica/health.js';
+import type { FilesHealth, SpaceFacts } from '../replica/health.js';
 import { ReplicaMachine, type MachineConfig } from '../replica/machine.js';
 import type { Profile } from '../replica/disk/profile.js';
 import type { SpaceReplica } from '../replica/space/space.js';
 import type { StoredRecords } from '../replica/disk/store-keys.js';
 import type { HostConfig } from './host-config.js';
-import { badSpace, evicted, tooManySpaces } from './host-errors.js';
+import { badSpace, evicted, FILES_MARK, tooManySpaces } from './host-errors.js';
 import { HostLinks } from './host-links.js';
 import { SteadyClock } from './steady-clock.js';
 import { closeUnsaved, replicaClosed } from './closing.js';
@@ -27,7 +27,7 @@ import { readSpacesWithUpdates, readStoredSpace } from './stored-space.js';
 
 /** The store was empty although there had been data, or it was deleted while it was open. */
 export interface Evicted {
-  /** The spaces whose unsynced updates are lost, because they were not in memory either. */
+  /** The spaces whose unsynced updates or files are lost, because they were not in memory. */
   readonly unsynced: readonly string[];
 }
 
@@ -60,6 +60,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * deleted on purpose since.
    */
   deletion: Store['deletion'];
+  /** Set if the app has `files` (features/files/). */
+  files: { health(space?: SpaceId): FilesHealth | undefined; stop(): void } | undefined;
   #machine: ReplicaMachine<A> | undefined;
   #condition: StoreCondition = {};
   #loss: OxbowError | undefined;
@@ -236,6 +238,11 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   /** With tabs: asks the keeper to forget the space. The returned function ends the wait. */
   forgetElsewhere?(space: SpaceId, done: Done<void>): () => void;
 
+  /** With tabs: a channel to the others for a feature, and the number of this tab. */
+  channel?(
+    name: string, received: (message: unknown) => void,
+  ): { readonly seat: number; post(message: unknown): void };
+
   /** Brings the space into memory, without keeping it there. */
   want(space: SpaceId, done: Done<SpaceReplica<A>>): void {
     const open = this.opened(space);
@@ -391,6 +398,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    */
   sleep(isOver = false): void {
     const { phase, store } = this;
+    this.files?.stop();
     if (phase === 'running') {
       if (!isOver) this.machine.endTurn(this.now, true);
       this.phase = 'asleep';
@@ -611,7 +619,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   }
 
   #noteEvicted(unsynced: readonly string[]): void {
-    this.#evicted = { unsynced };
+    this.#evicted = { unsynced: [...new Set(unsynced.map((name) => name.replace(FILES_MARK, '')))] };
     this.config.onReport?.(evicted(unsynced));
   }
 

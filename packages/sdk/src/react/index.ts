@@ -7,6 +7,8 @@ export type { LiveOptions } from './use-live.js';
 export { useReceipt } from './use-receipt.js';
 export type { ReceiptState } from './use-receipt.js';
 export { useConflicts, usePending } from './use-lists.js';
+export { useFile } from './use-file.js';
+export type { ShownFile } from './use-file.js';
 export { useRight } from './use-right.js';
 export { useHealth } from './use-health.js';
 export type { HealthState, Watched } from './use-health.js';

@@ -13,6 +13,18 @@ import type { LinkHealth } from './links/session.js';
 import type { Stall } from './primitives/stall.js';
 import type { SpaceRight } from './space/known-right.js';
 
+/** The files on this device. */
+export interface FilesHealth {
+  /** How many files this device must still bring to the server. */
+  readonly unsynced: number;
+  /** How many of them would be lost if the page were closed now. */
+  readonly unsaved: number;
+  /** How much of them is still to be sent. */
+  readonly unsyncedBytes: number;
+  /** How much all files take on this device, with the cache. */
+  readonly hereBytes: number;
+}
+
 /** Facts about one open space. */
 export interface SpaceFacts {
   readonly links: readonly LinkHealth[];

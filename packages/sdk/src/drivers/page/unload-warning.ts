@@ -8,6 +8,7 @@
 export interface UnsavedHealth {
   readonly unsynced: number;
   readonly unsaved: number;
+  readonly files?: { readonly unsynced: number; readonly unsaved: number } | undefined;
   subscribe(fn: () => void): () => void;
 }
 
@@ -21,9 +22,9 @@ export interface UnloadWarning {
 
 /**
  * Makes the browser ask before the user leaves the page while there are unsaved (or unsynced)
- * updates. Browsers ask only on pages that the user has interacted with. iPhones and iPads never
- * ask: show `health.unsaved` there. The returned function stops this. Does nothing outside of a
- * page.
+ * updates or files. Browsers ask only on pages that the user has interacted with. iPhones and iPads
+ * never ask: show `health.unsaved` there. The returned function stops this. Does nothing outside of
+ * a page.
  *
  * @example
  * const stop = warnBeforeUnload(replica);
@@ -35,8 +36,9 @@ export function warnBeforeUnload(
   const { health } = replica;
   const ofInterest = options.while ?? 'unsaved';
   let isListening = false;
+  const isAtRisk = (): boolean => health[ofInterest] + (health.files?.[ofInterest] ?? 0) > 0;
   const ask = (event: BeforeUnloadEvent): void => {
-    if (health[ofInterest] > 0) event.preventDefault();
+    if (isAtRisk()) event.preventDefault();
   };
   const listen = (wanted: boolean): void => {
     if (wanted === isListening) return;
@@ -44,7 +46,7 @@ export function warnBeforeUnload(
     if (wanted) addEventListener('beforeunload', ask);
     else removeEventListener('beforeunload', ask);
   };
-  const look = (): void => listen(health[ofInterest] > 0);
+  const look = (): void => listen(isAtRisk());
   const stop = health.subscribe(look);
   look();
   return () => {

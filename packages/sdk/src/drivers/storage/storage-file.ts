@@ -4,13 +4,14 @@
  * store is opened, so that browsers, and servers without such a store, do not need it.
  */
 import { chmodSync, existsSync, rmSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type * as Lmdb from 'lmdb';
 import { OxbowError } from '../../protocol/index.js';
 import { ensureFolder, isDiskFull } from '../disk/index.js';
+import { folderChunks } from './folder-chunks.js';
 import { keyBytes, keyOfBytes } from './key-bytes.js';
 import { QueuedStore, type Pair } from './queued-store.js';
-import type { Collection, Done, KeyRange, Storage, Store, StoreOp } from './storage.js';
+import type { ChunkStore, Collection, Done, KeyRange, Storage, Store, StoreOp } from './storage.js';
 import { failed, succeeded } from './store-queue.js';
 import { lockStore, takeOwnership, type StoreLock } from './store-owner.js';
 
@@ -51,10 +52,13 @@ export function file(path: string, options: FileOptions = {}): Storage {
 class FileStorage implements Storage {
   readonly #folder: string;
   readonly #options: FileOptions;
+  readonly chunks: ChunkStore;
 
   constructor(folder: string, options: FileOptions) {
     this.#folder = folder;
     this.#options = options;
+    const files = filesPath(folder);
+    this.chunks = folderChunks(files, options.durability !== 'relaxed', (cause) => brokenError(files, cause));
   }
 
   open(done: Done<Store>): void {
@@ -157,6 +161,7 @@ class FileStore extends QueuedStore {
     let result: Result<void> = succeeded(undefined);
     this.#beforeUnlock = () => {
       try {
+        rmSync(filesPath(dirname(this.#path)), { recursive: true, force: true, maxRetries: 3 });
         for (const suffix of ['', '-lock']) rmSync(this.#path + suffix, { force: true });
       } catch (cause) {
         result = failed(brokenError(this.#path, cause));
@@ -208,6 +213,7 @@ function closeToOthers(path: string): void {
 }
 
 const databasePath = (folder: string): string => join(folder, 'store.mdb');
+const filesPath = (folder: string): string => `${databasePath(folder)}-files`;
 
 async function loadLmdb(): Promise<typeof Lmdb> {
   try {

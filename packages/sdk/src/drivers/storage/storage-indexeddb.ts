@@ -77,6 +77,10 @@ class IndexedDbStorage implements Storage {
     return this.#name;
   }
 
+  get chunks(): string {
+    return `${this.#name} files`;
+  }
+
   open(done: Done<Store>): void {
     this.#open({ ifAvailable: this.#options.waitForLock !== true }, done);
   }
@@ -114,6 +118,7 @@ class IndexedDbStorage implements Storage {
   async #delete(): Promise<void> {
     await deleteDB(this.#name);
     await deleteDB(keysDatabaseOf(this.#name));
+    await deleteDB(this.chunks);
   }
 
   #hold<T>(

@@ -4,7 +4,7 @@
  * callbacks in a later turn, so that one loop, real or simulated, decides the order. Each driver
  * passes the tests in `laws/storage-laws.ts`.
  */
-import type { OxbowError } from '../../protocol/index.js';
+import type { OxbowError, Piece } from '../../protocol/index.js';
 
 export const COLLECTIONS = ['meta', 'updates', 'entries', 'pages'] as const;
 export type Collection = (typeof COLLECTIONS)[number];
@@ -117,6 +117,26 @@ export interface Store {
   noteUnsettled?(space: string, hasUnsettled: boolean): void;
 }
 
+/**
+ * Where the files of a replica lie (docs/files.md). Each copy of a file has a place, with a note and
+ * the pieces of the file. Writes to one place take effect in the order of the calls. Errors: those
+ * of `Store.write`.
+ */
+export interface ChunkStore {
+  /** The notes of all places. */
+  notes(done: Done<readonly string[]>): void;
+  /** The first write to a place is its note. */
+  note(place: string, text: string, done: Done<void>): void;
+  /** Undefined if the piece is missing or cannot be read any more. */
+  get(place: string, piece: Piece, done: Done<Uint8Array<ArrayBuffer> | undefined>): void;
+  put(place: string, piece: Piece, bytes: Uint8Array<ArrayBuffer>, done: Done<void>): void;
+  /** Deletes the note and the pieces, if there are any. */
+  remove(place: string, done: Done<void>): void;
+  close?(): void;
+  /** Set by the owner. Called when the store was deleted. It is empty afterwards. */
+  onLost?: (() => void) | undefined;
+}
+
 export interface Storage {
   /** Errors: `store-in-use`, `store-newer`, `store-unavailable`. */
   open(done: Done<Store>): void;
@@ -135,4 +155,9 @@ export interface Storage {
    * `destroyStorage`, which also takes care of other tabs.
    */
   destroy?(done: Done<void>): void;
+  /**
+   * The store for files, or the name of an IndexedDB database for them. `destroy` deletes it, too.
+   * If this is absent, files lie in the replica's own store, as text.
+   */
+  readonly chunks?: ChunkStore | string;
 }

@@ -57,6 +57,10 @@ async function exportUnsynced<A extends AppDefinition>(
   // Throw instead of returning an empty file, which would look as if nothing were unsynced.
   if (found.length === 0 && failures[0] !== undefined) throw failures[0];
   failures.forEach(report);
+  const count = parts.page.present.files?.health()?.unsynced ?? 0;
+  if (count > 0) {
+    report(new OxbowError('files-left-out', `The export lacks the bytes of ${count} unsynced files. Save them with blob(), and add them again.`));
+  }
   return encodeUnsynced({ app: app.name, user, spaces: found });
 }
 

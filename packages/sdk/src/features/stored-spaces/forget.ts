@@ -41,7 +41,8 @@ export function forget<A extends AppDefinition>(
     }
     const isCarrying = open.replica.tentative.length > 0 && machine.isNeeded(open);
     const hasConflicts = open.replica.conflicts().length > 0;
-    if (open.replica.awaitedCount > 0 || hasConflicts || isCarrying
+    const hasFiles = (host.files?.health(space)?.unsynced ?? 0) > 0;
+    if (open.replica.awaitedCount > 0 || hasConflicts || isCarrying || hasFiles
       || machine.joint?.isNeeded(space) === true) {
       return end(failed(spaceUnsynced(space)));
     }
@@ -68,6 +69,6 @@ const spaceOpen = (space: SpaceId): OxbowError => new OxbowError(
 
 const spaceUnsynced = (space: SpaceId): OxbowError => new OxbowError(
   'space-unsynced',
-  `Updates or conflicts wait in space '${space}'. Let the updates be committed, and dismiss the `
-    + 'conflicts.',
+  `Updates, files or conflicts wait in space '${space}'. Let them reach the server, and dismiss `
+    + 'the conflicts.',
 );

@@ -17,7 +17,7 @@
  */
 import { takeOver } from '../../drivers/storage/fenced-store.js';
 import { failed, storeDeleted, succeeded } from '../../drivers/storage/store-queue.js';
-import { lockName, type TabDriver } from './tab-driver.js';
+import { lockName, type TabChannel, type TabDriver } from './tab-driver.js';
 import type { Done, Storage, Store } from '../../drivers/storage/storage.js';
 import type { Transport } from '../../drivers/transport/transport.js';
 import type { AppDefinition } from '../../model/index.js';
@@ -460,6 +460,18 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
         word: (word) => this.#wordFromKeeper(word),
       },
     });
+  }
+
+  override channel(
+    name: string, received: (message: unknown) => void,
+  ): { readonly seat: number; post(message: unknown): void } {
+    let line: TabChannel | undefined =
+      this.#driver.channel(`oxbow:${this.#storage.sharedName}:${name}`, received);
+    this.#letGo.push(() => {
+      line?.close();
+      line = undefined;
+    });
+    return { seat: this.#election.seat, post: (message) => line?.post(message) };
   }
 
   #announce(): void {

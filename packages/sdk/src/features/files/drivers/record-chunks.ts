@@ -1,0 +1,97 @@
+/**
+ * Files in the replica's own store, as base64. That works with any storage. A SQLite database could
+ * not be used beside its store anyway: the transactions of one connection must not overlap. Each
+ * write is small, because updates wait in the same line.
+ *
+ * The keys lie in `entries`, behind those of all spaces:
+ *
+ * | key | value |
+ * | --- | --- |
+ * | `note` place | the note; empty while the place is being removed |
+ * | `piece` place piece | the bytes |
+ * | `has` place piece | nothing: it lists the pieces without reading them |
+ */
+import type { ChunkStore, Done, Store, StoreOp } from '../../../drivers/storage/storage.js';
+import { failed, succeeded } from '../../../drivers/storage/store-queue.js';
+import { OxbowError } from '../../../protocol/index.js';
+
+export interface StoreLender {
+  /** See `ReplicaHost.beside`. */
+  beside(use: (store: Store | undefined, end: () => void) => void): void;
+}
+
+const collection = 'entries';
+const NOTE = '\uffffnote ';
+const PIECE = '\uffffpiece ';
+const HAS = '\uffffhas ';
+const REMOVED_AT_ONCE = 4;
+
+export function recordChunks(lender: StoreLender): ChunkStore {
+  const use = <T>(job: (store: Store, done: Done<T>) => void, done: Done<T>): void =>
+    lender.beside((store, end) => {
+      if (store === undefined) return done(failed(new OxbowError('store-closed', 'The store is closed.')));
+      job(store, (result) => {
+        end();
+        done(result);
+      });
+    });
+  const write = (ops: readonly StoreOp[], done: Done<void>): void =>
+    use((store, written) => store.write(ops, written), done);
+  /** Reads the records whose keys lie between `from` and `from + end`. */
+  const read = <T>(
+    from: string, end: string, done: Done<T>,
+    then: (pairs: readonly (readonly [string, string])[]) => void,
+  ): void => use<Parameters<typeof then>[0]>(
+    (store, found) => store.read(collection, { from, to: from + end }, found),
+    (found) => (found.ok ? then(found.value) : done(found)),
+  );
+  const put = (key: string, value = ''): StoreOp => ({ kind: 'put', collection, key, value });
+  const drop = (key: string): StoreOp => ({ kind: 'delete', collection, key });
+
+  const remove: ChunkStore['remove'] = (place, done) => read(`${HAS}${place} `, '~', done, (has) => {
+    const next = (from: number): void => {
+      const keys = has.slice(from, from + REMOVED_AT_ONCE).map(([key]) => key);
+      const ops = keys.flatMap((key) => [drop(key), drop(PIECE + key.slice(HAS.length))]);
+      if (from + REMOVED_AT_ONCE >= has.length) return write([...ops, drop(NOTE + place)], done);
+      write([...ops, put(NOTE + place)], (written) =>
+        (written.ok ? next(from + REMOVED_AT_ONCE) : done(written)));
+    };
+    next(0);
+  });
+
+  return {
+    notes: (done) => read(NOTE, '~', done, (notes) => {
+      // If this fails, the next start tries again.
+      for (const [key, note] of notes) if (!note) remove(key.slice(NOTE.length), () => undefined);
+      done(succeeded(notes.flatMap(([, note]) => note || [])));
+    }),
+    note: (place, text, done) => write([put(NOTE + place, text)], done),
+    get: (place, piece, done) => read(`${PIECE}${place} ${piece}`, '\0', done, ([found]) =>
+      done(succeeded(found && bytesOf(found[1])))),
+    put: (place, piece, bytes, done) => write(
+      [put(`${HAS}${place} ${piece}`), put(`${PIECE}${place} ${piece}`, textOf(bytes))], done),
+    remove,
+  };
+}
+
+function textOf(bytes: Uint8Array): string {
+  let chars = '';
+  // A call takes only so many arguments.
+  for (let at = 0; at < bytes.length; at += 8_192) {
+    chars += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + 8_192));
+  }
+  return btoa(chars);
+}
+
+function bytesOf(text: string): Uint8Array<ArrayBuffer> | undefined {
+  let chars;
+  try {
+    chars = atob(text);
+  } catch {
+    // The record is damaged.
+    return undefined;
+  }
+  const bytes = new Uint8Array(chars.length);
+  for (let at = 0; at < chars.length; at++) bytes[at] = chars.charCodeAt(at);
+  return bytes;
+}

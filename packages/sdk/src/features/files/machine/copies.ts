@@ -1,0 +1,142 @@
+/**
+ * The files on this device. All tabs use one store directly, so that no bytes travel between them.
+ * Each tab has the notes of all copies in memory, and tells the others what it changes. A piece is
+ * written before the note that counts it, and is checked whenever it is read.
+ */
+import {
+  hashOfChunk, hashOfList, hexOf, OxbowError, sizeOfFile,
+  type FileId, type Piece, type SpaceId,
+} from '../../../protocol/index.js';
+import type { Bytes, Copy, FileOutputs, FileWord } from './outputs.js';
+import { call, type Done, type Task } from './task.js';
+
+export type NamedCopy = Copy & { readonly id: FileId };
+
+export const isWhole = (copy: Copy | undefined): copy is NamedCopy =>
+  copy?.id !== undefined && copy.bytes === sizeOfFile(copy.id);
+
+export const fileName = (space: SpaceId, id: FileId | undefined): string => `${space} ${id}`;
+
+export class Copies {
+  /** By their places. */
+  readonly all = new Map<string, Copy>();
+  readonly #out: FileOutputs;
+  readonly #tell: (word: FileWord) => void;
+  /** The place of the best copy of each file. */
+  readonly #best = new Map<string, string>();
+
+  constructor(out: FileOutputs, tell: (word: FileWord) => void) {
+    this.#out = out;
+    this.#tell = tell;
+  }
+
+  /** If a file was added twice, or two tabs have fetched it, this is the copy that stays. */
+  of(space: SpaceId, id: FileId | undefined): Copy | undefined {
+    return this.all.get(this.#best.get(fileName(space, id)) ?? '');
+  }
+
+  reset(notes: readonly string[]): void {
+    this.all.clear();
+    this.#best.clear();
+    for (const note of notes) {
+      const copy = readNote(note);
+      if (copy !== undefined) this.#set(copy);
+    }
+  }
+
+  hear(word: FileWord): void {
+    if (word.kind === 'gone') {
+      const gone = this.all.get(word.place);
+      this.all.delete(word.place);
+      if (gone !== undefined && this.of(gone.space, gone.id) === undefined) {
+        this.#best.delete(fileName(gone.space, gone.id));
+        for (const copy of this.all.values()) if (copy.id === gone.id) this.#set(copy);
+      }
+      // Each tab deletes the copy, because a write of its own may have crossed this word.
+      this.#out.store.remove(word.place, this.#reportFailure);
+    } else if (word.kind === 'made' || word.kind === 'changed') {
+      const { copy } = word;
+      const known = this.all.get(copy.place);
+      if (word.kind === 'changed' && known === undefined) return;
+      this.#set({ ...copy, bytes: Math.max(copy.bytes, known?.bytes ?? 0) });
+    }
+  }
+
+  /** The copy counts only when its note is on disk, because it may replace another one. */
+  *make(copy: Copy): Task<void> {
+    yield* call<void>((done) => this.#out.store.note(copy.place, JSON.stringify(copy), done));
+    this.#tell({ kind: 'made', copy });
+  }
+
+  change(place: string, change: Partial<Copy>, done = this.#reportFailure): void {
+    const known = this.all.get(place);
+    if (known === undefined) return done({ ok: true, value: undefined });
+    const copy = { ...known, ...change };
+    this.#tell({ kind: 'changed', copy });
+    this.#out.store.note(place, JSON.stringify(copy), done);
+  }
+
+  remove(place: string): void {
+    this.#tell({ kind: 'gone', place });
+  }
+
+  /** Errors: `store-lost` if the copy was removed, and those of the store. */
+  *put(place: string, piece: Piece, bytes: Bytes): Task<void> {
+    const mustExist = (): void => {
+      if (this.all.has(place)) return;
+      throw new OxbowError('store-lost', 'The file was deleted while it was written. Add it again.');
+    };
+    mustExist();
+    yield* call<void>((done) => this.#out.store.put(place, piece, bytes, done));
+    mustExist();
+  }
+
+  /** Undefined if the piece is lost or damaged. The copy is removed then. */
+  *get(copy: NamedCopy, piece: Piece, list?: Bytes): Task<Bytes | undefined> {
+    const { place, id, space } = copy;
+    const bytes = yield* call<Bytes | undefined>((done) => this.#out.store.get(place, piece, done));
+    if (bytes !== undefined && (yield* this.isRight(id, piece, bytes, list))) return bytes;
+    if (this.all.get(place)?.isUnsent === true) this.#out.report(damaged(space, id));
+    this.remove(place);
+    return undefined;
+  }
+
+  /** `list`: needed for a chunk. */
+  *isRight(id: FileId, piece: Piece, bytes: Bytes, list = new Uint8Array()): Task<boolean> {
+    const hash = yield* call<Uint8Array>((done) => this.#out.sha256(bytes, done));
+    return hexOf(hash) === (piece === 'list' ? hashOfList(id) : hashOfChunk(list, piece));
+  }
+
+  #set(copy: Copy): void {
+    const { place, space, id } = copy;
+    this.all.set(place, copy);
+    if (id !== undefined && compare(this.of(space, id) ?? copy, copy) <= 0) {
+      this.#best.set(fileName(space, id), place);
+    }
+  }
+
+  /** A later change writes the note again. If none does, the next start decides anew. */
+  readonly #reportFailure: Done<void> = (result) => {
+    if (!result.ok) this.#out.report(result.error);
+  };
+}
+
+export const damaged = (space: SpaceId, id: FileId | undefined): OxbowError => new OxbowError(
+  'file-damaged',
+  `This device has lost the file ${id} of '${space}' before the server had it. Add it again.`,
+);
+
+/** Negative if `b` is better. The last key makes all tabs choose the same copy. */
+const compare = (a: Copy, b: Copy): number =>
+  a.bytes - b.bytes || Number(a.isUnsent ?? 0) - Number(b.isUnsent ?? 0)
+  || (a.place > b.place ? 1 : -1);
+
+function readNote(note: string): Copy | undefined {
+  try {
+    // reason: only this class writes notes.
+    return JSON.parse(note) as Copy;
+  } catch {
+    // One damaged note must not make all other files unreadable.
+    return undefined;
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * Reads the pieces of files: from this device, or else from a source such as the server. No source
+ * is trusted, so each piece is checked against the id. A file is read from its start, and what
+ * arrives goes into the cache. So a download that was cut goes on where it stopped.
+ */
+import {
+  OxbowError, pieceBytes, type FileId, type Piece, type SpaceId,
+} from '../../../protocol/index.js';
+import { fileName, isWhole, type Copies } from './copies.js';
+import type { Bytes, Copy, FileOutputs } from './outputs.js';
+import { attempt, call, run, Shared, type Task } from './task.js';
+
+/** Where files come from. The server is the first source. */
+export interface FileSource {
+  /** True if it is worth asking for the file now. */
+  has(space: SpaceId, id: FileId): boolean;
+  /** The bytes need not be checked. */
+  get(space: SpaceId, id: FileId, piece: Piece): Task<Bytes>;
+}
+
+export interface DownloadParts {
+  readonly out: FileOutputs;
+  readonly copies: Copies;
+  readonly sources: readonly FileSource[];
+  readonly chunkBytes: number;
+  /** False if the file is not to be cached. */
+  fits(space: SpaceId, id: FileId): boolean;
+  /** The error for a file that no source has. */
+  absent(space: SpaceId, id: FileId): OxbowError;
+  newCopy(space: SpaceId): Copy;
+  /** Runs a write, and makes room for it if the disk is full. */
+  withRoom(write: () => Task<void>): Task<void>;
+  sleep(delayMs: number): Task<void>;
+  /** `plan` should be called after this time. */
+  wake(delayMs: number): void;
+}
+
+const PAUSE_MS = 50;
+const PAUSE_MS_MAX = 1_000;
+const KEPT_RETRY_MS = 15_000;
+/** Fewer than the requests that may be under way, so that a file that the user looks at passes. */
+const KEPT_AT_ONCE = 2;
+const LISTS_MAX = 16;
+/** A use is written to disk if the last one is older. */
+const USE_MS = 1_000;
+
+export class Downloads {
+  readonly #parts: DownloadParts;
+  readonly #fetching = new Shared<Bytes>();
+  readonly #lists = new Map<FileId, Bytes>();
+  readonly #running = new Set<string>();
+  readonly #pausedUntil = new Map<string, number>();
+  #wanted = new Set<string>();
+  /** The kept files that are still to be fetched, the next one last. */
+  #due: (readonly [SpaceId, FileId])[] = [];
+
+  constructor(parts: DownloadParts) {
+    this.#parts = parts;
+  }
+
+  /** Tries again for `timeoutMs` after the first failure. A slow download is no failure. */
+  *patiently<T>(timeoutMs: number, newTask: () => Task<T>): Task<T> {
+    const { out, sleep } = this.#parts;
+    let endMs: number | undefined;
+    for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+      const result = yield* attempt(newTask());
+      if (result.ok) return result.value;
+      endMs ??= out.now() + timeoutMs;
+      if (out.now() >= endMs) throw result.error;
+      yield* sleep(pauseMs);
+    }
+  }
+
+  /** Errors: `file-missing`, `file-hash-wrong`, those of the sources and those of the store. */
+  *read(space: SpaceId, id: FileId, piece: Piece): Task<Bytes> {
+    const known = piece === 'list' && this.#lists.get(id);
+    if (known) return known;
+    const list = piece === 'list' ? undefined : yield* this.read(space, id, 'list');
+    const bytes = (yield* this.#here(space, id, piece, list)) ?? (yield* this.#fetching.get(
+      `${fileName(space, id)} ${piece}`, this.#fetch(space, id, piece, list)));
+    if (piece !== 'list') return bytes;
+    for (const old of [...this.#lists.keys()].slice(0, -LISTS_MAX)) this.#lists.delete(old);
+    this.#lists.set(id, bytes);
+    return bytes;
+  }
+
+  /** `lacking`: all files that `keep` names, and that are not here. */
+  plan(lacking: readonly (readonly [SpaceId, FileId])[]): void {
+    const { out, sources, wake } = this.#parts;
+    const due = lacking.filter(([space, id]) => sources.some((source) => source.has(space, id)));
+    this.#wanted = new Set(due.map(([space, id]) => fileName(space, id)));
+    for (const [name, untilMs] of this.#pausedUntil) {
+      if (untilMs > out.now() && this.#wanted.has(name)) wake(untilMs - out.now());
+      else this.#pausedUntil.delete(name);
+    }
+    this.#due = due.reverse();
+    this.#fetchKept();
+  }
+
+  #fetchKept(): void {
+    const { out, wake } = this.#parts;
+    while (this.#running.size < KEPT_AT_ONCE) {
+      const next = this.#due.pop();
+      if (next === undefined) return;
+      const name = fileName(...next);
+      if (this.#running.has(name) || this.#pausedUntil.has(name)) continue;
+      this.#running.add(name);
+      run(this.#complete(...next), (result) => {
+        this.#running.delete(name);
+        this.#pausedUntil.set(name, out.now() + KEPT_RETRY_MS);
+        if (!result.ok && result.error.code === 'file-hash-wrong') out.report(result.error);
+        wake(KEPT_RETRY_MS);
+        this.#fetchKept();
+      });
+    }
+  }
+
+  /** Ends early if a chunk cannot be saved. */
+  *#complete(space: SpaceId, id: FileId): Task<void> {
+    const { copies, chunkBytes } = this.#parts;
+    for (let last = -1; this.#wanted.has(fileName(space, id));) {
+      const copy = copies.of(space, id);
+      const chunk = (copy?.bytes ?? 0) / chunkBytes;
+      if (isWhole(copy) || chunk <= last) return;
+      yield* this.patiently(PAUSE_MS_MAX, () => this.read(space, id, last = chunk));
+    }
+  }
+
+  *#here(space: SpaceId, id: FileId, piece: Piece, list?: Bytes): Task<Bytes | undefined> {
+    const { out, copies, chunkBytes } = this.#parts;
+    const copy = copies.of(space, id);
+    if (!copy || copy.bytes <= (piece === 'list' ? 0 : piece * chunkBytes)) return undefined;
+    const usedAt = out.wallNow();
+    if (piece === 0 && usedAt - copy.usedAt > USE_MS) copies.change(copy.place, { usedAt });
+    return yield* copies.get({ ...copy, id }, piece, list);
+  }
+
+  *#fetch(space: SpaceId, id: FileId, piece: Piece, list?: Bytes): Task<Bytes> {
+    const { out, copies, sources, chunkBytes, absent, withRoom } = this.#parts;
+    let error = absent(space, id);
+    for (const source of sources) {
+      if (!source.has(space, id)) continue;
+      const got = yield* attempt(source.get(space, id, piece));
+      const isRight = got.ok && got.value.length === pieceBytes(id, piece, chunkBytes)
+        && (yield* copies.isRight(id, piece, got.value, list));
+      if (!isRight) {
+        error = got.ok ? hashWrong(id) : got.error;
+        continue;
+      }
+      if (list === undefined || piece === 'list') return got.value;
+      // The caller gets the bytes even if the cache cannot take them.
+      const saved = yield* attempt(withRoom(() => this.#save(space, id, piece, got.value, list)));
+      if (!saved.ok && saved.error.code !== 'store-lost') out.report(saved.error);
+      return got.value;
+    }
+    throw error;
+  }
+
+  *#save(space: SpaceId, id: FileId, chunk: number, bytes: Bytes, list: Bytes): Task<void> {
+    const { out, copies, chunkBytes, fits, newCopy } = this.#parts;
+    const known = copies.of(space, id);
+    if ((known?.bytes ?? 0) !== chunk * chunkBytes || !fits(space, id)) return;
+    const copy = known ?? { ...newCopy(space), id };
+    const { place } = copy;
+    if (known === undefined) yield* copies.make(copy);
+    if (chunk === 0) yield* copies.put(place, 'list', list);
+    yield* copies.put(place, chunk, bytes);
+    const change = { bytes: copy.bytes + bytes.length, usedAt: out.wallNow() };
+    yield* call<void>((done) => copies.change(place, change, done));
+  }
+}
+
+const hashWrong = (id: FileId): OxbowError => new OxbowError(
+  'file-hash-wrong', `The bytes that have arrived are not those of ${id}. Check the proxies.`,
+);

@@ -1,0 +1,500 @@
+/**
+ * The files of one replica. It extends the replica's state machine, from which it reads the rows
+ * and over whose link it gets tickets. Nothing that the replica does waits for a file.
+ *
+ * Each tab adds and reads files itself. The keeper tab also does the work in the background, in
+ * `#plan`: it decides what stays (cache.ts), sends what is unsent (uploads.ts), and fetches what is
+ * kept (downloads.ts).
+ */
+import {
+  fileIdOf, HASH_BYTES, OxbowError, sizeOfFile,
+  type FileId, type FileRequest, type FileRules, type Piece, type SpaceId,
+} from '../../../protocol/index.js';
+import type { FilesHealth } from '../../../replica/health.js';
+import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
+import type { OpenSpace } from '../../../replica/space/open-space.js';
+import { Cache, DAY_MS } from './cache.js';
+import { Copies, damaged, isWhole, type NamedCopy } from './copies.js';
+import { Downloads, type FileSource } from './downloads.js';
+import { FileServer, stateOnServer, unavailable } from './file-server.js';
+import type { Bytes, Copy, FileOutputs, FileWord, Progress } from './outputs.js';
+import { attempt, call, OK, run, type Done, type Task } from './task.js';
+import { Uploads } from './uploads.js';
+
+/** Where a file is. */
+export interface FileState extends Progress {
+  /**
+   * As this device has heard last. `coming`: an upload has begun. `stored`: a majority of the
+   * servers has all bytes on disk.
+   */
+  readonly server: 'missing' | 'coming' | 'stored';
+  /** The size of the file. */
+  readonly bytes: number;
+  /** How much of it this device has. */
+  readonly hereBytes: number;
+  /** How much of it the server has. Only a device that sends the file knows the steps between. */
+  readonly sentBytes: number;
+}
+
+/** What `add` reads. */
+export interface FileContent {
+  readonly size: number;
+  read(from: number, to: number, done: Done<Bytes>): void;
+}
+
+/** What the app has asked for in this tab. It outlives the machine if the page comes back. */
+export interface FileWishes {
+  budget?: number;
+  readonly keeps: Map<SpaceId, readonly FileId[]>;
+}
+
+const BUDGET_BYTES = 500e6;
+const PLAN_MS = 20;
+const ROUND_MS = 60_000;
+const RETRY_MS = 1_000;
+/** How much of the cache goes when the disk is full. */
+const ROOM_CHUNKS = 64;
+
+export class FileMachine implements Extension {
+  readonly deadlineMs = Infinity;
+  /** Others may add theirs. */
+  readonly sources: FileSource[];
+  readonly #machine: ReplicaMachine;
+  readonly #out: FileOutputs;
+  readonly #rules: FileRules;
+  readonly #wishes: FileWishes;
+  readonly #copies: Copies;
+  readonly #server: FileServer;
+  readonly #cache: Cache;
+  readonly #uploads: Uploads;
+  readonly #downloads: Downloads;
+  readonly #progress = new Map<string, Progress>();
+  /** What each tab keeps in each space. */
+  readonly #keeps = new Map<SpaceId, Map<number, readonly FileId[]>>();
+  /** Set while the notes are read. What happens in that time waits here. */
+  #afterLoad: (() => void)[] | undefined;
+  #unsentIn = new Set<SpaceId>();
+  /** Closed spaces that were asked for in this round. */
+  readonly #asked = new Set<SpaceId>();
+  /** Nothing is dropped before the app has named a budget. */
+  #budget = Infinity;
+  /** Set if the cache may be too large: how large it may be. */
+  #shrinkTo: number | undefined;
+  #isShrinking = false;
+  /** Then the replica goes on without its earlier files, and tries again in each round. */
+  #isLoadFailed = false;
+  readonly #adding: SpaceId[] = [];
+  #isKeeper = false;
+  #isStopped = false;
+  #timer: { readonly atMs: number; readonly cancel: () => void } | undefined;
+  #roundMs = 0;
+  readonly #reported = new Set<string>();
+
+  constructor(machine: ReplicaMachine, outputs: FileOutputs, rules: FileRules, wishes: FileWishes) {
+    const out = this.#out = { ...outputs, report: (error: OxbowError) => {
+      // A disk that fails does so for each chunk.
+      if (this.#isStopped || this.#reported.has(error.message)) return;
+      this.#reported.add(error.message);
+      outputs.report(error);
+    } };
+    this.#machine = machine;
+    this.#rules = rules;
+    this.#wishes = wishes;
+    const { chunkBytes } = rules;
+    const copies = this.#copies = new Copies(out, (word) => this.#tell(word));
+    const server = this.#server = new FileServer(machine, out);
+    const sources = this.sources = [server];
+    const wake = (delayMs: number): void => this.#wake(delayMs);
+    this.#cache = new Cache({ machine, out, copies, wake, kept: (space) => this.#kept(space) });
+    this.#uploads = new Uploads({
+      out, copies, server, chunkBytes, wake,
+      progress: (place, progress) => this.#tell({ kind: 'progress', place, progress }),
+    });
+    this.#downloads = new Downloads({
+      out, copies, sources, chunkBytes, wake,
+      fits: (space, id) => !this.#isStopped && this.#afterLoad === undefined
+        && (sizeOfFile(id) <= this.#budget || this.#kept(space)?.has(id) === true),
+      absent: (space, id) => this.#absent(space, id),
+      newCopy: (space) => this.#newCopy(space),
+      withRoom: (write) => this.#withRoom(write),
+      sleep: (delayMs) => this.#sleep(delayMs),
+    });
+    this.#load(0);
+    this.#tell({ kind: 'hello', seat: out.seat });
+  }
+
+  // ---- called for the app
+
+  /** Errors: `file-too-large`, `replica-closed`, those of the content and those of the store. */
+  add(space: SpaceId, content: FileContent, done: Done<FileId>): void {
+    const draft = this.#newCopy(space);
+    this.#adding.push(space);
+    this.#machine.onHealth();
+    this.#whenLoaded(() => run(this.#add(draft, content), (added) => {
+      this.#adding.splice(this.#adding.indexOf(space), 1);
+      if (!added.ok && !this.#isStopped) this.#copies.remove(draft.place);
+      done(added);
+    }));
+  }
+
+  /** Gives one checked piece. `timeoutMs`: how long to try again after a failure. */
+  read(space: SpaceId, id: FileId, piece: Piece, timeoutMs: number, done: Done<Bytes>): void {
+    this.#patiently(timeoutMs, () => this.#downloads.read(space, id, piece), done);
+  }
+
+  /** The address at which the server gives the whole file. Undefined if the file is here. */
+  address(
+    space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>, timeoutMs: number,
+    done: Done<string | undefined>,
+  ): void {
+    this.#patiently(timeoutMs, () => this.#address(space, what), done);
+  }
+
+  state(space: SpaceId, id: FileId): FileState {
+    const server = stateOnServer(this.#machine.space(space), id);
+    const copy = this.#copies.of(space, id);
+    const bytes = sizeOfFile(id);
+    const progress = copy?.isUnsent === true ? this.#progress.get(copy.place) : undefined;
+    return {
+      server, bytes, hereBytes: copy?.bytes ?? 0,
+      sentBytes: server === 'stored' ? bytes : progress?.sentBytes ?? 0,
+      error: server === 'stored' ? undefined : progress?.error,
+    };
+  }
+
+  /** All files that this tab keeps in the space from now on. */
+  keep(space: SpaceId, ids: readonly FileId[]): void {
+    this.#wishes.keeps.set(space, ids);
+    this.#tell({ kind: 'keep', seat: this.#out.seat, space, ids });
+  }
+
+  /** For all tabs. Without `bytes`, a budget that is known stays. */
+  setBudget(bytes = this.#wishes.budget ?? BUDGET_BYTES): void {
+    if (bytes === this.#wishes.budget) return;
+    this.#tell({ kind: 'budget', bytes: this.#wishes.budget = bytes });
+  }
+
+  /** Of one space, or of all. Undefined until the notes are read. */
+  health(space?: SpaceId): FilesHealth | undefined {
+    if (this.#afterLoad !== undefined) return undefined;
+    const adding = this.#adding.filter((of) => of === (space ?? of)).length;
+    let [unsynced, unsyncedBytes, hereBytes] = [adding, 0, 0];
+    for (const { place, id, space: of, bytes, isUnsent } of this.#copies.all.values()) {
+      if (of !== (space ?? of)) continue;
+      hereBytes += bytes;
+      if (!isUnsent || !id || this.#copies.of(of, id)?.place !== place) continue;
+      if (stateOnServer(this.#machine.space(of), id) === 'stored') continue;
+      unsynced += 1;
+      unsyncedBytes += bytes - (this.#progress.get(place)?.sentBytes ?? 0);
+    }
+    const unsaved = this.#out.isVolatile() ? unsynced : adding;
+    return { unsynced, unsaved, unsyncedBytes, hereBytes };
+  }
+
+  // ---- called by the host
+
+  hear(word: FileWord): void {
+    this.#whenLoaded(() => {
+      if (this.#isStopped) return;
+      this.#copies.hear(word);
+      this.#machine.onHealth();
+      switch (word.kind) {
+        case 'progress': {
+          const { place, progress } = word;
+          const sentBytes = this.#progress.get(place)?.sentBytes ?? 0;
+          if (this.#copies.all.has(place)) this.#progress.set(place, { sentBytes, ...progress });
+          return;
+        }
+        case 'gone':
+          this.#progress.delete(word.place);
+          break;
+        case 'hello':
+          return this.#onHello(word.seat);
+        case 'keep': {
+          const bySeat = this.#keeps.get(word.space) ?? new Map<number, readonly FileId[]>();
+          this.#keeps.set(word.space, bySeat.set(word.seat, word.ids));
+          break;
+        }
+        case 'budget':
+          this.#budget = this.#wishes.budget = word.bytes;
+          this.#shrinkTo = undefined;
+          break;
+        case 'full':
+          this.#shrinkTo = this.#cache.bytes - ROOM_CHUNKS * this.#rules.chunkBytes;
+          this.#wake(0);
+      }
+      this.#shrinkTo = Math.min(this.#shrinkTo ?? Infinity, this.#budget);
+      this.#wake();
+    });
+  }
+
+  /** The store was deleted while it was open. */
+  storeLost(): void {
+    for (const { space, id, isUnsent } of this.#copies.all.values()) {
+      if (isUnsent === true) this.#out.report(damaged(space, id));
+    }
+    // The marks outside of the store stay, because they tell the replica what was lost.
+    this.#unsentIn.clear();
+    this.#copies.reset([]);
+    this.#load(RETRY_MS);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#uploads.plan([]);
+    this.#downloads.plan([]);
+    this.#server.stop();
+    this.#out.store.close?.();
+  }
+
+  // ---- called by the state machine of the replica
+
+  endTurn(news: readonly SpaceId[]): void {
+    this.#server.endTurn();
+    const isKeeper = this.#out.isKeeper();
+    if (isKeeper !== this.#isKeeper) {
+      this.#isKeeper = isKeeper;
+      // A tab that has died may have written notes of which it told nobody.
+      if (isKeeper) this.#load(0);
+      else this.#plan();
+    }
+    if (news.length > 0 || this.#unsentIn.size + this.#keeps.size > 0) this.#wake();
+  }
+
+  isNeeded({ space }: OpenSpace): boolean {
+    return this.#isKeeper && (this.#afterLoad !== undefined || this.#unsentIn.has(space));
+  }
+
+  onOpened(): void {
+    this.#wake();
+  }
+
+  onRowsDropped(open: OpenSpace): void {
+    this.#server.forget(open.space);
+    this.#whenLoaded(() => this.#cache.dropSpace(open));
+  }
+
+  onClosed(space: SpaceId): void {
+    this.#server.forget(space);
+    // Only the keeper knows that no other tab has the space open.
+    if (this.#isKeeper) this.#keeps.delete(space);
+    this.#wishes.keeps.delete(space);
+    this.#asked.delete(space);
+  }
+
+  frame(): boolean {
+    return false;
+  }
+
+  linkClosed(): boolean {
+    return false;
+  }
+
+  tick(): void {
+    // Each task has its own timers.
+  }
+
+  // ---- private methods
+
+  *#add(draft: Copy, content: FileContent): Task<FileId> {
+    const { bytesMax, chunkBytes } = this.#rules;
+    const { size } = content;
+    const { place } = draft;
+    if (size > bytesMax) throw tooLarge(size, bytesMax);
+    const sha256 = (bytes: Bytes): Task<Uint8Array> =>
+      call((done) => this.#out.sha256(bytes, done));
+    const put = (piece: Piece, bytes: Bytes): Task<void> =>
+      this.#withRoom(() => this.#copies.put(place, piece, bytes));
+    // The id is known only at the end. Until then the note tells whose chunks these are.
+    yield* this.#withRoom(() => this.#copies.make(draft));
+    const list = new Uint8Array(Math.ceil(size / chunkBytes) * HASH_BYTES);
+    for (let chunk = 0, from = 0; from < size; chunk++, from += chunkBytes) {
+      const to = Math.min(size, from + chunkBytes);
+      const bytes = yield* call<Bytes>((done) => content.read(from, to, done));
+      list.set(yield* sha256(bytes), chunk * HASH_BYTES);
+      yield* put(chunk, bytes);
+    }
+    const id = fileIdOf(size, yield* sha256(list));
+    yield* put('list', list);
+    yield* this.#withRoom(() => this.#copies.make({ ...draft, id, bytes: size, isUnsent: true }));
+    return id;
+  }
+
+  *#address(
+    space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>,
+  ): Task<string | undefined> {
+    if (isWhole(this.#copies.of(space, what.id))) return undefined;
+    if (!this.#server.has(space, what.id)) throw this.#absent(space, what.id);
+    return yield* this.#server.url('GET', space, what);
+  }
+
+  #plan(): void {
+    const { spaces, peers } = this.#machine;
+    const out = this.#out;
+    const copies = this.#copies;
+    if (!out.isKeeper()) {
+      this.#uploads.plan([]);
+      return this.#downloads.plan([]);
+    }
+    this.#wake(ROUND_MS);
+    if (this.#afterLoad !== undefined) return;
+    if (out.now() >= this.#roundMs) {
+      this.#roundMs = out.now() + ROUND_MS;
+      if (this.#isLoadFailed) return this.#load(RETRY_MS);
+      this.#shrinkTo ??= this.#budget;
+      this.#asked.clear();
+      this.#reported.clear();
+    }
+
+    const bySpace = new Map<SpaceId, NamedCopy[]>();
+    for (const copy of [...copies.all.values()]) {
+      const { place, space, id } = copy;
+      const isWaste = id === undefined
+        ? out.wallNow() - copy.usedAt > DAY_MS : copies.of(space, id) !== copy;
+      if (isWaste) copies.remove(place);
+      else if (id !== undefined) {
+        if (!bySpace.has(space)) bySpace.set(space, []);
+        bySpace.get(space)?.push({ ...copy, id });
+      }
+    }
+    for (const open of spaces.values()) {
+      const ofSpace = bySpace.get(open.space);
+      if (ofSpace !== undefined) this.#cache.judge(open, ofSpace);
+    }
+
+    const unsent = [...copies.all.values()].filter(isWhole).filter(({ isUnsent }) => isUnsent);
+    this.#noteUnsent(new Set(unsent.map(({ space }) => space)));
+    // Rows that have not arrived yet may say that a file is stored, or that its space was deleted.
+    const current = [...this.#unsentIn].filter((space) =>
+      [...peers.values()].some((peer) =>
+        (spaces.get(space)?.replica.csn ?? -1) >= (peer.toldOf(space)?.theirs.csn ?? Infinity)));
+    this.#uploads.plan(unsent.filter(({ space }) => current.includes(space)));
+    this.#downloads.plan([...this.#keeps.keys()].flatMap((space) => [...this.#kept(space) ?? []]
+      .filter((id) => sizeOfFile(id) > (copies.of(space, id)?.bytes ?? 0))
+      .map((id) => [space, id] as const)));
+
+    const bytesMax = this.#shrinkTo;
+    if (bytesMax === undefined || this.#isShrinking) return;
+    this.#shrinkTo = undefined;
+    this.#isShrinking = true;
+    run(this.#cache.shrink(bytesMax), () => {
+      this.#isShrinking = false;
+      if (this.#shrinkTo !== undefined) this.#wake();
+    });
+  }
+
+  /** Spaces with unsent files stay open, like those with unsent updates. */
+  #noteUnsent(spaces: Set<SpaceId>): void {
+    const before = this.#unsentIn;
+    this.#unsentIn = spaces;
+    for (const space of new Set([...before, ...spaces])) {
+      if (before.has(space) !== spaces.has(space)) this.#out.unsent(space, spaces.has(space));
+      if (!spaces.has(space) || this.#machine.spaces.has(space) || this.#asked.has(space)) continue;
+      this.#asked.add(space);
+      this.#out.want(space, (opened) => { if (!opened.ok) this.#out.report(opened.error); });
+    }
+    if (before.size > spaces.size) this.#machine.endTurnSoon();
+  }
+
+  /** A plan looks at all copies, so the more there are, the more changes share one. */
+  #wake(delayMs = PLAN_MS + (this.#copies.all.size >> 4)): void {
+    const atMs = this.#out.now() + delayMs;
+    if (this.#isStopped || !this.#isKeeper || atMs >= (this.#timer?.atMs ?? Infinity)) return;
+    this.#timer?.cancel();
+    const cancel = this.#out.after(delayMs, () => {
+      this.#timer = undefined;
+      this.#plan();
+    });
+    this.#timer = { atMs, cancel };
+  }
+
+  #load(delayMs: number): void {
+    if (this.#afterLoad !== undefined) return;
+    const waiting: (() => void)[] = this.#afterLoad = [];
+    const read = (): void => this.#out.store.notes((notes) => {
+      this.#afterLoad = undefined;
+      this.#isLoadFailed = !notes.ok;
+      if (notes.ok) this.#copies.reset(notes.value);
+      else this.#out.report(notes.error);
+      for (const task of waiting) task();
+      this.#machine.onHealth();
+      this.#wake(0);
+    });
+    if (delayMs === 0) read();
+    // A store that was deleted on purpose ends the replica, and must not be created again.
+    else this.#out.after(delayMs, () => { if (!this.#isStopped) read(); });
+  }
+
+  #whenLoaded(task: () => void): void {
+    if (this.#afterLoad === undefined) task();
+    else this.#afterLoad.push(task);
+  }
+
+  #tell(word: FileWord): void {
+    if (this.#isStopped) return;
+    this.#out.post(word);
+    this.hear(word);
+  }
+
+  /** The tab that had this number before has ended. */
+  #onHello(seat: number): void {
+    for (const [space, bySeat] of this.#keeps) {
+      if (bySeat.delete(seat) && bySeat.size === 0) this.#keeps.delete(space);
+    }
+    for (const [space, ids] of this.#wishes.keeps) this.keep(space, ids);
+    const { budget: bytes } = this.#wishes;
+    if (bytes !== undefined) this.#tell({ kind: 'budget', bytes });
+    if (seat !== this.#out.seat) return;
+    for (const copy of [...this.#copies.all.values()]) {
+      if (copy.id === undefined && copy.seat === seat) this.#copies.remove(copy.place);
+    }
+  }
+
+  #kept(space: SpaceId): ReadonlySet<FileId> | undefined {
+    const bySeat = this.#keeps.get(space);
+    return bySeat && new Set([...bySeat.values()].flat());
+  }
+
+  #newCopy(space: SpaceId): Copy {
+    const { newId, seat, wallNow } = this.#out;
+    const csn = this.#machine.space(space)?.csn ?? 0;
+    return { place: newId(), space, seat, bytes: 0, usedAt: wallNow(), csn };
+  }
+
+  #absent(space: SpaceId, id: FileId): OxbowError {
+    if (this.#server.address === undefined) return unavailable('not connected');
+    const state = stateOnServer(this.#machine.space(space), id);
+    return new OxbowError('file-missing', `The file ${id} is ${state} on the server. Wait for stored().`);
+  }
+
+  #patiently<T>(timeoutMs: number, newTask: () => Task<T>, done: Done<T>): void {
+    this.#whenLoaded(() =>
+      run(this.#downloads.patiently(this.#machine.isOnline ? timeoutMs : 0, newTask), done));
+  }
+
+  *#withRoom(write: () => Task<void>): Task<void> {
+    yield* call<void>((done) => this.#whenLoaded(() => done(OK)));
+    this.#mustRun();
+    const first = yield* attempt(write());
+    if (first.ok) return;
+    if (first.error.code !== 'store-full') throw first.error;
+    this.#tell({ kind: 'full' });
+    yield* this.#sleep(RETRY_MS);
+    yield* write();
+  }
+
+  *#sleep(delayMs: number): Task<void> {
+    yield* call<void>((done) => this.#out.after(delayMs, () => done(OK)));
+    this.#mustRun();
+  }
+
+  #mustRun(): void {
+    if (this.#isStopped) throw new OxbowError('replica-closed', 'This replica is closed.');
+  }
+}
+
+const tooLarge = (size: number, bytesMax: number): OxbowError => new OxbowError(
+  'file-too-large',
+  `The file has ${size} bytes, of at most ${bytesMax}. Choose a smaller one, or raise files.bytesMax.`,
+);

@@ -1,0 +1,172 @@
+/**
+ * The client's side of the routes for files (protocol/files/routes.ts). Requests go to the node
+ * with which the replica is connected, so they follow its choice of nodes, and end with its link.
+ */
+import {
+  fileTarget, filesUrlOf, hexOf, OxbowError, readTicket, signableFile, TICKET_QUESTION,
+  type FileId, type FileRequest, type Piece, type SpaceId, type Ticket,
+} from '../../../protocol/index.js';
+import { FILE_TABLE, fileKey, fileOfRow, type FileRow } from '../../../model/index.js';
+import type { ReplicaMachine } from '../../../replica/machine.js';
+import type { SpaceReplica } from '../../../replica/space/space.js';
+import type { Bytes, FileHttpAnswer, FileHttpRequest, FileOutputs } from './outputs.js';
+import { call, Shared, Slots, type Done, type Task } from './task.js';
+
+/** One chunk needs 210 s on the slowest supported link. */
+const REQUEST_MS = 300_000;
+/**
+ * If a chunk takes longer, one is sent at a time. More would fill the queues of the link, in which
+ * updates would wait, and a break would lose them all.
+ */
+const QUICK_MS = 10_000;
+export const CHUNKS_AT_ONCE = 4;
+
+export const stateOnServer = (
+  replica: SpaceReplica | undefined, id: FileId,
+): FileRow['state'] | 'missing' =>
+  fileOfRow(replica?.base.row(FILE_TABLE, fileKey(id)))?.state ?? 'missing';
+
+export class FileServer {
+  readonly #machine: ReplicaMachine;
+  readonly #out: FileOutputs;
+  readonly #tickets = new Map<SpaceId, Ticket & { readonly renewMs: number }>();
+  readonly #asking = new Shared<Ticket>();
+  readonly #slots = { GET: new Slots(), POST: new Slots() };
+  /** For each request under way: the function that ends it, and the address of its node. */
+  readonly #requests = new Map<(why: string) => void, string>();
+  #isStopped = false;
+
+  constructor(machine: ReplicaMachine, out: FileOutputs) {
+    this.#machine = machine;
+    this.#out = out;
+  }
+
+  /** Undefined while the replica is not connected. */
+  get address(): string | undefined {
+    const link = this.#machine.links.find(({ state }) => state === 'live');
+    return this.#isStopped ? undefined : link?.address ?? link?.transport;
+  }
+
+  has(space: SpaceId, id: FileId): boolean {
+    return this.address !== undefined && stateOnServer(this.#machine.space(space), id) === 'stored';
+  }
+
+  get(space: SpaceId, id: FileId, piece: Piece): Task<Bytes> {
+    return this.inTurn('GET', this.request('GET', space, id, piece));
+  }
+
+  /** Runs the task when fewer than the allowed requests with this method are under way. */
+  inTurn<T>(method: FileHttpRequest['method'], task: Task<T>): Task<T> {
+    return this.#slots[method].use(task);
+  }
+
+  /** Errors: `files-unavailable`, `server-outdated`, and the server's own codes. */
+  *request(
+    method: FileHttpRequest['method'], space: SpaceId, id: FileId, piece: Piece, body?: Bytes,
+  ): Task<Bytes> {
+    const slots = this.#slots[method];
+    for (let isLast = false; ; isLast = true) {
+      const url = yield* this.url(method, space, { id, piece });
+      const startMs = this.#out.now();
+      const { status, bytes } = yield* call<FileHttpAnswer>((done) => {
+        this.#send({ method, url, body }, (result) => {
+          const isQuick = result.ok && this.#out.now() - startMs < QUICK_MS;
+          if (!isQuick || piece !== 'list') slots.width = isQuick ? CHUNKS_AT_ONCE : 1;
+          done(result);
+        });
+      });
+      if (status < 300) return bytes;
+      const isTicketBad = status === 401 || status === 403;
+      if (isTicketBad) this.#tickets.delete(space);
+      if (isTicketBad && !isLast) continue;
+      const { code, message } = jsonOf(bytes);
+      throw typeof code === 'string' ? new OxbowError(code, String(message))
+        : unavailable(`HTTP status ${status}`);
+    }
+  }
+
+  *url(
+    method: FileHttpRequest['method'], space: SpaceId,
+    what: Omit<FileRequest, 'grant' | 'signature'>,
+  ): Task<string> {
+    const known = this.#tickets.get(space);
+    const { key, grant } = known !== undefined && this.#out.now() < known.renewMs
+      ? known : yield* this.#asking.get(space, this.#newTicket(space));
+    const signature = yield* call<Uint8Array>((done) =>
+      this.#out.hmac(key, signableFile(method, what.id), done));
+    const { address } = this;
+    if (address === undefined) throw unavailable('not connected');
+    return filesUrlOf(address) + fileTarget({ ...what, grant, signature: hexOf(signature) });
+  }
+
+  /** A request over a dead connection would wait for minutes. The link notices that sooner. */
+  endTurn(): void {
+    if (this.#requests.size === 0) return;
+    const { address } = this;
+    if (!this.#isStopped && this.#machine.links.some(({ state }) => state === 'resuming')) return;
+    for (const [end, of] of [...this.#requests]) if (of !== address) end('the connection was lost');
+  }
+
+  forget(space: SpaceId): void {
+    this.#tickets.delete(space);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.endTurn();
+  }
+
+  #newTicket(space: SpaceId): Task<Ticket> {
+    return call((done) => {
+      const fail = (error: OxbowError): void => done({ ok: false, error });
+      const open = this.#machine.spaces.get(space);
+      if (open === undefined || this.#isStopped) return fail(unavailable('the space is closed'));
+      this.#machine.reads.ask(open, (answer) => {
+        const ticket = answer?.kind === 'barrier-at' ? readTicket(answer.past) : undefined;
+        if (ticket === undefined) {
+          return fail(noTicket(answer?.kind === 'barrier-at' ? 'history-off' : answer?.code));
+        }
+        // The address of a video must work for a while after it was handed out.
+        this.#tickets.set(space, { ...ticket, renewMs: this.#out.now() + ticket.lastsMs / 4 });
+        done({ ok: true, value: ticket });
+      }, TICKET_QUESTION);
+    });
+  }
+
+  #send(request: FileHttpRequest, done: Done<FileHttpAnswer>): void {
+    const finish: Done<FileHttpAnswer> = (result) => {
+      if (!this.#requests.delete(end)) return;
+      cancel();
+      done(result.ok ? result : { ok: false, error: unavailable(result.error.message) });
+    };
+    const end = (why: string): void => {
+      abandon();
+      finish({ ok: false, error: new OxbowError('files-unavailable', why) });
+    };
+    this.#requests.set(end, this.address ?? '');
+    const cancel = this.#out.after(REQUEST_MS, () => end('no answer'));
+    const abandon = this.#out.http(request, finish);
+  }
+}
+
+/** The fields that are read are ASCII, or are only shown. A proxy may answer with anything. */
+export function jsonOf(bytes: Bytes): Readonly<Record<string, unknown>> {
+  try {
+    return Object(JSON.parse(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')));
+  } catch {
+    return {};
+  }
+}
+
+export const unavailable = (why: string): OxbowError => new OxbowError(
+  'files-unavailable',
+  `Cannot reach the files of the server (${why}). Go online, and let proxies pass /sync/files/.`,
+);
+
+function noTicket(code = 'not connected'): OxbowError {
+  if (code.startsWith('history-')) {
+    return new OxbowError('server-outdated', 'The server is too old for files. Update it.');
+  }
+  if (code !== 'files-off') return unavailable(code);
+  return new OxbowError(code, 'The server takes no files. Give its app `files`, and it a store.');
+}

@@ -1,0 +1,99 @@
+/** What the machine for files asks of its host. Each call answers in a later turn. */
+import type { FileId, OxbowError, Piece, SpaceId } from '../../../protocol/index.js';
+import type { SpaceReplica } from '../../../replica/space/space.js';
+import type { Done } from './task.js';
+
+export type Bytes = Uint8Array<ArrayBuffer>;
+
+/** What this device has of one file. The store keeps it as a note beside the pieces. */
+export interface Copy {
+  /**
+   * Where the pieces lie. It is random, so dropping an old copy cannot hit the same content that
+   * another tab is adding.
+   */
+  readonly place: string;
+  readonly space: SpaceId;
+  /** Absent while the file is being added. */
+  readonly id?: FileId;
+  /** The tab that has begun the copy. */
+  readonly seat: number;
+  /** How many bytes are here, from the start of the file. */
+  readonly bytes: number;
+  /** True if this device must bring the file to the server. */
+  readonly isUnsent?: boolean;
+  /** True if `keep` named the file when the app last used it in this space. */
+  readonly isKept?: boolean;
+  /** In ms since 1970. For an unsent file also when something was last found to name it. */
+  readonly usedAt: number;
+  /** The last commit of the space when the file became unsent. */
+  readonly csn: number;
+}
+
+/** How far an upload is. */
+export interface Progress {
+  readonly sentBytes: number;
+  /** Why the last attempt has failed. */
+  readonly error?: { readonly code: string; readonly message: string } | undefined;
+}
+
+/** What a tab tells all tabs of its browser, also itself. */
+export type FileWord =
+  | { readonly kind: 'made' | 'changed'; readonly copy: Copy }
+  | { readonly kind: 'gone'; readonly place: string }
+  | { readonly kind: 'progress'; readonly place: string; readonly progress: Partial<Progress> }
+  /** The tab has started, and asks the others to repeat their wishes. */
+  | { readonly kind: 'hello'; readonly seat: number }
+  | {
+      readonly kind: 'keep'; readonly seat: number; readonly space: SpaceId;
+      readonly ids: readonly FileId[];
+    }
+  | { readonly kind: 'budget'; readonly bytes: number }
+  /** The disk is full. */
+  | { readonly kind: 'full' };
+
+export interface FileHttpRequest {
+  readonly method: 'GET' | 'POST';
+  readonly url: string;
+  readonly body?: Bytes | undefined;
+}
+
+export interface FileHttpAnswer {
+  readonly status: number;
+  readonly bytes: Bytes;
+}
+
+export interface FileOutputs {
+  /** See `ChunkStore`. */
+  readonly store: {
+    notes(done: Done<readonly string[]>): void;
+    note(place: string, text: string, done: Done<void>): void;
+    get(place: string, piece: Piece, done: Done<Bytes | undefined>): void;
+    put(place: string, piece: Piece, bytes: Bytes, done: Done<void>): void;
+    remove(place: string, done: Done<void>): void;
+    close?(): void;
+  };
+  /** The returned function abandons the request. A later answer is ignored. */
+  http(request: FileHttpRequest, done: Done<FileHttpAnswer>): () => void;
+  sha256(bytes: Bytes, done: Done<Uint8Array>): void;
+  /** HMAC-SHA-256 of texts in UTF-8. */
+  hmac(key: string, text: string, done: Done<Uint8Array>): void;
+  /** The number of this tab. */
+  readonly seat: number;
+  /** Sends to the other tabs. */
+  post(word: FileWord): void;
+  /** True if this tab has the replica's disk and network. */
+  isKeeper(): boolean;
+  /** True if the store ends with the page. */
+  isVolatile(): boolean;
+  /** Brings a space into memory, without keeping it there. */
+  want(space: SpaceId, done: Done<SpaceReplica>): void;
+  /** Notes outside of the store whether the space has unsent files, for `store-evicted`. */
+  unsent(space: SpaceId, isSo: boolean): void;
+  newId(): string;
+  /** In ms since 1970. */
+  wallNow(): number;
+  /** In ms, and never decreasing. */
+  now(): number;
+  after(delayMs: number, task: () => void): () => void;
+  report(error: OxbowError): void;
+}

@@ -1,0 +1,134 @@
+/**
+ * Brings unsent files to the server. An attempt posts the list, and the server answers with the
+ * chunks that it lacks. So the device remembers nothing of an upload, and any tab can go on with it
+ * after a break. Small files go first, so that photos do not wait behind a video.
+ */
+import { pieceBytes, type OxbowError } from '../../../protocol/index.js';
+import { damaged, type Copies, type NamedCopy } from './copies.js';
+import { CHUNKS_AT_ONCE, jsonOf, unavailable, type FileServer } from './file-server.js';
+import type { Bytes, FileOutputs, Progress } from './outputs.js';
+import { all, run, type Task } from './task.js';
+
+const FILES_AT_ONCE = 2;
+/** An answer with so many missing chunks may have left out the later ones. */
+const LONG_ANSWER = 1_024;
+const PAUSE_MS = 1_000;
+const PAUSE_MS_MAX = 60_000;
+
+export interface UploadParts {
+  readonly out: FileOutputs;
+  readonly copies: Copies;
+  readonly server: FileServer;
+  readonly chunkBytes: number;
+  progress(place: string, progress: Partial<Progress>): void;
+  /** `plan` should be called after this time. */
+  wake(delayMs: number): void;
+}
+
+export class Uploads {
+  readonly #parts: UploadParts;
+  readonly #running = new Set<string>();
+  /** For each place: the attempts since the last progress, and when the next one may begin. */
+  readonly #pauses = new Map<string, { readonly vain: number; readonly untilMs: number }>();
+  #wanted = new Set<string>();
+  #reported: string | undefined;
+
+  constructor(parts: UploadParts) {
+    this.#parts = parts;
+  }
+
+  /** `unsent`: all files that can be sent now. Other uploads end, and so do their pauses. */
+  plan(unsent: NamedCopy[]): void {
+    const { out, wake } = this.#parts;
+    this.#wanted = new Set(unsent.map(({ place }) => place));
+    for (const place of this.#pauses.keys()) {
+      if (!this.#wanted.has(place)) this.#pauses.delete(place);
+    }
+    for (const copy of unsent.sort((a, b) => a.bytes - b.bytes)) {
+      if (this.#running.size >= FILES_AT_ONCE) return;
+      const pauseMs = (this.#pauses.get(copy.place)?.untilMs ?? 0) - out.now();
+      if (pauseMs > 0) wake(pauseMs);
+      else if (!this.#running.has(copy.place)) this.#begin(copy);
+    }
+  }
+
+  #begin(copy: NamedCopy): void {
+    const { out, progress, wake } = this.#parts;
+    const { place } = copy;
+    const sent = { bytes: 0, chunks: 0 };
+    this.#running.add(place);
+    run(this.#upload(copy, sent), (result) => {
+      this.#running.delete(place);
+      // After a success the pause gives the file's row time to arrive.
+      const vain = sent.chunks > 0 ? 0 : (this.#pauses.get(place)?.vain ?? 0) + 1;
+      const untilMs = out.now() + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** vain);
+      this.#pauses.set(place, { vain, untilMs });
+      if (result.ok) this.#reported = undefined;
+      else if (this.#wanted.has(place)) {
+        const { code, message } = result.error;
+        progress(place, { error: { code, message } });
+        this.#report(result.error, vain);
+      }
+      wake(0);
+    });
+  }
+
+  /** A single failure is normal on a mobile link. */
+  #report(error: OxbowError, vain: number): void {
+    if (vain < 2 || error.code === this.#reported) return;
+    this.#reported = error.code;
+    this.#parts.out.report(error);
+  }
+
+  *#upload(copy: NamedCopy, sent: { bytes: number; chunks: number }): Task<void> {
+    const { server, chunkBytes, progress } = this.#parts;
+    const { place, space, id } = copy;
+    const list = yield* this.#read(copy, 'list');
+    let before = '';
+    while (this.#wanted.has(place)) {
+      const { state, missing } = jsonOf(yield* server.request('POST', space, id, 'list', list));
+      if (!Array.isArray(missing)) throw unavailable('an answer that is not from Oxbow');
+      const queue = missing.filter((chunk): chunk is number =>
+        Number.isInteger(chunk) && chunk >= 0 && pieceBytes(id, chunk, chunkBytes) > 0);
+      const endBytes = queue.length < LONG_ANSWER ? Infinity : ((queue.at(-1) ?? 0) + 1) * chunkBytes;
+      sent.bytes = Math.min(copy.bytes, endBytes);
+      for (const chunk of queue) sent.bytes -= pieceBytes(id, chunk, chunkBytes);
+      progress(place, { sentBytes: sent.bytes });
+      if (state === 'stored' || queue.join() === before) return;
+      before = queue.join();
+      const lane = (): Task<void> => this.#sendFrom(queue, copy, list, sent);
+      yield* all(Array.from({ length: CHUNKS_AT_ONCE }, lane));
+    }
+  }
+
+  /** Sends one chunk after the other. If one fails, the other lanes end, too. */
+  *#sendFrom(
+    queue: number[], copy: NamedCopy, list: Bytes, sent: { bytes: number; chunks: number },
+  ): Task<void> {
+    const { server, progress } = this.#parts;
+    try {
+      while (queue.length > 0 && this.#wanted.has(copy.place)) {
+        const bytes = yield* server.inTurn('POST', this.#sendNext(queue, copy, list));
+        sent.bytes += bytes;
+        sent.chunks += Math.sign(bytes);
+        progress(copy.place, { sentBytes: sent.bytes });
+      }
+    } finally {
+      queue.length = 0;
+    }
+  }
+
+  *#sendNext(queue: number[], copy: NamedCopy, list: Bytes): Task<number> {
+    const chunk = queue.shift();
+    if (chunk === undefined) return 0;
+    const bytes = yield* this.#read(copy, chunk, list);
+    yield* this.#parts.server.request('POST', copy.space, copy.id, chunk, bytes);
+    return bytes.length;
+  }
+
+  *#read(...piece: Parameters<Copies['get']>): Task<Bytes> {
+    const bytes = yield* this.#parts.copies.get(...piece);
+    if (bytes === undefined) throw damaged(piece[0].space, piece[0].id);
+    return bytes;
+  }
+}

@@ -1,0 +1,279 @@
+/** The files of a space, as the app uses them. */
+import { mustBeFunction, mustBeOptions } from '../../api/arguments.js';
+import { INSIDES } from '../../api/insides.js';
+import type { Space, SpaceInsides } from '../../api/space.js';
+import type { Done } from '../../drivers/storage/storage.js';
+import type { ReadOptions, Waiting } from '../../host/closing.js';
+import { spaceClosed } from '../../host/host-errors.js';
+import type { AppDefinition, ReadTx } from '../../model/index.js';
+import {
+  chunkCount, errorMessage, fileIdsIn, fileRules, isFileId, OxbowError, safeType, sizeOfFile,
+  type FileId,
+} from '../../protocol/index.js';
+import type { LiveQuery } from '../../replica/space/live.js';
+import type { FileMachine, FileState } from './machine/file-machine.js';
+import type { Bytes } from './machine/outputs.js';
+
+/** Options of `files`. */
+export interface FilesOptions {
+  /**
+   * How much the files of all spaces may take on this device. Beyond that, the least recently used
+   * ones go, unless they are kept or the server lacks them. Default: 500 MB.
+   */
+  readonly cacheBytes?: number;
+}
+
+/** Options of calls that read a file. `timeoutMs` counts only while nothing arrives. */
+export interface FileReadOptions extends ReadOptions {
+  /**
+   * The media type, such as `image/jpeg`. A type that could run a script, such as SVG or HTML,
+   * becomes `application/octet-stream`.
+   */
+  readonly type?: string | undefined;
+}
+
+/** What `url` returns. */
+export interface FileUrl {
+  readonly url: string;
+  /** Frees the memory behind a `blob:` URL, which then no longer works. */
+  release(): void;
+}
+
+/** A larger file is not fetched for its URL. */
+const BLOB_BYTES_MAX = 16 * 1_048_576;
+/** The upload is tried again, but only a person can remove the cause. */
+const REFUSALS = /^(file-too-large|files-(off|quota-used|disk-full)|forbidden|server-outdated)$/;
+
+const made = new WeakMap<object, unknown>();
+
+/**
+ * The files of a space. The same space gives the same object. Errors: `files-off` if the app has no
+ * `files`, `bad-argument`, `space-not-open`.
+ *
+ * @example
+ * const photos = files(team, { cacheBytes: 500e6 });
+ * const photo = await photos.add(input.files[0]);
+ * team.mutate.report({ id, photo });
+ */
+export function files<A extends AppDefinition>(
+  space: Space<A>, options: FilesOptions = {},
+): Files<A> {
+  const usage = 'files(space, { cacheBytes: 500e6 })';
+  mustBeOptions(options, usage);
+  const { cacheBytes } = options;
+  const insides: SpaceInsides<A> | undefined = Object(space)[INSIDES];
+  if (insides === undefined || !((cacheBytes ?? 0) >= 0)) throw badArgument(usage);
+  if (!made.has(space)) made.set(space, new Files(space, insides));
+  machineOf(insides).setBudget(cacheBytes);
+  // reason: the object was made for this space.
+  return made.get(space) as Files<A>;
+}
+
+/**
+ * The files of one space. A file is named by its id, a text that is made from its content. Put the
+ * id into a row. All methods throw `bad-argument` for a text that is no id, and `space-not-open`.
+ */
+export class Files<A extends AppDefinition = AppDefinition> {
+  readonly #space: Space<A>;
+  readonly #insides: SpaceInsides<A>;
+  readonly #kept = new Map<object, readonly FileId[]>();
+  #isKeepDue = false;
+
+  /** @internal */
+  constructor(space: Space<A>, insides: SpaceInsides<A>) {
+    this.#space = space;
+    this.#insides = insides;
+  }
+
+  /**
+   * Saves the content on this device, also offline, and returns its id. The upload follows by
+   * itself. A `Blob` is read chunk by chunk, so its size does not matter for the memory. Errors:
+   * `file-too-large`, `file-unreadable`, `store-full`, `store-failed`, `store-unavailable`,
+   * `replica-closed`, and the reason of the signal.
+   */
+  async add(content: Blob | Uint8Array | ArrayBuffer, waiting: Waiting = {}): Promise<string> {
+    const { size, byteLength }: { size?: number; byteLength?: number } = Object(content);
+    if ((size ?? byteLength) === undefined) throw badArgument('add(blob), or add(bytes)');
+    const part = async (from: number, to: number): Promise<Bytes> => {
+      if (isOver) throw new Error('the call has ended');
+      if ('size' in content) return new Uint8Array(await content.slice(from, to).arrayBuffer());
+      const { buffer, byteOffset } = 'buffer' in content ? content : new Uint8Array(content);
+      return new Uint8Array(buffer, byteOffset + from, to - from).slice();
+    };
+    const read = (from: number, to: number, done: Done<Bytes>): void => void part(from, to).then(
+      (value) => done({ ok: true, value }),
+      (cause: unknown) => done({ ok: false, error: unreadable(cause) }),
+    );
+    let isOver = false;
+    return this.#wait<FileId>(waiting, (machine, done) => {
+      machine.add(this.#space.id, { size: size ?? byteLength ?? 0, read }, done);
+      return () => { isOver = true; };
+    });
+  }
+
+  /**
+   * An address for `<img>`, `<video>` or a link. It is a `blob:` URL if the file is on this device,
+   * or has at most 16 MiB. Otherwise it is an address of the server, which answers `Range` requests
+   * and ends within an hour. `name`: the name under which the server's answer is saved. Errors:
+   * those of `blob`.
+   */
+  async url(
+    id: string, options: FileReadOptions & { readonly name?: string | undefined } = {},
+  ): Promise<FileUrl> {
+    const { type, name, timeoutMs = 5_000 } = options;
+    const what = { id: checked(id), type, name };
+    const remote = sizeOfFile(what.id) > BLOB_BYTES_MAX && await this.#wait<string | undefined>(
+      options, (machine, done) => machine.address(this.#space.id, what, timeoutMs, done));
+    if (remote) return { url: remote, release: () => undefined };
+    const url = URL.createObjectURL(await this.blob(id, options));
+    return { url, release: () => URL.revokeObjectURL(url) };
+  }
+
+  /**
+   * The whole file, from this device or from the server. Each chunk is checked against the id. If
+   * nothing arrives for `timeoutMs` (default 5,000), it rejects: with `file-missing` if the server
+   * lacks the file, and with `files-unavailable` if the server cannot be reached. Other errors:
+   * `file-hash-wrong`, `forbidden`, `files-off`, `replica-closed`, and the reason of the signal.
+   */
+  async blob(id: string, options: FileReadOptions = {}): Promise<Blob> {
+    const next = this.#reader(id, options);
+    // Browsers can move a `Blob` out of the memory, but no array.
+    const parts: Blob[] = [];
+    for (let bytes = await next(); bytes; bytes = await next()) parts.push(new Blob([bytes]));
+    return new Blob(parts, { type: safeType(options.type) });
+  }
+
+  /** The file chunk by chunk, with little memory. The stream fails with the errors of `blob`. */
+  stream(id: string, options: ReadOptions = {}): ReadableStream<Uint8Array<ArrayBuffer>> {
+    const next = this.#reader(id, options);
+    return new ReadableStream({
+      pull: async (controller) => {
+        const bytes = await next();
+        if (bytes === undefined) controller.close();
+        else controller.enqueue(bytes);
+      },
+    });
+  }
+
+  /** Where the file is now. Right after `openReplica`, `hereBytes` may still be 0. */
+  state(id: string): FileState {
+    return machineOf(this.#insides).state(this.#space.id, checked(id));
+  }
+
+  /** Calls `fn` whenever `state(id)` has changed. The returned function ends the subscription. */
+  subscribe(id: string, fn: (state: FileState) => void): () => void {
+    mustBeFunction(fn, 'subscribe(id, (state) => …)');
+    let last = JSON.stringify(this.state(id));
+    const look = (): void => {
+      const state = this.state(id);
+      const before = last;
+      last = JSON.stringify(state);
+      if (last !== before) fn(state);
+    };
+    const stops = [this.#space.subscribe(look), this.#space.health.subscribe(look)];
+    return this.#insides.untilClosed(() => { for (const stop of stops) stop(); });
+  }
+
+  /**
+   * Waits until the server has the file, also while offline. Rejects if the server refuses this
+   * device's upload: `file-too-large`, `files-quota-used`, `files-disk-full`, `files-off`,
+   * `forbidden`, `server-outdated`. The upload is still tried again later. Other errors:
+   * `replica-closed`, and the reason of the signal.
+   */
+  async stored(id: string, waiting: Waiting = {}): Promise<void> {
+    return this.#wait<void>(waiting, (_machine, done) => {
+      const look = ({ server, error }: FileState): void => {
+        if (server === 'stored') done({ ok: true, value: undefined });
+        else if (error !== undefined && REFUSALS.test(error.code)) {
+          done({ ok: false, error: new OxbowError(error.code, error.message) });
+        }
+      };
+      look(this.state(id));
+      return this.subscribe(id, look);
+    });
+  }
+
+  /**
+   * Fetches the files that a live query names, and keeps them on this device whatever the budget.
+   * The query returns texts in which ids stand. The returned function ends this. If the space or
+   * the page is closed instead, the files stay until the next `keep` in this space.
+   *
+   * @example
+   * const stop = photos.keep((tx) => tx.report.all().map((report) => report.photo));
+   */
+  keep(query: (tx: ReadTx<A>) => readonly (string | null | undefined)[]): () => void {
+    const live: LiveQuery<ReturnType<typeof query>> = this.#space.live(query);
+    const look = (): void => this.#keep(live, fileIdsIn(live.get().join(' ')));
+    try {
+      look();
+    } catch (error) {
+      live.close();
+      throw error;
+    }
+    live.subscribe(look);
+    return () => {
+      live.close();
+      this.#keep(live, undefined);
+    };
+  }
+
+  /** Changes of one turn are told together. Otherwise a first query would unkeep the others. */
+  #keep(query: object, ids: readonly FileId[] | undefined): void {
+    if (ids === undefined) this.#kept.delete(query);
+    else this.#kept.set(query, ids);
+    if (this.#isKeepDue) return;
+    this.#isKeepDue = true;
+    const { parts } = this.#insides;
+    parts.clock.soon(() => {
+      this.#isKeepDue = false;
+      if (parts.isOpen()) machineOf(this.#insides).keep(parts.id, [...this.#kept.values()].flat());
+    });
+  }
+
+  /** The returned function gives the next chunk. */
+  #reader(text: string, options: ReadOptions): () => Promise<Bytes | undefined> {
+    const id = checked(text);
+    const { timeoutMs = 5_000 } = options;
+    const count = chunkCount(id, fileRules(this.#insides.parts.app.files ?? {}).chunkBytes);
+    let chunk = 0;
+    return async () => (chunk === count ? undefined : this.#wait<Bytes>(options, (machine, done) =>
+      machine.read(this.#space.id, id, chunk++, timeoutMs, done)));
+  }
+
+  /** `begin` may return a function, which is called when the wait ends. */
+  #wait<T>(
+    waiting: Waiting, begin: (machine: FileMachine, done: Done<T>) => (() => void) | void,
+  ): Promise<T> {
+    const { parts: { closing, id }, untilClosed } = this.#insides;
+    closing.check();
+    return closing.race<T>((resolve, reject) => {
+      const stop = begin(machineOf(this.#insides), (result) =>
+        (result.ok ? resolve(result.value) : reject(result.error)));
+      return untilClosed(() => {
+        stop?.();
+        // This does nothing if the wait has ended in another way.
+        reject(spaceClosed(id));
+      });
+    }, waiting);
+  }
+}
+
+function machineOf<A extends AppDefinition>({ parts }: SpaceInsides<A>): FileMachine {
+  if (!parts.isOpen()) throw spaceClosed(parts.id);
+  const { files: machine } = parts.page.present;
+  // reason: only `startFiles` sets this field.
+  if (machine !== undefined) return machine as FileMachine;
+  throw new OxbowError('files-off', 'This app takes no files. Add `files: {}` to defineApp.');
+}
+
+function checked(id: string): FileId {
+  if (isFileId(id)) return id;
+  throw badArgument('the id that add() has returned');
+}
+
+const badArgument = (usage: string): OxbowError =>
+  new OxbowError('bad-argument', `A call for files has a wrong argument. Use ${usage}.`);
+
+const unreadable = (cause: unknown): OxbowError => new OxbowError(
+  'file-unreadable', `Cannot read the file (${errorMessage(cause)}). Choose it again.`, { cause },
+);

@@ -1,0 +1,63 @@
+/** `useFile`. */
+import { useEffect, useMemo, useState } from 'react';
+import type { FileState, Files, FileUrl } from '../files.js';
+import type { AppDefinition } from '../model/index.js';
+import { NOTHING, storeOf, type Store } from './store.js';
+import { useStore } from './use-store.js';
+
+/** What `useFile` returns. */
+export interface ShownFile {
+  /** For `<img>`, `<video>` or a link. Undefined until the file can be shown. */
+  readonly url: string | undefined;
+  readonly state: FileState | undefined;
+  /** Why there is no `url` yet, if an attempt has failed. The hook tries again. */
+  readonly error: unknown;
+}
+
+const RETRY_MS = 1_000;
+
+/**
+ * Gives the address of a file as soon as it can be had, and releases it with the component. `type`
+ * and `name` are those of `Files.url`. Without `files` or `id`, all fields are undefined.
+ *
+ * @example
+ * const { url, state } = useFile(photos, report.photo, { type: 'image/jpeg' });
+ */
+export function useFile<A extends AppDefinition>(
+  files: Files<A> | undefined, id: string | null | undefined,
+  { type, name }: { readonly type?: string | undefined; readonly name?: string | undefined } = {},
+): ShownFile {
+  const store = useMemo((): Store<FileState | undefined> => (files && id
+    ? storeOf(() => files.state(id), (fn) => files.subscribe(id, fn)) : NOTHING), [files, id]);
+  const state = useStore(store);
+  const wanted = useMemo(() => ({ files, id, type, name }), [files, id, type, name]);
+  const [found, setFound] = useState<{ of: object; url?: string; error?: unknown }>();
+  useEffect(() => {
+    if (!files || !id) return undefined;
+    const abort = new AbortController();
+    const { signal } = abort;
+    let given: FileUrl | undefined;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let code: unknown;
+    const ask = (): void => void files.url(id, { type, name, signal }).then((value) => {
+      given = value;
+      if (signal.aborted) value.release();
+      else setFound({ of: wanted, url: value.url });
+    }, (error: { readonly code?: unknown }) => {
+      if (signal.aborted) return;
+      if (error.code !== code) setFound({ of: wanted, error });
+      ({ code } = error);
+      timer = setTimeout(ask, RETRY_MS);
+    });
+    ask();
+    return () => {
+      abort.abort();
+      clearTimeout(timer);
+      given?.release();
+      setFound(undefined);
+    };
+  }, [wanted]);
+  // The address of the file before must not be shown, not even for one render.
+  const { url, error } = found?.of === wanted ? found : { url: undefined, error: undefined };
+  return { url, state, error };
+}
