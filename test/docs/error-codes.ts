@@ -863,7 +863,7 @@ export const errors: readonly CodeGroup[] = [
     intro: 'The server answers HTTP requests and WebSocket handshakes with these codes.',
     codes: {
       'bad-request': [
-        '400: the request is not valid HTTP, or a WebSocket was opened without the subprotocol `oxbow`.',
+        '400: the request is not valid HTTP or no route for files, or a WebSocket was opened without the subprotocol `oxbow`.',
         'Use the address that the server prints.',
       ],
       'not-found': [
@@ -893,6 +893,52 @@ export const errors: readonly CodeGroup[] = [
     },
   },
   {
+    title: 'Requests for files',
+    intro: 'The [routes for files](files-server.md) answer with these codes, and with `forbidden`, `not-leader`, `server-busy` and `nodes-outdated`. A device keeps a file until the server has it.',
+    codes: {
+      'file-too-large': [
+        '413: the file is larger than `files.bytesMax` of the app. `add` throws this at once.',
+        'Make the file smaller, or raise the limit.',
+      ],
+      'file-hash-wrong': [
+        '422: the bytes of a chunk or a list do not fit the id of the file. They were not kept.',
+        'Nothing, if it happens once. Otherwise look for a proxy that changes bodies, or add the file again.',
+      ],
+      'file-missing': [
+        '404: the server does not have the file or this chunk. It has not arrived yet, or was deleted or lost.',
+        'Wait until the file is `stored`. A device that has it uploads it when it is online.',
+      ],
+      'files-quota-used': [
+        '507: the space has as many files, or as many bytes in files, as [the limits](files-server.md#limits) allow.',
+        'Raise `--files-quota` or `--files-per-space`. Files that no row names count until they are deleted.',
+      ],
+      'files-disk-full': [
+        '507: the server keeps the rest of its disk for the log. Updates go on.',
+        'Free some room, or use a larger disk. Uploads then go on by themselves.',
+      ],
+      'files-unavailable': [
+        '503: the server cannot reach its store of files, or enough copies.',
+        'Look for `files-failed` in its log. Devices try again by themselves.',
+      ],
+      'files-off': [
+        '501: the app has no `files`, or the server has no store or no secret for them. The server logs the latter two at its start.',
+        'Add `files: {}` to the app. Give the server a store, and [a secret](files-server.md#who-gets-a-file).',
+      ],
+      'ticket-ended': [
+        '401: the ticket with which the URL was signed has ended, or the space was deleted since.',
+        'Nothing: the SDK gets a new ticket. For a video that is open for long, ask for a new URL.',
+      ],
+      'ticket-invalid': [
+        '401: the URL was changed, or its ticket was made from another secret.',
+        'If it goes on, give all nodes the same `--files-key-file`.',
+      ],
+      'range-invalid': [
+        '416: the `Range` of the request begins after the end of the file.',
+        'Ask for bytes that the file has.',
+      ],
+    },
+  },
+  {
     title: 'Spaces and backups on the command line',
     intro: '`oxbow space`, `oxbow backup` and `oxbow restore` end with these codes.',
     codes: {
@@ -901,7 +947,7 @@ export const errors: readonly CodeGroup[] = [
         'Look at `oxbow space list`.',
       ],
       'nodes-outdated': [
-        'A node cannot read the deletion of a space, an update over several spaces, groups with many partitions or a list of more than 14 nodes, or has not said so since the leader started. Nothing was changed.',
+        'A node cannot read the deletion of a space, an update over several spaces, files, groups with many partitions or a list of more than 14 nodes, or has not said so since the leader started. Nothing was changed.',
         'Update the nodes that the message names, and start them. Then give the command again. Updates are sent again by themselves.',
       ],
       'backup-exists': [

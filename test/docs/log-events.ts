@@ -126,6 +126,12 @@ export const logEvents: Readonly<Record<string, string>> = {
   'database-back': 'After `database-trouble`: the node can write again.',
   'loan-lost': 'A batch has failed, because another node had taken back a space that it had lent. Clients send their updates again.',
 
+  // Files.
+  'chunk-damaged': 'A stored piece of a file does not fit its hash. It was not served, and counts as missing.',
+  'file-lost': 'No node has a right copy of a piece of this file. A device that has the file uploads it again.',
+  'files-failed': 'The store of files has failed. `message` says why. This is logged once a minute at most.',
+  'files-not-collected': 'Files that no row names could not be deleted now. The next round tries again.',
+
   // Time.
   'clock-bound': 'After `clock-unbound`: timestamps are in the right order again.',
   'date-right': 'After `date-wrong` or `clock-offset`: the clocks agree again.',
