@@ -4,6 +4,7 @@
  */
 import { parseArgs } from 'node:util';
 import { measureAccess } from './access.js';
+import { partsOfBackends } from './backends.js';
 import { measureCheckouts } from './checkouts.js';
 import { measureClient, type ClientFlags } from './client.js';
 import { measureCluster } from './cluster.js';
@@ -20,6 +21,7 @@ import { measureVisits } from './visits.js';
 
 interface Flags extends ClientFlags {
   readonly before?: string | undefined;
+  readonly quick?: boolean | undefined;
 }
 
 type Bench = (flags: Flags) => Promise<Record<string, number>>;
@@ -31,14 +33,18 @@ const partsOfCommit: Readonly<Record<string, Bench>> = {
   'fan-out': documented('fan-out', measureFanOut),
 };
 
+const inTurn = (parts: Readonly<Record<string, Bench>>): Bench => async (flags) => {
+  const figures = {};
+  for (const part of Object.values(parts)) Object.assign(figures, await part(flags));
+  return figures;
+};
+
 const benches: Readonly<Record<string, Bench>> = {
   core: measureCore,
-  async commit(flags) {
-    const figures = {};
-    for (const part of Object.values(partsOfCommit)) Object.assign(figures, await part(flags));
-    return figures;
-  },
+  commit: inTurn(partsOfCommit),
   ...partsOfCommit,
+  backends: inTurn(partsOfBackends),
+  ...partsOfBackends,
   access: measureAccess,
   processes: documented('processes', measureProcesses),
   transactions: documented('transactions', measureTransactions),
@@ -58,6 +64,7 @@ const { values, positionals } = parseArgs({
     before: { type: 'string' },
     runs: { type: 'string' },
     quiet: { type: 'string' },
+    quick: { type: 'boolean' },
     'write-docs': { type: 'boolean' },
   },
   allowPositionals: true,
@@ -69,6 +76,8 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These take --write-docs, too, and:
+  --quick          a short run, which only shows that the benchmark works
 client and peers also take:
   --runs 3
 checkouts also takes:

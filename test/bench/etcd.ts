@@ -97,7 +97,7 @@ function runTool(
   });
 }
 
-class EtcdCluster {
+export class EtcdCluster {
   readonly #folder: string;
   readonly #ports: readonly number[];
   readonly #processes: ChildProcess[] = [];

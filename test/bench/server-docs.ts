@@ -89,6 +89,16 @@ export const TABLES = {
     waited('PostgreSQL, two databases', 'postgres.two_databases'),
     waited('PostgreSQL, two databases with a standby each', 'postgres.two_copied_databases'),
   ]],
+  locks: [[
+    ['50 waiters, three nodes', 'Oxbow', 'etcd', 'ratio'],
+    beside('etcd', 'from one holder to the next, median, ms', 'hand_over_p50_ms'),
+    beside('etcd', 'the same, p99, ms', 'hand_over_p99_ms'),
+  ]],
+  jobs: [[
+    ['jobs per second', 'Oxbow', 'pg-boss', 'ratio'],
+    beside('pg-boss', '8 at once', 'jobs_per_s_8'),
+    beside('pg-boss', '100 at once', 'jobs_per_s_100'),
+  ]],
 } satisfies Readonly<Record<string, readonly Table[]>>;
 
 export type Documented = keyof typeof TABLES;
@@ -101,15 +111,17 @@ const QUIET_CORES = 0.25;
 const WATCH_MS = 2_100;
 
 /** Returns the same benchmark, which also understands `--write-docs`. */
-export function documented(name: Documented, measure: () => Promise<Figures>) {
-  return async (flags: { readonly 'write-docs'?: boolean | undefined }): Promise<Figures> => {
-    if (flags['write-docs'] !== true) return measure();
+export function documented(
+  name: Documented, measure: (options: { readonly isQuick: boolean }) => Promise<Figures>,
+) {
+  return async (flags: Partial<Record<'write-docs' | 'quick', boolean | undefined>>): Promise<Figures> => {
+    if (flags['write-docs'] !== true) return measure({ isQuick: flags.quick === true });
     // Look before the run, because PostgreSQL's processes would count as other programs.
     const load = new MachineLoad();
     await sleep(WATCH_MS);
     load.stop();
     const isBusy = (load.since(0) ?? Infinity) > QUIET_CORES;
-    const figures = await measure();
+    const figures = await measure({ isQuick: false });
     const caption = `Measured on ${new Date().toISOString().slice(0, 10)}, on ${cpus().length} cores.` +
       (isBusy ? ' **Other programs kept the machine busy: compare within a table only.**' : '');
     writeFileSync(PAGE, withTables(readFileSync(PAGE, 'utf8'), name, figures, caption));

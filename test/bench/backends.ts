@@ -1,0 +1,9 @@
+/** The parts of `npm run bench -- backends`. Each also runs alone, under its name. */
+import { measureJobs } from './backends/jobs.js';
+import { measureLocks } from './backends/locks.js';
+import { documented } from './server-docs.js';
+
+export const partsOfBackends = {
+  locks: documented('locks', measureLocks),
+  jobs: documented('jobs', measureJobs),
+};

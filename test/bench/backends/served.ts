@@ -1,0 +1,40 @@
+/** Servers in their own processes for the app of this folder, and replicas of a backend. */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
+import { SignJWT } from 'jose';
+import { Nodes } from '../../cluster/nodes.js';
+import { bundle } from '../bundle.js';
+import app from './app.js';
+
+export const scratch = fileURLToPath(new URL('../../../.tmp/bench', import.meta.url));
+
+export async function withNodes<R>(
+  count: number, use: (connect: () => Promise<Replica<typeof app>>) => Promise<R>,
+): Promise<R> {
+  mkdirSync(scratch, { recursive: true });
+  const folder = mkdtempSync(join(scratch, 'backends-'));
+  const [secret, secretFile] = [randomBytes(32).toString('hex'), join(folder, 'jwt-secret')];
+  writeFileSync(secretFile, secret, { mode: 0o600 });
+  const token = await new SignJWT({ spaces: { '*': 'all' } }).setProtectedHeader({ alg: 'HS256' })
+    .setSubject('bench').setExpirationTime('1h').sign(Buffer.from(secret));
+  const nodes = await Nodes.start({
+    folder, app: await bundle('backends/app.ts', folder), count, isAlone: count === 1,
+    auth: ['--jwt-secret-file', secretFile], env: { NODE_ENV: 'production' },
+  });
+  const replicas: Replica<typeof app>[] = [];
+  try {
+    return await use(async () => {
+      const sync = [server(nodes.urls, { token })];
+      const replica = await openReplica({ app, storage: memory(), dev: false, sync });
+      replicas.push(replica);
+      return replica;
+    });
+  } finally {
+    await Promise.all(replicas.map((replica) => replica.close()));
+    await nodes.stop();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
