@@ -30,7 +30,7 @@ module.exports = {
   forbidden: [
     // The core is everything below `features`. Only the entries, in `.`, put the two together.
     ...rooms('src', sdkFolders, undefined, 'packages/sdk'),
-    ...rooms('protocol', ['data', 'wire', 'exchange', 'files', '.']),
+    ...rooms('protocol', ['data', 'wire', 'presence', 'exchange', 'files', '.']),
     ...rooms('model', ['values', 'rows', 'define', 'run', '.']),
     ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'across', 'listing', 'files', 'backend']),
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),

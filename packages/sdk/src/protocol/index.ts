@@ -66,3 +66,10 @@ export {
   decodeTaskArgs, isReportTask, readReportTask, TASKS_PER_LINK_MAX, type ReportTask,
   type TaskResult,
 } from './wire/report-task.js';
+export {
+  decodePresence, encodeOthers, hasLargeValue, isOthersFrame, isPresenceFrame, type PresenceFrame,
+  type TabEntry,
+} from './presence/frames.js';
+export { PresenceTable, type PresenceListener } from './presence/table.js';
+import * as presenceLimits from './presence/limits.js';
+export { presenceLimits };

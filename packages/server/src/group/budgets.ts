@@ -25,6 +25,8 @@ export class NodeBudgets {
   waitingChars = 0;
   /** The length of the commits that are executed and not chosen yet. */
   charsInFlight = 0;
+  /** The size of the entries in all tables of presence. */
+  presenceChars = 0;
   #groups: readonly HeldSpaces[] = [];
   /** The last group that had no room for a space. */
   #short: { readonly group: HeldSpaces; readonly atMs: number } | undefined;

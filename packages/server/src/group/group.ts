@@ -50,6 +50,7 @@ import { PastReads } from './past-reads.js';
 import { Pipeline } from './pipeline.js';
 import { Predecessors } from './predecessors.js';
 import { ReportTasks } from './report-tasks.js';
+import { PresenceTables } from './presence.js';
 import { Reservations } from './reservations.js';
 import { RightWatches } from './right-watches.js';
 import { SpaceDirectory } from './space-directory.js';
@@ -106,6 +107,7 @@ export class Group {
   readonly barriers: Barriers;
   readonly files: FileTasks;
   readonly past: PastReads;
+  readonly presence: PresenceTables;
   readonly reports: ReportTasks;
   /** Both are undefined if the app has no `access`. */
   readonly accessRule: AccessRule | undefined;
@@ -147,6 +149,7 @@ export class Group {
     const { app, dev, limits, asApp } = config;
     this.#node = node;
     this.#pipeline = new Pipeline(config, outputs, node.budgets);
+    this.presence = new PresenceTables(node.turn);
     this.barriers = new Barriers(limits.barrierRoundsMax, outputs);
     this.past = new PastReads({
       outputs, barriers: this.barriers, pipeline: this.#pipeline,
@@ -367,6 +370,7 @@ export class Group {
     this.#answerReads();
     this.#predecessors.tick();
     this.past.tick();
+    this.presence.flush();
     this.reports.tick();
     for (const space of this.#changed) this.spaces.actor(space)?.releaseSnapshot();
     this.#changed = emptied(this.#changed);
@@ -463,7 +467,7 @@ export class Group {
     const timeMs = this.#askTimeAtMs > this.#node.turn.now ? this.#askTimeAtMs : Infinity;
     return Math.min(
       timeMs, this.#transactions?.dueMs ?? Infinity, this.#predecessors.dueMs,
-      this.#pipeline.dueMs);
+      this.presence.dueMs, this.#pipeline.dueMs);
   }
 
   /** Called when the database has everything up to `slot` on disk. */

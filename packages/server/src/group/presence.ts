@@ -1,0 +1,161 @@
+/**
+ * Presence at the leader of a group: a table in memory for each space in which a client listens.
+ * Nothing of it is logged or saved. A new leader begins without tables, and the clients send their
+ * values again when they have opened their spaces there.
+ */
+import { encodeOthers, hasLargeValue, presenceLimits, PresenceTable } from '@oxbow/sdk/protocol';
+import type {
+  PresenceFrame, PresenceListener, ReplicaId, SpaceId, TabEntry,
+} from '@oxbow/sdk/protocol';
+import type { Turn } from '../clients/turn.js';
+import type { NodeBudgets } from './budgets.js';
+
+const { entryCostChars, framesMax, linkCharsMax, nodeCharsMax, repeatMs } = presenceLimits;
+
+export class PresenceTables {
+  readonly #turn: Turn;
+  readonly #tables = new Map<SpaceId, PresenceTable>();
+  /** The tables that have something to send. */
+  readonly #waiting = new Set<PresenceTable>();
+
+  constructor(turn: Turn) {
+    this.#turn = turn;
+  }
+
+  /** When to call `flush`, as a time of day. */
+  get dueMs(): number {
+    let next = Infinity;
+    for (const { dueMs } of this.#waiting) next = Math.min(next, dueMs);
+    return this.#turn.now + Math.max(1, Math.ceil(next - this.#turn.elapsedMs));
+  }
+
+  change(space: SpaceId, change: (table: PresenceTable) => void): void {
+    const table = this.#tables.get(space) ?? new PresenceTable(space);
+    change(table);
+    if (table.hasListeners) {
+      this.#tables.set(space, table);
+      if (table.dueMs < Infinity) this.#waiting.add(table);
+    } else {
+      this.#tables.delete(space);
+      this.#waiting.delete(table);
+    }
+  }
+
+  flush(): void {
+    for (const table of this.#waiting) {
+      table.flush(this.#turn.elapsedMs);
+      if (table.dueMs === Infinity) this.#waiting.delete(table);
+    }
+  }
+}
+
+export interface ClientPresenceParts {
+  readonly tables: PresenceTables;
+  readonly turn: Turn;
+  readonly budgets: NodeBudgets;
+  readonly replica: ReplicaId;
+  /** As the token names the user. */
+  readonly user: string | null;
+  readonly send: (frame: string) => void;
+  /** True while a commit is under way that may end the client's right to read the space. */
+  readonly isInDoubt: (space: SpaceId) => boolean;
+  readonly refused: (space: SpaceId, code: string) => void;
+}
+
+/** One client in one space. */
+interface Attendance extends PresenceListener {
+  entries: readonly TabEntry[];
+  isListening: boolean;
+  /** The client's frames since `countedMs`. */
+  frames: number;
+  countedMs: number;
+}
+
+/** The entries of one connection. The caller has checked that the client may read the spaces. */
+export class ClientPresence {
+  readonly #parts: ClientPresenceParts;
+  readonly #spaces = new Map<SpaceId, Attendance>();
+  #chars = 0;
+
+  constructor(parts: ClientPresenceParts) {
+    this.#parts = parts;
+  }
+
+  onFrame({ space, tabs, read, has }: PresenceFrame): void {
+    const { tables, budgets, replica, user, turn: { elapsedMs } } = this.#parts;
+    const own = this.#attendanceIn(space);
+    if (elapsedMs - own.countedMs >= repeatMs) [own.frames, own.countedMs] = [0, elapsedMs];
+    own.frames += 1;
+    // The client hears of a flood once. Its other frames of this period are dropped.
+    if (own.frames === framesMax + 1) this.#refuse(space, own, 'presence-flood');
+    if (own.frames > framesMax) return;
+    if (tabs === undefined) return this.#withdraw(space, own);
+    const entries = tabs.map(([seat, value]): TabEntry => [replica, seat, user, value]);
+    const growth = charsOf(entries) - charsOf(own.entries);
+    if (hasLargeValue(tabs) || this.#chars + growth > linkCharsMax) {
+      return this.#refuse(space, own, 'presence-too-large');
+    }
+    if (budgets.presenceChars + growth > nodeCharsMax) {
+      return this.#refuse(space, own, 'presence-flood');
+    }
+    tables.change(space, (table) => {
+      this.#replace(table, own, entries);
+      table.listen(own, read, has);
+    });
+    own.isListening = true;
+  }
+
+  /** The client's right may be certain again, so that it gets what was held back. */
+  resume(space: SpaceId): void {
+    const own = this.#spaces.get(space);
+    if (own?.isListening === true) this.#parts.tables.change(space, (table) => table.listen(own));
+  }
+
+  leave(space: SpaceId): void {
+    const own = this.#spaces.get(space);
+    if (own !== undefined) this.#withdraw(space, own);
+    this.#spaces.delete(space);
+  }
+
+  end(): void {
+    for (const space of this.#spaces.keys()) this.leave(space);
+  }
+
+  #attendanceIn(space: SpaceId): Attendance {
+    const { send, isInDoubt, turn } = this.#parts;
+    const own = this.#spaces.get(space) ?? {
+      send, isPaused: () => isInDoubt(space),
+      entries: [], isListening: false, frames: 0, countedMs: turn.elapsedMs,
+    };
+    this.#spaces.set(space, own);
+    return own;
+  }
+
+  #refuse(space: SpaceId, own: Attendance, code: string): void {
+    this.#withdraw(space, own);
+    this.#parts.send(encodeOthers({ space, code }));
+    this.#parts.refused(space, code);
+  }
+
+  #withdraw(space: SpaceId, own: Attendance): void {
+    own.isListening = false;
+    this.#parts.tables.change(space, (table) => {
+      this.#replace(table, own, []);
+      table.forget(own);
+    });
+  }
+
+  #replace(table: PresenceTable, own: Attendance, entries: readonly TabEntry[]): void {
+    const growth = charsOf(entries) - charsOf(own.entries);
+    this.#chars += growth;
+    this.#parts.budgets.presenceChars += growth;
+    for (const former of own.entries) {
+      if (!entries.some(([, seat]) => seat === former[1])) table.delete(former);
+    }
+    for (const entry of entries) table.put(entry);
+    own.entries = entries;
+  }
+}
+
+const charsOf = (entries: readonly TabEntry[]): number =>
+  entries.reduce((sum, [, , , value]) => sum + value.length + entryCostChars, 0);
