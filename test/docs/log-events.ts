@@ -28,6 +28,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'space-forbidden': 'A client asked for a space to which it has no right. Repeats are logged as one `count` when the link ends.',
   'access-ended': "The app's `access` gives a client no right to a space, or no longer. Repeats are logged as one `count` when the link ends.",
   'access-failed': "The app's `access` has failed for a space, for this `reason`. It is logged again only after another reason.",
+  'presence-refused': 'A client was left out of the presence of a space, with this `code`. Repeats are logged as one `count` when the link ends.',
   'update-refused': 'An update was refused with this `code`. Repeats are logged as one `count` when the link ends.',
   'client-refused': 'The exchange of a space with a client has failed with this `code`. Repeats are logged as one `count` when the link ends.',
   'carried-refused': 'A client brought updates of its [peers](peers.md) that the server does not accept.',

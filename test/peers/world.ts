@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import {
   encodeUpdate, signableUpdate, type ReplicaId, type SignedUpdate, type Update,
 } from '../../packages/sdk/src/protocol/index.js';
+import type { AppDefinition } from '../../packages/sdk/src/model/index.js';
 import { PeerMachine } from '../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import type { PeerOutputs } from '../../packages/sdk/src/features/peers/machine/outputs.js';
 import type { LinkId } from '../../packages/sdk/src/replica/primitives/outputs.js';
@@ -203,8 +204,8 @@ export class World {
   readonly members: Member[] = [];
   #links = 0;
 
-  constructor(more?: Partial<Certifier>) {
-    this.server = new TestServer({ certifier: testCertifier(more) }).start();
+  constructor(more?: Partial<Certifier>, app?: AppDefinition) {
+    this.server = new TestServer({ app, certifier: testCertifier(more) }).start();
   }
 
   /** A replica that has met the server and left it again, with the space 'team' open. */

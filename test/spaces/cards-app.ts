@@ -10,6 +10,7 @@ interface Card {
 export const app = defineApp({
   name: 'cards',
   version: 1,
+  presence: unchecked<string>(),
   tables: {
     card: table<Card>()({ key: 'id' }), comment: table<Card>()({ key: 'id' }), purse: accounts.tables.purse,
   },

@@ -14,6 +14,7 @@ import { metrics } from './topics/metrics.js';
 import { order } from './topics/order.js';
 import { past } from './topics/past.js';
 import { peers } from './topics/peers.js';
+import { presence } from './topics/presence.js';
 import { quotas } from './topics/quotas.js';
 import { reauthorize } from './topics/reauthorize.js';
 import { rules } from './topics/rules.js';
@@ -22,7 +23,7 @@ import type { Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
-  damage, backups,
+  presence, damage, backups,
 };
 
 export function suite(way: Way): void {

@@ -24,6 +24,8 @@ export type { Imported, ImportOptions, Transacted, TransactOptions } from './api
 export type { Mutate, PendingUpdate, Space } from './api/space.js';
 export type { Across, LiveNames } from './api/across.js';
 export type { AcrossTx, Each, KeyOf, TableName, Words } from './model/index.js';
+export type { Presence, PresenceEntry } from './api/presence.js';
+export type { PresenceIn, PresenceOf } from './model/index.js';
 export type { Receipt } from './api/receipt.js';
 export type { Conflict, ConflictOf } from './api/conflict.js';
 export type { Session } from './api/guarantees.js';

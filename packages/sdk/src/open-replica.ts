@@ -19,6 +19,7 @@ import { loadReturn, PageHost } from './features/page-cache/page-host.js';
 import type { AcrossFeature } from './api/across.js';
 import { mustBeList, mustBeOptions } from './api/arguments.js';
 import type { Features } from './api/features.js';
+import type { NewPresence } from './api/presence.js';
 import { Replica } from './api/replica.js';
 import type { HostConfig } from './host/host-config.js';
 import type { OpenedPeers, Peers } from './features/peers/peers.js';
@@ -96,12 +97,16 @@ export async function openReplica<A extends AppDefinition>(
   const isJoint = [...app.definitions.values()].some(({ spaces }) => spaces);
   const near = sync.find(isPeers);
   const peers = near && await near.open(storage, onReport, systemEntropy);
+  const presence = app.presence && await presenceOr(onReport);
   const config: HostConfig<A> = {
     app, storage, user, offline, fallbackToMemory,
     transports: sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way)),
     clock: systemClock,
     entropy: peers?.entropy ?? systemEntropy,
-    extend: peers?.extend,
+    extend: (host) => {
+      peers?.extend?.(host);
+      presence?.extend?.(host);
+    },
     dev,
     newGuard: dev ? await guardOr(app, onReport) : undefined,
     joinSpaces: isJoint
@@ -122,7 +127,7 @@ export async function openReplica<A extends AppDefinition>(
     });
     return () => undefined;
   }, { signal });
-  const features = featuresWith(peers);
+  const features = { ...featuresWith(peers), newPresence: presence?.newPresence };
   // These parts are needed when the network may be down, so load them in advance. If that fails,
   // the call that needs one reports the error.
   void Promise.allSettled([
@@ -190,6 +195,17 @@ async function guardOr(
     report(error);
     return undefined;
   }
+}
+
+/** An app works without presence. If its code cannot be loaded, nobody else seems to be there. */
+function presenceOr(
+  report: (error: OxbowError) => void,
+): Promise<Pick<HostConfig, 'extend'> & { readonly newPresence: NewPresence }> {
+  return loaded('presence', import('./features/presence/presence.js')).catch((error: OxbowError) => {
+    report(error);
+    const ignore = (): void => undefined;
+    return { newPresence: () => ({ others: [], total: 0, set: ignore, subscribe: () => ignore }) };
+  });
 }
 
 function isDevelopment(): boolean {

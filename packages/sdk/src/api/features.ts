@@ -15,6 +15,7 @@ import type {
 import type { SpaceReplica } from '../replica/space/space.js';
 import type { SpaceHealth } from './health.js';
 import type { LendingParts } from './lending.js';
+import type { NewPresence } from './presence.js';
 import type { Receipt } from './receipt.js';
 
 /** Each function loads a feature. Errors: `part-unavailable`. */
@@ -24,6 +25,8 @@ export interface Features {
   bundles(): Promise<Bundles>;
   storedSpaces(): Promise<StoredSpaces>;
   listing(): Promise<Listing>;
+  /** It is loaded with the replica. Undefined: the app declares no `presence`. */
+  readonly newPresence?: NewPresence | undefined;
 }
 
 export interface Listing {

@@ -16,9 +16,10 @@ import { mustBeFunction, mustBeOptions } from './arguments.js';
 import { Conflict, type ConflictOf } from './conflict.js';
 import type { Features } from './features.js';
 import type { SpaceHealth } from './health.js';
-import { spaceClosed } from '../host/host-errors.js';
+import { presenceMissing, spaceClosed } from '../host/host-errors.js';
 import type { Page } from '../host/page.js';
 import { INSIDES } from './insides.js';
+import type { Presence } from './presence.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
 import type { OnRefused } from './refusal-watch.js';
 import { unread } from './unanswered.js';
@@ -54,7 +55,7 @@ export interface SpaceParts<A extends AppDefinition> {
    */
   readonly whenCurrent: (ready: () => void) => () => void;
   readonly onRefused: OnRefused;
-  readonly page: Pick<Page<A>, 'present'>;
+  readonly page: Pick<Page<A>, 'present' | 'ask'>;
   /** False after the last `close` of this object. */
   readonly isOpen: () => boolean;
   /** Undoes one `open`. Returns true if that was the last one. */
@@ -103,6 +104,7 @@ export class Space<A extends AppDefinition> {
   readonly #ofReceipts: ReceiptParts;
   /** Each function ends a subscription or a read when the space is closed. */
   readonly #ends = new Set<() => void>();
+  #presence: Presence<A> | undefined;
   #pending: Wrapped<HeldUpdate, PendingUpdate> | undefined;
   #conflicts: Wrapped<ConflictRecord, ConflictOf<A>> | undefined;
 
@@ -195,6 +197,19 @@ export class Space<A extends AppDefinition> {
    */
   get right(): SpaceRight | undefined {
     return this.health.right;
+  }
+
+  /**
+   * The other tabs and programs that have this space open. This tab listens to them from the first
+   * use on. Errors: `presence-missing` if the app declares no `presence`, `space-not-open`.
+   */
+  get presence(): Presence<A> {
+    if (this.#presence !== undefined) return this.#presence;
+    const { id, app, page, closing, report, isOpen, features: { newPresence } } = this.#parts;
+    if (!isOpen()) throw spaceClosed(id);
+    if (newPresence === undefined) throw presenceMissing();
+    const onClose = (end: () => void): void => void this.#untilClosed(end);
+    return (this.#presence = newPresence({ id, app, page, closing, report, onClose }));
   }
 
   /**

@@ -23,3 +23,6 @@ export function evicted(unsynced: readonly string[]): OxbowError {
     : `Updates that were not committed may be gone, in: ${unsynced.join(', ')}.`;
   return new OxbowError('store-evicted', `The store of this replica was deleted. ${loss}`);
 }
+
+export const presenceMissing = (): OxbowError =>
+  new OxbowError('presence-missing', 'The app has no `presence`. Give defineApp a schema for it.');

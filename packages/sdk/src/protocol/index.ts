@@ -51,7 +51,7 @@ export {
 export type {
   CertificateMessage, Certify, Digest, Digests, FixedAddress, HandOver, Members, PeerMessage,
   PlainUpdate, Present, Prove, RefusedUpdates, RevocationsMessage, Rival, Signal, Signatures,
-  SignedCommits, SignedUpdate, SignedUpdates, Taken, Unsigned, WhyWithheld, Withheld,
+  SignedCommits, SignedPresence, SignedUpdate, SignedUpdates, Taken, Unsigned, WhyWithheld, Withheld,
 } from './wire/peer-message.js';
 export { SignalBudget } from './data/signal-budget.js';
 export type { BundleHeader, BundleReader } from './exchange/bundle.js';

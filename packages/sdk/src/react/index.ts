@@ -9,6 +9,8 @@ export type { ReceiptState } from './use-receipt.js';
 export { useConflicts, usePending } from './use-lists.js';
 export { useFile } from './use-file.js';
 export type { ShownFile } from './use-file.js';
+export { usePresence } from './use-presence.js';
+export type { PresenceState } from './use-presence.js';
 export { useRight } from './use-right.js';
 export { useHealth } from './use-health.js';
 export type { HealthState, Watched } from './use-health.js';

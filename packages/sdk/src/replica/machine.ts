@@ -26,6 +26,7 @@ import { newListeners } from './primitives/listeners.js';
 import { SyncLink, type NewTogether, type SyncLinkConfig, type SyncLinkOwner } from './links/sync-link.js';
 import type { Profile } from './disk/profile.js';
 import type { Neighbours } from './log/ground.js';
+import type { MemberLinks } from './links/member-links.js';
 import { Reads, type OnCurrent } from './links/reads.js';
 import { SessionPool } from './links/session-pool.js';
 import type { LinkHealth, Session, SessionOwner, Way } from './links/session.js';
@@ -113,6 +114,10 @@ export type JoinSpaces = (machine: ReplicaMachine) => JointSpaces;
 export interface Extension {
   /** The keeper announces this name to the other tabs (`Welcome.features`). */
   readonly feature?: string;
+  /** Only the extension for peers has this. */
+  readonly members?: MemberLinks;
+  /** Only the extension for tabs has this. True if the tab on that link has the space open. */
+  serves?(link: LinkId, space: SpaceId): boolean;
   readonly deadlineMs: number;
   /**
    * A space was opened. `stored`: its records on disk. Also called when this tab takes over the

@@ -6,7 +6,7 @@
 import {
   BARRIERS_SINCE, LinkExchanges, decodePeerMessage, encodeMessage, encodePastPage,
   encodePeerMessage, isPeerFrame, isReportTask, isTicketQuestion, limits as protocolLimits,
-  readPastQuestion,
+  readPastQuestion, decodePresence, isPresenceFrame,
 } from '@oxbow/sdk/protocol';
 import type {
   Barrier, Message, ReplicaId, SignedUpdates, SpaceId, SpaceMessage, Unsigned, Update, Updates,
@@ -26,6 +26,7 @@ import { CertifiedClient } from './peers/certified-client.js';
 import type { NodeParts } from './config.js';
 import type { Group } from './group.js';
 import type { PastReader } from './past-reads.js';
+import { ClientPresence } from './presence.js';
 import { RightWatch } from './right-watches.js';
 import { SpaceFeed } from './space-feed.js';
 import { WaitingUpdates } from './waiting-updates.js';
@@ -65,6 +66,8 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly #watches = new Map<SpaceId, RightWatch>();
   /** The spaces that were refused for lack of a right. The client hears if the right comes. */
   readonly #denied = new Set<SpaceId>();
+  /** Undefined until the client first uses presence. */
+  #presence: ClientPresence | undefined;
   #beatMs: number;
   readonly #waiting = new WaitingUpdates();
   readonly #awaited: AwaitedSpaces;
@@ -132,8 +135,28 @@ export class ServedClient implements ClientHandler, PastReader {
     if (this.#certified !== undefined && isPeerFrame(frame)) {
       return this.#onPeerFrame(frame, this.#certified);
     }
+    if (this.#node.config.app.presence !== undefined && isPresenceFrame(frame)) {
+      return this.#onPresence(frame);
+    }
     const message = this.#connection.decode(frame);
     if (message !== undefined) this.#onMessage(message, frame.length);
+  }
+
+  /** A frame for a space that is not open is dropped. The client repeats it after `opened`. */
+  #onPresence(frame: string): void {
+    const { turn, budgets } = this.#node;
+    this.#presence ??= new ClientPresence({
+      turn, budgets, tables: this.#group.presence, replica: this.#replica, user: this.user,
+      send: (text) => this.#connection.send(text),
+      isInDoubt: (space) => this.#watches.get(space)?.isInDoubt() === true,
+      refused: (space, code) => this.#note('presence-refused', { space, code }),
+    });
+    try {
+      const message = decodePresence(frame);
+      if (this.#feeds.has(message.space)) this.#presence.onFrame(message);
+    } catch (error) {
+      this.#connection.blame(error);
+    }
   }
 
   #onPeerFrame(frame: string, client: CertifiedClient): void {
@@ -168,6 +191,7 @@ export class ServedClient implements ClientHandler, PastReader {
         case 'rival':
         case 'hand-over':
         case 'taken':
+        case 'signed-presence':
           return this.#connection.unexpected(message.kind);
       }
     } catch (error) {
@@ -309,6 +333,7 @@ export class ServedClient implements ClientHandler, PastReader {
 
   spaceChanged(space: SpaceId): void {
     this.#connection.guarded(() => this.#exchanges.changed(space));
+    this.#presence?.resume(space);
   }
 
   /**
@@ -381,6 +406,7 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#spaces.delete(space);
     this.#feeds.delete(space);
     this.#certified?.leave(space);
+    this.#presence?.leave(space);
     this.#group.spaces.leave(space, this);
   }
 
@@ -617,6 +643,7 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#owner.waitingChanged(this, -this.#waiting.clear());
     this.#awaited.letGo();
     this.#certified?.end();
+    this.#presence?.end();
     this.#tasks?.end();
     for (const space of this.#spaces) this.#group.spaces.leave(space, this);
     for (const watch of this.#watches.values()) watch.end();

@@ -18,6 +18,7 @@
  * | `withheld` | a peer | a peer |
  * | `digests` | a peer | a peer |
  * | `rival` | a peer | a peer |
+ * | `signed-presence` | a peer | a peer that has named `presence` in `members` |
  * | `hand-over` | a replica without a certificate | a peer |
  * | `taken` | a peer | a replica without a certificate |
  * | `present` | a replica, or the server | the server, or a peer |
@@ -34,6 +35,7 @@ import {
 import { OxbowError } from '../data/error.js';
 import type { ReplicaId, SpaceId, VersionVector } from '../data/ids.js';
 import * as limits from '../data/limits.js';
+import { readFeatures } from './codec.js';
 import { checksum } from './page.js';
 import { parsed } from './record-codec.js';
 import { readSignature, readSigned, type LinkBinding, type Signed } from './signed.js';
@@ -143,6 +145,18 @@ export interface Members {
   readonly isAlone: boolean;
   /** The tags of the spaces for which `isAlone` holds. Absent: it holds for all. */
   readonly alone?: readonly string[] | undefined;
+  /** As in `Welcome`. */
+  readonly features?: readonly string[] | undefined;
+}
+
+/**
+ * The values of a replica's tabs (`StampedTabs`), signed by that replica. It names no user, because
+ * only the replica's certificate can.
+ */
+export interface SignedPresence extends Signed {
+  readonly kind: 'signed-presence';
+  readonly space: SpaceId;
+  readonly replica: ReplicaId;
 }
 
 const WHY_WITHHELD =
@@ -259,7 +273,7 @@ export const spaceTag = (space: SpaceId, { here, there }: LinkBinding): string =
 export type PeerMessage =
   | Certify | CertificateMessage | RevocationsMessage | SignedUpdates | SignedCommits | Unsigned
   | Signatures | RefusedUpdates | Prove | Members | Withheld | Digests | Rival | HandOver | Taken
-  | Present | Signal | FixedAddress;
+  | Present | Signal | FixedAddress | SignedPresence;
 
 export const isSignedUpdate = (update: SignedUpdate | PlainUpdate): update is SignedUpdate =>
   'signature' in update;
@@ -278,7 +292,7 @@ export function encodePeerMessage(message: PeerMessage): string {
 const KINDS: ReadonlySet<string | undefined> = new Set<PeerMessage['kind']>([
   'certify', 'certificate', 'revocations', 'signed-updates', 'signed-commits', 'refused',
   'unsigned', 'signatures', 'prove', 'members', 'withheld', 'digests', 'rival', 'hand-over',
-  'taken', 'present', 'signal', 'address',
+  'taken', 'present', 'signal', 'address', 'signed-presence',
 ]);
 
 /** Reads only the beginning, because `encodePeerMessage` writes the kind first. */
@@ -343,6 +357,12 @@ function readPeerMessage(value: unknown): PeerMessage {
       return {
         kind, spaces: readTags(fields.spaces, 'spaces'), isAlone: fields.isAlone === true,
         ...(fields.alone !== undefined && { alone: readTags(fields.alone, 'alone') }),
+        ...readFeatures(fields),
+      };
+    case 'signed-presence':
+      return {
+        kind, space: spaceId(fields.space, 'space'), replica: replicaId(fields.replica, 'replica'),
+        ...readSigned(value, limits.updateCharsMax),
       };
     case 'withheld':
       // A newer build may know more reasons.

@@ -11,6 +11,7 @@
  * | `consent` | a replica | it wants a voucher to say that about its key |
  * | `revocations` | the server | older certificates of these users and replicas are void |
  * | `key` | a replica | its key belongs to the user of the link, and to nobody else |
+ * | `presence` | a replica | its tabs show these values in this space |
  * | `link` | both ends of a link between peers | nobody sits in between |
  *
  * A *voucher* is a certified replica that vouches for one that has never reached the server.
@@ -65,6 +66,9 @@ export const signableUpdate = (
 export const signableCommit = (
   { app, space, history: of }: SignedPlace, content: string,
 ): string => signable('commit', [app, space, of], content);
+
+export const signablePresence = (app: string, space: SpaceId, content: string): string =>
+  signable('presence', [app, space], content);
 
 export const signableCertificate = (content: string): string =>
   signable('certificate', [], content);

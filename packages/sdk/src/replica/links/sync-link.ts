@@ -47,6 +47,8 @@ interface Talk {
    * holds.
    */
   knownSeq: number;
+  /** See `servedRound`. */
+  round?: number | undefined;
   /** When we last began the exchange again because no data had moved for long. */
   remindedMs: number;
 }
@@ -286,6 +288,14 @@ export class SyncLink {
     return talk?.retryAtMs === undefined ? undefined : talk.refusal;
   }
 
+  /**
+   * Changes each time the peer has opened the space anew, for example at another leader. Undefined
+   * until then, and while the peer refuses the space.
+   */
+  servedRound(space: SpaceId): number | undefined {
+    return this.#talks.get(space)?.round;
+  }
+
   /** True if we wait for the other side: own updates are not committed yet. */
   get isWaiting(): boolean {
     for (const { space } of this.#talks.values()) if (space.isWaiting) return true;
@@ -345,10 +355,11 @@ export class SyncLink {
     this.#exchanges.open(space, { holder, wants: 'all', self, peer, staging });
   }
 
-  #onOpened({ space, summary, settledSeq, newest }: Opened): void {
+  #onOpened({ space, round, summary, settledSeq, newest }: Opened): void {
     const talk = this.#talks.get(space);
     if (talk === undefined) return;
     talk.theirs = summary;
+    talk.round = round;
     this.session.leaderless?.delete(space);
     if (summary.history !== '') talk.history = summary.history;
     const ours = summary.vector[talk.space.self] ?? 0;
@@ -367,6 +378,7 @@ export class SyncLink {
     if (talk === undefined) return;
     const isToAsk = sendingOnly === true && talk.isRebased;
     talk.isRebased = false;
+    if (!sendingOnly) talk.round = undefined;
     this.#stop(talk, { code, message }, isToAsk ? 0 : retryMs, sendingOnly);
     if (!this.#role.isAuthority) return;
     if (!sendingOnly && NO_RIGHT.has(code)) this.#setRight(space, undefined);

@@ -4,7 +4,8 @@
  * fields in another order. Their frames are decoded completely.
  */
 import {
-  decodeCertificate, decodeMessage, decodePeerMessage, isPeerFrame, limits,
+  decodeCertificate, decodeMessage, decodePeerMessage, decodePresence, isPeerFrame, isPresenceFrame,
+  limits,
 } from '@oxbow/sdk/protocol';
 import type { Message, SpaceId } from '@oxbow/sdk/protocol';
 
@@ -19,8 +20,8 @@ const OF_LINK: ReadonlySet<string> =
   new Set<Message['kind']>(['hello', 'welcome', 'ping', 'pong', 'ack']);
 
 /** What clients and leaders send most. The receiver of such a frame decodes it. */
-const OF_SPACE: ReadonlySet<string> = new Set<Message['kind']>([
-  'open', 'held', 'updates', 'have', 'leave', 'barrier', 'opened', 'commits', 'page',
+const OF_SPACE: ReadonlySet<string> = new Set<Message['kind'] | 'presence'>([
+  'open', 'held', 'updates', 'have', 'leave', 'barrier', 'opened', 'commits', 'page', 'presence',
 ]);
 
 /**
@@ -48,6 +49,7 @@ export function headOf(frame: string): FrameHead {
     // reason: the group that gets the frame checks the name.
     return { kind, space: space as SpaceId };
   }
+  if (isPresenceFrame(frame)) return { kind: 'presence', space: decodePresence(frame).space };
   const message = decodeMessage(frame);
   return { kind: message.kind, space: 'space' in message ? message.space : undefined };
 }

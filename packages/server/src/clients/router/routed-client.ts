@@ -15,6 +15,7 @@
 import {
   decodeMessage, encodeMessage, isCounted, isLinkUrl, isReportTask, limits as protocolLimits,
   OxbowError,
+  isOthersFrame,
 } from '@oxbow/sdk/protocol';
 import type { Fail, Message, SpaceId } from '@oxbow/sdk/protocol';
 import type { Client, ClientConnection, ClientHandler } from '../connection.js';
@@ -109,6 +110,7 @@ export class RoutedClient implements ClientHandler {
       const ofPeers = this.#parts.isCertifying ? peerHeadOf(frame) : undefined;
       if (ofPeers !== undefined) return this.#onPeerFrame(ofPeers, frame);
       const { kind, space } = headOf(frame);
+      if (space !== undefined && kind === 'presence') return this.#onPresence(space, frame);
       if (space !== undefined) return this.#toGroup(kind, space, frame);
       const message = decodeMessage(frame);
       if (message.kind === 'ack') this.#onAck(message.received);
@@ -130,6 +132,13 @@ export class RoutedClient implements ClientHandler {
     const route = this.#routes.get(this.#parts.groupOf(space));
     if (route !== undefined && kind === 'signed-updates') route.updates += 1;
     this.#forward(kind, frame, route?.isCertifying === true ? route.forwarded : undefined);
+  }
+
+  /** Without a leader the frame is dropped. The client repeats it when the next one answers. */
+  #onPresence(space: SpaceId, frame: string): void {
+    const route = this.#routes.get(this.#parts.groupOf(space));
+    if (route?.forwarded === undefined || !route.features.includes('presence')) return;
+    this.#parts.outputs.sendForwarded(route.forwarded.id, frame);
   }
 
   #askToCertify({ forwarded, isCertifying }: Route, proofs: readonly string[]): void {
@@ -245,6 +254,7 @@ export class RoutedClient implements ClientHandler {
   onLeaderFrame(group: number, frame: string): void {
     const route = this.#routes.get(group);
     if (route?.forwarded === undefined) return;
+    if (isOthersFrame(frame)) return this.connection.send(frame);
     const { kind } = peerHeadOf(frame) ?? headOf(frame);
     switch (kind) {
       case 'welcome': {

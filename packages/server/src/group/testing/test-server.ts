@@ -5,7 +5,7 @@
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   OxbowError, decodeEntry, decodeMessage, decodePeerMessage, encodeMessage, isPeerFrame,
-  protocolVersions,
+  isOthersFrame, protocolVersions,
 } from '@oxbow/sdk/protocol';
 import type {
   CommitEntry, Commits, Message, PeerMessage, ReplicaId, SpaceId, Summary, Update,
@@ -50,6 +50,8 @@ export class TestServer {
   readonly frames = new Map<LinkId, string[]>();
   /** Messages that only certified clients get. */
   readonly certified = new Map<LinkId, readonly PeerMessage[]>();
+  /** The frames of presence. */
+  readonly others = new Map<LinkId, readonly string[]>();
   readonly closed = new Map<LinkId, string>();
   readonly logged: { level: string; event: string; fields: Readonly<Record<string, unknown>> }[] = [];
   readonly counts = new Map<string, number>();
@@ -256,6 +258,7 @@ export class TestServer {
         if (this.closed.has(link)) throw new Error('sent on a closed link');
         this.frames.get(link)?.push(frame);
         if (isPeerFrame(frame)) this.#heardOfPeers(link, decodePeerMessage(frame));
+        else if (isOthersFrame(frame)) this.others.set(link, [...this.others.get(link) ?? [], frame]);
         else this.heard.get(link)?.push(decodeMessage(frame));
       },
       closeLink: (link, code) => this.closed.set(link, code),

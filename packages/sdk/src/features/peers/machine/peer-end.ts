@@ -33,6 +33,8 @@ export class PeerEnd {
    */
   readonly spares = new Set<PeerEnd>();
   readonly signals = new SignalBudget();
+  /** See `Members.features`. */
+  features: readonly string[] = [];
   /** Frames in the order of their arrival. */
   readonly #inbox: string[] = [];
   #inboxChars = 0;
@@ -86,7 +88,8 @@ export class PeerEnd {
     this.#send(this.guest.link, encodePeerMessage(message));
   }
 
-  noteMembers({ spaces, isAlone, alone }: Members): void {
+  noteMembers({ spaces, isAlone, alone, features = [] }: Members): void {
+    this.features = features;
     this.#tags = new Set(spaces);
     this.#alone = isAlone && (alone === undefined || new Set(alone));
   }

@@ -30,6 +30,7 @@ import * as limits from '../../../protocol/data/limits.js';
 import type { StoredRecords } from '../../../replica/disk/store-keys.js';
 import { Guest } from '../../../replica/links/guest.js';
 import { SyncLink, type SyncLinkConfig } from '../../../replica/links/sync-link.js';
+import type { MemberLinks } from '../../../replica/links/member-links.js';
 import type { PeerStatus, WhyAlone } from '../../../replica/links/peer-status.js';
 import type { Session } from '../../../replica/links/session.js';
 import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
@@ -81,6 +82,30 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   readonly #signingIn = new Set<SpaceId>();
   /** What our clock said last, and when: the machine itself has no clock. */
   #clock = { wallMs: 0, atMs: 0 };
+  readonly members: MemberLinks = {
+    linksIn: (space) => new Map([...this.#ends].flatMap(([link, end]) => {
+      const isShared = end.features.includes('presence') && this.#isNeeded(end, space)
+        && this.#talk(end, space)?.mayRead === true && end.claims(space);
+      return isShared ? [[link, profileOf(end.guest.replica)] as const] : [];
+    })),
+    readerOf: (space, replica) => {
+      const { certificate } = this.#certificates.of(space, replica) ?? {};
+      const mayRead = certificate && this.#certificates.mayRead(certificate, this.members.wallMs());
+      return mayRead === true && !this.#isForbidden(space) ? certificate : undefined;
+    },
+    wallMs: () => this.#talkParts.wallMs(),
+    sign: (replica, text, then) =>
+      this.#signatures.sign(replica, [text], ([signature = '']) => then(signature)),
+    check: (link, check, then) => {
+      const end = this.#ends.get(link);
+      if (end !== undefined) this.#check(end, { others: [check] }, then);
+    },
+    send: (link, message) => {
+      const author = this.#certificates.of(message.space, message.replica);
+      if (author !== undefined) this.#ends.get(link)?.show(author);
+      this.#ends.get(link)?.say(message);
+    },
+  };
 
   constructor({ machine, out, random, address }: PeerMachineConfig<A>) {
     this.#machine = machine;
@@ -552,6 +577,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         if (message.kind === 'signed-commits') return talk.onCommits(message, chars);
         return talk.onUpdates(message, chars, () => this.#confirm(end, space));
       }
+      case 'signed-presence':
+        return this.members.onPresence?.(end.guest.link, message);
       case 'digests':
         return this.#memberTalk(end, message.space)?.onDigests(message);
       case 'rival':
@@ -665,7 +692,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const alone = spaces.filter((space) => this.#alone.has(space)).map(tagOf);
     end.say({
       kind: 'members', spaces: spaces.map(tagOf), isAlone: areGone || alone.length > 0,
-      alone: areGone ? undefined : alone,
+      alone: areGone ? undefined : alone, features: this.members.onPresence && ['presence'],
     });
     for (const space of spaces) this.#maybeJoin(end, space);
   }

@@ -199,6 +199,10 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     return false;
   }
 
+  serves(link: LinkId, space: SpaceId): boolean {
+    return this.#served.get(link)?.wanted.has(space) === true;
+  }
+
   /**
    * The spaces that the apps in other tabs have open. A tab also wants closed spaces in which
    * updates wait, so spaces with such updates are left out.

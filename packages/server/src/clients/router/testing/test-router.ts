@@ -2,7 +2,8 @@
  * A router with groups behind it. Each group is a real node with one member. The spaces `a/…`
  * belong to group 1, and `b/…` to group 2.
  */
-import { decodeMessage, decodePeerMessage, isPeerFrame } from '@oxbow/sdk/protocol';
+import type { AppDefinition } from '@oxbow/sdk/model';
+import { decodeMessage, decodePeerMessage, isOthersFrame, isPeerFrame } from '@oxbow/sdk/protocol';
 import type { Message, PeerMessage } from '@oxbow/sdk/protocol';
 import type { Certifier } from '../../certifier.js';
 import { nodeLimits, type NodeLimits } from '../../limits.js';
@@ -30,6 +31,8 @@ export class TestRouter implements ClientSide {
   readonly heard = new Map<LinkId, Message[]>();
   /** Messages that only certified clients get. */
   readonly certified = new Map<LinkId, PeerMessage[]>();
+  /** The frames of presence. */
+  readonly others = new Map<LinkId, readonly string[]>();
   readonly closed = new Map<LinkId, string>();
   readonly counts = new Map<string, number>();
   readonly logged: { event: string; fields: Readonly<Record<string, unknown>> }[] = [];
@@ -48,17 +51,20 @@ export class TestRouter implements ClientSide {
   #inputs: (() => void)[] = [];
   #nextLink = 1_000;
 
-  constructor({ certifier, limits }: { certifier?: Certifier; limits?: Partial<NodeLimits> } = {}) {
+  constructor({ certifier, limits, app = testApp }: {
+    certifier?: Certifier; limits?: Partial<NodeLimits>; app?: AppDefinition;
+  } = {}) {
     this.limits = { ...nodeLimits, ...limits };
-    this.servers = new Map([1, 2].map((group) => [group, new TestServer({ certifier }).start()]));
+    this.servers = new Map([1, 2].map((group) => [group, new TestServer({ app, certifier }).start()]));
     const groupOf = (space: string): number =>
       this.moved.get(space) ?? (space.startsWith('a') ? 1 : 2);
     const isCutOff = (): boolean => this.isCutOff;
     const leaderUrlOf = (group: number): string | undefined => this.leaderUrls.get(group);
-    const config = { app: testApp, limits: this.limits, certifier, groupOf, leaderUrlOf, isCutOff };
+    const config = { app, limits: this.limits, certifier, groupOf, leaderUrlOf, isCutOff };
     this.machine = new Router(config, {
       send: (link, frame) => {
         if (isPeerFrame(frame)) this.certified.get(link)?.push(decodePeerMessage(frame));
+        else if (isOthersFrame(frame)) this.others.set(link, [...this.others.get(link) ?? [], frame]);
         else this.heard.get(link)?.push(decodeMessage(frame));
       },
       closeLink: (link, code) => this.closed.set(link, code),

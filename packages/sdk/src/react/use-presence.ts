@@ -1,0 +1,55 @@
+/** `usePresence`. */
+import { useEffect, useMemo, useSyncExternalStore } from 'react';
+import type { Presence } from '../api/presence.js';
+import type { Space } from '../api/space.js';
+import type { AppDefinition, PresenceIn } from '../model/index.js';
+import { OxbowError } from '../protocol/index.js';
+import { useOpened, type Opening } from './opened.js';
+import type { Store } from './store.js';
+
+export type PresenceState<A> = Pick<Presence<A>, 'others' | 'total'>;
+
+const NOBODY = { others: [], total: 0 } as const;
+
+/**
+ * The other tabs that are present in a space: `space.presence`. With `value`, this tab shows that
+ * value while the component is mounted. A tab has one value, so pass it in one component only.
+ *
+ * @example
+ * const { others } = usePresence(team, { cell: selected });
+ */
+export function usePresence<A extends AppDefinition>(
+  space: Opening<Space<A>>, value?: PresenceIn<A>,
+): PresenceState<A> {
+  const presence = useOpened(space)?.presence;
+  const isShown = value !== undefined;
+  // `set` ignores a value that is equal to the last one.
+  useEffect(() => {
+    if (isShown) show(presence, value);
+  }, [presence, isShown, value]);
+  useEffect(() => (isShown ? () => show(presence, undefined) : undefined), [presence, isShown]);
+  const store = useMemo(() => storeFor(presence), [presence]);
+  return useSyncExternalStore(store.subscribe, store.get, () => NOBODY);
+}
+
+/** The app may close the space before the component has gone. The entry has ended then. */
+function show<A>(presence: Presence<A> | undefined, value: PresenceIn<A> | undefined): void {
+  try {
+    presence?.set(value);
+  } catch (error) {
+    const code = error instanceof OxbowError ? error.code : undefined;
+    if (code !== 'space-not-open' && code !== 'replica-closed') throw error;
+  }
+}
+
+function storeFor<A>(presence: Presence<A> | undefined): Store<PresenceState<A>> {
+  let last: PresenceState<A> = NOBODY;
+  return {
+    get: () => {
+      const { others, total } = presence ?? NOBODY;
+      if (others !== last.others || total !== last.total) last = { others, total };
+      return last;
+    },
+    subscribe: (fn) => presence?.subscribe(fn) ?? (() => undefined),
+  };
+}
