@@ -220,6 +220,22 @@ export const errors: readonly CodeGroup[] = [
         'A part of the SDK that is loaded on demand could not be fetched. Nothing was changed. Bundles, `exportUnsynced`, `importUnsynced`, `session().waitFor`, `replica.read`, `replica.transact` and the inspector need such parts. So does `openReplica` if the app has a mutation with `spaces`.',
         'Go online. Let the service worker cache all files of the app.',
       ],
+      'presence-missing': [
+        '`space.presence` or `usePresence` was used, but the app declares no `presence`.',
+        'Give `defineApp` a schema as [`presence`](presence.md).',
+      ],
+      'presence-invalid': [
+        'The value given to `presence.set` does not fit the schema of the app. The last value stays.',
+        'Correct the value. The message names the field.',
+      ],
+      'presence-too-large': [
+        '`presence.set` got more than 1,024 characters of JSON. It is also reported if a peer sends such a value, or if the values of one device in all its spaces exceed [what the server keeps](presence.md#limits).',
+        'Put large data into a row, and show only its key. Close the spaces that the user does not look at.',
+      ],
+      'presence-flood': [
+        'It is reported when a client or a peer sends presence values faster than the SDK does, or when the memory of a node for presence is full. The sender is left out for ten seconds. Its updates go on.',
+        'None: the SDK tries again. If it lasts, the server\'s log names the user in `presence-refused`.',
+      ],
     },
   },
   {
@@ -301,22 +317,6 @@ export const errors: readonly CodeGroup[] = [
       'tabs-unsupported': [
         '`tabs()` needs Web Locks, BroadcastChannel and a storage that can be shared. Old versions of Node and pages without HTTPS lack them.',
         'Use `indexedDb` on an HTTPS page or on localhost. Elsewhere leave `tabs()` out.',
-      ],
-      'presence-missing': [
-        '`space.presence` or `usePresence` was used, but the app declares no `presence`.',
-        'Give `defineApp` a schema as [`presence`](presence.md).',
-      ],
-      'presence-invalid': [
-        'The value given to `presence.set` does not fit the schema of the app. The last value stays.',
-        'Correct the value. The message names the field.',
-      ],
-      'presence-too-large': [
-        '`presence.set` got more than 1,024 characters of JSON. It is also reported if a peer sends such a value, or if the values of one device in all its spaces exceed [what the server keeps](presence.md#limits).',
-        'Put large data into a row, and show only its key. Close the spaces that the user does not look at.',
-      ],
-      'presence-flood': [
-        'It is reported when a client or a peer sends presence values faster than the SDK does, or when the memory of a node for presence is full. The sender is left out for ten seconds. Its updates go on.',
-        'None: the SDK tries again. If it lasts, the server\'s log names the user in `presence-refused`.',
       ],
       'peers-missing': [
         '`replica.peers` was used, but the replica syncs only through servers.',

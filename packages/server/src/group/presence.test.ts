@@ -177,7 +177,7 @@ describe('presence through a router', () => {
     show(bob, 'b1', space);
     router.pass(2 * batchMs);
     expect(listOf(ann)).toEqual({ ann: 'a1', bob: 'b1' });
-    router.machine.linkClosed(bob.link, router.now);
+    router.machine.linkClosed(bob.link);
     router.pass(2 * batchMs);
     expect(listOf(ann)).toEqual({ ann: 'a1' });
   });
