@@ -1,0 +1,195 @@
+/**
+ * Knows the head of every space of a pattern that the user may read (protocol/wire/heads.ts). The
+ * server keeps nothing for a client that has left. So after each break this class begins a new
+ * watch, which lists all heads again, and its users see only what has changed.
+ */
+import type { Clock } from '../../drivers/clock.js';
+import type { ReplicaHost } from '../../host/replica-host.js';
+import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import {
+  HEADS_SILENT_MS, type HeadsAnswer, type HeadsNews,
+} from '../../protocol/wire/heads.js';
+import { openWatch, type WatchLine } from './watch-lines.js';
+
+export interface HeadWatchParts {
+  /** Returns the present host of the replica. */
+  readonly host: () => Pick<ReplicaHost, 'machine' | 'isClosed'>;
+  readonly clock: Pick<Clock, 'after'>;
+}
+
+export interface HeadEvents {
+  /** The space has a higher head, or its first one. */
+  changed?(space: SpaceId): void;
+  /** All heads are known: for the first time, or again after a break. */
+  listed?(): void;
+}
+
+export interface Mark {
+  /** In microseconds since 1970. */
+  readonly atUs: number;
+  /** These spaces may have commits up to `atUs` that their heads lack. Some may have no head. */
+  readonly held: readonly SpaceId[];
+}
+
+interface WantedMark {
+  readonly serial: number;
+  readonly atUs: number | undefined;
+  readonly done: (mark: Mark | OxbowError) => void;
+}
+
+const RETRY_MS = 200;
+/** A row can give a right to a space that has no new commit. Only a new list shows that. */
+const RIGHTS_MS = 60_000;
+
+export class HeadWatch {
+  /** The history in which all heads count. Empty until the server has answered. */
+  history = '';
+  /** True once `heads` has all spaces of `history`. */
+  isListed = false;
+  /** Why no heads arrive now, as a code. `server-outdated` lasts until the server is updated. */
+  obstacle: string | undefined;
+  readonly #parts: HeadWatchParts;
+  readonly #pattern: string;
+  readonly #events: HeadEvents;
+  readonly #heads = new Map<SpaceId, number>();
+  /** While a list arrives: the known spaces that it has not named yet. */
+  #unnamed: Set<SpaceId> | undefined;
+  #line: WatchLine | undefined;
+  #turn = 0;
+  #asks = false;
+  readonly #marks: WantedMark[] = [];
+  #lastSerial = 0;
+  #cancelTimer = (): void => undefined;
+  #cancelRights = (): void => undefined;
+
+  /** Events come in later turns. Call `stop` in the end. */
+  constructor(parts: HeadWatchParts, pattern: string, events: HeadEvents = {}) {
+    this.#parts = parts;
+    this.#pattern = pattern;
+    this.#events = events;
+    this.#begin();
+  }
+
+  /** The csn of each space's last commit. Deleting a space raises it, too. */
+  get heads(): ReadonlyMap<SpaceId, number> {
+    return this.#heads;
+  }
+
+  /**
+   * Calls `done` when `heads` has every commit up to this timestamp. Without `atUs`, the server
+   * chooses its present. It waits for links and leaders until the returned function is called.
+   * Errors: `server-outdated`, `date-wrong`.
+   */
+  mark(atUs: number | undefined, done: WantedMark['done']): () => void {
+    const wanted = { serial: ++this.#lastSerial, atUs, done };
+    this.#marks.push(wanted);
+    if (this.#marks.length === 1) this.#askForMark();
+    return () => {
+      const at = this.#marks.indexOf(wanted);
+      if (at >= 0) this.#marks.splice(at, 1);
+      if (at === 0) this.#ask();
+    };
+  }
+
+  stop(): void {
+    this.#marks.length = 0;
+    this.#end();
+  }
+
+  #askForMark(): void {
+    if (this.#asks && this.#line !== undefined) this.#begin();
+    else this.#ask();
+  }
+
+  #begin(): void {
+    this.#end();
+    const host = this.#parts.host();
+    if (host.isClosed) return;
+    const line = openWatch(host.machine, (answer) => this.#onAnswer(answer));
+    if ('code' in line) return this.#beginLater(line.code);
+    this.#line = line;
+    this.#turn = 0;
+    this.#unnamed = new Set(this.#heads.keys());
+    this.#ask();
+    this.#awaitAnswer();
+  }
+
+  #end(): void {
+    this.#cancelTimer();
+    this.#cancelRights();
+    this.#line?.end({ turn: this.#turn, pattern: this.#pattern });
+    this.#line = undefined;
+  }
+
+  #beginLater(code: string): void {
+    this.#end();
+    this.obstacle = code;
+    this.#cancelTimer = this.#parts.clock.after(RETRY_MS, () => {
+      const refused = code === 'server-outdated' ? this.#marks.splice(0) : [];
+      this.#begin();
+      for (const { done } of refused) done(serverOutdated());
+    });
+  }
+
+  #ask(): void {
+    const [wanted] = this.#marks;
+    const mark = wanted && { serial: wanted.serial, at: wanted.atUs };
+    this.#line?.ask({ turn: this.#turn, pattern: this.#pattern, mark });
+  }
+
+  #awaitAnswer(): void {
+    this.#cancelTimer();
+    this.#cancelTimer = this.#parts.clock.after(
+      HEADS_SILENT_MS, () => this.#beginLater('no-answer'));
+  }
+
+  #onAnswer(answer: HeadsAnswer): void {
+    if ('code' in answer) return this.#beginLater(answer.code);
+    // Networks may repeat frames.
+    if (answer.turn !== this.#turn) return;
+    const { mark } = answer;
+    const reached = mark?.serial === this.#marks[0]?.serial ? this.#marks.shift() : undefined;
+    this.#turn += 1;
+    this.#asks = answer.asks;
+    this.obstacle = answer.isListed ? undefined : 'not-listed';
+    this.#ask();
+    this.#awaitAnswer();
+    this.#take(answer);
+    if (mark === undefined || reached === undefined) return;
+    reached.done('code' in mark ? dateWrong() : { atUs: mark.at, held: mark.held });
+  }
+
+  #take({ history, heads, isListed }: HeadsNews): void {
+    if (history !== this.history && history !== '') {
+      this.history = history;
+      this.isListed = false;
+      this.#heads.clear();
+    }
+    for (const [space, csn] of heads) {
+      this.#unnamed?.delete(space);
+      // A list is read from the disk, so it may be older than a change that has come before.
+      if (csn <= (this.#heads.get(space) ?? 0)) continue;
+      this.#heads.set(space, csn);
+      this.#events.changed?.(space);
+    }
+    if (!isListed || this.#unnamed === undefined) return;
+    // The user may no longer read these spaces.
+    for (const space of this.#unnamed) this.#heads.delete(space);
+    this.#unnamed = undefined;
+    this.isListed = true;
+    if (this.#asks && this.#line !== undefined) {
+      this.#cancelRights = this.#parts.clock.after(RIGHTS_MS, () => this.#begin());
+    }
+    this.#events.listed?.();
+  }
+}
+
+export const serverOutdated = (): OxbowError => new OxbowError(
+  'server-outdated',
+  'The server is too old to tell the heads of spaces, or another tab has the link. Update the server, and use a replica without tabs().',
+);
+
+const dateWrong = (): OxbowError => new OxbowError(
+  'date-wrong',
+  "The server's time is ahead of the date, so a date names the wrong commits. Use a timestamp or the present. `oxbow cluster doctor` tells the cure.",
+);

@@ -1,0 +1,113 @@
+/**
+ * The frames with which a client watches the *heads* of many spaces: the number of each one's last
+ * commit. It is long polling. Each question gets one answer, as soon as there is news and after
+ * `HEADS_BEAT_MS` at the latest. So a client that reads slowly is sent nothing more. These frames
+ * go only to a side that has named the feature `heads` in its welcome.
+ *
+ * | frame | field | meaning |
+ * | --- | --- | --- |
+ * | `watch` | `id` | chosen by the client, and never used again on this link |
+ * | | `turn` | how many answers the client has. 0 begins the watch |
+ * | | `pattern` | the name of a space, or a prefix and `*` |
+ * | | `mark` | "tell me when I have every head up to the timestamp `at`", or up to the present |
+ * | | `ends` | the watch is over |
+ * | `heads` | `turn` | that of the question |
+ * | | `heads` | pairs of a space and a csn of `history`. A later one may be lower |
+ * | | `isListed` | every space has been named once |
+ * | | `asks` | the app's `access` decides on some spaces, so the list may go out of date |
+ * | | `mark` | is reached, but for the spaces in `held`. Or `code`: it cannot be reached |
+ * | | `code` | instead of all: the watch has ended, and why |
+ */
+import { BadField, fieldsOf, history, integer, list, spaceId, text } from '../data/check.js';
+import type { SpaceId } from '../data/ids.js';
+import * as limits from '../data/limits.js';
+import { parsed } from './record-codec.js';
+
+export const HEADS_PER_ANSWER_MAX = 4_096;
+export const HEADS_BEAT_MS = 5_000;
+/** A side that has heard nothing of a watch for this long ends it. */
+export const HEADS_SILENT_MS = 4 * HEADS_BEAT_MS;
+
+export type SpaceAndCsn = readonly [space: SpaceId, csn: number];
+
+export interface HeadsQuestion {
+  readonly turn: number;
+  readonly pattern: string;
+  /** `at` is in microseconds since 1970. The answer repeats `serial`. */
+  readonly mark?: { readonly serial: number; readonly at?: number | undefined } | undefined;
+  readonly ends?: boolean | undefined;
+}
+
+export type MarkAnswer =
+  /** A transaction holds the spaces in `held`. It may still commit with an earlier timestamp. */
+  | { readonly serial: number; readonly at: number; readonly held: readonly SpaceId[] }
+  | { readonly serial: number; readonly code: string };
+
+export interface HeadsNews {
+  readonly turn: number;
+  /** Empty: no leader has answered yet. */
+  readonly history: string;
+  readonly heads: readonly SpaceAndCsn[];
+  readonly isListed: boolean;
+  readonly asks: boolean;
+  readonly mark?: MarkAnswer | undefined;
+}
+
+export type HeadsAnswer = HeadsNews | { readonly code: string };
+
+const QUESTION_CHARS_MAX = 1_024;
+
+export const isHeadsQuestion = (frame: string): boolean => frame.startsWith('{"kind":"watch",');
+export const isHeadsAnswer = (frame: string): boolean => frame.startsWith('{"kind":"heads",');
+
+export const encodeHeadsQuestion = (id: number, question: HeadsQuestion): string =>
+  JSON.stringify({ kind: 'watch', id, ...question });
+export const encodeHeadsAnswer = (id: number, answer: HeadsAnswer): string =>
+  JSON.stringify({ kind: 'heads', id, ...answer });
+
+/** Errors: `bad-message`, `message-too-large`. */
+export const decodeHeadsQuestion = (frame: string): readonly [id: number, HeadsQuestion] =>
+  parsed(frame, 'frame', QUESTION_CHARS_MAX, (value) => {
+    const { id, turn, pattern, mark, ends } = fieldsOf(value, 'frame');
+    return [integer(id, 'id'), {
+      turn: integer(turn, 'turn'), pattern: spaceId(pattern, 'pattern'),
+      mark: mark === undefined ? undefined : readMarkQuestion(mark),
+      ends: ends === true ? true : undefined,
+    }];
+  });
+
+function readMarkQuestion(value: unknown): HeadsQuestion['mark'] {
+  const { serial, at } = fieldsOf(value, 'mark');
+  return { serial: integer(serial, 'serial'), at: at === undefined ? at : integer(at, 'at') };
+}
+
+/** Errors: `bad-message`, `message-too-large`. */
+export const decodeHeadsAnswer = (frame: string): readonly [id: number, HeadsAnswer] =>
+  parsed(frame, 'frame', limits.frameCharsMax, (value) => {
+    const fields = fieldsOf(value, 'frame');
+    const { id, code, turn, heads, isListed, asks, mark } = fields;
+    return [integer(id, 'id'), code !== undefined ? { code: readCode(code) } : {
+      turn: integer(turn, 'turn'), history: history(fields['history'], 'history'),
+      heads: list(heads, 'heads', HEADS_PER_ANSWER_MAX, readHead),
+      isListed: isListed === true, asks: asks === true,
+      mark: mark === undefined ? undefined : readMarkAnswer(mark),
+    }];
+  });
+
+const readCode = (code: unknown): string => text(code, 'code', limits.codeCharsMax);
+
+function readHead(value: unknown): SpaceAndCsn {
+  if (!Array.isArray(value)) throw new BadField('', 'is not a space and a number');
+  const [space, csn]: readonly unknown[] = value;
+  return [spaceId(space, ''), integer(csn, '')];
+}
+
+function readMarkAnswer(value: unknown): MarkAnswer {
+  const fields = fieldsOf(value, 'mark');
+  const { at, held, code } = fields;
+  const serial = integer(fields['serial'], 'serial');
+  return code !== undefined ? { serial, code: readCode(code) } : {
+    serial, at: integer(at, 'at'),
+    held: list(held, 'held', limits.spacesPerBatchMax, (space) => spaceId(space, '')),
+  };
+}

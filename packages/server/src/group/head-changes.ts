@@ -1,0 +1,270 @@
+/**
+ * A leader's part in watching heads (host/head-watch.ts). The leader keeps nothing for a watch. It
+ * has one journal of its recent commits, and each question brings a cursor into that journal. A
+ * cursor that does not fit begins again, with the list of all heads from the store:
+ *
+ * 1. The cursor is placed before the list is read, so no commit falls between the two.
+ * 2. A journal belongs to one leadership and one share of the partitions. Whenever other nodes may
+ *    have made commits in its spaces, a new journal begins.
+ * 3. A mark is answered after the list, under the conditions of past-reads.ts. It does not wait for
+ *    transactions, but names their spaces.
+ */
+import type { SpaceAndCsn, SpaceId } from '@oxbow/sdk/protocol';
+import { isMap } from '../clients/rights.js';
+import { onlyName } from '../clients/listing.js';
+import type { Share } from '../cluster/placement/space-hash.js';
+import type { NameRange, NamesFound } from '../space/state-store.js';
+import { isDate } from '../time/timestamps.js';
+import type { NodeParts } from './config.js';
+import type { PastReadsParts } from './past-reads.js';
+
+export interface HeadsCursor {
+  readonly journal: string;
+  /** How many commits of the journal are told. */
+  readonly told: number;
+  /** The list goes on with this name. Undefined: it is complete. */
+  readonly listFrom?: string | undefined;
+}
+
+export interface HeadsAsk {
+  /** Names the watch. Its new question ends the one that waits. */
+  readonly watch: string;
+  readonly ranges: readonly NameRange[];
+  /** The most heads of the list in one answer. */
+  readonly max: number;
+  readonly cursor?: HeadsCursor | undefined;
+  /** A timestamp in microseconds, or the question for one. */
+  readonly mark?: number | 'now' | undefined;
+}
+
+export interface HeadsFound {
+  readonly history: string;
+  readonly heads: readonly SpaceAndCsn[];
+  readonly cursor: HeadsCursor;
+  /** Set if this answer completes the list, or reaches the mark: for which partitions. */
+  readonly share?: Share | undefined;
+  /** Set if the mark is reached. */
+  readonly held?: readonly SpaceId[] | undefined;
+  /** The answer to `'now'`. */
+  readonly presentUs?: number | undefined;
+  /** Why the mark cannot be reached now. */
+  readonly obstacle?: 'moment-ahead' | 'date-wrong' | undefined;
+}
+
+/** Undefined: this node cannot answer for the group now. */
+export type HeadsDone = (found: HeadsFound | undefined) => void;
+
+export interface HeadChangesParts extends Omit<PastReadsParts, 'outputs'> {
+  readonly node: NodeParts;
+  /** Undefined: this node does not lead, or does not know yet which spaces are held. */
+  readonly term: () => string | undefined;
+  readonly heldSpaces: () => readonly SpaceId[];
+}
+
+interface Journal {
+  readonly name: string;
+  readonly share: Share;
+  /** How many commits were dropped from the start of `commits`. */
+  dropped: number;
+  readonly commits: SpaceAndCsn[];
+  /** Spaces that have changed in the store, and whose heads are being read. */
+  readonly unread: SpaceId[];
+  askedMs: number;
+}
+
+interface Question {
+  readonly ask: HeadsAsk;
+  readonly journal: Journal;
+  readonly done: HeadsDone;
+  readonly sinceMs: number;
+  cursor: HeadsCursor;
+  /** `news`: it waits for a commit. `store`, `log`: it waits for their answers. */
+  awaits: 'news' | 'store' | 'log' | { readonly added: number; readonly held: readonly SpaceId[] };
+}
+
+/** A question is answered after this time even without news, so that a lost one is noticed. */
+const HEADS_WAIT_MS = 2_000;
+const JOURNAL_MAX = 64 * 1_024;
+/** A journal for which nobody has asked for this long is dropped. */
+const UNUSED_MS = 30_000;
+const QUESTIONS_MAX = 4_096;
+const CHANGES_PER_ANSWER_MAX = 4_096;
+const ALL: Share = { partitions: 1, served: [0] };
+
+export class HeadChanges {
+  readonly #parts: HeadChangesParts;
+  /** By watch. */
+  readonly #questions = new Map<string, Question>();
+  #journal: Journal | undefined;
+  #journals = 0;
+
+  constructor(parts: HeadChangesParts) {
+    this.#parts = parts;
+  }
+
+  /** True while `tick` must be called from time to time. */
+  get isWatched(): boolean {
+    return this.#journal !== undefined;
+  }
+
+  // What happens in the group.
+
+  chosen(space: SpaceId, csn: number): void {
+    const journal = this.#journal;
+    if (journal === undefined) return;
+    if (journal.commits.push([space, csn]) < JOURNAL_MAX) return;
+    journal.dropped += journal.commits.splice(0, JOURNAL_MAX / 2).length;
+  }
+
+  /** The space has changed without its actor: it was erased, or another node has written it. */
+  changedInStore(space: SpaceId): void {
+    const journal = this.#journal;
+    if (journal === undefined) return;
+    journal.unread.push(space);
+    this.#parts.node.outputs.readHeads({ ranges: [onlyName(space)], max: 1 }, (found) => {
+      if (journal !== this.#journal) return;
+      if (found?.heads === undefined) return this.forget();
+      journal.unread.splice(journal.unread.indexOf(space), 1);
+      for (const head of found.heads) this.chosen(...head);
+    });
+  }
+
+  /** Call this when other nodes may make commits in spaces of this group. */
+  forget(): void {
+    this.#journal = undefined;
+    for (const question of [...this.#questions.values()]) this.#end(question, undefined);
+  }
+
+  // Questions.
+
+  ask(ask: HeadsAsk, done: HeadsDone): void {
+    const { elapsedMs } = this.#parts.node.turn;
+    const earlier = this.#questions.get(ask.watch);
+    if (earlier !== undefined) this.#end(earlier, undefined);
+    const journal = this.#presentJournal();
+    if (journal === undefined || this.#questions.size >= QUESTIONS_MAX) return done(undefined);
+    journal.askedMs = elapsedMs;
+    const fits = ask.cursor?.journal === journal.name && ask.cursor.told >= journal.dropped;
+    const cursor = fits ? ask.cursor : { journal: journal.name, told: endOf(journal), listFrom: '' };
+    const question: Question = { ask, journal, done, cursor, sinceMs: elapsedMs, awaits: 'news' };
+    this.#questions.set(ask.watch, question);
+    if (cursor.listFrom !== undefined) this.#list(question, cursor.listFrom);
+    else if (ask.mark !== undefined) this.#mark(question, ask.mark);
+  }
+
+  #presentJournal(): Journal | undefined {
+    const { node: { config, turn }, term } = this.#parts;
+    const [leadership, share] = [term(), config.share?.() ?? ALL];
+    const isSame = this.#journal !== undefined && areEqual(this.#journal.share, share);
+    if (leadership === undefined || !isSame) this.forget();
+    if (leadership === undefined) return undefined;
+    this.#journal ??= {
+      name: `${leadership} ${++this.#journals}`, share, dropped: 0, commits: [], unread: [],
+      askedMs: turn.elapsedMs,
+    };
+    return this.#journal;
+  }
+
+  #list(question: Question, listFrom: string): void {
+    const { ask: { max, ranges: all }, journal: { share } } = question;
+    const ranges = all.filter(({ to }) => to > listFrom)
+      .map(({ from, to }) => ({ from: from > listFrom ? from : listFrom, to }));
+    const listed = (found: NamesFound | undefined): void => {
+      if (found?.heads === undefined) return this.#end(question, undefined);
+      question.cursor = { ...question.cursor, listFrom: found.until };
+      // The store may have spaces of other groups, and old copies.
+      const heads = found.heads.filter(([space]) => this.#serves(space));
+      this.#answer(question, { heads, share: found.until === undefined ? share : undefined });
+    };
+    question.awaits = 'store';
+    if (share.served.length === 0) listed({ names: [], heads: [] });
+    else this.#parts.node.outputs.readHeads({ ranges, max }, listed);
+  }
+
+  #mark(question: Question, atUs: number | 'now'): void {
+    const { barriers, pipeline, hasPassed, presentUs, isDateAhead, heldSpaces } = this.#parts;
+    if (atUs === 'now') {
+      const nowUs = presentUs();
+      return this.#answer(
+        question, nowUs === undefined ? { obstacle: 'moment-ahead' } : { presentUs: nowUs });
+    }
+    if (isDate(atUs) && isDateAhead()) return this.#answer(question, { obstacle: 'date-wrong' });
+    if (!hasPassed(atUs)) return this.#answer(question, { obstacle: 'moment-ahead' });
+    // A transaction that takes a space from now on gets a later timestamp.
+    const held = [...heldSpaces(), ...question.journal.unread]
+      .filter((space) => this.#isWanted(space, question.ask));
+    const { added } = pipeline;
+    question.awaits = 'log';
+    barriers.ask({ then: () => void (question.awaits = { added, held }) });
+  }
+
+  /** Call this at the end of each turn, after the barriers were answered. */
+  tick(): void {
+    const { node: { turn: { elapsedMs } }, pipeline } = this.#parts;
+    if (this.#journal === undefined) return;
+    if (elapsedMs - this.#journal.askedMs >= UNUSED_MS) return this.forget();
+    for (const question of [...this.#questions.values()]) {
+      const { awaits, journal: { share }, sinceMs } = question;
+      if (typeof awaits === 'object' && pipeline.hasChosen(awaits.added)) {
+        this.#answer(question, { share, held: awaits.held });
+      } else if (awaits !== 'store' && elapsedMs - sinceMs >= HEADS_WAIT_MS) {
+        this.#answer(question, {});
+      } else if (awaits === 'news') {
+        const heads = this.#takeChanges(question);
+        if (heads.length > 0) this.#answer(question, { heads });
+      }
+    }
+  }
+
+  /** Adds the changes since the cursor. */
+  #answer(question: Question, found: Partial<HeadsFound>): void {
+    const { journal } = question;
+    if (this.#questions.get(question.ask.watch) !== question) return;
+    const isValid = this.#presentJournal() === journal && question.cursor.told >= journal.dropped;
+    if (!isValid) return this.#end(question, undefined);
+    const heads = [...found.heads ?? [], ...this.#takeChanges(question)];
+    const { cursor } = question;
+    const isBehind = cursor.told < endOf(journal);
+    this.#end(question, {
+      ...found, heads, cursor, history: this.#parts.node.config.history,
+      held: isBehind ? undefined : found.held,
+    });
+  }
+
+  /** Moves the cursor. A cursor that has fallen out of the journal stays. */
+  #takeChanges(question: Question): SpaceAndCsn[] {
+    const { journal: { commits, dropped }, ask } = question;
+    const changes = new Map<SpaceId, number>();
+    let { told } = question.cursor;
+    for (; changes.size < CHANGES_PER_ANSWER_MAX; told++) {
+      const commit = commits[told - dropped];
+      if (commit === undefined) break;
+      const [space, csn] = commit;
+      if (this.#isWanted(space, ask)) changes.set(space, Math.max(csn, changes.get(space) ?? 0));
+    }
+    if (told > question.cursor.told) question.cursor = { ...question.cursor, told };
+    return [...changes];
+  }
+
+  #end(question: Question, found: HeadsFound | undefined): void {
+    if (this.#questions.get(question.ask.watch) !== question) return;
+    this.#questions.delete(question.ask.watch);
+    question.done(found);
+  }
+
+  #isWanted(space: SpaceId, { ranges }: HeadsAsk): boolean {
+    return ranges.some(({ from, to }) => from <= space && space < to) &&
+      !isMap(space, this.#parts.node.config);
+  }
+
+  #serves(space: SpaceId): boolean {
+    const { config } = this.#parts.node;
+    return config.hasSpace?.(space) !== false && !isMap(space, config);
+  }
+}
+
+const endOf = ({ dropped, commits }: Journal): number => dropped + commits.length;
+
+const areEqual = (a: Share, b: Share): boolean =>
+  a.partitions === b.partitions && a.served.length === b.served.length &&
+  a.served.every((partition, at) => partition === b.served[at]);

@@ -1,0 +1,75 @@
+/** The watches of heads that the clients of this node have begun, and the limits for them. */
+import type { HeadsAnswer, HeadsQuestion } from '@oxbow/sdk/protocol';
+import { watchedRanges } from '../clients/listing.js';
+import type { Claims, ClientWatches } from '../clients/outputs.js';
+import { HeadWatch, type HeadWatchParts } from './head-watch.js';
+
+export interface HeadWatchesParts extends HeadWatchParts {
+  /** This node's name. */
+  readonly name: string;
+  /** True if the app has `access`. */
+  readonly hasRule: boolean;
+}
+
+/** Each watch costs every leader some work for each commit. */
+const PER_USER_MAX = 64;
+const ALL_MAX = 512;
+
+export class HeadWatches {
+  readonly #parts: HeadWatchesParts;
+  /** With their users. */
+  readonly #all = new Map<HeadWatch, Claims['user']>();
+  #begun = 0;
+
+  constructor(parts: HeadWatchesParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns the watches of one connection. */
+  of(claims: Claims, send: (id: number, answer: HeadsAnswer) => void): ClientWatches {
+    const own = new Map<number, HeadWatch>();
+    let highestId = -1;
+    const begin = (id: number, { turn, pattern }: HeadsQuestion): HeadWatch | undefined => {
+      const isNew = turn === 0 && id > highestId;
+      highestId = Math.max(highestId, id);
+      if (!isNew) return void send(id, { code: 'watch-ended' });
+      if (!this.#hasRoomFor(claims.user)) return void send(id, { code: 'server-busy' });
+      const { ranges, asks } = watchedRanges(claims, pattern);
+      const watch: HeadWatch = new HeadWatch(this.#parts, {
+        claims, ranges, asks: asks && this.#parts.hasRule,
+        name: `${this.#parts.name} ${++this.#begun}`,
+        send: (answer) => send(id, answer),
+        ended: () => {
+          own.delete(id);
+          this.#all.delete(watch);
+        },
+      });
+      own.set(id, watch);
+      this.#all.set(watch, claims.user);
+      return watch;
+    };
+    return {
+      ask: (id, question) => {
+        if (question.ends === true) own.get(id)?.end();
+        else (own.get(id) ?? begin(id, question))?.ask(question);
+      },
+      end: (code) => {
+        for (const watch of [...own.values()]) watch.end(code);
+      },
+    };
+  }
+
+  #hasRoomFor(user: Claims['user']): boolean {
+    const users = [...this.#all.values()];
+    return users.length < ALL_MAX && users.filter((one) => one === user).length < PER_USER_MAX;
+  }
+
+  /** Call this when a group has a new leader, or partitions have moved. */
+  follow(): void {
+    for (const watch of [...this.#all.keys()]) watch.follow();
+  }
+
+  stop(): void {
+    for (const watch of [...this.#all.keys()]) watch.end();
+  }
+}
