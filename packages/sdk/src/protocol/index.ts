@@ -53,6 +53,10 @@ export type {
   PlainUpdate, Present, Prove, RefusedUpdates, RevocationsMessage, Rival, Signal, Signatures,
   SignedCommits, SignedPresence, SignedUpdate, SignedUpdates, Taken, Unsigned, WhyWithheld, Withheld,
 } from './wire/peer-message.js';
+export {
+  decodeHeadsQuestion, encodeHeadsAnswer, HEADS_BEAT_MS, HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS,
+  isHeadsQuestion, type HeadsAnswer, type HeadsQuestion, type MarkAnswer, type SpaceAndCsn,
+} from './wire/heads.js';
 export { SignalBudget } from './data/signal-budget.js';
 export type { BundleHeader, BundleReader } from './exchange/bundle.js';
 export {

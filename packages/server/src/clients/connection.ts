@@ -9,15 +9,18 @@
  */
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
-  OxbowError, decodeListQuestion, decodeMessage, encodeListAnswer, encodeMessage, isListQuestion,
-  limits as protocolLimits, negotiateVersion,
+  OxbowError, decodeHeadsQuestion, decodeListQuestion, decodeMessage, encodeHeadsAnswer,
+  encodeListAnswer, encodeMessage, isHeadsQuestion, isListQuestion, limits as protocolLimits,
+  negotiateVersion,
 } from '@oxbow/sdk/protocol';
 import type { Hello, Message, ReplicaId, Welcome } from '@oxbow/sdk/protocol';
 import type { Certifier } from './certifier.js';
 import type { NodeLimits } from './limits.js';
 import { Listing } from './listing.js';
 import { isTooDeep } from './nesting.js';
-import type { Claims, ConnectionOutputs, Counter, LinkId, Refusal } from './outputs.js';
+import type {
+  Claims, ClientWatches, ConnectionOutputs, Counter, LinkId, Refusal,
+} from './outputs.js';
 import {
   EXPIRED, FAILED, LATE, NOT_RENEWED, SILENT, TOO_DEEP, TOO_MANY_PATTERNS, type Refused,
 } from './refused.js';
@@ -92,6 +95,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   #replica: ReplicaId | undefined;
   #renewal: Renewal | undefined;
   #listing: Listing | undefined;
+  #watches: ClientWatches | undefined;
   /** Users whose rights have changed while the first token was being checked. */
   #changedUsers: Set<string | null | undefined> | undefined;
 
@@ -146,6 +150,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
       } else if (this.checkToken()) {
         this.#parts.contact.heard += 1;
         if (isListQuestion(frame)) this.#onListQuestion(frame, phase.client.claims);
+        else if (isHeadsQuestion(frame)) this.#onHeadsQuestion(frame, phase.client.claims);
         else phase.handler.onFrame(frame);
       }
     } catch (error) {
@@ -296,11 +301,13 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     if (isRefused) return this.refuse(NOT_RENEWED);
     this.#phase = { ...phase, client: { ...phase.client, claims } };
     this.#listing = undefined;
+    this.#watches?.end('token-expired');
+    this.#watches = undefined;
     phase.handler.changeClaims(claims);
     if (!this.isEnded) this.#renewal?.verified();
   }
 
-  // The names of spaces.
+  // The names and heads of spaces.
 
   #onListQuestion(frame: string, claims: Claims): void {
     const { search } = this.#parts.outputs;
@@ -311,6 +318,19 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
       const [wanted, answerOf] = listing.begin(question);
       search(wanted, (found) => this.send(encodeListAnswer(
         id, this.#listing === listing ? answerOf(found) : { code: 'token-expired' })));
+    } catch (error) {
+      this.blame(error);
+    }
+  }
+
+  #onHeadsQuestion(frame: string, claims: Claims): void {
+    const { watchHeads } = this.#parts.outputs;
+    if (watchHeads === undefined) return this.unexpected('watch');
+    try {
+      this.#watches ??= watchHeads(claims, (id, answer) => {
+        if (this.checkToken()) this.send(encodeHeadsAnswer(id, answer));
+      });
+      this.#watches.ask(...decodeHeadsQuestion(frame));
     } catch (error) {
       this.blame(error);
     }
@@ -385,15 +405,17 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const { handler } = this;
     this.#phase = { kind: 'ended' };
     handler?.end();
+    this.#watches?.end();
     this.#ended(code);
     this.#renewal?.end();
   }
 }
 
 /** See `Welcome.features`. A router and a leader may announce different ones. */
-function featuresOf({ app }: ConnectionParts): readonly string[] {
+function featuresOf({ app, outputs }: ConnectionParts): readonly string[] {
   const features: string[] = [];
   if (app.presence !== undefined) features.push('presence');
+  if (outputs.watchHeads !== undefined) features.push('heads');
   return features;
 }
 

@@ -22,18 +22,14 @@ export class Listing {
 
   constructor(claims: Claims) {
     this.#claims = claims;
-    this.#readable = merged(Object.entries(claims.spaces)
-      .flatMap(([pattern, right]) => (right === 'w' ? [] : rangeOf(pattern) ?? [])));
+    this.#readable = rangesWith(claims, (right) => right !== 'w');
   }
 
   /** Returns the search for a question, and a function that makes the answer from its result. */
   begin(question: ListQuestion): readonly [Search, (found: Searched) => ListAnswer] {
     const { pattern, after, resumes } = question;
     const start = (resumes ? this.#places.get(`${pattern} ${after}`) : undefined) ?? after + BELOW;
-    const wanted = rangeOf(pattern) ?? { from: '', to: '' };
-    const ranges = this.#readable.map(({ from, to }) => ({
-      from: later(later(from, wanted.from), start), to: to < wanted.to ? to : wanted.to,
-    })).filter(({ from, to }) => from < to);
+    const ranges = within(this.#readable, pattern, start);
     const search = { claims: this.#claims, ranges: ranges.slice(0, RANGES_MAX) };
     const rest = ranges[RANGES_MAX]?.from;
     return [search, (found) =>
@@ -52,6 +48,37 @@ export class Listing {
     if (this.#places.size > PLACES_MAX) this.#places.delete(oldest);
     return { names, isEnd: place === undefined };
   }
+}
+
+/**
+ * Where a watch of heads must look. The ranges may have more names than the token lets the user
+ * read. `asks`: the app's `access` decides on some of them.
+ */
+export function watchedRanges(
+  claims: Claims, pattern: string,
+): { readonly ranges: readonly NameRange[]; readonly asks: boolean } {
+  const all = within(rangesWith(claims, (right) => right !== 'w'), pattern);
+  const [lastKept, last] = [all[RANGES_MAX - 1], all.at(-1)];
+  const rest = lastKept && last ? [{ from: lastKept.from, to: last.to }] : [];
+  return {
+    ranges: [...all.slice(0, RANGES_MAX - 1), ...rest],
+    asks: within(rangesWith(claims, (right) => right === 'ask'), pattern).length > 0,
+  };
+}
+
+export const onlyName = (space: SpaceId): NameRange => ({ from: space, to: space + BELOW });
+
+const rangesWith = (
+  { spaces }: Claims, isMeant: (right: Claims['spaces'][string]) => boolean,
+): readonly NameRange[] => merged(Object.entries(spaces)
+  .flatMap(([pattern, right]) => (isMeant(right) ? rangeOf(pattern) ?? [] : [])));
+
+/** The parts of the ranges that match the pattern, from the name `start` on. */
+function within(ranges: readonly NameRange[], pattern: string, start = ''): NameRange[] {
+  const wanted = rangeOf(pattern) ?? { from: '', to: '' };
+  return ranges.map(({ from, to }) => ({
+    from: later(later(from, wanted.from), start), to: to < wanted.to ? to : wanted.to,
+  })).filter(({ from, to }) => from < to);
 }
 
 /** Undefined: the pattern matches no name. */

@@ -1,5 +1,5 @@
 /** What the connections of clients ask their host to do, and what they get back. */
-import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { HeadsAnswer, HeadsQuestion, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import type { NameRange } from '../space/state-store.js';
 
 /** The number of a client's connection. No number is used twice while the server runs. */
@@ -45,6 +45,13 @@ export type Searched =
   | { readonly names: readonly SpaceId[]; readonly until: string | undefined }
   | { readonly code: string };
 
+/** The watches of heads on one connection. */
+export interface ClientWatches {
+  ask(id: number, question: HeadsQuestion): void;
+  /** Ends all of them. `code`: the client is told. */
+  end(code?: string): void;
+}
+
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
 /** Metrics that only increase. */
@@ -85,5 +92,8 @@ export interface ConnectionOutputs {
    * told that they can ask.
    */
   readonly search?: ((search: Search, done: (found: Searched) => void) => void) | undefined;
+  /** Like `search`, for watches of heads. `send` is called in later inputs. */
+  readonly watchHeads?:
+    ((claims: Claims, send: (id: number, answer: HeadsAnswer) => void) => ClientWatches) | undefined;
   log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
 }

@@ -8,6 +8,7 @@ import type { WholePicture } from '../backup/cluster-data.js';
 import type { PastWanted } from '../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../backup/space-figures.js';
 import type { Contact } from '../clients/connection.js';
+import type { Share } from '../cluster/placement/space-hash.js';
 import type { StatusView } from '../cluster/status/cluster-status.js';
 import type { ServerStatus } from '../cluster/status/database-status.js';
 import type { PartitionsStatus } from '../cluster/status/partitions-status.js';
@@ -58,6 +59,8 @@ export interface OpenGroup {
 
 export interface OtherGroups {
   readonly hasSpace: (space: SpaceId) => boolean;
+  /** The partitions of these spaces. */
+  readonly share: () => Share;
   /** Brings a message to the leader of the group that has the space. It may get lost. */
   readonly sayToSpace: (to: SpaceId, message: TransactionMessage) => void;
   /** Set if all groups share one database. They then lend their spaces (transactions/lender.ts). */
@@ -134,6 +137,8 @@ export interface ServingEngine {
   readonly nodes: readonly string[] | undefined;
   /** The stores of these groups have all spaces between them. */
   readonly storingGroups: readonly number[];
+  /** All groups that may serve spaces, as far as this node knows. */
+  readonly servingGroups: readonly number[];
 }
 
 /** What the process has measured, for the status. */

@@ -5,6 +5,7 @@ import type { AsApp } from '../space/actor.js';
 import type { Grant } from '../space/file-orders.js';
 import type { NodeBudgets } from './budgets.js';
 import type { Certifier } from '../clients/certifier.js';
+import type { Share } from '../cluster/placement/space-hash.js';
 import type { Introductions } from './peers/introductions.js';
 import type { NodeLimits } from '../clients/limits.js';
 import type { NodeOutputs } from './outputs.js';
@@ -65,6 +66,8 @@ export interface NodeConfig {
    * spaces.
    */
   readonly hasSpace?: (space: SpaceId) => boolean;
+  /** The partitions of these spaces. Default: all. */
+  readonly share?: (() => Share) | undefined;
   /** What this group shares with others. Default: the node has one group. */
   readonly budgets?: NodeBudgets;
   /** Undefined: replicas cannot sync with each other. */

@@ -43,6 +43,8 @@ export interface GroupTransactionsParts {
   ) => void;
   /** Tells the clients of a lent space of the commit that another node has written. */
   readonly addWritten: (actor: SpaceActor, entry: CommitEntry) => void;
+  /** A loan has ended, and only the database knows whether it was written. */
+  readonly takenBack: (space: SpaceId) => void;
 }
 
 /** What must be in the same slot as the commits of a transaction. */
@@ -207,7 +209,7 @@ export class GroupTransactions {
   // Loans.
 
   #newLender(fences: FenceOutputs): Lender {
-    const { node: { outputs, turn, tally }, spaces, addWritten } = this.#parts;
+    const { node: { outputs, turn, tally }, spaces, addWritten, takenBack } = this.#parts;
     return new Lender({
       limits: transactionLimits,
       send: (to, message) => outputs.sayToSpace(to, message),
@@ -222,7 +224,10 @@ export class GroupTransactions {
         fences.written(space, executed.chars);
       },
       suspend: (space) => spaces.suspend(space, 'space-contended', TAKEN_BACK),
-      resume: (space) => spaces.resume(space),
+      resume: (space) => {
+        spaces.resume(space);
+        takenBack(space);
+      },
       makeFence: (borrower) => fences.make(borrower),
       deleteFence: (fence) => fences.delete(fence),
       meter: {
@@ -384,6 +389,10 @@ export class GroupTransactions {
   /** True if the server must make no commit in this space now, for a client or for itself. */
   isHeld(space: SpaceId): boolean {
     return this.#leader?.transactions.isHeld(space) === true;
+  }
+
+  get heldSpaces(): readonly SpaceId[] {
+    return this.#leader?.transactions.heldSpaces ?? [];
   }
 
   /** Runs the task as soon as the space is not held, perhaps at once. */

@@ -45,8 +45,9 @@ import { FileTasks } from './file-tasks.js';
 import {
   GroupTransactions, type LoanNews, type Together, type Wait,
 } from './group-transactions.js';
+import { HeadChanges } from './head-changes.js';
 import { MapWriter, type MapChange } from './map-writer.js';
-import { PastReads } from './past-reads.js';
+import { PastReads, type PastReadsParts } from './past-reads.js';
 import { Pipeline } from './pipeline.js';
 import { Predecessors } from './predecessors.js';
 import { ReportTasks } from './report-tasks.js';
@@ -109,6 +110,7 @@ export class Group {
   readonly past: PastReads;
   readonly presence: PresenceTables;
   readonly reports: ReportTasks;
+  readonly heads: HeadChanges;
   /** Both are undefined if the app has no `access`. */
   readonly accessRule: AccessRule | undefined;
   readonly watches: RightWatches | undefined;
@@ -151,13 +153,20 @@ export class Group {
     this.#pipeline = new Pipeline(config, outputs, node.budgets);
     this.presence = new PresenceTables(node.turn);
     this.barriers = new Barriers(limits.barrierRoundsMax, outputs);
-    this.past = new PastReads({
+    const moments: PastReadsParts = {
       outputs, barriers: this.barriers, pipeline: this.#pipeline,
       hasPassed: (atUs) => config.hasPassed?.(atUs) ?? atUs < node.turn.now * 1_000,
       // Without the clocks, a timestamp only continues from the last one, and may never pass.
       presentUs: () => (config.hasPassed?.(0) === false
         ? undefined : config.timestamp?.(0) ?? Math.trunc(node.turn.now) * 1_000 + 999),
       isDateAhead: () => config.isDateAhead?.() === true,
+    };
+    this.past = new PastReads(moments);
+    this.heads = new HeadChanges({
+      ...moments, node,
+      term: () => (this.#phase.kind === 'leading' && this.#transactions?.isLoading !== true
+        ? this.#phase.term : undefined),
+      heldSpaces: () => this.#transactions?.heldSpaces ?? [],
     });
     const guard = new Guard(app, (error, mutation) => outputs.log('warn', error.code, { mutation, error }));
     const rule = app.access && new AccessRule({
@@ -199,6 +208,7 @@ export class Group {
         this.add(actor, []);
         this.#spaceChosen({ space: actor.space, entries: [entry] });
       },
+      takenBack: (space) => this.heads.changedInStore(space),
     });
   }
 
@@ -327,6 +337,7 @@ export class Group {
     for (const { entries } of batches) count += entries.length;
     tally.add('entries_committed', count);
     if (sinceMs === undefined) {
+      if (batches.length > 0) this.heads.forget();
       // Another server has made these commits. Call `isOutdated` for every space, because it also
       // marks the spaces that are being read from disk.
       const outdated = batches.filter(({ space }) => this.spaces.isOutdated(space));
@@ -351,6 +362,8 @@ export class Group {
     }
     this.spaces.actor(space)?.chosen(entries);
     this.#changed.add(space);
+    const last = entries.at(-1);
+    if (last !== undefined) this.heads.chosen(space, last.csn);
   }
 
   /** Tells the connections which of their spaces have new commits that they may send. */
@@ -372,6 +385,7 @@ export class Group {
     this.past.tick();
     this.presence.flush();
     this.reports.tick();
+    this.heads.tick();
     for (const space of this.#changed) this.spaces.actor(space)?.releaseSnapshot();
     this.#changed = emptied(this.#changed);
   }
@@ -485,6 +499,7 @@ export class Group {
    * them, and their last commits are proposed.
    */
   giveSpaces(done: () => void): void {
+    this.heads.forget();
     this.#givers.push(done);
   }
 
@@ -566,6 +581,7 @@ export class Group {
     this.barriers.forget();
     this.watches?.forget();
     this.past.forget();
+    this.heads.forget();
     this.#pipeline.forget();
     this.#predecessors.forget();
     this.spaces.forget();
@@ -678,6 +694,7 @@ export class Group {
     this.#erasures = this.#erasures.filter((asked) => asked !== done);
     outputs.log('info', what === 'space' ? 'space-deleted' : 'history-forgotten', { space, slot });
     this.past.erased(space);
+    this.heads.changedInStore(space);
     this.spaces.resume(space);
     if (done !== undefined) outputs.erased(done.tag, slot);
   }

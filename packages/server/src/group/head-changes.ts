@@ -12,7 +12,7 @@
 import type { SpaceAndCsn, SpaceId } from '@oxbow/sdk/protocol';
 import { isMap } from '../clients/rights.js';
 import { onlyName } from '../clients/listing.js';
-import type { Share } from '../cluster/placement/space-hash.js';
+import { WHOLE_RING, type Share } from '../cluster/placement/space-hash.js';
 import type { NameRange, NamesFound } from '../space/state-store.js';
 import { isDate } from '../time/timestamps.js';
 import type { NodeParts } from './config.js';
@@ -89,7 +89,6 @@ const JOURNAL_MAX = 64 * 1_024;
 const UNUSED_MS = 30_000;
 const QUESTIONS_MAX = 4_096;
 const CHANGES_PER_ANSWER_MAX = 4_096;
-const ALL: Share = { partitions: 1, served: [0] };
 
 export class HeadChanges {
   readonly #parts: HeadChangesParts;
@@ -154,7 +153,7 @@ export class HeadChanges {
 
   #presentJournal(): Journal | undefined {
     const { node: { config, turn }, term } = this.#parts;
-    const [leadership, share] = [term(), config.share?.() ?? ALL];
+    const [leadership, share] = [term(), config.share?.() ?? WHOLE_RING];
     const isSame = this.#journal !== undefined && areEqual(this.#journal.share, share);
     if (leadership === undefined || !isSame) this.forget();
     if (leadership === undefined) return undefined;

@@ -19,6 +19,7 @@ import type { NodeConfig, NodeParts } from './config.js';
 import { NO_LEADER } from './file-tasks.js';
 import { emptied, Group } from './group.js';
 import type { LoanNews } from './group-transactions.js';
+import type { HeadsAsk, HeadsDone } from './head-changes.js';
 import { Introductions } from './peers/introductions.js';
 import { checkRights, type Readable } from './right-check.js';
 import { ServedClient, type ClientOwner } from './served-client.js';
@@ -317,6 +318,19 @@ export class GroupMachine {
     if (!this.#isTicking) this.#wake();
   }
 
+  /** See `HeadChanges.ask`. */
+  askForHeads(ask: HeadsAsk, done: HeadsDone, now: number): void {
+    this.#begin(now);
+    this.#group.heads.ask(ask, done);
+    if (!this.#isTicking) this.#wake();
+  }
+
+  /** Runs the callback of an output as an input. */
+  answered(callback: () => void, now: number): void {
+    this.#begin(now);
+    callback();
+  }
+
   get isLeading(): boolean {
     return this.#group.closedFor === undefined;
   }
@@ -391,7 +405,8 @@ export class GroupMachine {
   #wake(): void {
     const { outputs, turn, config: { limits: { tickMs } } } = this.#node;
     if (!this.#isTicking) this.#tickAt = turn.elapsedMs + tickMs;
-    this.#isTicking = this.#connections.size > 0 || this.#group.spaces.size > 0;
+    this.#isTicking = this.#connections.size > 0 || this.#group.spaces.size > 0 ||
+      this.#group.heads.isWatched;
     const leftMs = Math.max(1, Math.round(this.#tickAt - turn.elapsedMs));
     const atMs = this.#isTicking ? turn.now + leftMs : Infinity;
     this.#wakeAtMs = Math.min(atMs, this.#group.dueMs);

@@ -5,7 +5,7 @@
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { ConnectionOutputs, Counter } from '../clients/outputs.js';
-import type { PastAsk, SpaceEntries } from '../space/state-store.js';
+import type { NamesAsk, NamesFound, PastAsk, SpaceEntries } from '../space/state-store.js';
 import type { TransactionMessage } from '../transactions/message.js';
 
 /** Metrics of which all values are counted, not only the last one. */
@@ -44,6 +44,11 @@ export interface NodeOutputs extends ConnectionOutputs {
    * with the same tag.
    */
   readPast(tag: number, ask: PastAsk): void;
+  /**
+   * Reads heads from the database, after everything that was passed to `apply` before. `done` is
+   * called in a later input, with undefined if the database cannot answer now.
+   */
+  readHeads(ask: NamesAsk, done: (found: NamesFound | undefined) => void): void;
   /**
    * Passes an entry to the replicated log. The answer is `chosen` with the same tag, or
    * `proposalRefused`. It comes after the present input. The limits for entries that are not

@@ -21,6 +21,7 @@ function bench(limits: Partial<NodeLimits> = {}, appliedSlot = 0) {
   const outputs: NodeOutputs = {
     send: () => undefined, closeLink: () => undefined, verify: () => undefined,
     loadSpace: () => undefined, loadUnsettled: () => undefined, readPast: () => undefined, wakeAt: () => undefined, endTurnSoon: () => undefined,
+    readHeads: () => undefined,
     drained: () => undefined, log: () => undefined, count: () => undefined,
     observe: () => undefined, barrier: () => undefined, erased: () => undefined, sayToSpace: () => undefined,
     propose: (payload, tag) => proposed.push({ payload, tag }),

@@ -13,6 +13,7 @@ export interface ClientSocketsParts {
   readonly logger: Logger;
   readonly meter?: Meter;
   readonly search?: ConnectionOutputs['search'];
+  readonly watchHeads?: ConnectionOutputs['watchHeads'];
 }
 
 interface ConnectionInputs {
@@ -33,7 +34,8 @@ export class ClientSockets<Machine extends ConnectionInputs> {
   readonly #forwarded = new Set<LinkId>();
   #lastLink = 0;
 
-  constructor({ verifier, logger, meter, search }: ClientSocketsParts, input: Input<Machine>) {
+  constructor(parts: ClientSocketsParts, input: Input<Machine>) {
+    const { verifier, logger, meter, search, watchHeads } = parts;
     this.#meter = meter;
     this.#input = input;
     this.outputs = {
@@ -45,6 +47,8 @@ export class ClientSockets<Machine extends ConnectionInputs> {
         input((machine, now) => machine.verified(id, result, now));
       }),
       search: search && ((wanted, done) => search(wanted, (found) => input(() => done(found)))),
+      watchHeads: watchHeads &&
+        ((claims, send) => watchHeads(claims, (id, answer) => input(() => send(id, answer)))),
       log: (level, event, fields) => {
         const { link } = fields;
         const address = typeof link === 'number' ? this.#links.get(link)?.address : undefined;

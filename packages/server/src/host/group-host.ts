@@ -20,6 +20,7 @@ import type { CommitLogEvents } from '../log/commit-log.js';
 import type { NodeConfig } from '../group/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
 import type { LoanNews } from '../group/group-transactions.js';
+import type { HeadsAsk, HeadsDone } from '../group/head-changes.js';
 import { GroupMachine } from '../group/machine.js';
 import type { MapChange } from '../group/map-writer.js';
 import type { Claims } from '../clients/outputs.js';
@@ -72,12 +73,16 @@ export interface GroupHostParts {
   readonly hasOthers?: boolean;
   /** See `NodeConfig.hasSpace`. */
   readonly hasSpace?: NodeConfig['hasSpace'];
+  /** See `NodeConfig.share`. */
+  readonly share?: NodeConfig['share'];
   /** See `NodeConfig.budgets`. */
   readonly budgets?: NodeConfig['budgets'];
   /** See `NodeOutputs.sayToSpace`. Set it if the cluster can have several groups. */
   readonly sayToSpace?: NodeOutputs['sayToSpace'];
   /** See `ConnectionOutputs.search`. */
   readonly search?: NodeOutputs['search'];
+  /** See `ConnectionOutputs.watchHeads`. */
+  readonly watchHeads?: NodeOutputs['watchHeads'];
   /** See `OtherGroups.fences`. */
   readonly fences?: Fences | undefined;
 }
@@ -189,6 +194,12 @@ export class GroupHost {
       if (error !== undefined) logger.log('warn', 'names-not-read', { error });
       done(found && { ...found, names: found.names.filter((name) => !isMap(name, this.#parts)) });
     }));
+  }
+
+  /** See `HeadChanges.ask`. */
+  askForHeads(ask: HeadsAsk, done: HeadsDone): void {
+    if (this.#machine === undefined || this.#isOver()) return done(undefined);
+    this.#input((machine, now) => machine.askForHeads(ask, done, now));
   }
 
   /** See `checkRights`. Gives up after `waitMs`. */
@@ -361,9 +372,9 @@ export class GroupHost {
       unreadableBy: (format: number) => this.#parts.log.unreadableBy(format),
       timestamp: (leastUs: number) => this.#parts.log.timestamp?.(leastUs),
       hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
-      date: this.#parts.clock.date,
       tickets: this.#parts.tickets,
       withinTime: this.#parts.withinTime,
+      date: this.#parts.clock.date, share: this.#parts.share,
       awaitsTime: () => this.#parts.log.awaitsTime?.() === true,
       isDateAhead: () => this.#parts.log.isDateAhead?.() === true,
       lacksTime: () => this.#parts.log.lacksTime?.() === true,
@@ -408,6 +419,8 @@ export class GroupHost {
       loadSpace: (space, bytesMax) => this.#loadSpace(space, bytesMax),
       loadUnsettled: (leadership) => this.#loadUnsettled(leadership),
       readPast: (tag, ask) => this.#readPast(tag, ask),
+      readHeads: (ask, done) => this.readNames({ ...ask, wantsHeads: true }, (found) =>
+        this.#input((machine, now) => machine.answered(() => done(found), now))),
       propose: (...proposal) => this.#propose(proposal),
       barrier: (tag, byQuorum) => log.barrier((slot) =>
         this.#input((machine, now) => machine.barrierDone(tag, slot, now)), byQuorum),

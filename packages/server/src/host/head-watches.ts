@@ -2,9 +2,11 @@
 import type { HeadsAnswer, HeadsQuestion } from '@oxbow/sdk/protocol';
 import { watchedRanges } from '../clients/listing.js';
 import type { Claims, ClientWatches } from '../clients/outputs.js';
+import type { HostClock } from '../drivers/process/host-clock.js';
 import { HeadWatch, type HeadWatchParts } from './head-watch.js';
 
 export interface HeadWatchesParts extends HeadWatchParts {
+  readonly clock: Pick<HostClock, 'after' | 'soon'>;
   /** This node's name. */
   readonly name: string;
   /** True if the app has `access`. */
@@ -65,8 +67,11 @@ export class HeadWatches {
   }
 
   /** Call this when a group has a new leader, or partitions have moved. */
-  follow(): void {
-    for (const watch of [...this.#all.keys()]) watch.follow();
+  followSoon(): void {
+    if (this.#all.size === 0) return;
+    this.#parts.clock.soon(() => {
+      for (const watch of [...this.#all.keys()]) watch.follow();
+    });
   }
 
   stop(): void {

@@ -9,6 +9,7 @@ import { OpenQuestions } from '../cluster/open-questions.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import { patienceFor } from '../group/file-tasks.js';
 import type { FileAnswer, FileOrder } from '../space/file-orders.js';
+import type { HeadsAsk, HeadsDone, HeadsFound } from '../group/head-changes.js';
 import type { NamesAsk, NamesFound } from '../space/state-store.js';
 import type { GroupHost } from './group-host.js';
 
@@ -19,6 +20,7 @@ export type NodeQuestion =
     readonly what: 'readable'; readonly user: string;
     readonly groups: readonly (readonly [group: number, spaces: readonly SpaceId[]])[];
   }
+  | { readonly what: 'heads'; readonly group: number; readonly ask: HeadsAsk }
   | { readonly what: 'reauthorize'; readonly user: string };
 
 /** One item for each group of the question. Undefined: no answer. */
@@ -32,7 +34,7 @@ export interface FileQuestion {
 }
 
 type Question = NodeQuestion | FileQuestion;
-type Answer = NodeAnswer | FileAnswer;
+type Answer = NodeAnswer | FileAnswer | HeadsFound;
 
 type Message =
   | { readonly number: number; readonly question: Question }
@@ -70,6 +72,11 @@ export class NodeQuestions {
   askForFiles(node: string, question: FileQuestion, done: (answer?: FileAnswer) => void): void {
     this.#ask(node, question, patienceFor(question.order), (answer) =>
       done(answer && 'length' in answer ? undefined : answer));
+  }
+
+  askForHeads(node: string, group: number, ask: HeadsAsk, done: HeadsDone): void {
+    this.#ask(node, { what: 'heads', group, ask }, SEARCH_MS, (answer) =>
+      done(answer && 'cursor' in answer ? answer : undefined));
   }
 
   #ask(node: string, question: Question, ms: number, done: (answer: Answer) => void): void {
@@ -121,6 +128,10 @@ export class NodeQuestions {
       case 'files': {
         const host = hostOf(question.group);
         return host ? host.orderFiles(question.space, question.order, done) : done(undefined);
+      }
+      case 'heads': {
+        const host = hostOf(question.group);
+        return host ? host.askForHeads(question.ask, done) : done(undefined);
       }
       case 'reauthorize':
         return reauthorizeHere(question.user, () => done([]));

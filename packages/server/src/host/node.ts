@@ -21,6 +21,7 @@ import { NodeBudgets } from '../group/budgets.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
 import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';
+import { HeadWatches } from './head-watches.js';
 import { NodeQuestions } from './node-questions.js';
 import { RouterHost } from './router-host.js';
 import { SpaceSearch } from './space-search.js';
@@ -64,6 +65,8 @@ export class Node<E extends ServingEngine = Engine> {
   readonly #questions: NodeQuestions;
   readonly #search: GroupHostParts['search'] = (search, done) => this.#spaces.search(search, done);
   readonly #spaces: SpaceSearch;
+  readonly #watchHeads: GroupHostParts['watchHeads'] = (...given) => this.#heads.of(...given);
+  readonly #heads: HeadWatches;
   /** Clients that the system group serves directly, until the cluster has its partitions. */
   readonly #early = new Set<ServerLink>();
   #hasSeveralGroups = false;
@@ -85,7 +88,10 @@ export class Node<E extends ServingEngine = Engine> {
       failed,
       serve: (group) => this.#serve(group),
       left: (group) => void this.#hosts.delete(group),
-      leaderChosen: (group) => this.#router.leaderChosen(group),
+      leaderChosen: (group) => {
+        this.#router.leaderChosen(group);
+        this.#heads.followSoon();
+      },
       spacesMoved: () => this.#spacesMoved(),
       forwarded: (node, bytes) => this.#router.forwarded.frame(node, bytes),
       told: (node, bytes) => this.#questions.told(node, bytes),
@@ -93,7 +99,9 @@ export class Node<E extends ServingEngine = Engine> {
     });
     const { engine } = this;
     const hostOf = (group: number): GroupHost | undefined => this.#hosts.get(group);
-    this.#router = new RouterHost({ ...parts, failed, engine, hostOf, search: this.#search });
+    this.#router = new RouterHost({
+      ...parts, failed, engine, hostOf, search: this.#search, watchHeads: this.#watchHeads,
+    });
     this.#questions = new NodeQuestions({
       ...parts, hostOf,
       tell: (node, bytes) => engine.tell(node, bytes),
@@ -107,6 +115,10 @@ export class Node<E extends ServingEngine = Engine> {
       engine, clock: parts.clock, questions: this.#questions,
       hasRule: parts.app.access !== undefined,
     });
+    this.#heads = new HeadWatches({
+      engine, name: parts.name, clock: parts.clock, questions: this.#questions,
+      spaces: this.#spaces, hasRule: parts.app.access !== undefined,
+    });
   }
 
   start(): void {
@@ -118,6 +130,7 @@ export class Node<E extends ServingEngine = Engine> {
   stop(done: () => void): void {
     this.files?.collector.stop();
     this.#router.stop();
+    this.#heads.stop();
     this.#questions.stop();
     this.engine.stop(done);
   }
@@ -143,8 +156,8 @@ export class Node<E extends ServingEngine = Engine> {
     this.#hasSeveralGroups ||= among !== undefined;
     const host = new GroupHost({
       ...this.#parts, ...among, log, store, logger, hasOthers, saved, budgets: this.budgets,
-      search: this.#search,
       tickets: this.#tickets,
+      search: this.#search, watchHeads: this.#watchHeads,
       committed: (batches) => {
         chosen?.(batches);
         committed?.(batches, id);
@@ -184,6 +197,7 @@ export class Node<E extends ServingEngine = Engine> {
     for (const link of this.#early) link.close('server-starting');
     this.#early.clear();
     this.#router.spacesMoved();
+    this.#heads.followSoon();
   }
 
   /**

@@ -12,8 +12,10 @@ import type { GroupHost, GroupHostParts } from './group-host.js';
 import { ForwardedConnections } from './forwarded-connections.js';
 import { Wake } from './wake.js';
 
-export interface RouterHostParts extends
-  Pick<GroupHostParts, 'app' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'search'> {
+export interface RouterHostParts extends Pick<
+  GroupHostParts,
+  'app' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'search' | 'watchHeads'
+> {
   /** This node's name. */
   readonly name: string;
   readonly limits: NodeLimits;

@@ -28,6 +28,8 @@ export interface SpaceSearchParts {
 }
 
 type Done = (found: Searched) => void;
+/** Work that counts against the time of a user. */
+type Task = (ended: () => void) => void;
 type User = Claims['user'];
 
 const RUNNING_MAX = 8;
@@ -40,7 +42,7 @@ const NO_LEADER = { code: 'not-leader' };
 export class SpaceSearch {
   readonly #parts: SpaceSearchParts;
   /** The searches that have not begun, of all users who wait, search or pause. */
-  readonly #waiting = new Map<User, (readonly [Search, Done])[]>();
+  readonly #waiting = new Map<User, Task[]>();
   /** The users whose next search may begin, in order. */
   readonly #due: User[] = [];
   #running = 0;
@@ -51,14 +53,49 @@ export class SpaceSearch {
 
   search(search: Search, done: Done): void {
     if (search.ranges.length === 0) return done({ names: [], until: undefined });
-    const { user } = search.claims;
+    const isTaken = this.#enqueue(search.claims.user, (ended) => this.#findNames(search, (found) => {
+      ended();
+      done(found);
+    }));
+    if (!isTaken) done({ code: 'server-busy' });
+  }
+
+  /**
+   * Only the second step, for names that are known. If the token alone decides, `done` is called at
+   * once. Undefined: there is no answer now.
+   */
+  keepReadable(
+    claims: Claims, names: readonly SpaceId[],
+    done: (readable: ReadonlySet<SpaceId> | undefined) => void,
+  ): void {
+    const readable = new Set(names.filter((name) => includesRead(rightTo(name, claims))));
+    const asked = this.#parts.hasRule
+      ? names.filter((name) => !readable.has(name) && asks(name, claims)) : [];
+    const next = (): void => {
+      if (asked.length === 0) return done(readable);
+      const part = { names: asked.splice(0, LISTED_NAMES_MAX) };
+      const isTaken = this.#enqueue(claims.user, (ended) =>
+        this.#keepReadable(claims, part, (found) => {
+          ended();
+          if ('code' in found) return done(undefined);
+          for (const name of found.names) readable.add(name);
+          next();
+        }));
+      if (!isTaken) done(undefined);
+    };
+    next();
+  }
+
+  /** Returns false if too much of the user waits. */
+  #enqueue(user: User, task: Task): boolean {
     const waiting = this.#waiting.get(user);
     if (waiting === undefined) {
-      this.#waiting.set(user, [[search, done]]);
+      this.#waiting.set(user, [task]);
       this.#due.push(user);
       this.#beginDue();
-    } else if (waiting.length < WAITING_PER_USER_MAX) waiting.push([search, done]);
-    else done({ code: 'server-busy' });
+    } else if (waiting.length < WAITING_PER_USER_MAX) waiting.push(task);
+    else return false;
+    return true;
   }
 
   #beginDue(): void {
@@ -66,20 +103,19 @@ export class SpaceSearch {
     while (this.#running < RUNNING_MAX) {
       const user = this.#due.shift();
       if (user === undefined) return;
-      const [search, done] = this.#waiting.get(user)?.shift() ?? [];
-      if (search === undefined || done === undefined) {
+      const task = this.#waiting.get(user)?.shift();
+      if (task === undefined) {
         this.#waiting.delete(user);
         continue;
       }
       const beganMs = clock.now();
       this.#running += 1;
-      this.#findNames(search, (found) => {
+      task(() => {
         this.#running -= 1;
         clock.after(Math.min(PAUSE_MS.max, Math.max(PAUSE_MS.min, clock.now() - beganMs)), () => {
           this.#due.push(user);
           this.#beginDue();
         });
-        done(found);
         this.#beginDue();
       });
     }

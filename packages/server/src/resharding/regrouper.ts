@@ -29,6 +29,7 @@
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { Progress } from '../cluster/placement/intention.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
+import { NO_SHARE, WHOLE_RING, type Share } from '../cluster/placement/space-hash.js';
 import { PartitionMap, type PartitionMapRows } from '../cluster/placement/partition-map.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import type { Logger } from '../drivers/process/log.js';
@@ -148,6 +149,14 @@ export class Regrouper {
     const map = group === 0 ? this.#chosen : this.#saved?.map;
     if (map === undefined) return group === 0 && this.#parts.isInUse();
     return seal <= map.lastSeal && map.serverOf(space) === group;
+  }
+
+  /** The partitions of the spaces for which `hasSpace` is true. */
+  shareOf(group: number): Share {
+    const seal = this.#sealOf(group);
+    const map = group === 0 ? this.#chosen : this.#saved?.map;
+    if (seal === undefined || (map !== undefined && seal > map.lastSeal)) return NO_SHARE;
+    return map?.shareOf(group) ?? (group === 0 && this.#parts.isInUse() ? WHOLE_RING : NO_SHARE);
   }
 
   /** Undefined: it is not known yet. */

@@ -6,7 +6,7 @@
  * lost writes.)
  */
 import type {
-  CommitEntry, Effect, KeyText, LedgerLine, Row, SpaceId,
+  CommitEntry, Effect, KeyText, LedgerLine, Row, SpaceAndCsn, SpaceId,
 } from '@oxbow/sdk/protocol';
 import type { TransactionWord } from '../transactions/log-words.js';
 import type { Deletion, Erasure } from './erasure.js';
@@ -90,11 +90,15 @@ export interface NamesAsk {
   readonly ranges: readonly NameRange[];
   /** How many spaces the store may look at, deleted ones included. */
   readonly max: number;
+  /** True: the answer has `heads` instead of `names`. */
+  readonly wantsHeads?: boolean | undefined;
 }
 
 export interface NamesFound {
   /** In order. A deleted space is left out until it has rows again. */
   readonly names: readonly SpaceId[];
+  /** In order, with deleted spaces. */
+  readonly heads?: readonly SpaceAndCsn[] | undefined;
   /** The store has not looked at this name and later ones. Undefined: it has looked at all. */
   readonly until?: string | undefined;
 }
@@ -104,6 +108,15 @@ export const namesFound = (
   spaces: readonly { readonly space: SpaceId; readonly isPresent: boolean }[], max: number,
 ): NamesFound => ({
   names: spaces.slice(0, max).filter(({ isPresent }) => isPresent).map(({ space }) => space),
+  until: spaces[max]?.space,
+});
+
+/** Like `namesFound`. `csn` is 0 if the store has no commit of the space. */
+export const headsFound = (
+  spaces: readonly { readonly space: SpaceId; readonly csn: number }[], max: number,
+): NamesFound => ({
+  names: [],
+  heads: spaces.slice(0, max).filter(({ csn }) => csn > 0).map(({ space, csn }) => [space, csn]),
   until: spaces[max]?.space,
 });
 

@@ -24,8 +24,12 @@ export class HeldSpaces {
     return this.holderOf(space) !== undefined;
   }
 
+  get all(): readonly SpaceId[] {
+    return [...this.#holders.keys(), ...this.#lent?.all ?? []];
+  }
+
   some(isMeant: (space: SpaceId) => boolean): boolean {
-    return [...this.#holders.keys()].some(isMeant) || this.#lent?.some(isMeant) === true;
+    return this.all.some(isMeant);
   }
 
   /** True if this transaction holds the space, or nobody does. */

@@ -131,6 +131,10 @@ export class Transactions {
     return this.#held.has(space);
   }
 
+  get heldSpaces(): readonly SpaceId[] {
+    return this.#held.all;
+  }
+
   /**
    * Names the transaction for which an up-to-date read of this space must wait. The space may lack
    * the commit of an update whose author already knows that it was committed.

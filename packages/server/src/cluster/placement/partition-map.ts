@@ -11,7 +11,7 @@ import type { MemberId } from '../../paxos/data/ballot.js';
 import type { Configuration, Member } from '../../paxos/data/configuration.js';
 import { MAP_SPACE } from './map-space.js';
 import { COPIES, planGroups, planTable, type PlacedNode, type Table } from './plan.js';
-import { partitionOf } from './space-hash.js';
+import { partitionOf, shareWhere, type Share } from './space-hash.js';
 
 /**
  * A group that a regrouping makes begins with copies of its spaces. They count as the state after
@@ -156,6 +156,12 @@ export class PartitionMap {
     const partition = this.partitionOf(space);
     if (partition === undefined) return 0;
     return this.#closed.has(partition) ? undefined : this.groupOfSlot(partition);
+  }
+
+  /** Agrees with `serverOf`. The spaces that always stay in group 0 count as one more partition. */
+  shareOf(group: number): Share {
+    return shareWhere(this.#partitions + 1, (slot) =>
+      !this.#closed.has(slot) && this.groupOfSlot(slot) === group);
   }
 
   groupOfSlot(slot: number): number {

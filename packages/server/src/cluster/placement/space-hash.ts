@@ -13,6 +13,19 @@ export const RING = 2 ** 32;
 export const partitionOf = (space: SpaceId, partitions: number): number =>
   Math.floor(hashOf(hashedPart(space)) * partitions / RING);
 
+/** Which of all `partitions` a group serves, in ascending order. */
+export interface Share {
+  readonly partitions: number;
+  readonly served: readonly number[];
+}
+
+/** The share of a group that has all spaces, and that of a group that has none. */
+export const WHOLE_RING: Share = { partitions: 1, served: [0] };
+export const NO_SHARE: Share = { partitions: 1, served: [] };
+
+export const shareWhere = (partitions: number, serves: (partition: number) => boolean): Share =>
+  ({ partitions, served: Array.from({ length: partitions }, (_, at) => at).filter(serves) });
+
 /** The place at which a partition begins on the ring. */
 export const startOf = (partition: number, partitions: number): number =>
   partition * RING / partitions;

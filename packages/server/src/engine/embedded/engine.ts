@@ -21,6 +21,7 @@ import {
 } from '../../cluster/order.js';
 import { isMap } from '../../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
+import { NO_SHARE } from '../../cluster/placement/space-hash.js';
 import { RelayedLinks } from '../../cluster/relayed-links.js';
 import type { PurgeNote } from '../../drivers/disk/purge-note.js';
 import { isLoss } from '../../log/wal/log-errors.js';
@@ -124,6 +125,7 @@ export class EmbeddedEngine implements Engine {
       hasSlots: () => this.map?.hasSlots === true,
       among: partitions && {
         hasSpace: (space) => this.map?.hasSpace(space) === true,
+        share: () => this.map?.systemShare ?? NO_SHARE,
         sayToSpace: (to, message) => groups.sayToSpace(to, message),
       },
       hasDeletedCopies: () => this.map?.hasDeletedData === true,
@@ -246,6 +248,10 @@ export class EmbeddedEngine implements Engine {
     if (this.#parts.links === undefined) return [this.#parts.node];
     const { configuration: members } = this.system;
     return members && [...members.voters, ...members.learners].map(({ name }) => name);
+  }
+
+  get servingGroups(): readonly number[] {
+    return this.storingGroups;
   }
 
   get storingGroups(): readonly number[] {

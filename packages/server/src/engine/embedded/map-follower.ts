@@ -21,6 +21,7 @@ import type { Member } from '../../paxos/data/configuration.js';
 import { Coordinator } from '../../resharding/coordinator.js';
 import type { GroupStates } from '../../resharding/group-states.js';
 import { Regrouper } from '../../resharding/regrouper.js';
+import type { Share } from '../../cluster/placement/space-hash.js';
 import { hasSpaces } from '../../resharding/space-copies.js';
 import type { SpaceEntries, StoredSpace } from '../../space/state-store.js';
 import { SYSTEM_GROUP } from '../engine.js';
@@ -144,6 +145,11 @@ export class MapFollower {
   /** Whether the system group has the space. */
   hasSpace(space: SpaceId): boolean {
     return this.#regrouper.hasSpace(SYSTEM_GROUP, space);
+  }
+
+  /** See `Regrouper.shareOf`. */
+  get systemShare(): Share {
+    return this.#regrouper.shareOf(SYSTEM_GROUP);
   }
 
   /** See `PartitionsStatus`. */

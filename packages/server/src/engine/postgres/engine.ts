@@ -292,6 +292,10 @@ export class PostgresEngine implements ServingEngine {
     return this.members.length === 0 ? undefined : this.members.map(({ node }) => node);
   }
 
+  get servingGroups(): readonly number[] {
+    return [...this.#leaders.keys()];
+  }
+
   get storingGroups(): readonly number[] {
     return [this.#term?.group ?? NO_GROUP];
   }

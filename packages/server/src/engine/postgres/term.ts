@@ -4,7 +4,7 @@
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import { matcherOf } from '../../cluster/placement/partition-map.js';
-import { hashOf, partitionOf } from '../../cluster/placement/space-hash.js';
+import { hashOf, partitionOf, shareWhere } from '../../cluster/placement/space-hash.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import type { Logger } from '../../drivers/process/log.js';
 import type { EngineHost, GroupServer, OtherGroups } from '../engine.js';
@@ -94,6 +94,7 @@ export class Term {
       failed: parts.failed,
       among: {
         hasSpace: (space) => this.owners.serves(this.partitionOf(space)),
+        share: () => shareWhere(this.owners.partitions, (one) => this.owners.serves(one)),
         sayToSpace: parts.sayToSpace,
         fences: new Loans({ ...shared, term, tidying: this.#tidying }),
       },

@@ -1,23 +1,27 @@
-/** Finds the names of spaces in a snapshot of the state store, without reading their rows. */
+/** Finds names or heads of spaces in a snapshot of the state store, without reading rows. */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { namesFound, type NamesAsk, type NamesFound } from '../../space/state-store.js';
+import {
+  headsFound, namesFound, type NamesAsk, type NamesFound,
+} from '../../space/state-store.js';
 import { spaceKey, spaceOf, spanOf } from './store-keys.js';
 import { readSpaceRecord, type RecordView } from './store-records.js';
 
 /** Errors: `store-damaged`. */
-export function readNames(view: RecordView, { ranges, max }: NamesAsk): NamesFound {
-  const spaces: { space: SpaceId; isPresent: boolean }[] = [];
+export function readNames(view: RecordView, ask: NamesAsk): NamesFound {
+  const { ranges, max, wantsHeads = false } = ask;
+  const found = wantsHeads ? headsFound : namesFound;
+  const spaces: { space: SpaceId; isPresent: boolean; csn: number }[] = [];
   for (const { from, to } of ranges) {
     // reason: a bound sorts like a name, even if it is none.
     for (const { key, value } of view.range(spaceKey(from as SpaceId), spaceKey(to as SpaceId))) {
-      const { number, deleted, isMoved } = readSpaceRecord(key, value);
+      const { number, csn, deleted, isMoved } = readSpaceRecord(key, value);
       const isPresent = isMoved !== true && (deleted === undefined || hasRows(view, number));
       // reason: `spaceKey` has made the key.
-      spaces.push({ space: spaceOf(key) as SpaceId, isPresent });
-      if (spaces.length > max) return namesFound(spaces, max);
+      spaces.push({ space: spaceOf(key) as SpaceId, isPresent, csn: isMoved === true ? 0 : csn });
+      if (spaces.length > max) return found(spaces, max);
     }
   }
-  return namesFound(spaces, max);
+  return found(spaces, max);
 }
 
 /** The server's own tables begin with a dot, and do not count. A slash is the next character. */

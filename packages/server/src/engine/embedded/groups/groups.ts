@@ -83,7 +83,8 @@ export interface KnownMap {
    */
   readonly map: PartitionMap;
   readonly rows: PartitionMapRows;
-  readonly regrouper: Pick<Regrouper, 'opened' | 'closed' | 'chosen' | 'saved' | 'hasSpace'>;
+  readonly regrouper:
+    Pick<Regrouper, 'opened' | 'closed' | 'chosen' | 'saved' | 'hasSpace' | 'shareOf'>;
   /** Groups whose spaces this node is still copying. Their members start later. */
   readonly unready?: ReadonlySet<number>;
 }
@@ -250,6 +251,7 @@ export class Groups {
       paxosLogger: this.#events.of(id),
       among: {
         hasSpace: (space) => regrouper.hasSpace(id, space),
+        share: () => regrouper.shareOf(id),
         sayToSpace: (to, message) => {
           // A group does not rest while its transactions are open. They repeat their messages.
           group.paxos.wake();

@@ -37,6 +37,17 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
     same(await found(3), { names: wanted, until: undefined });
   },
 
+  'the head of a space is its last commit': async (t) => {
+    const term = await t.join();
+    const spaces = [t.space(), t.space(), t.space()].sort();
+    await t.write(term, { commits: spaces.map((space) => commitOf(space, 1, t.us(1))) });
+    await t.write(term, { commits: spaces.slice(1).map((space) => commitOf(space, 2, t.us(2))) });
+    const ranges = spaces.map((from) => ({ from, to: `${from} ` }));
+    same(
+      await ask<NamesFound>((done) => t.b.readNames({ ranges, max: 2, wantsHeads: true }, done)),
+      { names: [], heads: [[spaces[0], 1], [spaces[1], 2]], until: spaces[2] });
+  },
+
   'rows come by table and key, whatever the collation is': async (t) => {
     const [term, space] = [await t.join(), t.space()];
     const keys = ['\u0002', 'B', 'a', 'a\u0000', 'a\u0000b', 'a b', 'é', '\ud7ff\u0100'];

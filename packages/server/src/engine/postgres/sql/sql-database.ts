@@ -21,7 +21,9 @@ import {
 import { statementsFor, TRIMMED_FORMER_MAX, type Statements } from './statements.js';
 import type { DatabaseUrl } from './url.js';
 import { bigintArray, boolArray, byteaArray, keyBytes, textArray } from './values.js';
-import { namesFound, type NamesAsk, type NamesFound } from '../../../space/state-store.js';
+import {
+  headsFound, namesFound, type NamesAsk, type NamesFound,
+} from '../../../space/state-store.js';
 
 const DIVISION_BY_ZERO = '22012';
 /** A serialization failure and a deadlock. After both, the statement has surely had no effect. */
@@ -277,11 +279,11 @@ export class SqlDatabase implements Database {
       done, found.then((rows) => ({ ...pageOf(rows), sinceUs: rows[0]?.since_us ?? Infinity })));
   }
 
-  readNames({ ranges, max }: NamesAsk, done: Done<NamesFound>): void {
+  readNames({ ranges, max, wantsHeads = false }: NamesAsk, done: Done<NamesFound>): void {
     const bounds = [ranges.map(({ from }) => from), ranges.map(({ to }) => to)].map(textArray);
-    const found = this.#select<{ space: SpaceId; isPresent: boolean }>(
-      this.#readers, this.#sql.readNames, [...bounds, whole(max + 1)]);
-    this.#answer(done, found.then((spaces) => namesFound(spaces, max)));
+    const found = this.#select<{ space: SpaceId; isPresent: boolean; csn: number }>(
+      this.#readers, this.#sql[wantsHeads ? 'readHeads' : 'readNames'], [...bounds, whole(max + 1)]);
+    this.#answer(done, found.then((spaces) => (wantsHeads ? headsFound : namesFound)(spaces, max)));
   }
 
   trim(space: SpaceId, max: Kept, done: Done<Kept>): void {

@@ -31,7 +31,7 @@ export type Statements = Readonly<Record<
   | 'meta' | 'nextEpoch' | 'closeAll' | 'freeAll' | 'switchPast' | 'join' | 'write'
   | 'writeWithPast' | 'settle' | 'look' | 'closeOwn' | 'closeLent' | 'free' | 'take' | 'release'
   | 'lend' | 'takeBack' | 'loadSpace' | 'loadCommits' | 'loadLedger' | 'loadRows' | 'readPast'
-  | 'readNames'
+  | 'readNames' | 'readHeads'
   | 'trim' | 'sweep' | 'trimPast' | 'eraseNote' | 'erasePast' | 'eraseRows' | 'eraseUsers', string
 >>;
 
@@ -62,6 +62,12 @@ export function statementsFor(schema: string, probes: Probes): Statements {
       from ok on conflict (space, tbl, key) do update set value = excluded.value returning 1
     )
     select ${CLOCK_US} as clock_us from ok`;
+
+  const spacesInRanges = `
+    select space, deleted from unnest($1::text[], $2::text[]) as bounds (low, high), lateral (
+      select space, deleted from ${s}.space where space >= low and space < high
+      order by space limit $3
+    ) as within_bounds order by space limit $3`;
 
   return {
     meta: `
@@ -147,12 +153,11 @@ export function statementsFor(schema: string, probes: Probes): Statements {
       select space, deleted is null or exists (
         select 1 from ${s}.row r
         where r.space = found.space and value is not null and tbl not like '.%'
-      ) as "isPresent" from (
-        select space, deleted from unnest($1::text[], $2::text[]) as bounds (low, high), lateral (
-          select space, deleted from ${s}.space where space >= low and space < high
-          order by space limit $3
-        ) as within_bounds order by space limit $3
-      ) as found where ${ON_PRIMARY} order by space`,
+      ) as "isPresent" from (${spacesInRanges}) as found where ${ON_PRIMARY} order by space`,
+    readHeads: `
+      select space, coalesce((
+        select csn from ${s}.commit c where c.space = found.space order by csn desc limit 1
+      ), 0) as csn from (${spacesInRanges}) as found where ${ON_PRIMARY} order by space`,
     loadCommits: `
       select csn, us as "timestampUs", replica, line, entry from ${s}.commit
       where space = $1 and ${ON_PRIMARY} order by csn`,

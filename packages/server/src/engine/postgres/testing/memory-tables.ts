@@ -11,7 +11,9 @@ import type {
   Batch, CommitRecord, ErasureRecord, FormerRecord, Guard, Kept, Look, Member, Meta, RowPage,
   RowRecord, Tenure, TermId,
 } from '../database.js';
-import { namesFound, type NamesAsk, type NamesFound } from '../../../space/state-store.js';
+import {
+  headsFound, namesFound, type NamesAsk, type NamesFound,
+} from '../../../space/state-store.js';
 
 export type Undo = () => void;
 
@@ -217,17 +219,17 @@ export class MemoryTables {
     return this.#page(this.#space(space).rows, after);
   }
 
-  readNames({ ranges, max }: NamesAsk): NamesFound {
+  readNames({ ranges, max, wantsHeads = false }: NamesAsk): NamesFound {
     const spaces = [...this.#spaces]
       .filter(([space, { head }]) =>
         head !== undefined && ranges.some(({ from, to }) => from <= space && space < to))
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([space, { head, rows }]) => ({
-        space,
+        space, csn: this.loadCommits(space).at(-1)?.csn ?? 0,
         isPresent: head?.deleted === undefined ||
           [...rows.values()].some(({ table, value }) => value !== null && !table.startsWith('.')),
       }));
-    return namesFound(spaces, max);
+    return (wantsHeads ? headsFound : namesFound)(spaces, max);
   }
 
   readPast(

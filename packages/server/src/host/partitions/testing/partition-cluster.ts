@@ -55,7 +55,7 @@ const withoutSystemGroup = (groups: Groups, send: NodeLinks['send']): ServingEng
   groupOf: (space) => groups.groupOf(space),
   leaderOf: (group) => groups.leaderOf(group),
   forward: (node, bytes) => send(node, 'passed', bytes),
-  tell: () => false, nodes: undefined, storingGroups: [],
+  tell: () => false, nodes: undefined, storingGroups: [], servingGroups: [],
 });
 
 export class PartitionCluster extends VirtualCluster {
@@ -157,6 +157,7 @@ export class PartitionCluster extends VirtualCluster {
       regrouper: {
         opened: nothing, closed: nothing, chosen: nothing, saved: nothing,
         hasSpace: (group, space) => map.groupOf(space) === group,
+        shareOf: (group) => map.shareOf(group),
       },
     });
   }
