@@ -12,3 +12,8 @@ export type { LeadOptions, Lock } from './features/backend/locks/lead.js';
 export { discard, retry, work } from './features/backend/jobs/work.js';
 export type { Handler, Job, WorkOptions } from './features/backend/jobs/work.js';
 export type { Schedule, ScheduledRun } from './features/backend/jobs/timetable.js';
+export { feed } from './features/backend/feed/feed.js';
+export type { Change, FeedCall, FeedOptions } from './features/backend/feed/feed.js';
+export type {
+  FeedChange, FeedCommit, FeedRow, FeedWrite,
+} from './features/backend/feed/change.js';

@@ -5,13 +5,15 @@
  * (replica/identity/identity.ts).
  */
 import type { ReplicaId } from '../../protocol/index.js';
-import type { LinkId, ReplicaOutputs } from '../primitives/outputs.js';
-import { Session, type LinkHealth, type SessionOwner, type Way } from './session.js';
+import type { LinkId } from '../primitives/outputs.js';
+import {
+  Session, type LinkHealth, type SessionConfig, type SessionOwner, type Way,
+} from './session.js';
 
 export interface SessionPoolConfig {
   readonly transports: readonly Way[];
   readonly app: { readonly name: string; readonly version: number };
-  readonly out: ReplicaOutputs;
+  readonly out: SessionConfig['out'];
   readonly owner: SessionOwner;
   readonly random: () => number;
   readonly nextNumber: () => number;

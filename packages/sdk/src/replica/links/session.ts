@@ -118,7 +118,7 @@ export interface SessionConfig {
    */
   readonly nextNumber: () => number;
   readonly random: () => number;
-  readonly out: ReplicaOutputs;
+  readonly out: Pick<ReplicaOutputs, 'askToken' | 'connect' | 'send' | 'cut' | 'report'>;
   readonly owner: SessionOwner;
 }
 

@@ -1,3 +1,4 @@
+import { cursorMutations, cursorTables } from './cursors.js';
 import { jobMutations, jobTables } from './jobs.js';
 import { ticketMutations, ticketTables } from './tickets.js';
 
@@ -13,6 +14,6 @@ import { ticketMutations, ticketTables } from './tickets.js';
  * });
  */
 export const coordination = {
-  tables: { ...ticketTables, ...jobTables },
-  mutations: { ...ticketMutations, ...jobMutations },
+  tables: { ...ticketTables, ...jobTables, ...cursorTables },
+  mutations: { ...ticketMutations, ...jobMutations, ...cursorMutations },
 };

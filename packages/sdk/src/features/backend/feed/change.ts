@@ -1,0 +1,79 @@
+/**
+ * What the handler of a feed gets, and how that is made from what the server has sent.
+ *
+ * The rows are always of the app's own version, and nothing is migrated here. A server refuses
+ * clients that are newer than itself, and migrates a space when it opens it. So the feed only has
+ * to wait for that, and to notice if the server is the newer one.
+ */
+import {
+  FORM_TABLE, formIn, FIRST_FORM, hasSteps, keyValue, type AppDefinition, type KeyOf, type RowOf,
+  type TableName,
+} from '../../../model/index.js';
+import type { CommitEntry, Effect, ReceivedBase } from '../../../protocol/index.js';
+import { coordination } from '../rows/coordination.js';
+
+type FedTable<A> = Exclude<TableName<A>, keyof typeof coordination.tables>;
+
+/** A row with its table and its primary key. */
+export type FeedRow<A> = {
+  [N in FedTable<A>]: { readonly table: N; readonly key: KeyOf<A, N>; readonly row: RowOf<A, N> };
+}[FedTable<A>];
+
+/** A row as it is after a commit. `row` is null if the commit has deleted it. */
+export type FeedWrite<A> = {
+  [N in FedTable<A>]:
+    { readonly table: N; readonly key: KeyOf<A, N>; readonly row: RowOf<A, N> | null };
+}[FedTable<A>];
+
+/** A commit that has written rows. */
+export interface FeedCommit<Write> {
+  readonly csn: number;
+  /** The server's date, in ms since 1970. */
+  readonly at: number;
+  readonly user: string | null;
+  readonly writes: readonly Write[];
+}
+
+/** Brings a copy of `space` up to the commit `csn` of `history`. */
+export type FeedChange<Row, Write> =
+  { readonly space: string; readonly history: string; readonly csn: number } & (
+    /** The commits since the last change, in order. */
+    | { readonly kind: 'commits'; readonly commits: readonly FeedCommit<Write>[] }
+    /** All rows of the space. They replace the copy. A deleted space has none. */
+    | { readonly kind: 'rows'; readonly rows: readonly Row[] }
+  );
+
+export interface AnyWrite {
+  readonly table: string;
+  readonly key: unknown;
+  readonly row: Effect['row'];
+}
+
+export type AnyChange = FeedChange<AnyWrite, AnyWrite>;
+
+const isFed = (app: AppDefinition, table: string): boolean =>
+  app.shapes.has(table) && !Object.hasOwn(coordination.tables, table);
+
+/** Undefined: these commits migrate the space, so the handler needs all rows. */
+export function commitsOf(
+  app: AppDefinition, entries: readonly CommitEntry[],
+): readonly FeedCommit<AnyWrite>[] | undefined {
+  if (entries.some(({ effects }) => formIn(effects) !== undefined)) return undefined;
+  return entries.map(({ csn, at, user, effects }) => ({
+    csn, at, user,
+    writes: effects.filter(({ table }) => isFed(app, table))
+      .map(({ table, key, row }) => ({ table, key: keyValue(key), row })),
+  })).filter(({ writes }) => writes.length > 0);
+}
+
+/** `older`: the server has not migrated the rows yet. `newer`: this process is outdated. */
+export function rowsOf(
+  app: AppDefinition, { pages }: ReceivedBase,
+): readonly AnyWrite[] | 'older' | 'newer' {
+  const rows = pages.filter(({ table }) => isFed(app, table))
+    .flatMap(({ table, rows }) => rows.map(([key, row]) => ({ table, key: keyValue(key), row })));
+  const { version, from = version } = formIn(pages.filter(({ table }) => table === FORM_TABLE)
+    .flatMap(({ table, rows }) => rows.map(([key, row]) => ({ table, key, row })))) ?? FIRST_FORM;
+  if (version > app.version) return 'newer';
+  return rows.length > 0 && hasSteps(app, Math.min(version, from)) ? 'older' : rows;
+}

@@ -1,0 +1,313 @@
+/**
+ * Runs a feed while this process holds its lock.
+ *
+ * 1. A space is *due* if its head is above its cursor.
+ * 2. The feed reads the space from the cursor on, and calls the handler. A space has one call at a
+ *    time, and only `atOnce` spaces are in memory.
+ * 3. The cursor moves when the handler has returned, and is saved within a second. After a crash
+ *    the handler gets these changes again.
+ * 4. Before a new round (rows/cursors.ts) all calls end. The round is saved, and `onRestore` runs.
+ */
+import type { ReplicaHost } from '../../../host/replica-host.js';
+import { OxbowError, type SpaceId } from '../../../protocol/index.js';
+import { HeadWatch, serverOutdated } from '../../heads/head-watch.js';
+import type { BackendSpace } from '../backend-space.js';
+import type { Lease } from '../locks/candidate.js';
+import { Timers } from '../timers.js';
+import { commitsOf, rowsOf, type AnyChange } from './change.js';
+import { Cursors } from './cursors.js';
+import { SpaceReader, type Read } from './space-reader.js';
+
+/** The spaces of feeds. A feed that followed them would follow its own cursors for ever. */
+export const FEEDS = 'feeds/';
+const SAVE_MS = 1_000;
+const PAUSE_MS = { min: 100, max: 30_000 };
+/** A refusal that passes by itself is reported from this attempt on, after about six seconds. */
+const PASSING_ATTEMPTS = 7;
+
+export type Abort = (reason: unknown) => void;
+/** Starts a function of the app, and calls `done` in a later turn. Returns how to abort it. */
+type Call<T> = (given: T, lease: Lease, done: (error?: OxbowError) => void) => Abort;
+
+export interface FeedHandlers {
+  readonly change: Call<AnyChange>;
+  readonly restore: Call<readonly string[]>;
+}
+
+export interface DeliveryParts {
+  readonly space: BackendSpace;
+  readonly host: () => Pick<ReplicaHost, 'config' | 'machine' | 'isClosed'>;
+  readonly handlers: FeedHandlers;
+  readonly pattern: string;
+  readonly atOnce: number;
+  readonly timeoutMs: number;
+}
+
+export class Delivery {
+  readonly #parts: DeliveryParts;
+  readonly #lease: Lease;
+  readonly #timers: Timers;
+  readonly #cursors: Cursors;
+  readonly #watch: HeadWatch;
+  readonly #reader: SpaceReader;
+  /** Spaces that may be due, the longest waiting first. */
+  readonly #queue = new Set<SpaceId>();
+  /** A new iterator would have to skip all entries that were deleted. */
+  readonly #next = this.#queue.values();
+  /** The spaces that take one of the `atOnce` places. */
+  readonly #busy = new Set<SpaceId>();
+  readonly #paused = new Set<SpaceId>();
+  /** Spaces whose copies may be wrong although their cursors are not. */
+  readonly #spoiled = new Set<SpaceId>();
+  /** Failed attempts in a row, by space. Those of `onRestore` are under the empty name. */
+  readonly #failures = new Map<string, number>();
+  readonly #calls = new Set<Abort>();
+  #isRoundSpoiled = false;
+  #isBeginning = false;
+  #isTurnAsked = false;
+  #toldObstacle: string | undefined;
+  #onDrained: (() => void) | undefined;
+  #isEnded = false;
+
+  constructor(parts: DeliveryParts, lease: Lease) {
+    const { space, host, pattern } = parts;
+    this.#parts = parts;
+    this.#lease = lease;
+    this.#timers = new Timers(space.clock);
+    this.#cursors = new Cursors(space, lease);
+    this.#reader = new SpaceReader(host());
+    this.#watch = new HeadWatch({ host, clock: space.clock }, pattern, {
+      changed: (changed) => this.#look(changed),
+      listed: () => this.#lookAtAll(),
+    });
+    this.#beat();
+  }
+
+  /** Begins no further call, waits for those that run, and saves the cursors. */
+  drain(done: () => void): void {
+    this.#onDrained = done;
+    this.#turnSoon();
+  }
+
+  /** Ends at once, and aborts the calls that run. */
+  end(reason: unknown): void {
+    this.#isEnded = true;
+    this.#timers.cancelAll();
+    this.#watch.stop();
+    this.#reader.stop();
+    for (const abort of this.#calls) abort(reason);
+  }
+
+  #beat(): void {
+    this.#timers.after(SAVE_MS, () => this.#beat());
+    if (!this.#cursors.isSaving) this.#cursors.save(() => this.#turnSoon());
+    const { obstacle } = this.#watch;
+    if (obstacle === 'server-outdated' && this.#toldObstacle !== obstacle) {
+      this.#parts.space.report(serverOutdated());
+    }
+    this.#toldObstacle = obstacle;
+  }
+
+  // What is due.
+
+  #isDue(space: SpaceId): boolean {
+    const head = this.#watch.heads.get(space);
+    if (head === undefined || space.startsWith(FEEDS)) return false;
+    return head > this.#cursors.of(space) || this.#spoiled.has(space);
+  }
+
+  #look(space: SpaceId): void {
+    if (this.#isDue(space)) this.#queue.add(space);
+    this.#turnSoon();
+  }
+
+  #lookAtAll(): void {
+    for (const space of this.#watch.heads.keys()) this.#look(space);
+    this.#turnSoon();
+  }
+
+  #turnSoon(): void {
+    if (this.#isTurnAsked) return;
+    this.#isTurnAsked = true;
+    this.#parts.space.clock.soon(() => {
+      this.#isTurnAsked = false;
+      if (!this.#isEnded) this.#turn();
+    });
+  }
+
+  #turn(): void {
+    const drained = this.#onDrained;
+    if (drained !== undefined) {
+      if (this.#calls.size === 0) this.#finish(drained);
+    } else if (this.#isRoundPresent && this.#cursors.round?.isBegun === true) {
+      while (this.#busy.size < this.#parts.atOnce && this.#queue.size > 0) {
+        const { value: space } = this.#next.next();
+        if (space === undefined) return;
+        this.#queue.delete(space);
+        const isFree = !this.#busy.has(space) && !this.#paused.has(space);
+        if (isFree && this.#isDue(space)) this.#read(space);
+      }
+    } else if (this.#watch.isListed && this.#busy.size === 0 && !this.#isBeginning) {
+      this.#beginRound();
+    }
+  }
+
+  /** An update that is under way may lack the last cursors, so there are two. */
+  #finish(drained: () => void): void {
+    this.end(undefined);
+    this.#cursors.save(() => this.#cursors.save(drained));
+  }
+
+  // Rounds.
+
+  get #presentRound(): Parameters<Cursors['nextRound']>[0] {
+    const { pattern, host } = this.#parts;
+    return { pattern, history: this.#watch.history, appVersion: host().config.app.version };
+  }
+
+  get #isRoundPresent(): boolean {
+    const { round } = this.#cursors;
+    const { history, appVersion, pattern } = this.#presentRound;
+    return round?.history === history && round.appVersion === appVersion &&
+      round.pattern === pattern && !this.#isRoundSpoiled;
+  }
+
+  #beginRound(): void {
+    const cursors = this.#cursors;
+    if (!this.#isRoundPresent) {
+      this.#isRoundSpoiled = false;
+      cursors.nextRound(this.#presentRound);
+      return cursors.save(() => this.#turnSoon());
+    }
+    // Otherwise the next holder could trust cursors of spaces that `onRestore` has removed.
+    if (!cursors.isRoundSaved) return;
+    const names = [...this.#watch.heads.keys()].filter((space) => !space.startsWith(FEEDS));
+    const goOn = (): void => {
+      this.#isBeginning = false;
+      this.#lookAtAll();
+    };
+    this.#isBeginning = true;
+    this.#call('`onRestore`', (done) => this.#parts.handlers.restore(names, this.#lease, done), {
+      late: () => void (this.#isRoundSpoiled = true),
+      ended: (error) => {
+        if (error !== undefined) return this.#retry('', error, goOn);
+        this.#failures.delete('');
+        cursors.roundBegun();
+        goOn();
+      },
+    });
+  }
+
+  // One space.
+
+  #read(space: SpaceId): void {
+    if (this.#spoiled.delete(space)) this.#cursors.set(space, 0);
+    const place = { history: this.#watch.history, csn: this.#cursors.of(space) };
+    this.#busy.add(space);
+    this.#reader.read(
+      space, place.csn === 0 ? undefined : place, (read) => this.#onRead(space, place.history, read));
+  }
+
+  #onRead(space: SpaceId, history: string, read: Read): void {
+    const { app } = this.#parts.host().config;
+    if (read.kind === 'refused') return this.#onRefused(space, read.code, read.isPassing);
+    if (read.kind === 'commits') {
+      const [commits, last] = [commitsOf(app, read.entries), read.entries.at(-1)];
+      // A list can name a commit before the leader sends it.
+      if (last === undefined) return this.#pause(space, undefined);
+      if (commits === undefined) return this.#done(space, 0);
+      if (commits.length === 0) return this.#done(space, last.csn);
+      return this.#deliver(space, { kind: 'commits', space, history, csn: last.csn, commits });
+    }
+    const [rows, { csn }] = [rowsOf(app, read.base), read.base];
+    if (rows === 'newer') return this.#pause(space, outdated(space));
+    // In another history, the watch soon begins a new round.
+    const isOther = read.base.history !== history || csn === 0;
+    if (rows === 'older' || isOther) return this.#pause(space, undefined);
+    this.#deliver(space, { kind: 'rows', space, history, csn, rows });
+  }
+
+  #onRefused(space: SpaceId, code: string, isPassing: boolean): void {
+    // The right has ended. If it returns, a new list or a commit makes the space due again.
+    if (code === 'forbidden' || code === 'access-ended') return this.#free(space);
+    const isQuiet = isPassing && (this.#failures.get(space) ?? 0) + 1 < PASSING_ATTEMPTS;
+    this.#pause(space, isQuiet ? undefined : new OxbowError(
+      'feed-unreadable', `The feed cannot read '${space}' (${code}), and tries again. Look up that code.`,
+    ));
+  }
+
+  #deliver(space: SpaceId, change: AnyChange): void {
+    if (this.#onDrained !== undefined || !this.#lease.isHeld) return this.#pause(space, undefined);
+    const { handlers } = this.#parts;
+    this.#call(`The handler for '${space}'`, (done) => handlers.change(change, this.#lease, done), {
+      late: () => {
+        this.#spoiled.add(space);
+        this.#look(space);
+      },
+      ended: (error) => {
+        if (error === undefined) this.#done(space, change.csn);
+        else this.#pause(space, error);
+      },
+    });
+  }
+
+  #done(space: SpaceId, csn: number): void {
+    this.#cursors.set(space, csn);
+    this.#failures.delete(space);
+    this.#free(space);
+    this.#look(space);
+  }
+
+  #free(space: SpaceId): void {
+    this.#busy.delete(space);
+    this.#turnSoon();
+  }
+
+  /** The place stays taken for a moment, or a broken handler would race through all spaces. */
+  #pause(space: SpaceId, error: OxbowError | undefined): void {
+    this.#paused.add(space);
+    this.#timers.after(PAUSE_MS.min, () => this.#free(space));
+    this.#retry(space, error, () => {
+      this.#paused.delete(space);
+      this.#look(space);
+    });
+  }
+
+  #retry(name: string, error: OxbowError | undefined, again: () => void): void {
+    const failures = this.#failures.get(name) ?? 0;
+    this.#failures.set(name, failures + 1);
+    this.#timers.after(Math.min(PAUSE_MS.max, PAUSE_MS.min * 2 ** failures + 1), again);
+    if (error !== undefined) this.#parts.space.report(error);
+  }
+
+  /**
+   * `ended` is called once. `late` follows if the call has timed out and then ends after all,
+   * because it may have overwritten what later calls wrote.
+   */
+  #call(
+    who: string, start: (done: (error?: OxbowError) => void) => Abort,
+    { ended, late }: { ended(error: OxbowError | undefined): void; late(): void },
+  ): void {
+    const { timeoutMs } = this.#parts;
+    const end = (error: OxbowError | undefined): void => {
+      if (this.#isEnded) return;
+      cancel();
+      if (this.#calls.delete(abort)) ended(error);
+      else late();
+      this.#turnSoon();
+    };
+    const abort = start(end);
+    const cancel = this.#timers.after(timeoutMs, () => {
+      const error = new OxbowError(
+        'feed-timeout', `${who} has not returned within ${timeoutMs} ms, and is called again. Mend it, or raise \`timeoutMs\`.`,
+      );
+      end(error);
+      abort(error);
+    });
+    this.#calls.add(abort);
+  }
+}
+
+const outdated = (space: string): OxbowError => new OxbowError(
+  'app-outdated', `The rows of '${space}' are of a newer version of the app. Update this backend: its feed goes on then.`,
+);

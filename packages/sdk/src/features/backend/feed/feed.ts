@@ -1,0 +1,113 @@
+/** The public function of the change feed. It connects the app's asynchronous code to a `Feeder`. */
+import { mustBeFunction, mustBeOptions } from '../../../api/arguments.js';
+import { INSIDES } from '../../../api/insides.js';
+import type { Replica } from '../../../api/replica.js';
+import type { AppDefinition } from '../../../model/index.js';
+import { errorMessage, isSpaceId, OxbowError } from '../../../protocol/index.js';
+import { untilClosed } from '../backend-space.js';
+import { LEASE_MS, type Lease } from '../locks/candidate.js';
+import { lockOf, type Lock } from '../locks/lead.js';
+import type { FeedChange, FeedRow, FeedWrite } from './change.js';
+import { FEEDS, type Abort, type FeedHandlers } from './delivery.js';
+import { Feeder } from './feeder.js';
+
+/** What the handler of a feed gets for the app `A`. */
+export type Change<A> = FeedChange<FeedRow<A>, FeedWrite<A>>;
+
+/** What the handler and `onRestore` get besides their data. */
+export interface FeedCall {
+  /** Aborts with `feed-timeout`, with `lock-lost`, and when the replica is closed. */
+  readonly signal: AbortSignal;
+  /** The feed's lock. Its `token` lets the copy refuse a late write of an earlier holder. */
+  readonly lock: Lock;
+}
+
+/** Options of `feed`. */
+export interface FeedOptions {
+  /** The cursors and the lock are in the space `feeds/NAME`, where the token needs `all`. */
+  readonly name: string;
+  /** As in a token: a name, or its start and `*`. */
+  readonly spaces: string;
+  /**
+   * Called with the names of all spaces before the feed gives all rows again: at its first start,
+   * after a restore, and when `spaces` or the app's version has changed. Remove all other spaces
+   * from the copy.
+   */
+  readonly onRestore?: (spaces: readonly string[], call: FeedCall) => unknown;
+  /** For how many spaces the handler runs at the same time, up to 256. Default: 8. */
+  readonly atOnce?: number;
+  /** A call that takes longer is aborted and repeated. Default: 60,000. */
+  readonly timeoutMs?: number;
+  /** As for `lead`. Default: 10,000. */
+  readonly leaseMs?: number;
+  /** As for `lead`. */
+  readonly label?: string;
+  /** Stops the feed: running handlers may end, and then another backend takes over at once. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const USAGE = "feed(replica, { name: 'search', spaces: 'team/*' }, async (change) => …)";
+
+/**
+ * Calls `handler` with every change of the spaces that the token may read, until `signal` aborts.
+ * Call it in any number of processes: one of them works, and the others stand by. The changes of a
+ * space come in order, and at least once. Failed calls are repeated, go to `onReport` as
+ * `feed-failed` or `feed-timeout`, and stop no other space. Errors: `backends-only`,
+ * `coordination-missing`, `bad-argument`, `replica-closed`.
+ *
+ * @example
+ * await feed(replica, { name: 'search', spaces: 'team/*' }, async (change) => {
+ *   if (change.kind === 'rows') await index.replace(change.space, change.rows);
+ *   else await index.apply(change.space, change.commits);
+ * });
+ */
+export async function feed<A extends AppDefinition>(
+  replica: Replica<A>, options: FeedOptions,
+  handler: (change: Change<A>, call: FeedCall) => unknown,
+): Promise<void> {
+  mustBeOptions(options, USAGE);
+  mustBeFunction(handler, USAGE);
+  const { name, spaces: pattern, onRestore = () => undefined, label, signal } = options;
+  const { atOnce = 8, timeoutMs = 60_000, leaseMs = LEASE_MS } = options;
+  mustBeFunction(onRestore, 'onRestore: async (spaces) => …');
+  const page = replica?.[INSIDES]?.page;
+  if (page === undefined || !isSpaceId(name) || !isSpaceId(FEEDS + name) || !isSpaceId(pattern)) {
+    throw new OxbowError('bad-argument', `Expected a replica, a name and a pattern. Write: ${USAGE}.`);
+  }
+  const handlers: FeedHandlers = {
+    change: (change, lease, done) => run(
+      // reason: the rows are those of the app's tables.
+      `The handler for '${change.space}'`, (call) => handler(change as Change<A>, call), lease, done),
+    restore: (names, lease, done) =>
+      run('`onRestore`', (call) => onRestore(names, call), lease, done),
+  };
+  const own = await replica.open(FEEDS + name);
+  let stop = (): void => undefined;
+  try {
+    if (signal?.aborted === true) return;
+    await untilClosed<A, void>(own, (space, resolve, failed) => {
+      const feeder = new Feeder({
+        space, handlers, pattern, atOnce, timeoutMs, leaseMs, label, failed,
+        host: () => page.present,
+      });
+      stop = () => feeder.stop(resolve);
+      signal?.addEventListener('abort', stop);
+      return (error) => feeder.abandon(error);
+    });
+  } finally {
+    signal?.removeEventListener('abort', stop);
+    own.close();
+  }
+}
+
+function run(
+  who: string, fn: (call: FeedCall) => unknown, lease: Lease, done: (error?: OxbowError) => void,
+): Abort {
+  const end = new AbortController();
+  const { signal } = end;
+  void Promise.resolve().then(() => fn({ signal, lock: lockOf(lease, signal) })).then(
+    () => done(),
+    (cause: unknown) => done(new OxbowError(
+      'feed-failed', `${who} threw, and is called again: ${errorMessage(cause)}`, { cause })));
+  return (reason) => end.abort(reason);
+}
