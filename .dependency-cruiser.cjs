@@ -32,7 +32,7 @@ module.exports = {
     ...rooms('src', sdkFolders, undefined, 'packages/sdk'),
     ...rooms('protocol', ['data', 'wire', 'presence', 'exchange', 'files', '.']),
     ...rooms('model', ['values', 'rows', 'define', 'run', '.']),
-    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'presence', 'across', 'listing', 'files', 'backend']),
+    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'presence', 'across', 'listing', 'heads', 'files', 'backend']),
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
     ...rooms('src', serverFolders, undefined, 'packages/server'),
     ...serverRooms('log', ['wal', '.']),

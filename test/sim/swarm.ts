@@ -451,6 +451,7 @@ function drawWithRegrouping(random: Random, scene: Scene): Swarm {
   const few = keepingFew(dice, FAULT_KEPT);
   return {
     ...all, regrouping, titleChars: 0,
+    ...(scene.backends === 1 && { backends: drawBackends(random.fork('backends')) }),
     money: { ...money, swapEveryMs: 3 * money.swapEveryMs, countEveryMs: 2 * money.countEveryMs },
     spaces: drawSpaces(dice.fork('spaces')),
     outage: hasOutage ? 'node' : undefined,

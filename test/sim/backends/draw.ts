@@ -4,13 +4,17 @@
  */
 import type { Random } from '../world/random.js';
 
-export const ROLE_NAMES = ['locks', 'jobs'] as const;
+export const ROLE_NAMES = ['locks', 'jobs', 'feed'] as const;
 export type RoleName = (typeof ROLE_NAMES)[number];
+
+/** Backends may write to this space, and not read it. */
+export const HIDDEN = 'hidden';
 
 /** The spaces that only this role uses. Operators do not delete them, and they have no money. */
 const SPACES: Readonly<Record<RoleName, readonly string[]>> = {
   locks: ['locks', 'ledger'],
   jobs: ['jobs', 'shop-a', 'shop-b'],
+  feed: ['feeds/copy', HIDDEN],
 };
 
 /** Names that end in `EveryMs` give a mean time in ms, for each backend. 0 means never. */

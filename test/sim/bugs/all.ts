@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { BACKEND_BUGS } from './backends.js';
 import { CLOSING_BUGS } from './closing.js';
 import { AUTHOR_ORDER_BUGS } from './author-order.js';
+import { FEED_BUGS } from './feed.js';
 import { MEMBER_BUGS } from './members.js';
 import { NEARBY_BUGS } from './nearby.js';
 import { ONE_SERVER_BUGS } from './one-server.js';
@@ -27,6 +28,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...ONE_SERVER_BUGS, ...SERVER_GROUP_BUGS, ...TAB_BUGS, ...PAXOS_BUGS, ...SEVERAL_SPACES_BUGS,
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
+  ...FEED_BUGS,
 ];
 
 /**

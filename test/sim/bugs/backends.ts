@@ -9,7 +9,7 @@ const folder = 'packages/sdk/src/features/backend';
 type Faults = NonNullable<Scene['faults']>;
 
 /** Only the backends have faults, and only these. */
-function onlyBackends(backends: Partial<BackendSwarm>, meanMs = 1): Faults {
+export function onlyBackends(backends: Partial<BackendSwarm>, meanMs = 1): Faults {
   const sound = soundClients({ count: 1 });
   const { partitions: _, ...servers } = only({}, { disk: { meanMs: 0.1, slow: 0, tears: false } });
   return {

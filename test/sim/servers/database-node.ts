@@ -202,6 +202,6 @@ export class DatabaseNode {
       if (message.kind === 'vote') lends(this, to);
       among?.sayToSpace(to, message);
     };
-    return { ...group, among: { ...among, hasSpace, sayToSpace } };
+    return { ...group, among: among && { ...among, hasSpace, sayToSpace } };
   }
 }

@@ -4,6 +4,7 @@
  * In runs with members, the tokens say `ask`, and the owner changes rows instead.
  */
 import type { Claims } from '../../../packages/server/src/clients/outputs.js';
+import { HIDDEN, spacesOf } from '../backends/draw.js';
 import type { AccessChecks } from '../checks/access.js';
 import { siteOf, type Member } from '../clients/app.js';
 import { OWNER } from '../members.js';
@@ -109,6 +110,12 @@ export class Rights {
 
   inTokenOf(user: string | null): Claims['spaces'] {
     if (this.#parts.access !== undefined && user !== OWNER) return { '{*': 'ask' };
+    const { backends, spaces } = this.#parts.swarm;
+    if (backends?.roles.includes('feed') === true && user?.startsWith('backend') === true) {
+      // With `ask`, a watch of heads looks at the space, although no rule gives a right to it.
+      const all = [...spaces, ...spacesOf(backends)].map((space) => [space, 'all'] as const);
+      return { ...Object.fromEntries(all), [HIDDEN]: 'w', ...(user === 'backend1' && { [`${HIDDEN}*`]: 'ask' }) };
+    }
     if (user === null || !this.#limited.has(user)) return { '*': 'all' };
     return Object.fromEntries(this.#parts.swarm.spaces.flatMap((space) => {
       const right = this.of(user, space);

@@ -71,7 +71,7 @@ export class NodeQuestions {
 
   askForFiles(node: string, question: FileQuestion, done: (answer?: FileAnswer) => void): void {
     this.#ask(node, question, patienceFor(question.order), (answer) =>
-      done(answer && 'length' in answer ? undefined : answer));
+      done(answer && ('length' in answer || 'cursor' in answer) ? undefined : answer));
   }
 
   askForHeads(node: string, group: number, ask: HeadsAsk, done: HeadsDone): void {

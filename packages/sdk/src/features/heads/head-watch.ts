@@ -4,16 +4,20 @@
  * watch, which lists all heads again, and its users see only what has changed.
  */
 import type { Clock } from '../../drivers/clock.js';
-import type { ReplicaHost } from '../../host/replica-host.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import {
   HEADS_SILENT_MS, type HeadsAnswer, type HeadsNews,
 } from '../../protocol/wire/heads.js';
-import { openWatch, type WatchLine } from './watch-lines.js';
+import { openWatch, type Machine, type WatchLine } from './watch-lines.js';
+
+export interface WatchHost {
+  readonly machine: Machine;
+  readonly isClosed: boolean;
+}
 
 export interface HeadWatchParts {
   /** Returns the present host of the replica. */
-  readonly host: () => Pick<ReplicaHost, 'machine' | 'isClosed'>;
+  readonly host: () => WatchHost;
   readonly clock: Pick<Clock, 'after'>;
 }
 

@@ -9,7 +9,7 @@ import {
 import type { Extension, ReplicaMachine } from '../../replica/machine.js';
 import type { LinkId } from '../../replica/primitives/outputs.js';
 
-type Machine = Pick<ReplicaMachine, 'extensions' | 'sessions' | 'peers' | 'out' | 'now'>;
+export type Machine = Pick<ReplicaMachine, 'extensions' | 'sessions' | 'peers' | 'out' | 'now'>;
 type Answered = (answer: HeadsAnswer) => void;
 
 /** One watch on one link. */

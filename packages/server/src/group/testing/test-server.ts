@@ -275,8 +275,7 @@ export class TestServer {
       loadUnsettled: (leadership) => this.log.flushed(() => this.store.unsettled((words) =>
         this.machine.unsettledLoaded(leadership, words, this.now))),
       readPast: (tag) => this.machine.pastRead(tag, { kind: 'off' }, this.now),
-      readHeads: (ask, done) => this.log.flushed(() => this.store.readNames(
-        { ...ask, wantsHeads: true }, (found) => this.machine.answered(() => done(found), this.now))),
+      readHeads: (_ask, done) => done(undefined),
       propose: (payload, tag) => this.propose(payload, tag),
       apply: (slot, batches) =>
         this.log.flushed(() =>

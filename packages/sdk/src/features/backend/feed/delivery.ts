@@ -8,15 +8,14 @@
  *    the handler gets these changes again.
  * 4. Before a new round (rows/cursors.ts) all calls end. The round is saved, and `onRestore` runs.
  */
-import type { ReplicaHost } from '../../../host/replica-host.js';
 import { OxbowError, type SpaceId } from '../../../protocol/index.js';
-import { HeadWatch, serverOutdated } from '../../heads/head-watch.js';
+import { HeadWatch, serverOutdated, type WatchHost } from '../../heads/head-watch.js';
 import type { BackendSpace } from '../backend-space.js';
 import type { Lease } from '../locks/candidate.js';
 import { Timers } from '../timers.js';
 import { commitsOf, rowsOf, type AnyChange } from './change.js';
 import { Cursors } from './cursors.js';
-import { SpaceReader, type Read } from './space-reader.js';
+import { SpaceReader, type Read, type ReaderHost } from './space-reader.js';
 
 /** The spaces of feeds. A feed that followed them would follow its own cursors for ever. */
 export const FEEDS = 'feeds/';
@@ -36,7 +35,7 @@ export interface FeedHandlers {
 
 export interface DeliveryParts {
   readonly space: BackendSpace;
-  readonly host: () => Pick<ReplicaHost, 'config' | 'machine' | 'isClosed'>;
+  readonly host: () => ReaderHost & WatchHost;
   readonly handlers: FeedHandlers;
   readonly pattern: string;
   readonly atOnce: number;

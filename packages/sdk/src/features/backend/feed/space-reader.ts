@@ -6,8 +6,8 @@
  * and the app may have the same space open. Also, a large transfer must not delay a lock's renewal.
  */
 import type { Clock } from '../../../drivers/clock.js';
+import type { HostConfig } from '../../../host/host-config.js';
 import { HostLinks } from '../../../host/host-links.js';
-import type { ReplicaHost } from '../../../host/replica-host.js';
 import { SteadyClock } from '../../../host/steady-clock.js';
 import * as limits from '../../../protocol/data/limits.js';
 import {
@@ -15,8 +15,14 @@ import {
   type ReceivedBase, type ReplicaId, type SpaceId, type SpaceMessage, type Summary,
 } from '../../../protocol/index.js';
 import { SessionPool } from '../../../replica/links/session-pool.js';
+import type { ReplicaMachine } from '../../../replica/machine.js';
 import { seededRandom } from '../../../replica/primitives/backoff.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
+
+export interface ReaderHost {
+  readonly config: Pick<HostConfig, 'app' | 'clock' | 'entropy' | 'transports'>;
+  readonly machine: Pick<ReplicaMachine, 'isOnline' | 'refusalOf' | 'report'>;
+}
 
 export interface Place {
   readonly history: string;
@@ -44,7 +50,7 @@ const SILENT_MS = 30_000;
 const OK = { kind: 'ok' } as const;
 
 export class SpaceReader {
-  readonly #host: Pick<ReplicaHost, 'config' | 'machine'>;
+  readonly #host: ReaderHost;
   readonly #clock: Clock;
   readonly #steady: SteadyClock;
   readonly #sessions: SessionPool;
@@ -55,7 +61,7 @@ export class SpaceReader {
   #cancelTick = (): void => undefined;
   #isStopped = false;
 
-  constructor(host: Pick<ReplicaHost, 'config' | 'machine'>) {
+  constructor(host: ReaderHost) {
     const { app, clock, entropy, transports } = host.config;
     this.#host = host;
     this.#clock = clock;

@@ -45,7 +45,7 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
     const ranges = spaces.map((from) => ({ from, to: `${from} ` }));
     same(
       await ask<NamesFound>((done) => t.b.readNames({ ranges, max: 2, wantsHeads: true }, done)),
-      { names: [], heads: [[spaces[0], 1], [spaces[1], 2]], until: spaces[2] });
+      { names: [], heads: spaces.slice(0, 2).map((one, at) => [one, at + 1]), until: spaces[2] });
   },
 
   'rows come by table and key, whatever the collation is': async (t) => {
