@@ -43,9 +43,10 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
     await t.write(term, { commits: spaces.map((space) => commitOf(space, 1, t.us(1))) });
     await t.write(term, { commits: spaces.slice(1).map((space) => commitOf(space, 2, t.us(2))) });
     const ranges = spaces.map((from) => ({ from, to: `${from} ` }));
+    const heads = spaces.map((space, at) => [space, Math.min(2, at + 1)] as const);
     same(
       await ask<NamesFound>((done) => t.b.readNames({ ranges, max: 2, wantsHeads: true }, done)),
-      { names: [], heads: spaces.slice(0, 2).map((one, at) => [one, at + 1]), until: spaces[2] });
+      { names: [], heads: heads.slice(0, 2), until: spaces[2] });
   },
 
   'rows come by table and key, whatever the collation is': async (t) => {
