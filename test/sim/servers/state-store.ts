@@ -7,6 +7,7 @@
 import type {
   LoggedSlot,
   PastAsk, PastFound, SpaceEntries, StateStore, StoredSpace, StorePlace, NamesAsk, NamesFound,
+  TableAsk, TableFound,
 } from '../../../packages/server/src/space/state-store.js';
 import type {
   ImportHead, StateExport, StateImport,
@@ -161,6 +162,14 @@ export class SimStateStore implements StateStore {
 
   readNames(ask: NamesAsk, done: (found: NamesFound | undefined, error?: Error) => void): void {
     this.#store.readNames(ask, done);
+  }
+
+  readTable(ask: TableAsk, done: (found: TableFound | undefined, error?: Error) => void): void {
+    this.#store.readTable(ask, done);
+  }
+
+  spacesWith(table: string, done: (spaces?: readonly SpaceId[], error?: Error) => void): void {
+    this.#store.spacesWith(table, done);
   }
 
   readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void {

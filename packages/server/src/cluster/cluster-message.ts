@@ -68,6 +68,8 @@ export interface Announcement {
   readonly tellsTime?: true | undefined;
   /** True if the node understands relay frames (relayed-links.ts). Undefined: it does not. */
   readonly relays?: true | undefined;
+  /** True if the node has copies of files, and wants the link for them. Undefined: it has none. */
+  readonly keepsFiles?: true | undefined;
 }
 
 export const memberOf = ({ id, peerAddress, clientUrl }: Announcement): Member =>
@@ -218,6 +220,7 @@ function announcementOf(fields: Fields): Announcement | undefined {
     preferZone: isText(fields['preferZone']) ? fields['preferZone'] : undefined,
     tellsTime: fields['tellsTime'] === true || undefined,
     relays: fields['relays'] === true || undefined,
+    keepsFiles: fields['keepsFiles'] === true || undefined,
   };
 }
 

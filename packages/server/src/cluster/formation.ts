@@ -42,6 +42,8 @@ export interface FormationConfig {
   readonly preferZone?: string | undefined;
   /** True if this node answers questions about its clock. */
   readonly tellsTime?: boolean;
+  /** See `Announcement.keepsFiles`. */
+  readonly keepsFiles?: (() => boolean) | undefined;
   /** A random id for the cluster, if this node founds one. */
   readonly newCluster: string;
   readonly disk: Disk;
@@ -343,6 +345,7 @@ export class Formation {
       members: this.#standing === 'member' ? this.#members : undefined,
       wasGivenState: this.#wasGivenState || undefined,
       preferZone: this.#config.preferZone,
+      keepsFiles: this.#config.keepsFiles?.() === true || undefined,
       logFormat: LOG_FORMAT, labels, tellsTime: tellsTime === true || undefined, relays: true,
     };
   }

@@ -3,17 +3,19 @@
  * Messages (frames) arrive in order, and those on the way are lost when the connection breaks.
  *
  * Each pair of nodes has several links: for short control messages, for bulk data, such as a copy
- * of the state, and in a partitioned cluster for the frames of clients. So a heartbeat never waits
- * behind a large copy. Other systems have lost their leaders that way. The rules for every
- * implementation are in `testing/node-links-laws.ts`.
+ * of the state, in a partitioned cluster for the frames of clients, and for the chunks of files. So
+ * a heartbeat never waits behind a large copy. Other systems have lost their leaders that way. The
+ * rules for every implementation are in `testing/node-links-laws.ts`.
  */
 import type { Detour } from './cluster-message.js';
 
-export type NodeChannel = 'control' | 'bulk' | 'passed';
+export type NodeChannel = 'control' | 'bulk' | 'passed' | 'files';
 
 export const nodeChannels: readonly NodeChannel[] = ['control', 'bulk', 'passed'];
 /** A cluster without partitions dials only these. Older nodes do not know the others. */
 export const oldChannels: readonly NodeChannel[] = ['control', 'bulk'];
+/** `files` is dialled only after `wantFiles`. */
+export const allChannels: readonly NodeChannel[] = [...nodeChannels, 'files'];
 
 export interface NodeLinkEvents {
   /**
@@ -57,6 +59,11 @@ export interface NodeLinks {
    * connection fails, it is tried again after growing pauses.
    */
   want(nodes: ReadonlyMap<string, string>): void;
+  /**
+   * Says whether to dial this wanted node on the channel `files`, too. An older node would refuse
+   * that. Default: the links need not be told.
+   */
+  wantFiles?(name: string, isWanted: boolean): void;
   /**
    * Sends one frame, made of `parts`. Returns false if there is no link or its buffer is full: the
    * frame is dropped. The caller must not change the bytes afterwards. Errors: `message-too-large`.

@@ -16,7 +16,7 @@
  */
 import { controlFrame, decodeClusterMessage } from './cluster-message.js';
 import {
-  nodeChannels, type NodeChannel, type NodeLinkEvents, type NodeLinks, type NodeLinkState,
+  allChannels, type NodeChannel, type NodeLinkEvents, type NodeLinks, type NodeLinkState,
 } from './node-links.js';
 import { decodeRelayFrame, encodeRelayHead, isRelayFrame, type RelayHead } from './relay-frame.js';
 
@@ -98,6 +98,10 @@ export class RelayedLinks implements NodeLinks {
     this.#parts.direct.want(nodes);
   }
 
+  wantFiles(name: string, isWanted: boolean): void {
+    this.#parts.direct.wantFiles?.(name, isWanted);
+  }
+
   send(name: string, channel: NodeChannel, ...parts: readonly Uint8Array[]): boolean {
     const circuit = this.#circuits.size > 0 ? this.#circuits.get(keyOf(name, channel)) : undefined;
     if (circuit === undefined) return this.#parts.direct.send(name, channel, ...parts);
@@ -133,7 +137,7 @@ export class RelayedLinks implements NodeLinks {
     for (const circuit of this.#circuits.values()) this.#send(circuit, 'alive');
     for (const peer of this.#wanted.keys()) {
       if (this.#parts.node >= peer) continue;
-      for (const channel of nodeChannels) {
+      for (const channel of allChannels) {
         if (this.#lacks(peer, channel) && !this.#circuits.has(keyOf(peer, channel))) {
           this.#open(peer, channel);
         }

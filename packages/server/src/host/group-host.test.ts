@@ -377,6 +377,8 @@ class TestNode {
       load: (space, done) => memory.load(space, done),
       unsettled: (done) => memory.unsettled(done),
       readNames: (ask, done) => memory.readNames(ask, done),
+      readTable: (ask, done) => memory.readTable(ask, done),
+      spacesWith: (table, done) => memory.spacesWith(table, done),
       readPast: (ask, done) => memory.readPast(ask, done),
       apply: (slot, batches, done) => memory.apply(slot, batches, () => {
         if (this.isStoreHeld) this.#heldAnswers.push(done);

@@ -120,6 +120,22 @@ export const headsFound = (
   until: spaces[max]?.space,
 });
 
+/** A question for one table of a space. The store does not load the other tables. */
+export interface TableAsk {
+  readonly space: SpaceId;
+  readonly table: string;
+  /** Default: all rows. */
+  readonly key?: KeyText;
+  /** True: also prove that damage hides no row. That reads the whole space. */
+  readonly isProven?: boolean;
+}
+
+export interface TableFound {
+  /** The last commit of the space. 0: the store does not have the space. */
+  readonly csn: number;
+  readonly rows: readonly Row[];
+}
+
 /** What the log knows of a slot, besides its batches. */
 export interface LoggedSlot {
   /** In microseconds since 1970. 0 or undefined: the entry has none. The highest one is stored. */
@@ -194,6 +210,10 @@ export interface GroupStore {
 export interface StateStore extends GroupStore {
   /** True if the store keeps the past of its rows. Then copies for it should contain the past. */
   readonly keepsPast?: boolean;
+  /** The answer includes all earlier calls of `apply`. Errors: `store-damaged`, `store-closed`. */
+  readTable(ask: TableAsk, done: (found: TableFound | undefined, error?: Error) => void): void;
+  /** Finds the spaces that have rows in this table. Errors: as for `readTable`. */
+  spacesWith(table: string, done: (spaces?: readonly SpaceId[], error?: Error) => void): void;
   /**
    * Takes a snapshot that includes all earlier calls of `apply`. `withPast`: it also has the past
    * of the rows, which older programs cannot read. Default: false.

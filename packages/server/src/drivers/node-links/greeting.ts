@@ -12,7 +12,7 @@
  * is to check that the certificate was issued for the node's name.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
-import { nodeChannels, type NodeChannel } from '../../cluster/node-links.js';
+import { allChannels, type NodeChannel } from '../../cluster/node-links.js';
 import { isNodeName } from '../../cluster/node-name.js';
 import { frameKind } from './frame.js';
 
@@ -241,7 +241,7 @@ const isHex = (value: unknown): value is string => typeof value === 'string' && 
 
 function helloOf({ oxbow, from, to, run, channel, nonce }: Fields): Hello | Problem {
   if (oxbow !== PEER_PROTOCOL) return otherVersion(oxbow);
-  const known = nodeChannels.find((name) => name === channel);
+  const known = allChannels.find((name) => name === channel);
   const isSound = isNodeName(from) && isNodeName(to) && isHex(run) && isHex(nonce);
   if (known === undefined || !isSound) return malformed;
   return { name: from, to, run, channel: known };

@@ -3,7 +3,7 @@
  * other.
  */
 import { invariant } from '@oxbow/sdk/protocol';
-import { nodeChannels, type NodeChannel } from '../../cluster/node-links.js';
+import { allChannels, type NodeChannel } from '../../cluster/node-links.js';
 import { CLUSTER_NODES_MAX } from '../../cluster/node-list.js';
 import { paxosLimits } from '../../paxos/data/limits.js';
 
@@ -55,7 +55,7 @@ const PEERS_MAX = CLUSTER_NODES_MAX + 16;
 export const nodeLinkLimits: NodeLinkLimits = {
   frameBytesMax: 16 * MI,
   helloBytesMax: 1_024,
-  bufferedBytesMax: { control: 64 * MI, bulk: 32 * MI, passed: 64 * MI },
+  bufferedBytesMax: { control: 64 * MI, bulk: 32 * MI, passed: 64 * MI, files: 32 * MI },
   pingMs: 500,
   quietPeriodsMax: 6,
   greetingMs: 5_000,
@@ -65,7 +65,7 @@ export const nodeLinkLimits: NodeLinkLimits = {
   backoffTakenMaxMs: 60_000,
   provenMs: 2_000,
   patienceMs: 1_000,
-  unprovenMax: nodeChannels.length * PEERS_MAX,
+  unprovenMax: allChannels.length * PEERS_MAX,
   peersMax: PEERS_MAX,
 };
 
@@ -78,7 +78,7 @@ export function checkNodeLinkLimits(limits: NodeLinkLimits): void {
   invariant(limits.quietPeriodsMax >= 2, 'one late ping cuts nothing');
   invariant(limits.backoffMinMs <= limits.backoffMaxMs, 'backoff grows');
   invariant(limits.backoffMaxMs <= limits.backoffTakenMaxMs, 'a name that is taken is asked for less often');
-  const greetings = nodeChannels.length * limits.peersMax;
+  const greetings = allChannels.length * limits.peersMax;
   invariant(limits.unprovenMax >= greetings, 'all peers may greet at once, on all channels');
 }
 

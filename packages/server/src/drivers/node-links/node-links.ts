@@ -1,6 +1,6 @@
 /**
  * The connections between the nodes of a cluster, over TCP with a cluster secret or over TLS with
- * certificates on both sides. There is one connection per node and channel (control or bulk).
+ * certificates on both sides. There is one connection per node and channel.
  *
  * Both nodes may connect. So two connections can be opened at once, or a new one can arrive while a
  * dead one still looks alive. If each node chose by itself, they could choose differently and cut
@@ -12,7 +12,7 @@ import { createServer, connect, type AddressInfo, type Server, type Socket } fro
 import { TLSSocket } from 'node:tls';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import {
-  nodeChannels, oldChannels,
+  allChannels, oldChannels,
   type NodeChannel, type NodeLinkEvents, type NodeLinks, type NodeLinkState,
 } from '../../cluster/node-links.js';
 import { splitAddress } from '../../cluster/node-list.js';
@@ -45,7 +45,7 @@ export interface NodeLinksOptions {
   readonly trust: NodeTrust;
   readonly logger: Logger;
   readonly limits?: NodeLinkLimits;
-  /** The channels that this node dials and accepts. Default: `oldChannels`. */
+  /** The channels that this node dials and accepts, besides `files`. Default: `oldChannels`. */
   readonly channels?: readonly NodeChannel[];
 }
 
@@ -99,6 +99,8 @@ class TcpNodeLinks implements ListeningNodeLinks {
   readonly #certificates: NodeCertificates | undefined;
   readonly #server: Server;
   readonly #pairs = new Map<string, Pair>();
+  /** See `wantFiles`. */
+  readonly #withFiles = new Set<string>();
   /** All connections that have not ended. */
   readonly #connections = new Set<NodeConnection>();
   readonly #sockets = new Set<Socket>();
@@ -166,11 +168,26 @@ class TcpNodeLinks implements ListeningNodeLinks {
     }
     for (const [name, address] of nodes) {
       if (name === this.#options.node) continue;
-      for (const channel of this.#channels) {
-        const pair = this.#pairOf(name, channel);
-        if (pair.dialer === undefined) this.#keepDialling(pair, address);
-      }
+      for (const channel of this.#channels) this.#wantLink(name, channel, address);
+      if (this.#withFiles.has(name)) this.#wantLink(name, 'files', address);
     }
+  }
+
+  wantFiles(name: string, isWanted: boolean): void {
+    if (isWanted) {
+      this.#withFiles.add(name);
+      const address = this.#pairs.get(keyOf(name, 'control'))?.address;
+      if (address !== undefined) this.#wantLink(name, 'files', address);
+      return;
+    }
+    this.#withFiles.delete(name);
+    const pair = this.#pairs.get(keyOf(name, 'files'));
+    if (pair !== undefined) this.#unwant(pair);
+  }
+
+  #wantLink(name: string, channel: NodeChannel, address: string): void {
+    const pair = this.#pairOf(name, channel);
+    if (pair.dialer === undefined) this.#keepDialling(pair, address);
   }
 
   send(name: string, channel: NodeChannel, ...parts: readonly Uint8Array[]): boolean {
@@ -318,7 +335,7 @@ class TcpNodeLinks implements ListeningNodeLinks {
 
   #proven(connection: NodeConnection, peer: Proven): void {
     const isKnown = this.#pairs.has(keyOf(peer.name, peer.channel));
-    if (!isKnown && this.#pairs.size >= nodeChannels.length * this.#limits.peersMax) {
+    if (!isKnown && this.#pairs.size >= allChannels.length * this.#limits.peersMax) {
       connection.refuse({ code: 'too-many-links', message: 'This node has reached its limit of links.' });
       this.#connections.delete(connection);
       return;
@@ -350,7 +367,8 @@ class TcpNodeLinks implements ListeningNodeLinks {
    * two would cut each other's connections for ever.
    */
   #objection({ name, channel, run }: Proven): Problem | undefined {
-    if (!this.#channels.includes(channel)) return withoutPartitions(this.#options.node);
+    const isUsed = channel === 'files' || this.#channels.includes(channel);
+    if (!isUsed) return withoutPartitions(this.#options.node);
     const open = this.#pairs.get(keyOf(name, channel))?.open;
     const isNamesake = open?.peer !== undefined && open.peer.run !== run && open.isLively;
     return isNamesake ? nameTaken(name) : undefined;

@@ -126,7 +126,7 @@ export class MemoryDisk {
   }
 }
 
-function ended<T>(steps: Generator<undefined, T>): T {
+export function ended<T>(steps: Generator<undefined, T>): T {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;

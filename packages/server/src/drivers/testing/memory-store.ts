@@ -8,7 +8,7 @@ import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import {
   type LoggedSlot,
   SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore, type StoredSpace,
-  type StorePlace, type NamesAsk, type NamesFound,
+  type StorePlace, type NamesAsk, type NamesFound, type TableAsk, type TableFound,
 } from '../../space/state-store.js';
 import { readNames } from '../../store/records/space-names.js';
 import type {
@@ -18,8 +18,9 @@ import type { TransactionWord } from '../../transactions/log-words.js';
 import { SlotMarks } from '../../store/records/slot-marks.js';
 import { badSnapshot, decodeRecords } from '../../store/records/state-chunks.js';
 import { mustBeNewer, mustBelong } from '../../store/records/store-refusals.js';
+import { readTable, spacesWith } from '../../store/records/table-rows.js';
 import { readUnsettled } from '../../store/records/unsettled-records.js';
-import { MemoryRecords, type MemoryDisk } from './memory-disk.js';
+import { ended, MemoryRecords, type MemoryDisk } from './memory-disk.js';
 
 export { MemoryDisk } from './memory-disk.js';
 
@@ -82,6 +83,14 @@ export class MemoryStore implements StateStore {
 
   readNames(ask: NamesAsk, done: (found: NamesFound | undefined, error?: Error) => void): void {
     this.#enqueue(() => this.#answerWith(done, () => readNames(this.#disk.records, ask)));
+  }
+
+  readTable(ask: TableAsk, done: (found: TableFound | undefined, error?: Error) => void): void {
+    this.#enqueue(() => this.#answerWith(done, () => ended(readTable(this.#disk.records, ask))));
+  }
+
+  spacesWith(table: string, done: (spaces?: readonly SpaceId[], error?: Error) => void): void {
+    this.#enqueue(() => this.#answerWith(done, () => ended(spacesWith(this.#disk.records, table))));
   }
 
   readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void {

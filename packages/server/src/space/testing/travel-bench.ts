@@ -94,6 +94,8 @@ class Bench {
       load: (of, done, bytesMax) => store.load(of, done, bytesMax),
       unsettled: (done) => store.unsettled(done),
       readNames: (ask, done) => store.readNames(ask, done),
+      readTable: (ask, done) => store.readTable(ask, done),
+      spacesWith: (table, done) => store.spacesWith(table, done),
       readPast: (ask, done) => store.readPast(ask, done),
       apply: (slot, batches, done) => store.apply(slot, batches, done),
       exportAt: (slot, done) => store.exportAt(slot, done),

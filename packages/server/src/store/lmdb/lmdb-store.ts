@@ -12,6 +12,7 @@ import { payloadOf } from '../../space/slot-payload.js';
 import {
   isWrittenAlone, SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore,
   type StoredSpace, type StorePlace, type NamesAsk, type NamesFound, type LoggedSlot,
+  type TableAsk, type TableFound,
 } from '../../space/state-store.js';
 import type { Gap } from '../../time/lone-time.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
@@ -24,6 +25,7 @@ import { RecordExport } from '../records/state-chunks.js';
 import { loadSpace } from '../records/store-load.js';
 import { damaged, type RecordView } from '../records/store-records.js';
 import { mustBelong, mustBeNewer, storeClosed } from '../records/store-refusals.js';
+import { readTable, spacesWith } from '../records/table-rows.js';
 import { readUnsettled } from '../records/unsettled-records.js';
 import {
   ENTRIES_PER_TRANSACTION_MAX, entriesIn, takeNext, type Filling, type StoreTask, type WaitingSlot,
@@ -205,13 +207,23 @@ export class LmdbStore implements StateStore {
     this.#answer(({ part }) => readNames(part.viewOf(), ask), done);
   }
 
+  readTable(ask: TableAsk, done: (found: TableFound | undefined, error?: Error) => void): void {
+    this.#pass(this.read((view) => readTable(view, ask)), done);
+  }
+
+  spacesWith(table: string, done: (spaces?: readonly SpaceId[], error?: Error) => void): void {
+    this.#pass(this.read((view) => spacesWith(view, table)), done);
+  }
+
+  #pass<T>(reading: Promise<T>, done: (value: T | undefined, error?: Error) => void): void {
+    reading.then(done, async (error: unknown) =>
+      done(undefined, this.#report(await storeError(this.#file.options.path, error))));
+  }
+
   readPast(ask: PastAsk, done: (found: PastFound | undefined, error?: Error) => void): void {
     const read = (): void => {
       this.#former.noteRead(ask.atUs);
-      this.#read((view) => readPast(view, ask, this.#former.timeline)).then(
-        done,
-        async (error: unknown) =>
-          done(undefined, this.#report(await storeError(this.#file.options.path, error))));
+      this.#pass(this.#read((view) => readPast(view, ask, this.#former.timeline)), done);
     };
     if (!ask.isSettled) this.#queue(read);
     // The running transaction may delete old values, and only its result says which ones.

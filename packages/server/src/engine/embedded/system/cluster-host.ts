@@ -57,6 +57,8 @@ export interface ClusterHostParts {
   readonly preferZone?: string | undefined;
   /** See `ClusterConfig.hasSlots`. */
   readonly hasSlots?: (() => boolean) | undefined;
+  /** See `Announcement.keepsFiles`. */
+  readonly keepsFiles?: (() => boolean) | undefined;
   /** Undefined: the cluster has no partitions. */
   readonly arrange?: Arrange | undefined;
   /** Undefined: this server takes no part in the common clock of the cluster. */
@@ -410,7 +412,10 @@ export class ClusterHost {
     this.#unsent.delete(name);
     if (isUp) this.#machine?.linked(name);
     else this.#machine?.cut(name);
-    if (!isUp) this.#positions.delete(name);
+    if (isUp) return;
+    this.#positions.delete(name);
+    // The node may come back with an older program.
+    this.#parts.links?.wantFiles?.(name, false);
   }
 
   #frame(name: string, channel: NodeChannel, bytes: Uint8Array): void {
@@ -431,6 +436,11 @@ export class ClusterHost {
 
   #message(name: string, message: ClusterMessage): void {
     switch (message.kind) {
+      case 'announce': {
+        const { links, keepsFiles } = this.#parts;
+        links?.wantFiles?.(name, message.keepsFiles === true && keepsFiles?.() === true);
+        return this.#machine?.message(name, message);
+      }
       case 'position': return this.#heard(name, message);
       case 'barrier':
         return this.#log?.barrier((slot) =>

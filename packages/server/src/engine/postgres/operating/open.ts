@@ -1,7 +1,7 @@
 /** Gives the PostgreSQL engine its real parts: the database, the links and the clocks. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nodeChannels } from '../../../cluster/node-links.js';
+import { allChannels, nodeChannels } from '../../../cluster/node-links.js';
 import type { Advice } from '../../../cluster/outputs.js';
 import { nodeLinkLimits } from '../../../drivers/node-links/limits.js';
 import { listenNodeLinks, type ListeningNodeLinks } from '../../../drivers/node-links/node-links.js';
@@ -29,7 +29,7 @@ const SIZES_MEASURED_MS = 30_000;
 const monotonicMs = (): number => performance.now();
 
 const LINK_LIMITS = {
-  ...nodeLinkLimits, peersMax: NODES_MAX, unprovenMax: NODES_MAX * nodeChannels.length,
+  ...nodeLinkLimits, peersMax: NODES_MAX, unprovenMax: NODES_MAX * allChannels.length,
 };
 
 export class PreparedPostgres implements PreparedEngine {
