@@ -17,7 +17,9 @@ import {
 import { isOnDatabase, type ServerStatus } from '../cluster/status/database-status.js';
 import { clockUnbound } from '../engine/embedded/system/cluster-time.js';
 import type { EngineCheckup } from '../engine/prepared-engine.js';
+import type { NodeCopies } from '../files/copies/removal.js';
 import { diagnoseDatabase } from './database-doctor.js';
+import { diagnoseFiles } from './files-doctor.js';
 import type { Finding } from './finding.js';
 
 /** Measurements of the server on which the command runs. */
@@ -26,6 +28,8 @@ export interface Checkup extends EngineCheckup {
   readonly certificateEndsAtMs?: number | undefined;
   /** How full the fullest open space is. At 1 it accepts no more updates. */
   readonly spaceFullest?: number | undefined;
+  /** Undefined: the server keeps no copies of files. */
+  readonly files?: readonly NodeCopies[] | undefined;
 }
 
 /**
@@ -56,6 +60,7 @@ export function diagnose(status: ServerStatus, checkup: Checkup): readonly Findi
     ...setAsideOf(checkup),
     ...certificateOf(checkup, status),
     ...fullSpaceOf(checkup),
+    ...diagnoseFiles(checkup.files),
   ];
 }
 

@@ -16,6 +16,7 @@ import type {
   ErasedPlace, NodeErased, Order, OrderResult, SpaceOrder,
 } from '../cluster/order.js';
 import type { Logger } from '../drivers/process/log.js';
+import type { CopyingEngine, KeeperEvents } from '../files/copies/surroundings.js';
 import type { MapChange } from '../group/map-writer.js';
 import type { CommitLog } from '../log/commit-log.js';
 import type { GroupStore, SpaceEntries } from '../space/state-store.js';
@@ -108,6 +109,8 @@ export interface EngineHost {
   told(node: string, bytes: Uint8Array): void;
   /** Frames of `forward` to or from this node may have been lost. */
   cut(node: string): void;
+  /** Undefined: the node has no copies of files. Ask only after `start`. */
+  keeper?(): KeeperEvents | undefined;
   /** Only the first call counts. */
   failed(error: OxbowError): void;
 }
@@ -139,6 +142,8 @@ export interface ServingEngine {
   readonly storingGroups: readonly number[];
   /** All groups that may serve spaces, as far as this node knows. */
   readonly servingGroups: readonly number[];
+  /** Undefined: the nodes have no disks, so they cannot keep copies of files. */
+  readonly copying?: CopyingEngine;
 }
 
 /** What the process has measured, for the status. */

@@ -49,8 +49,8 @@ export class Collector {
   }
 
   #round(): void {
-    const { clock, store, isLeaderOf, limits: { fileSearchMs } } = this.#parts;
-    store.spaces((spaces = [], error) => {
+    const { clock, isLeaderOf, limits: { fileSearchMs } } = this.#parts;
+    this.#service.copies.spaces((spaces = [], error) => {
       this.#report(error);
       const led = new Set(spaces.filter(isLeaderOf));
       this.#quiet = new Map([...this.#quiet]

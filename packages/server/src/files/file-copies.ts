@@ -22,4 +22,6 @@ export interface FileCopies {
   missing(file: PlacedFile, done: Found<readonly Piece[]>): void;
   /** Deletes the folders of the space that no row has, as far as this node keeps them. */
   sweep(space: SpaceId, done: Done): void;
+  /** The spaces that may have files. */
+  spaces(done: Found<readonly SpaceId[]>): void;
 }

@@ -1,10 +1,11 @@
-import type { Done } from './chunk-store.js';
+import type { OxbowError } from '@oxbow/sdk/protocol';
 
-/** Runs a task for one item after the other, and stops at the first error. */
-export function inTurn<T>(
-  items: readonly T[], task: (item: T, next: Done) => void, done: Done, from = 0,
+/** Runs a task for one item after the other, and stops at the first error or other reason. */
+export function inTurn<T, Reason = OxbowError>(
+  items: readonly T[], task: (item: T, next: (stop?: Reason) => void) => void,
+  done: (stop?: Reason) => void, from = 0,
 ): void {
   const item = items[from];
   if (item === undefined) return done();
-  task(item, (error) => (error === undefined ? inTurn(items, task, done, from + 1) : done(error)));
+  task(item, (stop) => (stop ? done(stop) : inTurn(items, task, done, from + 1)));
 }

@@ -1,8 +1,8 @@
-/** The copies of files if there is only one store: a bucket for all nodes, or a single server. */
+/** The copies of files if all nodes share one store, such as a bucket. */
 import { chunkCount, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
-import type { Done, Found } from './chunk-store.js';
+import type { ChunkStore, Done, Found } from './chunk-store.js';
 import type { FileCopies, PlacedFile } from './file-copies.js';
-import type { FileParts } from './file-parts.js';
+import type { AskLeader, FileParts } from './file-parts.js';
 import { inTurn } from './in-turn.js';
 
 const PLACES_PER_ORDER = 10_000;
@@ -39,15 +39,24 @@ export class OneStore implements FileCopies {
   }
 
   sweep(space: SpaceId, done: Done): void {
-    const { store, ask } = this.#parts;
-    store.places(space, (all, error) => {
-      if (all === undefined) return done(error);
-      const slices = Array.from({ length: Math.ceil(all.length / PLACES_PER_ORDER) }, (_, at) =>
-        all.slice(at * PLACES_PER_ORDER, (at + 1) * PLACES_PER_ORDER));
-      inTurn(slices, (places, next) => ask(space, { kind: 'unused', places }, (answer) => {
-        if ('code' in answer) return next(new OxbowError(answer.code, answer.message));
-        inTurn(answer.places ?? [], (place, gone) => store.deleteFolder({ space, place }, gone), next);
-      }), done);
-    });
+    this.#parts.store.places(space, (places, error) =>
+      (places === undefined ? done(error) : deleteUnused(this.#parts, space, places, done)));
   }
+
+  spaces(done: Found<readonly SpaceId[]>): void {
+    this.#parts.store.spaces(done);
+  }
+}
+
+/** Deletes those of these folders that the leader finds unused. */
+export function deleteUnused(
+  { ask, store }: { readonly ask: AskLeader; readonly store: Pick<ChunkStore, 'deleteFolder'> },
+  space: SpaceId, all: readonly string[], done: Done,
+): void {
+  const slices = Array.from({ length: Math.ceil(all.length / PLACES_PER_ORDER) }, (_, at) =>
+    all.slice(at * PLACES_PER_ORDER, (at + 1) * PLACES_PER_ORDER));
+  inTurn(slices, (places, next) => ask(space, { kind: 'unused', places }, (answer) => {
+    if ('code' in answer) return next(new OxbowError(answer.code, answer.message));
+    inTurn(answer.places ?? [], (place, gone) => store.deleteFolder({ space, place }, gone), next);
+  }), done);
 }

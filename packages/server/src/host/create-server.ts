@@ -35,6 +35,7 @@ import { SYSTEM_GROUP, type Engine, type ServerFigures } from '../engine/engine.
 import { PreparedPostgres } from '../engine/postgres/operating/open.js';
 import { resolveEngine } from '../engine/postgres/operating/options.js';
 import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js';
+import type { NodeCopies } from '../files/copies/removal.js';
 import { openPort, urlOf } from './client-port.js';
 import { EMPTY_GAUGES } from './group-host.js';
 import { Node, notYet } from './node.js';
@@ -188,7 +189,9 @@ export class NodeServer implements OxbowServer {
     this.#origins = options.origins?.map(mustBeOrigin);
     const metrics = createMetrics({
       engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
-      figures: () => ({ ...this.#prepared?.figures(), node: this.#gauges() }),
+      figures: () => ({
+        ...this.#prepared?.figures(), node: this.#gauges(), files: this.#node?.files?.keeper?.status(),
+      }),
     });
     this.#metrics = {
       ...metrics,
@@ -442,8 +445,10 @@ export class NodeServer implements OxbowServer {
   }
 
   async #doctor(): Promise<unknown> {
+    const keeper = this.#node?.files?.keeper;
     const checkup = {
       ...await this.#prepared?.checkup(),
+      files: keeper && await new Promise<readonly NodeCopies[]>((done) => keeper.statusOfAll(done)),
       certificateEndsAtMs: this.#prepared?.links?.certificateEndsAtMs,
       spaceFullest: this.#gauges().spaceFullest,
     };

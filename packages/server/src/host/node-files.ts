@@ -5,7 +5,8 @@ import { fileRules } from '@oxbow/sdk/protocol';
 import type { ServingEngine } from '../engine/engine.js';
 import type { ChunkStore } from '../files/chunk-store.js';
 import { Collector } from '../files/collector.js';
-import type { FileCopies } from '../files/file-copies.js';
+import { Keeper } from '../files/copies/keeper.js';
+import { copyLimits, type CopyLimits } from '../files/copies/surroundings.js';
 import type { FileParts } from '../files/file-parts.js';
 import { FileRoutes } from '../files/file-routes.js';
 import { FileService } from '../files/file-service.js';
@@ -22,27 +23,27 @@ export interface FileDrivers {
   readonly key: string | undefined;
   /** 16 random hex digits. */
   readonly random: () => string;
-  /** Default: `OneStore`. */
-  readonly copies?: ((parts: FileParts) => FileCopies) | undefined;
+  readonly copyLimits?: CopyLimits;
 }
 
 export interface NodeFilesParts extends Pick<GroupHostParts, 'app' | 'clock' | 'logger'> {
   readonly name: string;
   readonly limits: FileParts['limits'];
-  readonly engine: Pick<ServingEngine, 'groupOf' | 'leaderOf'>;
+  readonly engine: Pick<ServingEngine, 'groupOf' | 'leaderOf' | 'copying'>;
   readonly questions: Pick<NodeQuestions, 'askForFiles'>;
 }
 
 export class NodeFiles {
   readonly service: FileService;
+  /** Undefined if the nodes share their store, or the app has no `files`. */
+  readonly keeper: Keeper | undefined;
   /** It also runs if the app has no `files` any more, so that their bytes still go. */
   readonly collector: Collector;
   /** Undefined: clients get no files. */
   readonly routes: FileRoutes | undefined;
 
-  constructor(
-    node: NodeFilesParts, { store, random, copies }: FileDrivers, tickets: Tickets | undefined,
-  ) {
+  constructor(node: NodeFilesParts, drivers: FileDrivers, tickets: Tickets | undefined) {
+    const { store, random } = drivers;
     const { app, name, limits, clock, logger, engine, questions } = node;
     const parts: FileParts = {
       limits, store, clock, random, sha256, rules: fileRules(app.files ?? {}),
@@ -56,7 +57,12 @@ export class NodeFiles {
           leader, { what: 'files', group, space, order }, (answer) => done(answer ?? NO_LEADER));
       },
     };
-    this.service = new FileService(parts, copies?.(parts) ?? new OneStore(parts));
+    const { copying } = engine;
+    if (copying !== undefined && !store.isShared && app.files !== undefined) {
+      const around = { name, engine: copying, limits: drivers.copyLimits ?? copyLimits };
+      this.keeper = new Keeper({ ...parts, ...around });
+    }
+    this.service = new FileService(parts, this.keeper ?? new OneStore(parts));
     this.collector = new Collector(parts, this.service);
     this.routes = tickets && new FileRoutes(parts, this.service, tickets);
   }

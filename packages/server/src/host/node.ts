@@ -86,6 +86,7 @@ export class Node<E extends ServingEngine = Engine> {
     this.#tickets = ticketsOf(parts.app, parts.files);
     this.engine = openEngine({
       failed,
+      keeper: () => this.files?.keeper,
       serve: (group) => this.#serve(group),
       left: (group) => void this.#hosts.delete(group),
       leaderChosen: (group) => {
@@ -123,12 +124,14 @@ export class Node<E extends ServingEngine = Engine> {
 
   start(): void {
     this.files?.collector.start();
+    this.files?.keeper?.start();
     this.engine.start();
   }
 
   /** Completes accepted updates and closes everything, even after a failure. */
   stop(done: () => void): void {
     this.files?.collector.stop();
+    this.files?.keeper?.stop();
     this.#router.stop();
     this.#heads.stop();
     this.#questions.stop();
@@ -155,9 +158,13 @@ export class Node<E extends ServingEngine = Engine> {
     if (group.isMain === true) this.#main = id;
     this.#hasSeveralGroups ||= among !== undefined;
     const host = new GroupHost({
-      ...this.#parts, ...among, log, store, logger, hasOthers, saved, budgets: this.budgets,
-      tickets: this.#tickets,
+      ...this.#parts, ...among, log, store, logger, hasOthers, budgets: this.budgets,
       search: this.#search, watchHeads: this.#watchHeads,
+      tickets: this.#tickets,
+      saved: (batches) => {
+        saved?.(batches);
+        this.files?.keeper?.saved(batches);
+      },
       committed: (batches) => {
         chosen?.(batches);
         committed?.(batches, id);

@@ -126,14 +126,6 @@ export interface TableAsk {
   readonly table: string;
   /** Default: all rows. */
   readonly key?: KeyText;
-  /** True: also prove that damage hides no row. That reads the whole space. */
-  readonly isProven?: boolean;
-}
-
-export interface TableFound {
-  /** The last commit of the space. 0: the store does not have the space. */
-  readonly csn: number;
-  readonly rows: readonly Row[];
 }
 
 /** What the log knows of a slot, besides its batches. */
@@ -210,8 +202,11 @@ export interface GroupStore {
 export interface StateStore extends GroupStore {
   /** True if the store keeps the past of its rows. Then copies for it should contain the past. */
   readonly keepsPast?: boolean;
-  /** The answer includes all earlier calls of `apply`. Errors: `store-damaged`, `store-closed`. */
-  readTable(ask: TableAsk, done: (found: TableFound | undefined, error?: Error) => void): void;
+  /**
+   * The answer includes all earlier calls of `apply`. Unlike `load`, this does not notice if damage
+   * hides a row. Errors: `store-damaged`, `store-closed`.
+   */
+  readTable(ask: TableAsk, done: (rows?: readonly Row[], error?: Error) => void): void;
   /** Finds the spaces that have rows in this table. Errors: as for `readTable`. */
   spacesWith(table: string, done: (spaces?: readonly SpaceId[], error?: Error) => void): void;
   /**

@@ -3,6 +3,7 @@
  * this list. Never rename a metric or change its meaning: dashboards and alert rules use them.
  */
 import { whyStuck, type PartitionsStatus } from '../../cluster/status/partitions-status.js';
+import type { CopiesStatus } from '../../files/copies/message.js';
 import type { NodeGauges } from '../../group/machine.js';
 import type { DiskUse } from './disk-use.js';
 
@@ -62,6 +63,7 @@ export interface EngineFigures {
 
 export interface Figures extends EngineFigures {
   readonly node: Gauges;
+  readonly files?: CopiesStatus | undefined;
 }
 
 export type EngineName = 'embedded' | 'postgres';
@@ -171,6 +173,13 @@ const DISK = only('embedded', {
   past_size_bytes: gauge(
     'Former values of rows that the state store keeps for `--history`. NaN: not measured yet',
     ({ pastBytes }) => pastBytes ?? NaN),
+  files_missing: gauge(
+    'Stored files that this node should have, and of which it lacks a chunk', ({ files }) => files?.missing ?? 0),
+  files_lost: gauge(
+    'Files of which no node has some chunk. Only the leader of the space counts them', ({ files }) => files?.lost ?? 0),
+  files_leaving: gauge(
+    'Files of partitions that this node has left. It keeps them until the new nodes have them',
+    ({ files }) => files?.leaving ?? 0),
   log_fsync_seconds: histogram('Time of one fdatasync of the log', SECONDS),
   store_apply_seconds: histogram('Time of one transaction of the state store', SECONDS),
 });

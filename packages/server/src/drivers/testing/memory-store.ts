@@ -4,11 +4,11 @@
  * completely or not at all. In a crash, the transactions that still wait are lost. All waiting goes
  * through `later`, so the virtual time of the simulation controls it.
  */
-import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
 import {
   type LoggedSlot,
   SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore, type StoredSpace,
-  type StorePlace, type NamesAsk, type NamesFound, type TableAsk, type TableFound,
+  type StorePlace, type NamesAsk, type NamesFound, type TableAsk,
 } from '../../space/state-store.js';
 import { readNames } from '../../store/records/space-names.js';
 import type {
@@ -85,7 +85,7 @@ export class MemoryStore implements StateStore {
     this.#enqueue(() => this.#answerWith(done, () => readNames(this.#disk.records, ask)));
   }
 
-  readTable(ask: TableAsk, done: (found: TableFound | undefined, error?: Error) => void): void {
+  readTable(ask: TableAsk, done: (rows?: readonly Row[], error?: Error) => void): void {
     this.#enqueue(() => this.#answerWith(done, () => ended(readTable(this.#disk.records, ask))));
   }
 

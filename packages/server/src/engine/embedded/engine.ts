@@ -24,6 +24,7 @@ import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import { NO_SHARE } from '../../cluster/placement/space-hash.js';
 import { RelayedLinks } from '../../cluster/relayed-links.js';
 import type { PurgeNote } from '../../drivers/disk/purge-note.js';
+import type { CopyingEngine } from '../../files/copies/surroundings.js';
 import { isLoss } from '../../log/wal/log-errors.js';
 import type { LogShare } from '../../log/wal/log-share.js';
 import type { GroupStates } from '../../resharding/group-states.js';
@@ -31,6 +32,7 @@ import type { StateExport } from '../../snapshots/state-transfer.js';
 import {
   SYSTEM_GROUP, TOLD_FRAME, type Engine, type EngineHost, type Repair, type ServerFigures,
 } from '../engine.js';
+import { FileHolders } from './file-holders.js';
 import { GroupPurging } from './groups/group-purging.js';
 import { Groups, type PartitionFiles } from './groups/groups.js';
 import { MapFollower, type MapFollowerParts } from './map-follower.js';
@@ -79,6 +81,7 @@ export class EmbeddedEngine implements Engine {
   /** Both are undefined without partitions. */
   readonly map: MapFollower | undefined;
   readonly purging: GroupPurging | undefined;
+  readonly copying: CopyingEngine;
   readonly #parts: EmbeddedParts;
   readonly #host: EngineHost;
   readonly #data: ClusterData;
@@ -103,12 +106,14 @@ export class EmbeddedEngine implements Engine {
       }),
     };
     this.purging = files?.purging;
+    const hasDeletedFiles = (): boolean => host.keeper?.()?.hasDeletedFiles === true;
     const groups = new Groups({
       ...parts, host, files,
       time: parts.time ?? parts.loneTime,
       send: (to, channel, ...bytes) => links?.send(to, channel, ...bytes) === true,
       unreadableBy: (format) => this.system.unreadableBy(format),
-      hasOldCopies: () => this.map?.hasOldCopies === true || this.system.isPurging,
+      hasOldCopies: () => this.map?.hasOldCopies === true || this.system.isPurging ||
+        hasDeletedFiles(),
       progressed: (from, progress) => this.map?.progressed(from, progress),
       give: (question) => this.#data.give(question),
       failed: (group, error) => {
@@ -128,7 +133,8 @@ export class EmbeddedEngine implements Engine {
         share: () => this.map?.systemShare ?? NO_SHARE,
         sayToSpace: (to, message) => groups.sayToSpace(to, message),
       },
-      hasDeletedCopies: () => this.map?.hasDeletedData === true,
+      hasDeletedCopies: () => this.map?.hasDeletedData === true || hasDeletedFiles(),
+      keepsFiles: () => host.keeper?.() !== undefined,
       chosen: (batches) => this.map?.chosen(batches),
       saved: (batches) => this.map?.saved(batches),
       ready: () => this.map?.start(),
@@ -140,6 +146,7 @@ export class EmbeddedEngine implements Engine {
       bytes: () => files.states.bytes(),
       votersMax: limits.paxos.votersMax,
     });
+    this.copying = new FileHolders({ node, links, engine: this });
     this.#data = new ClusterData({
       name: node, node: groups, storeOf: (group) => groups.storeOf(group),
       states: partitions?.states ?? { exportAll: () => Promise.resolve([]) },
@@ -169,18 +176,21 @@ export class EmbeddedEngine implements Engine {
     return {
       start: (system) => links.start({
         linked: (node, channel) => {
+          if (channel === 'files') return this.#host.keeper?.()?.linked(node);
           if (!hasPartitions) return system.linked(node, channel);
           this.groups.linked(node, channel);
           if (channel === 'passed') this.map?.ready.add(node);
           else system.linked(node, channel);
         },
         cut: (node, channel) => {
+          if (channel === 'files') return this.#host.keeper?.()?.cut(node);
           if (!hasPartitions) return system.cut(node, channel);
           this.groups.cut(node, channel);
           if (channel === 'passed') this.map?.ready.delete(node);
           else system.cut(node, channel);
         },
         frame: (node, channel, bytes) => {
+          if (channel === 'files') return this.#host.keeper?.()?.frame(node, bytes);
           if (channel === 'control' && bytes[0] === TOLD_FRAME) {
             return this.#host.told(node, bytes.subarray(1));
           }
@@ -189,6 +199,7 @@ export class EmbeddedEngine implements Engine {
         },
       }),
       want: (nodes) => links.want(nodes),
+      wantFiles: (node, isWanted) => links.wantFiles?.(node, isWanted),
       send: (node, channel, ...bytes) => links.send(node, channel, ...bytes),
       states: () => links.states(),
       stop: (done) => links.stop(done),
@@ -321,6 +332,13 @@ export class EmbeddedEngine implements Engine {
     if (order.kind === 'regroup') {
       const answer = this.map === undefined ? nothingToRegroup : this.map.regroupWithoutEffect();
       if (answer !== undefined) return done(answer);
+    }
+    const keeper = this.#host.keeper?.();
+    if (order.kind === 'remove' && keeper !== undefined) {
+      return keeper.mayRemove(order.name, (refusal) => {
+        if (refusal === undefined) this.system.order(order, done);
+        else done(refusal);
+      });
     }
     const isOfSpace = order.kind === 'delete-space' || order.kind === 'forget-history';
     if (!isOfSpace || this.groupOf(order.name) === SYSTEM_GROUP) {

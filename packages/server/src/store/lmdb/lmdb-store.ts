@@ -5,14 +5,14 @@
  *
  * The store queues commits and tasks. The file decides when to write, and when the tasks run.
  */
-import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';
 import { payloadOf } from '../../space/slot-payload.js';
 import {
   isWrittenAlone, SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore,
   type StoredSpace, type StorePlace, type NamesAsk, type NamesFound, type LoggedSlot,
-  type TableAsk, type TableFound,
+  type TableAsk,
 } from '../../space/state-store.js';
 import type { Gap } from '../../time/lone-time.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
@@ -207,7 +207,7 @@ export class LmdbStore implements StateStore {
     this.#answer(({ part }) => readNames(part.viewOf(), ask), done);
   }
 
-  readTable(ask: TableAsk, done: (found: TableFound | undefined, error?: Error) => void): void {
+  readTable(ask: TableAsk, done: (rows?: readonly Row[], error?: Error) => void): void {
     this.#pass(this.read((view) => readTable(view, ask)), done);
   }
 

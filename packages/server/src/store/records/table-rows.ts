@@ -3,26 +3,23 @@
  * needs only the table of its files.
  */
 import { decodeRows, type Row, type SpaceId } from '@oxbow/sdk/protocol';
-import type { TableAsk, TableFound } from '../../space/state-store.js';
+import type { TableAsk } from '../../space/state-store.js';
 import { rowKey, spaceKey, spaceOf, SPACES, spanOf, type KeySpan } from './store-keys.js';
-import {
-  damaged, openRecord, readSpaceRecord, sealOf, type RecordView, type SpaceRecord,
-} from './store-records.js';
+import { openRecord, readSpaceRecord, type RecordView } from './store-records.js';
 
 /** Errors: `store-damaged`. */
-export function* readTable(view: RecordView, ask: TableAsk): Generator<undefined, TableFound> {
+export function* readTable(view: RecordView, ask: TableAsk): Generator<undefined, Row[]> {
   const name = spaceKey(ask.space);
   const value = view.get(name);
   const record = value === undefined ? undefined : readSpaceRecord(name, value);
-  if (record === undefined || record.isMoved === true) return { csn: 0, rows: [] };
-  if (ask.isProven === true) yield* mustBeWhole(view, record);
+  if (record === undefined) return [];
   const { start, end } = spanOfTable(record.number, ask.table, ask.key);
   const rows: Row[] = [];
   for (const { key, value: sealed } of view.range(start, end)) {
     for (const [, row] of decodeRows(`[${openRecord(key, sealed)}]`)) rows.push(row);
     yield;
   }
-  return { csn: record.csn, rows };
+  return rows;
 }
 
 /** Errors: `store-damaged`. */
@@ -46,19 +43,4 @@ function spanOfTable(spaceNumber: number, table: string, row?: TableAsk['key']):
   const { start } = spanOf('row', spaceNumber);
   const at = (text: string): Buffer => Buffer.concat([start, Buffer.from(text)]);
   return { start: at(`${table}\0`), end: at(`${table}\u0001`) };
-}
-
-function* mustBeWhole(view: RecordView, record: SpaceRecord): Generator<undefined, void> {
-  let [count, sum] = [0, 0];
-  for (const kind of ['row', 'ledger'] as const) {
-    const { start, end } = spanOf(kind, record.number);
-    for (const { key, value } of view.range(start, end)) {
-      // A row with a damaged key may seem to be in another table.
-      openRecord(key, value);
-      count += 1;
-      sum = (sum + sealOf(value)) >>> 0;
-      yield;
-    }
-  }
-  if (count !== record.count || sum !== record.sum) throw damaged('records of the space are missing');
 }

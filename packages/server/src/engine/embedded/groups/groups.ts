@@ -49,7 +49,7 @@ export interface GroupsParts extends GroupSurroundings {
   readonly send: NodeLinks['send'];
   /** Undefined: the node runs without partitions. */
   readonly files: PartitionFiles | undefined;
-  /** True if a regrouping may have left copies of deleted spaces on this disk. */
+  /** True if old copies of deleted spaces, or their files, may be left on this disk. */
   readonly hasOldCopies: () => boolean;
   /** Another node, or this one, says how far it has come with its regroupings. */
   readonly progressed: (node: string, progress: readonly Progress[]) => void;
@@ -550,6 +550,29 @@ export class Groups {
 
   storeOf(id: number): StateStore | undefined {
     return this.#groups.get(id)?.store;
+  }
+
+  /** This node's member of a group. */
+  memberOf(id: number): ReplicatedGroup | undefined {
+    return this.#groups.get(id);
+  }
+
+  /** The groups that run on this node, with the system group. */
+  get running(): readonly number[] {
+    return [...this.#groups.keys()];
+  }
+
+  /** The nodes that should have a partition's group, as the map says. */
+  wishOf(id: number): readonly string[] {
+    return this.#rows.get(id)?.wish ?? [];
+  }
+
+  /** The names of the voters, from the newest list that this node has seen or was told. */
+  votersOf(id: number): readonly string[] | undefined {
+    const own = this.#groups.get(id)?.paxos.member?.configuration;
+    const told = this.#leaders.membersOf(id);
+    const isToldNewer = told !== undefined && told.number > (own?.number ?? -1);
+    return isToldNewer ? told.voters.map(nameOfMember) : own?.voters.map(({ name }) => name);
   }
 
   /** What this node knows of its partitions' groups. */

@@ -30,7 +30,7 @@ export interface SystemGroupParts extends
   Pick<GroupPlace, 'wal' | 'store' | 'paxos' | 'among' | 'chosen' | 'saved' | 'ready' | 'failed'> {
   readonly groups: Groups;
   readonly purgeNote: PurgeNote;
-  /** True if data that was deleted here may still be in the files of the partitions. */
+  /** True if data that was deleted here may still be in the partitions, or in chunks of files. */
   readonly hasDeletedCopies: () => boolean;
   /** The time of a server that runs alone. */
   readonly loneTime?: LoneTime | undefined;

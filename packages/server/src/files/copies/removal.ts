@@ -1,0 +1,42 @@
+/**
+ * Decides whether files allow `oxbow cluster remove`. A new member votes as soon as it has the
+ * rows, long before it has the files. Without this check, an operator who replaces one node after
+ * the other would remove the last copies.
+ */
+import type { OrderResult } from '../../cluster/order.js';
+import type { CopiesStatus } from './message.js';
+
+export interface NodeCopies {
+  readonly node: string;
+  /** Undefined: the node is linked, but has not answered. */
+  readonly status: CopiesStatus | undefined;
+}
+
+export interface Refusal {
+  readonly result: OrderResult;
+  /** True if waiting may be enough. */
+  readonly mayPass: boolean;
+}
+
+export const filesText = (count: number): string => `${count} ${count === 1 ? 'file' : 'files'}`;
+
+/** `nodes`: those that are linked. A node that is down can give no file away, so it may go. */
+export function refusedRemoval(name: string, nodes: readonly NodeCopies[]): Refusal | undefined {
+  const leaver = nodes.find(({ node }) => node === name);
+  if (leaver === undefined) return undefined;
+  if (leaver.status?.hasPartitions === true) {
+    const message = `'${name}' still has partitions. Run \`oxbow cluster drain ${name}\` first, and remove the node when ` +
+      '`oxbow cluster status` shows that it has none.';
+    return { result: { code: 'node-not-empty', message }, mayPass: false };
+  }
+  const reasons = nodes.flatMap(({ node, status }) => {
+    if (status === undefined) return `'${node}' has not answered.`;
+    if (node === name && status.leaving > 0) return `'${node}' is handing over ${filesText(status.leaving)}.`;
+    if (node !== name && status.missing > 0) return `'${node}' is fetching ${filesText(status.missing)}.`;
+    return status.isChecked ? [] : `'${node}' is checking its files.`;
+  });
+  if (reasons.length === 0) return undefined;
+  const message = `'${name}' may have copies of files that are still needed. ${reasons.join(' ')} Try again later. ` +
+    '`oxbow cluster doctor` shows what is left.';
+  return { result: { code: 'node-not-empty', message }, mayPass: true };
+}

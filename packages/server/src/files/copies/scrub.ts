@@ -1,0 +1,50 @@
+/**
+ * Reads every chunk about once a month, because most are never read otherwise, and all copies could
+ * rot unnoticed. Each round takes the files whose hashes fall into its slice. The first slice
+ * follows from the date, so the scrub goes on after a restart without a note on disk.
+ */
+import type { PlacedFile } from '../file-copies.js';
+import { allPieces, type OwnCopies } from './own-copies.js';
+import type { Surroundings } from './surroundings.js';
+
+export class Scrub {
+  readonly #around: Surroundings;
+  readonly #own: OwnCopies;
+  readonly #waiting: PlacedFile[] = [];
+  #slice: number;
+  #isReading = false;
+
+  constructor(around: Surroundings, own: OwnCopies) {
+    const { clock, limits } = around;
+    this.#around = around;
+    this.#own = own;
+    this.#slice = Math.floor(clock.now() / (limits.roundTicks * limits.tickMs));
+  }
+
+  nextSlice(): void {
+    this.#slice += 1;
+  }
+
+  /** Call this once in each slice with each file. */
+  offer(file: PlacedFile): void {
+    const { scrubRounds, waitingMax } = this.#around.limits;
+    const isDue = parseInt(file.id.slice(-8), 16) % scrubRounds === this.#slice % scrubRounds;
+    if (!isDue || this.#waiting.length >= waitingMax) return;
+    this.#waiting.push(file);
+    this.#next();
+  }
+
+  stop(): void {
+    this.#waiting.length = 0;
+  }
+
+  #next(): void {
+    const file = this.#isReading ? undefined : this.#waiting.shift();
+    if (file === undefined) return;
+    this.#isReading = true;
+    this.#own.check(file, allPieces(file.id, this.#around.rules.chunkBytes), () => {
+      this.#isReading = false;
+      this.#next();
+    });
+  }
+}
