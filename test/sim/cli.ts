@@ -18,6 +18,7 @@
  * --members 1: rights come from rows. Clients also forget spaces, and keep queries across them.
  * --regrouping 1: groups are split and merged, and nodes are killed at each step (regrouping.ts).
  * --backends 1: backends hold locks and run jobs (backends/). The seed also draws the engine.
+ * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
@@ -26,7 +27,7 @@
  * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
  * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1),
  * --world members (programs and one server, with --members 1), --world regrouping
- * (--regrouping 1), --world backends (--backends 1).
+ * (--regrouping 1), --world backends (--backends 1), --world files (--uploads 1).
  */
 import { parseArgs } from 'node:util';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
@@ -40,13 +41,13 @@ import type { Scene } from './swarm.js';
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--regrouping N] ' +
-  '[--backends N] [--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--uploads N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
-  ['members', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1],
+  ['members', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['uploads', 0, 1],
 ] as const;
 
 const WORLDS: Readonly<Record<string, Scene>> = {
@@ -62,6 +63,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   postgres: { postgres: 1 },
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },
+  files: { uploads: 1 },
 };
 
 function misused(problem: string): never {
@@ -92,6 +94,7 @@ function parsed() {
         members: { type: 'string' },
         regrouping: { type: 'string' },
         backends: { type: 'string' },
+        uploads: { type: 'string' },
         outage: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
@@ -144,10 +147,12 @@ function sweep(from: number, to: number): void {
   const started = process.cpuUsage();
   const sum = { mutations: 0, commits: 0, doneAgain: 0 };
   const kills = new Map(STEPS.map((step) => [step, 0]));
+  const files = new Map<string, number>();
   for (let seed = from; seed <= to; seed++) {
     const result = runSeed(seed, { scene });
     if (result.violation !== undefined) failed(result);
     for (const key of ['mutations', 'commits', 'doneAgain'] as const) sum[key] += result[key];
+    for (const [what, count] of Object.entries(result.files ?? {})) files.set(what, (files.get(what) ?? 0) + count);
     for (const step of result.killedAt) kills.set(step, (kills.get(step) ?? 0) + 1);
     if ((seed - from + 1) % 100 === 0) console.log(`  ${seed - from + 1} seeds, ${sum.mutations} mutations`);
   }
@@ -156,6 +161,7 @@ function sweep(from: number, to: number): void {
     `${to - from + 1} seeds hold: ${sum.mutations} mutations, ${sum.commits} commits, ` +
     `${sum.doneAgain} done again, ${((user + system) / 1e6).toFixed(1)} s of processor time`,
   );
+  if (files.size > 0) console.log(`files: ${[...files].map(([what, count]) => `${count} ${what}`).join(', ')}`);
   if (scene.regrouping === 1) console.log(`kills: ${[...kills].map(([step, count]) => `${count} at ${step}`).join(', ')}`);
 }
 

@@ -30,6 +30,8 @@ import { TimestampChecks } from './checks/timestamps.js';
 import { EventCounter } from '../checkers/history.js';
 import { Browsers } from './clients/browsers.js';
 import { Programs } from './clients/programs.js';
+import type { FileCounts } from './files/checks.js';
+import { FileWorld } from './files/file-world.js';
 import { certifierOf } from './mesh.js';
 import type { Step } from './regrouping.js';
 import { DatabaseServers } from './servers/database-servers.js';
@@ -62,6 +64,8 @@ export interface RunResult {
   readonly pastReads: number;
   /** The steps of regroupings at which a node was killed. */
   readonly killedAt: readonly Step[];
+  /** What has happened to files. Undefined: the app has none. */
+  readonly files: FileCounts | undefined;
   readonly log: readonly string[];
 }
 
@@ -99,6 +103,7 @@ class Run {
   readonly #programs: Programs;
   readonly #browsers: Browsers;
   readonly #backends: Backends | undefined;
+  readonly #files: FileWorld | undefined;
   readonly #parts: readonly Part[];
 
   constructor({ world, random, swarm }: { world: World; random: Random; swarm: Swarm }) {
@@ -112,6 +117,7 @@ class Run {
       onChosen: (entry) => {
         access?.chosen(space, entry);
         this.#backends?.chosen(space, entry);
+        this.#files?.checks.chosen(space);
       },
     })]));
     const events = new EventCounter();
@@ -119,7 +125,7 @@ class Run {
       world, seeds: random, swarm, network, certifier: swarm.mesh && certifierOf(swarm.mesh, world),
       addresses: Array.from({ length: swarm.servers.count }, (_, index) => `ws://n${index + 1}`),
       truths, parts: new Parts(truths), moments: new Moments(events), timestamps: new TimestampChecks(),
-      authors: new Authors(world, truths), access,
+      authors: new Authors(world, truths), access, files: () => this.#files,
       rights: new Rights({
         world, swarm, access, random: random.fork('rights'),
         cut: (user) => network.cutWhere((client) => userNamed(client) === user, 'other rights'),
@@ -129,15 +135,17 @@ class Run {
     this.#programs = new Programs(this.#setting);
     this.#browsers = new Browsers(this.#setting, this.#programs.nearby);
     this.#backends = swarm.backends && new Backends(this.#setting, swarm.backends);
+    this.#files = swarm.uploads && new FileWorld(this.#setting, swarm.uploads);
     const clients = (): readonly string[] =>
-      [...this.#programs.names, ...this.#browsers.names, ...this.#backends?.names ?? []];
+      [...this.#programs.names, ...this.#browsers.names, ...this.#backends?.names ?? [], ...this.#files?.names ?? []];
     this.#servers = swarm.database === undefined
       ? new Servers(this.#setting, clients, () => this.#programs.customers)
       : new DatabaseServers(this.#setting, swarm.database, clients);
-    this.#parts = [this.#servers, this.#programs, this.#browsers, ...(this.#backends ? [this.#backends] : [])];
+    this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files]
+      .filter((part) => part !== undefined);
   }
 
-  get figures(): Pick<RunResult, 'mutations' | 'commits' | 'doneAgain' | 'pastReads' | 'killedAt'> {
+  get figures(): Pick<RunResult, 'mutations' | 'commits' | 'doneAgain' | 'pastReads' | 'killedAt' | 'files'> {
     const truths = [...this.#setting.truths.values()];
     const sum = (of: (truth: Truth) => number): number => truths.reduce((all, truth) => all + of(truth), 0);
     return {
@@ -145,6 +153,7 @@ class Run {
       commits: sum(({ entries }) => entries.length),
       doneAgain: sum(({ doneAgain }) => doneAgain),
       pastReads: this.#setting.moments.pastReads,
+      files: this.#files?.checks.counts,
       killedAt: this.#servers instanceof Servers ? this.#servers.killedAt : [],
     };
   }

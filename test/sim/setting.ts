@@ -10,11 +10,14 @@ import type { OrderHistory } from './checks/order-history.js';
 import type { Parts } from './checks/parts.js';
 import type { TimestampChecks } from './checks/timestamps.js';
 import type { Certifier } from '../../packages/server/src/clients/certifier.js';
+import type { ServingEngine } from '../../packages/server/src/engine/engine.js';
+import type { FileDrivers } from '../../packages/server/src/host/node-files.js';
+import type { Node } from '../../packages/server/src/host/node.js';
 import type { Rights } from './servers/rights.js';
 import type { Swarm } from './swarm.js';
 import type { Network } from './world/network.js';
 import type { Random } from './world/random.js';
-import type { World } from './world/world.js';
+import type { Process, World } from './world/world.js';
 
 export interface Setting {
   readonly world: World;
@@ -48,6 +51,17 @@ export interface Setting {
   readonly rights: Rights;
   /** Undefined: all rights come from tokens. */
   readonly access: AccessChecks | undefined;
+  /** Undefined: the app has no files. */
+  readonly files: () => ServerFiles | undefined;
+}
+
+/** Where the servers keep the chunks of files (files/file-world.ts). */
+export interface ServerFiles {
+  driversOf(server: Process): FileDrivers;
+  started(server: Process, node: Pick<Node<ServingEngine>, 'engine' | 'files'>): void;
+  /** The server has lost its disk, or has left the cluster with it. */
+  wipe(server: string): void;
+  restored(server: string): void;
 }
 
 /** All servers, all programs in Node, or all browsers of a run. */

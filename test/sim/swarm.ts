@@ -12,6 +12,7 @@ import { drawBackends, type BackendSwarm } from './backends/draw.js';
 import {
   DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
+import { AROUND, drawUploads, type FileSwarm } from './files/draw.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMembers, SITE_SPACES, type Members } from './members.js';
 import { drawMesh, type Mesh } from './mesh.js';
@@ -54,6 +55,8 @@ export interface Scene extends SharingScene {
   readonly regrouping?: number;
   /** 1: backends hold locks and run jobs, on any engine (backends/). */
   readonly backends?: number;
+  /** 1: devices upload and read files, on any engine (files/). */
+  readonly uploads?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
   readonly outage?: Outage | 'none';
   /** These faults replace those that the seed draws. */
@@ -61,7 +64,7 @@ export interface Scene extends SharingScene {
 }
 
 type SceneFaults =
-  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'members' | 'regrouping' | 'backends' | 'outage' | 'database'>> & {
+  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'members' | 'regrouping' | 'backends' | 'uploads' | 'outage' | 'database'>> & {
     /** Fields that are missing here get the values for an app that does not change. */
     readonly app?: Partial<AppChanges>;
     readonly servers?: Partial<Omit<ServerSwarm, 'paxos'>> & { readonly paxos?: Partial<PaxosLimits> };
@@ -72,6 +75,7 @@ type SceneFaults =
     readonly members?: Partial<Members>;
     readonly regrouping?: Partial<Regrouping>;
     readonly backends?: Partial<BackendSwarm>;
+    readonly uploads?: Partial<FileSwarm>;
     readonly database?: Partial<DatabaseSwarm>;
   };
 
@@ -117,6 +121,8 @@ export interface Swarm {
   readonly regrouping?: Regrouping;
   /** Missing: the run has no backends. */
   readonly backends?: BackendSwarm;
+  /** Missing: the app has no files. */
+  readonly uploads?: FileSwarm;
   readonly outage: Outage | undefined;
   /** Undefined: the servers use the embedded engine. */
   readonly database: DatabaseSwarm | undefined;
@@ -381,11 +387,12 @@ const FAULT_KEPT = 0.2;
 const DATABASE_TURMOIL_MS = [8_000, 20_000] as const;
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
-  const draw = scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping
+  const draw = scene.uploads === 1 ? drawWithUploads
+    : scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping
     : scene.backends === 1 ? drawWithBackends : drawAll;
   const all = draw(random, scene);
   const drawn = all.database === undefined ? all : slowedDown(all);
-  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, uploads: _, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     ...(drawn.regrouping && { regrouping: { ...drawn.regrouping, ...regrouping } }),
@@ -518,6 +525,38 @@ function drawWithBackends(random: Random, scene: Scene): Swarm {
   };
 }
 
+/** With all faults of the servers at once, hardly any upload would end. So half are left out. */
+function drawWithUploads(random: Random, scene: Scene): Swarm {
+  const dice = random.fork('around uploads');
+  const uploads = { ...drawUploads(random.fork('uploads')), ...scene.faults?.uploads };
+  const { place } = uploads;
+  const turmoilMs = dice.int(5_000, 8_000) * (place === 'alone' || place === 'database' ? 2 : 1);
+  const all = (place === 'regrouping' ? drawWithRegrouping : drawAll)(random, {
+    programs: 1, browsers: 0, clocks: 0, outage: 'none', ...AROUND[place], ...scene,
+    faults: { turmoilMs, database: { isSynchronous: true }, ...scene.faults },
+  });
+  const few = keepingFew(dice, place === 'regrouping' ? 1 : 0.5);
+  const { partitions, paxos, count } = all.servers;
+  const isRestored = all.restore !== undefined;
+  return {
+    ...all, uploads, spaces: all.spaces.slice(0, 2), money: NO_MONEY,
+    app: { ...STEADY_APP, pins: all.app.pins },
+    mutateEveryMs: 1_500, burst: 1, titleChars: 0,
+    segmentBytes: Math.max(all.segmentBytes, 64 * 1_024),
+    network: { ...few(all.network), meanMs: dice.pick([1, 10]), carriedChars: 0 },
+    programs: { ...all.programs, isCopied: false, runs: NO_RUNS, files: NO_FILES, readEveryMs: 0 },
+    servers: {
+      ...few(all.servers), checkEveryMs: 60_000,
+      eraseEveryMs: isRestored ? 0 : dice.maybe(0.15, 3_000),
+      historyMs: place === 'alone' && !isRestored ? dice.maybe(0.3, 3_000) : 0,
+      paxos: count === 1 ? paxos : { ...paxos, tickMs: 80, heartbeatMs: 80, holdMs: 1_000 },
+      partitions: partitions && {
+        ...few(partitions), awayMs: 0, moveEveryMs: place === 'partitions' ? dice.pick([300, 1_000]) : 0,
+      },
+    },
+  };
+}
+
 function drawAll(random: Random, scene: Scene): Swarm {
   const counts = drawCounts(random.fork('counts'), scene);
   const database = scene.postgres === 1
@@ -599,7 +638,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'members' | 'regrouping' | 'backends' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'members' | 'regrouping' | 'backends' | 'uploads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;
@@ -906,11 +945,12 @@ export const showsGone = (swarm: Swarm): boolean =>
  * of a run need many entries. But all commits of one update must fit into one entry.
  */
 export function payloadBytesMaxOf(
-  { titleChars, spaces, money: { gifts }, servers: { partitions } }: Swarm,
+  { titleChars, spaces, money: { gifts }, servers: { partitions }, uploads }: Swarm,
 ): number {
   const parts = gifts > 0 ? spaces.length - 1 : 0;
-  // The whole map of the partitions is one commit.
-  return 3 * 1_024 * (2 + parts + (partitions?.count ?? 0)) + 8 * titleChars;
+  // The whole map of the partitions is one commit, and so are the marks of all files.
+  const filesBytes = 1_024 * (uploads?.contents ?? 0);
+  return 3 * 1_024 * (2 + parts + (partitions?.count ?? 0)) + 8 * titleChars + filesBytes;
 }
 
 /**

@@ -5,7 +5,7 @@
  * A `Truth` has all commits of one space in the order that the servers chose, as the simulation
  * recorded them. The checks compare what clients and servers show with it.
  */
-import { FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT } from '@oxbow/sdk/model';
+import { FILE_TABLE, FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT } from '@oxbow/sdk/model';
 import {
   isOfKey, updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
 } from '@oxbow/sdk/protocol';
@@ -14,6 +14,7 @@ import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/run/transact.j
 import { partsWaitMs } from '../../../packages/sdk/src/features/multi-space/machine/commits-together.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/erasure.js';
 import { LIFTER } from '../../../packages/server/src/space/lift.js';
+import { FILES } from '../../../packages/server/src/space/space-files.js';
 import { EUROS, OVER_SPACES, presentArgs, type Purse } from '../clients/app.js';
 
 export class Violation extends Error {
@@ -281,7 +282,7 @@ export class Truth {
    */
   #mustBeAskedOnce(entry: CommitEntry): void {
     // The log does not keep the arguments of `transact`. `#noteWork` checks these updates.
-    if (entry.body?.name === TRANSACT || isOfCopy(entry)) return;
+    if (entry.body?.name === TRANSACT || entry.body?.name === FILES || isOfCopy(entry)) return;
     const key = updateKey(entry.id);
     const wish = entry.body === undefined ? '' : wishOf({ ...entry.body, id: entry.id });
     const others = this.#byWish.get(wish) ?? [];
@@ -524,7 +525,7 @@ export function checkRolledBack(
 
 export type RowsByTable = Readonly<Record<string, readonly (readonly [key: string, row: unknown])[]>>;
 
-const INNER_TABLES: ReadonlySet<string> = new Set([FORM_TABLE, OUTCOME_TABLE, TRANSACTED_TABLE]);
+const INNER_TABLES: ReadonlySet<string> = new Set([FILE_TABLE, FORM_TABLE, OUTCOME_TABLE, TRANSACTED_TABLE]);
 
 /** The rows that exist after these commits. */
 export function rowsAfter(entries: readonly Pick<CommitEntry, 'effects'>[]): RowsByTable {

@@ -15,6 +15,7 @@
  */
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
 import { withBackends } from '../backends/app.js';
+import { CHUNK_BYTES } from '../files/draw.js';
 import { append, spacesOf, type AppendArgs, type Found, type List } from '../../checkers/list-workload.js';
 
 export interface Booking {
@@ -272,10 +273,14 @@ const appWithAccess = makeApp(1, true);
 
 export const backendApp = withBackends(app);
 
-/** Runs with members or backends have no second version. */
+const appWithFiles: typeof app = { ...app, files: { chunkBytes: CHUNK_BYTES } };
+
+/** Runs with members, backends or files have no second version. */
 export function appOf(
-  { members, backends }: { readonly members: unknown; readonly backends?: unknown }, version: Version,
+  { members, backends, uploads }: Partial<Record<'members' | 'backends' | 'uploads', unknown>>,
+  version: Version,
 ): typeof app {
+  if (uploads !== undefined) return appWithFiles;
   // reason: it has all tables and mutations of `app`, but its type names only the added mutations.
   if (backends !== undefined) return backendApp as unknown as typeof app;
   return members === undefined ? apps[version] : appWithAccess;

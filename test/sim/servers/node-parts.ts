@@ -2,6 +2,7 @@
  * What a simulated server needs on any engine: its app, tokens, limits and log, and its clients.
  */
 import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
+import type { ServingEngine } from '../../../packages/server/src/engine/engine.js';
 import type { Node, NodeParts } from '../../../packages/server/src/host/node.js';
 import { Violation } from '../checks/checkers.js';
 import { appOf, type Version } from '../clients/app.js';
@@ -26,12 +27,13 @@ const TOLD_CHARS_PER_TURN_MAX = 1_000;
 
 /** `logged` gets each event of the node's log, after it was traced. */
 export function nodePartsOf(
-  { world, swarm, rights, certifier }: Setting, { name, clock }: Process, version: Version,
+  { world, swarm, rights, certifier, files }: Setting, process: Process, version: Version,
   logged: (event: string, fields: Readonly<Record<string, unknown>>) => void,
 ): NodeParts {
+  const { name, clock } = process;
   const tokenMs = tokenMsOf(swarm);
   return {
-    name, app: appOf(swarm, version), dev: true, clock, certifier,
+    name, app: appOf(swarm, version), dev: true, clock, certifier, files: files()?.driversOf(process),
     verifier: {
       warnings: [],
       verify: (token, _replica, done) => {
@@ -58,6 +60,7 @@ export function nodePartsOf(
       liftCharsMax: LIFT_CHARS_MAX,
       replicasActiveMax: swarm.programs.runs.activeMax,
       historyMs: swarm.servers.historyMs,
+      ...(swarm.uploads && { fileGraceMs: swarm.uploads.graceMs, fileSearchMs: swarm.uploads.searchMs }),
       stepsPerTurnMax: STEPS_PER_TURN_MAX,
       toldCharsPerTurnMax: TOLD_CHARS_PER_TURN_MAX,
     },
@@ -66,8 +69,9 @@ export function nodePartsOf(
 
 /** Lets clients connect to the node, and checks that no link outlives its token or its right. */
 export function listen(
-  { world, swarm, network, access }: Setting, process: Process, node: Pick<Node, 'accept'>,
+  { world, swarm, network, access, files }: Setting, process: Process, node: Node<ServingEngine>,
 ): void {
+  files()?.started(process, node);
   const tokenMs = tokenMsOf(swarm);
   network.listen(process, {
     accept: (link) => {

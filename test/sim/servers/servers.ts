@@ -3,7 +3,6 @@
  * This class plans their faults. At the end, it compares the states on their disks.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { nodeChannels, oldChannels } from '../../../packages/server/src/cluster/node-links.js';
 import type { NodeList } from '../../../packages/server/src/cluster/node-list.js';
 import { quorumSize, type Configuration } from '../../../packages/server/src/paxos/data/configuration.js';
 import { Violation } from '../checks/checkers.js';
@@ -23,6 +22,7 @@ import { Groups } from './groups.js';
 import { ClusterOutage } from './outages.js';
 import { Regroupings } from './regroupings.js';
 import { planRestore } from './restoring.js';
+import { channelsOf } from './sim-node-links.js';
 import { SimNode } from './sim-node.js';
 
 /** Probability that a client changes to another network while a server is paused. */
@@ -67,7 +67,7 @@ export class Servers implements Part {
     this.#clients = clients;
     this.#links = new NodeNetwork<Uint8Array>(world, {
       random: seeds.fork('links'), faults: this.#swarm.links, 
-      channels: this.#swarm.partitions === undefined ? oldChannels : nodeChannels,
+      channels: channelsOf(swarm, this.#swarm.partitions !== undefined),
     });
     this.#regroupingChecks = this.#swarm.partitions && new RegroupingChecks(setting);
     this.#nodes = this.#makeNodes(seeds.fork('nodes'));

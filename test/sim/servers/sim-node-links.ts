@@ -2,14 +2,19 @@
 import { controlFrame } from '../../../packages/server/src/cluster/cluster-message.js';
 import { groupOfBulk } from '../../../packages/server/src/cluster/group-frame.js';
 import {
-  nodeChannels, type NodeChannel, type NodeLinkEvents, type NodeLinks, type NodeLinkState,
+  allChannels, nodeChannels, oldChannels,
+  type NodeChannel, type NodeLinkEvents, type NodeLinks, type NodeLinkState,
 } from '../../../packages/server/src/cluster/node-links.js';
 import type { PassedEnds } from '../checks/passed-ends.js';
+import type { Swarm } from '../swarm.js';
 import type { NodeNetwork } from '../world/node-network.js';
 import type { Process } from '../world/world.js';
 
 const channelOf = (name: string): NodeChannel =>
-  nodeChannels.find((channel) => channel === name) ?? 'control';
+  allChannels.find((channel) => channel === name) ?? 'control';
+
+export const channelsOf = ({ uploads }: Swarm, hasPartitions: boolean): readonly NodeChannel[] =>
+  [...(hasPartitions ? nodeChannels : oldChannels), ...(uploads === undefined ? [] : ['files' as const])];
 
 export class SimNodeLinks implements NodeLinks {
   readonly #process: Process;

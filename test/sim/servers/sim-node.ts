@@ -5,7 +5,6 @@
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { Order, SpaceOrder } from '../../../packages/server/src/cluster/outputs.js';
-import { nodeChannels, oldChannels } from '../../../packages/server/src/cluster/node-links.js';
 import type { NodeList } from '../../../packages/server/src/cluster/node-list.js';
 import type { PartitionsStatus } from '../../../packages/server/src/cluster/status/partitions-status.js';
 import type { MemberNote } from '../../../packages/server/src/drivers/disk/member-note.js';
@@ -44,7 +43,7 @@ import { restoreInto, takeBackup, type RestoredData, type SimBackup } from './ba
 import { listen, nodePartsOf } from './node-parts.js';
 import { recordedLog } from './recorded-log.js';
 import { MachineClock, timedLog } from './sim-clock.js';
-import { LateLinks, SimNodeLinks } from './sim-node-links.js';
+import { channelsOf, LateLinks, SimNodeLinks } from './sim-node-links.js';
 import { SimPartitions, type GroupMemberView } from './sim-partitions.js';
 import { SimStateStore, type SimStateStoreOptions } from './state-store.js';
 import { NeededRecords, WatchedShare } from './watched-share.js';
@@ -288,6 +287,7 @@ export class SimNode {
   wipe(): void {
     this.#trace('has a new disk');
     this.directory.wipe();
+    this.#parts.setting.files()?.wipe(this.name);
     this.#clock.wipe();
     this.store.setAsideOffline();
     this.#partitions?.wipe();
@@ -451,6 +451,7 @@ export class SimNode {
         this.directory.wipe();
         this.#note = undefined;
         this.#store = this.#newStore(name, { disk: filled.disk });
+        this.#parts.setting.files()?.restored(this.name);
         this.#trace(`is restored to slot ${backup.slot}`);
         this.start();
       };
@@ -512,7 +513,7 @@ export class SimNode {
       ...segmentLogLimits, segmentBytes: swarm.segmentBytes * 2,
       payloadBytesMax: payloadBytesMaxOf(swarm) + RECORD_HEAD_BYTES,
     }, groups && ((task) => world.soon(this.process.bound(task))));
-    const channels = groups === undefined ? oldChannels : nodeChannels;
+    const channels = channelsOf(swarm, groups !== undefined);
     const own = links && new SimNodeLinks(this.process, links, channels, this.#parts.passedEnds);
     const share = groups && new WatchedShare({
       wal: segments, groupOf: groupOfRecord, rewriteBytes: swarm.segmentBytes * 2,
@@ -617,6 +618,7 @@ export class SimNode {
     }
     if (error.code === 'removed') {
       this.isRemoved = true;
+      this.#parts.setting.files()?.wipe(this.name);
       world.soon(() => this.crash(false));
       return;
     }

@@ -7,7 +7,7 @@
 import type {
   LoggedSlot,
   PastAsk, PastFound, SpaceEntries, StateStore, StoredSpace, StorePlace, NamesAsk, NamesFound,
-  TableAsk, TableFound,
+  TableAsk,
 } from '../../../packages/server/src/space/state-store.js';
 import type {
   ImportHead, StateExport, StateImport,
@@ -19,7 +19,7 @@ import {
 } from '../../../packages/server/src/drivers/testing/memory-store.js';
 import { startOf, WORDS } from '../../../packages/server/src/store/records/store-keys.js';
 import { damaged, isSound } from '../../../packages/server/src/store/records/store-records.js';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';
 import type { Process, World } from '../world/world.js';
@@ -164,7 +164,7 @@ export class SimStateStore implements StateStore {
     this.#store.readNames(ask, done);
   }
 
-  readTable(ask: TableAsk, done: (found: TableFound | undefined, error?: Error) => void): void {
+  readTable(ask: TableAsk, done: (rows?: readonly Row[], error?: Error) => void): void {
     this.#store.readTable(ask, done);
   }
 
