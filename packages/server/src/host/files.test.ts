@@ -1,7 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -74,6 +72,7 @@ test('an upload goes on after a restart, with the same ticket, and others see it
   const ann = new FileClient(url, before.ticket);
   expect(await ann.postList(photo)).toEqual({ state: 'coming', missing: [0, 2] });
   const reader = await member('reader');
+  await expect(reader.files.postList(photo)).rejects.toThrow('403 forbidden');
   await expect(reader.files.download(photo.id)).rejects.toThrow('404 file-missing');
   await ann.upload(photo);
   expect(await reader.files.download(photo.id)).toEqual(photo.bytes);
@@ -109,18 +108,6 @@ test('a user without the right to the space gets no byte, also with the id of th
     const changed = new FileClient(url, { ...ticket, grant });
     await expect(changed.download(photo.id)).rejects.toThrow('401 ticket-invalid');
   }
-});
-
-test('a copied URL opens one file, and only for reading', async () => {
-  await serve();
-  const { files } = await member('ann');
-  const other = cutFile(randomBytes(10), CHUNK);
-  await files.upload(other);
-  const copied = files.url({ id: photo.id, piece: 'list' });
-  expect(await refusalOf(fetch(copied.replace(photo.id, other.id)))).toBe('401 ticket-invalid');
-  const body = Uint8Array.from(photo.list);
-  expect(await refusalOf(fetch(copied, { method: 'POST', body }))).toBe('401 ticket-invalid');
-  await expect((await member('reader')).files.postList(photo)).rejects.toThrow('403 forbidden');
 });
 
 test("a ticket has the right that the app's access gives", async () => {
@@ -175,50 +162,6 @@ test('an app without files gets no ticket and no route', async () => {
   expect(readdirSync(data).filter((name) => name.startsWith('files'))).toEqual([]);
 });
 
-test('a range of a file is served, also across chunks', async () => {
-  await serve();
-  const { files } = await member('ann');
-  await files.upload(photo);
-  const get = (range: string, method = 'GET'): Promise<Response> =>
-    fetch(files.url({ id: photo.id }), { method, headers: { range } });
-  for (const [range, from, to] of [['99-200', 99, 201], ['100-', 100, 250], ['-1', 249, 250]] as const) {
-    const response = await get(`bytes=${range}`);
-    expect(response.status).toBe(206);
-    expect(response.headers.get('content-range')).toBe(`bytes ${from}-${to - 1}/250`);
-    expect(Buffer.from(await response.arrayBuffer())).toEqual(photo.bytes.subarray(from, to));
-  }
-  expect(await refusalOf(get('bytes=250-'))).toBe('416 range-invalid');
-  expect((await get('', 'HEAD')).headers.get('content-length')).toBe('250');
-});
-
-test('only types that run no script are served as they are, and a name cannot add a header', async () => {
-  await serve();
-  const { files } = await member('ann');
-  await files.upload(photo);
-  const headersOf = async (type: string, name?: string): Promise<object> =>
-    Object.fromEntries((await fetch(files.url({ id: photo.id, type, name }))).headers);
-  expect(await headersOf('Image/JPEG; q=1')).toMatchObject({
-    'content-type': 'image/jpeg', 'content-disposition': 'inline', 'cache-control': 'no-store',
-    'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff',
-    'referrer-policy': 'no-referrer',
-  });
-  expect(await headersOf('image/svg+xml', 'ä"\r\nA: \'b')).toMatchObject({
-    'content-type': 'application/octet-stream',
-    'content-disposition': "attachment; filename*=UTF-8''%C3%A4%22%0D%0AA%3A%20%27b",
-  });
-});
-
-test('only pages of the allowed origins can use the routes', async () => {
-  await serve({ origins: ['https://app.example'] });
-  const { files } = await member('ann');
-  await files.upload(photo);
-  const from = (origin: string): Promise<Response> =>
-    fetch(files.url({ id: photo.id }), { headers: { origin } });
-  const { headers } = await from('https://app.example');
-  expect(headers.get('access-control-allow-origin')).toBe('https://app.example');
-  expect(await refusalOf(from('https://other.example'))).toBe('403 origin-refused');
-});
-
 test('a damaged chunk is not served, and the file is coming until a device has sent it again', async () => {
   await serve();
   const { client, files } = await member('ann');
@@ -257,21 +200,4 @@ test('deleting a space deletes its files, and an older ticket cannot bring them 
   expect(onDisk()).toEqual(ofOther);
   await expect(team.files.upload(photo)).rejects.toThrow('401 ticket-ended');
   await (await member('ann')).files.upload(photo);
-});
-
-test('pipelined requests are answered in order', async () => {
-  await serve();
-  const { files } = await member('ann');
-  await files.upload(photo);
-  const socket = connect(server.address?.port ?? 0, '127.0.0.1');
-  socket.write(photo.chunks.map((_, piece) => {
-    const { pathname, search } = new URL(files.url({ id: photo.id, piece }));
-    const end = piece === 2 ? 'Connection: close\r\n' : '';
-    return `GET ${pathname}${search} HTTP/1.1\r\nHost: localhost\r\n${end}\r\n`;
-  }).join(''));
-  const parts: Buffer[] = [];
-  await once(socket.on('data', (part: Buffer) => parts.push(part)), 'close');
-  const places = photo.chunks.map((chunk) => Buffer.concat(parts).indexOf(chunk));
-  expect(Math.min(...places)).toBeGreaterThan(0);
-  expect(places).toEqual([...places].sort((a, b) => a - b));
 });

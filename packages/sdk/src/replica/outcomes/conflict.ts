@@ -115,7 +115,9 @@ export interface Settlement {
 
 export function conflictRecord(entry: LogEntry, settled: Settlement): ConflictRecord {
   const { update: { id, name, version, args, at: askedAt, needs }, attempt, refusedBelow } = entry;
-  const { csn, at, outcome, effects, obstacles } = settled;
+  const { csn, at, outcome, obstacles } = settled;
+  // A commit may also write rows of the server, whose tables begin with a dot.
+  const effects = settled.effects.filter(({ table }) => table[0] !== '.');
   const refused = refusedBelow ?? [];
   return {
     id, csn, at, name, version, args, askedAt, attempt, outcome, effects, obstacles, refused,
