@@ -1,0 +1,190 @@
+/** `enqueue` and `work` against a real server. */
+import {
+  discard, enqueue, failedJobs, holderOf, retry, work,
+  type Handler, type Job, type ScheduledRun, type WorkOptions,
+} from '@oxbow/sdk/backend';
+import type { Space } from '@oxbow/sdk/node';
+import { expect, test, vi } from 'vitest';
+import type { app, Booking } from './rooms-app.js';
+import { gate, never, roomsServer, SOON } from './rooms-server.js';
+
+const { signIn, reports } = roomsServer();
+type Jobs = Space<typeof app>;
+
+const open = async (name: string): Promise<Jobs> => (await signIn('backend')).open(name);
+const jobsIn = (space: Jobs): Promise<number> => space.read((tx) => tx.oxbowJob.scan().count());
+
+/** Returns the function that stops the work. */
+function start(space: Jobs, handlers: Record<string, Handler>, options: WorkOptions = {}): () => Promise<void> {
+  const stop = new AbortController();
+  const working = work(space, handlers, { pauseMs: 5, ...options, signal: stop.signal });
+  return () => {
+    stop.abort();
+    return working;
+  };
+}
+
+test('each applied update makes one job, and its author cannot read or end it', async () => {
+  const rights = { 'team/*': 'rw', 'jobs/*': 'w' } as const;
+  const [ann, bob] = [await signIn('ann', rights), await signIn('bob', rights)];
+  const homes = [await ann.open('team/a'), await ann.open('team/b')];
+  // Both updates have the same number and time, and so the same `tx.id()`.
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now());
+  const booked = homes.map((home) => home.mutate.book({ id: home.id }));
+  clock.mockRestore();
+  await Promise.all(booked.map((receipt) => receipt.until('committed')));
+  expect(await (await bob.open('team/a')).mutate.book({ id: 'team/a' }).until('committed')).toMatchObject({ kind: 'rejected' });
+  const stranger = await (await signIn('cid', { 'team/*': 'rw' })).open('team/a');
+  expect(await stranger.mutate.book({ id: 'other' }).until('committed')).toMatchObject({ code: 'forbidden' });
+
+  const hidden = await ann.open('jobs/mail');
+  const ending = hidden.mutate.oxbowEndJobs({ keys: [] });
+  await expect.poll(() => ending.stalled?.code, SOON).toBe('forbidden');
+  expect(hidden.query((tx) => tx.oxbowJobArgs.all())).toEqual([]);
+
+  const space = await open('jobs/mail');
+  const mails = new Map<string, Booking>();
+  const stop = start(space, { confirm: (booking: Booking, { key }) => mails.set(key, booking) });
+  await expect.poll(() => jobsIn(space), SOON).toBe(0);
+  await stop();
+  expect(new Set(mails.values())).toEqual(new Set([{ id: 'team/a', by: 'ann' }, { id: 'team/b', by: 'ann' }]));
+});
+
+test('handlers that throw, hang or are missing fail with their codes, and other jobs go on', async () => {
+  const space = await open('faults');
+  for (const kind of ['throws', 'hangs', 'constructor', 'works']) space.mutate.add({ kind, args: { kind } });
+  const calls: Job[] = [];
+  const works = vi.fn();
+  let isBroken = true;
+  const stop = start(space, {
+    throws: (_, job) => {
+      calls.push(job);
+      if (isBroken) throw new Error('no mail server');
+    },
+    hangs: (_, { signal }) => {
+      signal.addEventListener('abort', () => works(signal.reason));
+      return never();
+    },
+    works,
+  }, { atOnce: 1, attempts: 3, timeoutMs: 20 });
+  await expect.poll(() => space.query(failedJobs).length, SOON).toBe(3);
+  const failed = new Map(space.query(failedJobs).map((job) => [job.kind, job]));
+  expect(Object.fromEntries(failed)).toMatchObject({
+    throws: { attempts: 3, args: { kind: 'throws' }, error: { code: 'job-failed', message: expect.stringContaining('no mail server') } },
+    hangs: { attempts: 3, error: { code: 'job-timeout' } },
+    constructor: { attempts: 3, error: { code: 'job-unknown' } },
+  });
+  expect(works.mock.calls.map(([first]) => first.code ?? first.kind).sort()).toEqual(['job-timeout', 'job-timeout', 'job-timeout', 'works']);
+  expect(reports.filter(({ code }) => code === 'job-failed').map(({ cause }) => cause)).toEqual(Array(3).fill(new Error('no mail server')));
+
+  isBroken = false;
+  const [key = '', hanging = ''] = [failed.get('throws')?.key, failed.get('hangs')?.key];
+  expect([await retry(space, key), await discard(space, hanging), await retry(space, hanging)]).toEqual([true, true, false]);
+  await expect.poll(() => jobsIn(space), SOON).toBe(1);
+  await stop();
+  expect(calls.map((job) => [job.key, job.attempt])).toEqual([1, 2, 3, 1].map((attempt) => [key, attempt]));
+  expect(space.conflicts).toEqual([]);
+});
+
+test('the pause of a job doubles with each attempt, up to an hour', async () => {
+  const replica = await signIn('backend');
+  const space = await replica.open('pauses');
+  const tried = [0, 3, 18];
+  await replica.transact(['pauses'], { id: 'tried' }, (tx) => {
+    for (const attempts of tried) {
+      tx.in('pauses').oxbowJob.put({ key: `${100 + attempts}`, kind: 'a', state: 'tried', dueAt: 0, attempts, error: null });
+    }
+  });
+  const before = Date.now();
+  const stop = start(space, { a: () => Promise.reject(new Error('no')) }, { pauseMs: 200_000 });
+  await expect.poll(() => space.query((tx) => tx.oxbowJob.all().every(({ error }) => error)), SOON).toBe(true);
+  await stop();
+  const dues = space.query((tx) => tx.oxbowJob.all().map(({ dueAt }) => dueAt));
+  for (const [index, spanMs] of [200_000, 1_600_000, 3_600_000].entries()) {
+    expect(dues[index]).toBeGreaterThanOrEqual(before + spanMs / 2);
+    expect(dues[index]).toBeLessThanOrEqual(Date.now() + spanMs);
+  }
+});
+
+test('a job waits for its due time, and large arguments do not stop the worker', async () => {
+  const replica = await signIn('backend');
+  const space = await replica.open('due');
+  const at = Date.now() + 300;
+  await replica.transact(['due'], { id: 'remind' }, (tx) => {
+    enqueue(tx.in('due'), 'remind', 'soon', { at: new Date(at) });
+    enqueue(tx.in('due'), 'remind', 'next year', { at: at + 365 * 86_400_000 });
+  });
+  for (let i = 0; i < 4; i++) await space.mutate.add({ kind: 'large', args: 'x'.repeat(500_000) }).until('committed');
+  const ran: unknown[] = [];
+  const stop = start(space, { remind: (what) => ran.push([what, Date.now() >= at]), large: () => undefined });
+  await expect.poll(() => jobsIn(space), SOON).toBe(1);
+  await stop();
+  expect(ran).toEqual([['soon', true]]);
+});
+
+test('a worker that is stopped ends its running jobs, and the next one runs the rest', async () => {
+  const [first, second] = [await open('stop'), await open('stop')];
+  for (let i = 0; i < 5; i++) first.mutate.add({ kind: 'slow' });
+  const release = gate();
+  const ran: string[] = [];
+  const options = { atOnce: 2, leaseMs: 600_000 };
+  const stopFirst = start(first, { slow: () => ran.push('first') && release.opened }, { ...options, label: 'first' });
+  await expect.poll(() => ran.length, SOON).toBe(2);
+  const stopSecond = start(second, { slow: () => ran.push('second') }, options);
+  const stopped = stopFirst();
+  expect(await second.read((tx) => holderOf(tx, 'jobs')?.label)).toBe('first');
+  release.open();
+  await stopped;
+  await expect.poll(() => jobsIn(second), SOON).toBe(0);
+  await stopSecond();
+  expect(ran).toEqual(['first', 'first', 'second', 'second', 'second']);
+});
+
+test('a job whose process ends in its last attempt is given up', async () => {
+  const crashing = await signIn('backend');
+  const space = await crashing.open('poison');
+  space.mutate.add({ kind: 'poison' });
+  const options = { attempts: 1, leaseMs: 400, pauseMs: 5 };
+  await expect(work(space, { poison: () => crashing.close().then(never) }, options))
+    .rejects.toMatchObject({ code: 'replica-closed' });
+  const next = await open('poison');
+  const poison = vi.fn();
+  const stop = start(next, { poison }, { attempts: 1 });
+  await expect.poll(() => next.query(failedJobs), SOON).toMatchObject([{ error: { code: 'job-interrupted' } }]);
+  await stop();
+  expect(poison).not.toHaveBeenCalled();
+});
+
+test('two backends with one schedule make one job for all the runs that were missed', async () => {
+  const replica = await signIn('backend');
+  const year = new Date().getUTCFullYear();
+  const since = Date.UTC(year - 3, 0);
+  await replica.transact(['cron'], { id: 'long-ago' }, (tx) =>
+    tx.in('cron').oxbowSchedule.put({ kind: 'yearly', rule: '0 0 1 1 * UTC', until: since, lastRunAt: since }));
+  const runs: ScheduledRun[] = [];
+  const spaces = [await open('cron'), await open('cron')];
+  const schedules = { yearly: { cron: '0 0 1 1 *', timeZone: 'UTC' }, added: { cron: '0 0 1 1 *', timeZone: 'UTC' } };
+  const handler = (run: ScheduledRun): number => runs.push(run);
+  const stops = spaces.map((space, index) => start(space, { yearly: handler, added: handler }, { schedules, label: `${index}` }));
+  await expect.poll(() => runs.length, SOON).toBe(1);
+  const [space = await open('cron')] = spaces;
+  const holder = Number(await space.read((tx) => holderOf(tx, 'jobs')?.label));
+  await stops[holder]?.();
+  await space.mutate.add({ kind: 'added', args: 'by the next holder' }).until('committed');
+  await expect.poll(() => jobsIn(space), SOON).toBe(0);
+  await stops[1 - holder]?.();
+  expect(runs).toEqual([{ at: Date.UTC(year, 0), since }, 'by the next holder']);
+});
+
+test('wrong jobs, schedules, options and rights are named', async () => {
+  const space = await open('wrong');
+  for (const job of [{ kind: '' }, { kind: 'a', at: 1e17 }]) {
+    expect(await space.mutate.add(job).until('committed')).toMatchObject({ detail: { code: 'bad-job' } });
+  }
+  const schedules = { a: { cron: '* * * * *', timeZone: 'UTC' } };
+  await expect(work(space, {}, { schedules })).rejects.toMatchObject({ code: 'bad-schedule' });
+  await expect(work(space, {}, { atOnce: 0 })).rejects.toMatchObject({ code: 'bad-argument' });
+  const page = await (await signIn('ann', { wrong: 'rw' })).open('wrong');
+  await expect(work(page, {})).rejects.toMatchObject({ code: 'backends-only' });
+  await expect(retry(page, 'any')).rejects.toMatchObject({ code: 'backends-only' });
+});
