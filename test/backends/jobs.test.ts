@@ -144,10 +144,12 @@ test('a job whose process ends in its last attempt is given up', async () => {
   const crashing = await signIn('backend');
   const space = await crashing.open('poison');
   space.mutate.add({ kind: 'poison' });
-  const options = { attempts: 1, leaseMs: 400, pauseMs: 5 };
+  const options = { attempts: 1, pauseMs: 5 };
   await expect(work(space, { poison: () => crashing.close().then(never) }, options))
     .rejects.toMatchObject({ code: 'replica-closed' });
   const next = await open('poison');
+  // This saves the wait for the end of the lease.
+  for (const { id } of await next.read((tx) => tx.oxbowTicket.all())) next.mutate.oxbowLeave({ id });
   const poison = vi.fn();
   const stop = start(next, { poison }, { attempts: 1 });
   await expect.poll(() => next.query(failedJobs), SOON).toMatchObject([{ error: { code: 'job-interrupted' } }]);

@@ -239,6 +239,52 @@ export const errors: readonly CodeGroup[] = [
     },
   },
   {
+    title: 'Locks and jobs',
+    intro: '`@oxbow/sdk/backend` throws these codes. Those of jobs go to `onReport`, and stand in `failedJobs`.',
+    codes: {
+      'coordination-missing': [
+        'The app of the backend or of the server lacks the tables or mutations of `coordination`.',
+        '[Add both](backends.md#an-example) to `defineApp`, and install that app on the server.',
+      ],
+      'backends-only': [
+        'The server has rejected a mutation of `coordination`, because the token lacks the right `all` to the space.',
+        'Give that [right](backends.md#rights) to your backends, and never to a browser.',
+      ],
+      'lock-lost': [
+        'The lease of a lock has ended, because the process was frozen or no server answered in time. Another process may hold the lock.',
+        'Call `lead` again; `work` and `feed` queue again by themselves. If it happens often, raise `leaseMs`.',
+      ],
+      'bad-job': [
+        '`enqueue` got no kind of 1 to 64 characters, or an `at` that is no date.',
+        'Correct the call.',
+      ],
+      'bad-schedule': [
+        'A schedule has a wrong pattern, no known time zone, or no handler of its name.',
+        'Correct the [schedule](backends.md#schedules).',
+      ],
+      'job-failed': [
+        'The handler of a job threw `cause`. The job is tried again, unless that was its last attempt.',
+        'Mend the cause. Then [`retry`](backends.md#when-a-job-fails) the jobs that were given up.',
+      ],
+      'job-timeout': [
+        'The handler of a job has not ended within `timeoutMs`. Its signal is aborted, and the attempt has failed.',
+        'Pass the signal on to what the handler waits for, or raise `timeoutMs`.',
+      ],
+      'job-unknown': [
+        'The backend that works has no handler for the kind of a job. The attempt has failed.',
+        'Add the handler to `work` in all backends.',
+      ],
+      'job-interrupted': [
+        'The process ended or lost its lock during the last attempt of a job. The job may have done its work.',
+        'Look whether the job crashes or blocks its process. Then `retry` or `discard` it.',
+      ],
+      'job-not-failed': [
+        'The server has rejected `retry` or `discard`, because the space has no failed job with this key. The call resolves with false.',
+        'Take the key from `failedJobs`.',
+      ],
+    },
+  },
+  {
     title: 'The store of a replica',
     intro: '`openReplica` and `destroyStorage` reject with these codes. What happens later is reported, and is in `health.storage`.',
     codes: {

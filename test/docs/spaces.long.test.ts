@@ -1,4 +1,4 @@
-/** Runs the recipes of docs/spaces.md as they are printed there, each with its own server. */
+/** Runs the recipes of docs/spaces.md and docs/backends.md as they are printed there. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,11 +8,11 @@ import { transformSync } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const page = readFileSync(join(root, 'docs/spaces.md'), 'utf8');
+const page = ['spaces', 'backends'].map((name) => readFileSync(join(root, `docs/${name}.md`), 'utf8')).join('');
 /** A file, and what it prints if the page shows that. */
 const EXAMPLE = /```ts\n\/\/ (\w+)\.ts\n([\s\S]*?)```\n(?:\n```\n([\s\S]*?)```)?/g;
 
-test('each recipe of docs/spaces.md prints what the page says', async () => {
+test('each recipe prints what its page says', async () => {
   mkdirSync(join(root, '.tmp'), { recursive: true });
   const cwd = mkdtempSync(join(root, '.tmp', 'spaces-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
@@ -21,7 +21,7 @@ test('each recipe of docs/spaces.md prints what the page says', async () => {
     writeFileSync(join(cwd, `${name}.js`), transformSync(code, { loader: 'ts' }).code);
     return shown === undefined ? [] : [{ name, shown }];
   });
-  expect(recipes).toHaveLength(6);
+  expect(recipes).toHaveLength(7);
   // One process runs them all, because loading the server takes longer than a recipe.
   const imports = recipes.map(({ name }) => `await import('./${name}.js');`);
   writeFileSync(join(cwd, 'all.js'), imports.join('\n'));

@@ -55,3 +55,14 @@ test('a bundle of the shared app lacks the rules that the module of the server a
 test('an import without names adds no code', async () => {
   expect(await foldersIn("import '@oxbow/sdk'; import '@oxbow/sdk/react'; import '@oxbow/sdk/tanstack'")).toEqual([]);
 });
+
+test('an app with jobs brings a page the rows of coordination, and no worker, feed, report or library', async () => {
+  const { metafile } = await build({
+    stdin: { contents: "export { coordination, enqueue, failedJobs, holderOf, holds } from '@oxbow/sdk/backend'", resolveDir: sdk },
+    bundle: true, write: false, metafile: true, format: 'esm', conditions: ['oxbow-source'], absWorkingDir: sdk,
+  });
+  const files = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.entries(inputs))
+    .flatMap(([file, { bytesInOutput }]) => (bytesInOutput > 0 ? [file] : []));
+  expect(files).toContain('src/features/backend/rows/jobs.ts');
+  expect(files.filter((file) => !/^src\/(model|protocol|features\/backend\/rows)\//.test(file))).toEqual([]);
+});

@@ -1,4 +1,5 @@
 /** An app whose updates build on each other across spaces. */
+import { coordination, enqueue } from '@oxbow/sdk/backend';
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
 import { app as accounts, eurosIn } from '../cluster/account-app.js';
 
@@ -12,9 +13,11 @@ export const app = defineApp({
   version: 1,
   presence: unchecked<string>(),
   tables: {
+    ...coordination.tables,
     card: table<Card>()({ key: 'id' }), comment: table<Card>()({ key: 'id' }), purse: accounts.tables.purse,
   },
   mutations: {
+    ...coordination.mutations,
     put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
     remove: mutation({ args: unchecked<{ id: string }>(), apply: (tx, { id }) => void tx.card.delete(id) }),
     rename: mutation({
@@ -56,6 +59,14 @@ export const app = defineApp({
       apply: (tx, { id, copies }, { space }) => {
         for (const name of [space, ...copies]) tx.in(name).card.put({ id, title: `${tx.now}` });
       },
+    }),
+    /** Adds a card, and a job with its title. */
+    order: mutation({
+      args: unchecked<Card & { queue: string }>(),
+      spaces: ({ queue }) => [queue],
+      check: (tx, { id }) => !tx.card.has(id),
+      apply: (tx, { id, title }) => tx.card.put({ id, title }),
+      server: { after: (tx, { queue, title }) => enqueue(tx.in(queue), 'deliver', title) },
     }),
     /** Comments on a card of another space. */
     quote: mutation({

@@ -9,6 +9,7 @@ import { access } from './topics/access.js';
 import { backups } from './topics/backups.js';
 import { damage } from './topics/damage.js';
 import { erasure } from './topics/erasure.js';
+import { jobs } from './topics/jobs.js';
 import { listing } from './topics/listing.js';
 import { metrics } from './topics/metrics.js';
 import { order } from './topics/order.js';
@@ -23,7 +24,7 @@ import type { Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
-  presence, damage, backups,
+  presence, jobs, damage, backups,
 };
 
 export function suite(way: Way): void {

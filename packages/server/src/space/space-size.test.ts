@@ -24,3 +24,10 @@ test('the entries of a multi-entry index count towards the size of a space', () 
     expect(size.bytes).toBe(new SpaceSize(app, bounds, tables, effects).bytes);
   }
 });
+
+test('a full space takes the ticket of a lock, but nothing beside it', () => {
+  const size = new SpaceSize(app, { spaceBytesMax: 1, spaceFullBytes: 1 }, new Tables(app), []);
+  const rowsOf = (...tables: string[]) => tables.map((table) => ({ table, key: 'a', row: { id: 'a' } }));
+  expect(size.whyFull(rowsOf('oxbowCount', 'oxbowTicket'))).toBeUndefined();
+  expect(size.whyFull(rowsOf('oxbowTicket', 'oxbowJob'))).toBe('full');
+});

@@ -18,6 +18,9 @@ const ENTRY_BYTES = 100;
 /** The share of `spaceBytesMax` that rows may take. The rest lets a full space be opened. */
 export const ROWS_SHARE = 0.8;
 
+/** The tables of locks (`@oxbow/sdk/backend`). Only backends write them, a few rows each. */
+const LOCK_TABLES: ReadonlySet<string> = new Set(['oxbowTicket', 'oxbowCount']);
+
 export interface SizeBounds {
   readonly spaceBytesMax: number;
   /**
@@ -80,13 +83,14 @@ export class SpaceSize {
 
   /**
    * Returns undefined if the space has room for these changes. A full space still accepts changes
-   * that do not make it larger.
+   * that do not make it larger. It also gives its locks, because a worker needs one to empty it.
    */
   whyFull(effects: readonly Effect[]): Full | undefined {
     const before = this.#bytes;
     this.#checked = effects;
     this.#checkedBytes = sum(this.#app, before, effects, this.#rows);
     const { all, app, ids } = this.#checkedBytes;
+    if (effects.every(({ table }) => LOCK_TABLES.has(table))) return undefined;
     if (app > before.app && app > this.#bounds.spaceFullBytes) return 'full';
     if (all <= before.all || all <= this.#allMax) return undefined;
     return all - ids <= this.#allMax ? 'full-of-ids' : 'full';

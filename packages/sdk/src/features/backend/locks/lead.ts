@@ -55,6 +55,7 @@ export async function lead<A extends AppDefinition, R>(
         if (phase === 'ended') return;
         phase = 'ended';
         candidate.stop(settle);
+        end.abort();
       };
       const threw = (error: unknown): void => {
         if (phase !== 'ended') return leave(() => reject(error));
@@ -89,7 +90,6 @@ export async function lead<A extends AppDefinition, R>(
     });
   } finally {
     signal?.removeEventListener('abort', onAbort);
-    end.abort();
   }
 }
 
