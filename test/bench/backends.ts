@@ -1,4 +1,5 @@
 /** The parts of `npm run bench -- backends`. Each also runs alone, under its name. */
+import { measureFeed } from './backends/feed.js';
 import { measureJobs } from './backends/jobs.js';
 import { measureLocks } from './backends/locks.js';
 import { documented } from './server-docs.js';
@@ -6,4 +7,5 @@ import { documented } from './server-docs.js';
 export const partsOfBackends = {
   locks: documented('locks', measureLocks),
   jobs: documented('jobs', measureJobs),
+  feed: documented('feed', measureFeed),
 };

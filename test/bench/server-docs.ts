@@ -99,6 +99,15 @@ export const TABLES = {
     beside('pg-boss', '8 at once', 'jobs_per_s_8'),
     beside('pg-boss', '100 at once', 'jobs_per_s_100'),
   ]],
+  feed: [[
+    ['one writer, three nodes', 'Oxbow', 'etcd', 'ratio'],
+    beside('etcd', 'from the write to the handler, median, ms', 'delay_p50_ms'),
+    beside('etcd', 'the same, p99, ms', 'delay_p99_ms'),
+  ], [
+    ['100,000 spaces, one server', 'Oxbow'],
+    ['all heads are listed, ms', 'list_ms'],
+    ['a new feed reads spaces of one row, per second', 'spaces_per_s'],
+  ]],
 } satisfies Readonly<Record<string, readonly Table[]>>;
 
 export type Documented = keyof typeof TABLES;

@@ -239,8 +239,8 @@ export const errors: readonly CodeGroup[] = [
     },
   },
   {
-    title: 'Locks and jobs',
-    intro: '`@oxbow/sdk/backend` throws these codes. Those of jobs go to `onReport`, and stand in `failedJobs`.',
+    title: 'Locks, jobs and feeds',
+    intro: '`@oxbow/sdk/backend` throws these codes. Those of jobs and feeds go to `onReport`. Those of jobs also stand in `failedJobs`.',
     codes: {
       'coordination-missing': [
         'The app of the backend or of the server lacks the tables or mutations of `coordination`.',
@@ -269,6 +269,22 @@ export const errors: readonly CodeGroup[] = [
       'job-timeout': [
         'The handler of a job has not ended within `timeoutMs`. Its signal is aborted, and the attempt has failed.',
         'Pass the signal on to what the handler waits for, or raise `timeoutMs`.',
+      ],
+      'feed-failed': [
+        'The handler of a [feed](feed.md) or its `onRestore` has thrown. `cause` has the error. It is called again, and other spaces go on.',
+        'Mend the cause.',
+      ],
+      'feed-timeout': [
+        'The handler of a feed or its `onRestore` has not returned within `timeoutMs`. Its signal is aborted, and it is called again.',
+        'Pass the signal on to what the handler waits for, or raise `timeoutMs`.',
+      ],
+      'feed-unreadable': [
+        'A feed cannot read a space, and tries again. Other spaces go on.',
+        'Look up the code in the message.',
+      ],
+      'watch-ended': [
+        'A client has asked for heads of spaces in a watch that the server has ended.',
+        'Nothing. The SDK begins a new watch.',
       ],
       'job-unknown': [
         'The backend that works has no handler for the kind of a job. The attempt has failed.',
@@ -465,7 +481,7 @@ export const errors: readonly CodeGroup[] = [
         'Try again. `replica.stored()` names the spaces on this device.',
       ],
       'server-outdated': [
-        '`replica.spaces` needs a newer server. With `tabs()`, the tab that is connected to the server may also run an older build.',
+        '`replica.spaces`, a feed or a report needs a newer server. With `tabs()`, the tab that is connected to the server may also run an older build.',
         'Update the server, or reload the other tabs.',
       ],
       'history-off': [

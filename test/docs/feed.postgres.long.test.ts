@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
-import type { App, MutationOf, TableOf } from '@oxbow/sdk/model';
+import type { App, MutationOf, TableOf, unchecked } from '@oxbow/sdk/model';
 import { transformSync } from 'esbuild';
 import { SignJWT } from 'jose';
 import { expect, onTestFinished, test } from 'vitest';
@@ -24,7 +24,7 @@ interface Note {
   readonly text: string;
 }
 type Tables = { note: TableOf<Note, Note, 'id', object> };
-type Args<T> = MutationOf<Tables, { '~standard': { version: 1; vendor: ''; validate: never; types: { input: T; output: T } } }>;
+type Args<T> = MutationOf<Tables, ReturnType<typeof unchecked<T>>>;
 type NotesApp = App<Tables, { write: Args<Note>; remove: Args<{ id: string }> }>;
 
 const tokenFor = (spaces: object): Promise<string> => new SignJWT({ spaces }).setProtectedHeader({ alg: 'HS256' })

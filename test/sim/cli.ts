@@ -17,7 +17,8 @@
  * carry files of unsynced updates. --closing 1: clients close spaces and open them again.
  * --members 1: rights come from rows. Clients also forget spaces, and keep queries across them.
  * --regrouping 1: groups are split and merged, and nodes are killed at each step (regrouping.ts).
- * --backends 1: backends hold locks and run jobs (backends/). The seed also draws the engine.
+ * --backends 1: backends play their roles (backends/). The seed draws the engine, unless
+ * --regrouping 1 is given, too.
  * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node

@@ -10,6 +10,7 @@ import { backups } from './topics/backups.js';
 import { damage } from './topics/damage.js';
 import { erasure } from './topics/erasure.js';
 import { jobs } from './topics/jobs.js';
+import { changeFeed } from './topics/feed.js';
 import { listing } from './topics/listing.js';
 import { metrics } from './topics/metrics.js';
 import { order } from './topics/order.js';
@@ -24,7 +25,7 @@ import type { Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
-  presence, jobs, damage, backups,
+  presence, jobs, changeFeed, damage, backups,
 };
 
 export function suite(way: Way): void {

@@ -1,15 +1,22 @@
-/** The app of the benchmarks of locks and jobs. */
+/** The app of the benchmarks of locks, jobs and the feed. */
 import { coordination, enqueue } from '@oxbow/sdk/backend';
-import { defineApp, mutation, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
 
 export const TEXT = 'x1y2z3w4'.repeat(25);
 
 export default defineApp({
   name: 'backends',
   version: 1,
-  tables: coordination.tables,
+  tables: { ...coordination.tables, note: table<{ id: 'note'; text: string }>()({ key: 'id' }) },
   mutations: {
     ...coordination.mutations,
+    note: mutation({
+      args: unchecked<{ text: string; copies: readonly string[] }>(),
+      spaces: ({ copies }) => copies,
+      apply: (tx, { text, copies }, { space }) => {
+        for (const name of [space, ...copies]) tx.in(name).note.put({ id: 'note', text });
+      },
+    }),
     fill: mutation({
       args: unchecked<{ count: number }>(),
       apply: () => undefined,

@@ -17,6 +17,9 @@ import { mutate, randomFrame, seededChance } from '../testing/mutate.js';
 import { NaiveHolder } from '../testing/naive-holder.js';
 import { bare, entry, messages, plainUpdate, rejected, richUpdate, S } from '../testing/sample.js';
 import {
+  decodeHeadsAnswer, decodeHeadsQuestion, encodeHeadsAnswer, encodeHeadsQuestion,
+} from './heads.js';
+import {
   decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion,
 } from './listing.js';
 
@@ -61,6 +64,20 @@ const peerMessages: readonly PeerMessage[] = [
 ];
 
 const targets: readonly Target[] = [
+  {
+    name: 'decodeHeadsQuestion',
+    seeds: [encodeHeadsQuestion(1, { turn: 2, pattern: 'cal/*', mark: { serial: 3, at: 4 }, ends: true })],
+    again: (text) => encodeHeadsQuestion(...decodeHeadsQuestion(text)),
+  },
+  {
+    name: 'decodeHeadsAnswer',
+    seeds: [
+      ...[{ serial: 1, at: 2, held: [S] }, { serial: 1, code: 'x' }].map((mark) => encodeHeadsAnswer(
+        1, { turn: 2, history: 'h1', heads: [[S, 3]], isListed: true, asks: false, mark })),
+      encodeHeadsAnswer(2, { code: 'x' }),
+    ],
+    again: (text) => encodeHeadsAnswer(...decodeHeadsAnswer(text)),
+  },
   {
     name: 'decodeListQuestion',
     seeds: [encodeListQuestion(1, { pattern: 'cal/*', after: 'cal/ann', limit: 9, resumes: true })],
