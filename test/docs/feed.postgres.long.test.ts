@@ -3,10 +3,10 @@ import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { randomInt, randomUUID } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
-import type { App, MutationOf, TableOf, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
 import { transformSync } from 'esbuild';
 import { SignJWT } from 'jose';
 import { expect, onTestFinished, test } from 'vitest';
@@ -23,9 +23,15 @@ interface Note {
   readonly id: string;
   readonly text: string;
 }
-type Tables = { note: TableOf<Note, Note, 'id', object> };
-type Args<T> = MutationOf<Tables, ReturnType<typeof unchecked<T>>>;
-type NotesApp = App<Tables, { write: Args<Note>; remove: Args<{ id: string }> }>;
+
+/** What a client needs of the recipe's app. */
+const app = defineApp({
+  name: 'notes', version: 1, tables: { note: table<Note>()({ key: 'id' }) },
+  mutations: {
+    write: mutation({ args: unchecked<Note>(), apply: (tx, row) => tx.note.put(row) }),
+    remove: mutation({ args: unchecked<{ id: string }>(), apply: (tx, { id }) => tx.note.delete(id) }),
+  },
+});
 
 const tokenFor = (spaces: object): Promise<string> => new SignJWT({ spaces }).setProtectedHeader({ alg: 'HS256' })
   .setSubject('backend').setExpirationTime('1h').sign(Buffer.from(SECRET));
@@ -60,8 +66,6 @@ test('the table of the recipe is equal to the spaces after kills, a freeze, a de
     return child;
   };
 
-  // reason: the type says what the recipe's app has.
-  const { default: app } = await import(pathToFileURL(join(cwd, 'app.js')).href) as { default: NotesApp };
   const token = await tokenFor({ '*': 'rw' });
   const connect = async () => {
     const replica = await openReplica({ app, storage: memory(), onReport: () => undefined, sync: [server(nodes.url(0), { token })] });
@@ -115,7 +119,7 @@ test('the table of the recipe is equal to the spaces after kills, a freeze, a de
   await oxbow('space', 'delete', 'team/0', '--yes', ...door);
   const backedUp = await mustBecomeEqual();
   expect(backedUp.filter((line) => line.startsWith('team/0 '))).toEqual([]);
-  const backup = join(cwd, 'backup');
+  const backup = join(cwd, 'notes.backup');
   await oxbow('backup', '--to', backup, ...door);
   await write([...teams.slice(1), 'team/lost']);
   await mustBecomeEqual();
