@@ -11,19 +11,20 @@ const NEEDS = {
   patroni: ['postgres', 'patroni', 'etcd'],
   promtool: ['promtool'],
   prometheus: ['prometheus', 'promtool', 'postgres'],
+  s3: ['weed', 'postgres', 'pgbouncer'],
   deploy: ['docker-compose', 'helm', 'shellcheck', 'systemd-analyze', 'unshare'],
   containers: ['buildah', 'bwrap', 'docker-compose', 'helm', 'ip', 'postgres'],
 };
 
 /** Where `.ci/run` installs programs that Debian does not have. */
-const INSTALLED = fileURLToPath(new URL('../.tmp/programs/bin', import.meta.url));
+const INSTALLED = ['programs', 'seaweedfs'].map((name) => fileURLToPath(new URL(`../.tmp/${name}/bin`, import.meta.url)));
 const DEBIAN_POSTGRES = '/usr/lib/postgresql';
 
 /** @returns {string | undefined} the path of the program, or undefined if there is none. */
 export function findProgram(name) {
   const within = (folders) => folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
   const path = (process.env.PATH ?? '').split(delimiter).filter((folder) => folder !== '');
-  return within([...path, '/usr/sbin', INSTALLED]) ?? within(postgresFolders());
+  return within([...path, '/usr/sbin', ...INSTALLED]) ?? within(postgresFolders());
 }
 
 /** Most systems keep the programs of PostgreSQL's server out of the PATH. */

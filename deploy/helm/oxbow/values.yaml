@@ -32,6 +32,10 @@ postgres:
   # A key of a Secret, mounted as /etc/oxbow/database-ca for `sslrootcert` in the URL.
   ca: {}
 
+# To keep files in S3, which nodes on PostgreSQL need (docs/files-server.md):
+#   flags: { files: "s3://bucket/prefix", s3-region: eu-central-1, s3-access-key-id: … }
+#   secretFiles: { s3-secret-file: { name: oxbow, key: s3-secret } }
+
 # For each node of the embedded engine. Take a block device, and no shared file system such as NFS.
 storage:
   size: 10Gi
@@ -41,7 +45,8 @@ service:
   type: ClusterIP
   port: 8787
 
-# Forwards only /sync. The other paths are for operators.
+# Forwards only /sync and the files below it. The other paths are for operators.
+# For files, the controller must pass requests of 1 MiB: see docs/server.md, "Behind a proxy".
 ingress:
   enabled: false
   className: ""

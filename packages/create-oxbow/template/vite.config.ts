@@ -14,6 +14,8 @@ export default defineConfig(({ command, mode, isSsrBuild }) => ({
         theme_color: '#0f766e',
         icons: [{ src: 'icon.svg', sizes: 'any', type: 'image/svg+xml' }],
       },
+      // A link to a file must reach the server.
+      workbox: { navigateFallbackDenylist: [/^\/sync\//] },
     }),
     command === 'serve' && mode !== 'test' && backend(),
   ],

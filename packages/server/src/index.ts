@@ -4,6 +4,7 @@
  */
 export { createServer } from './host/create-server.js';
 export type { FilesOptions, OxbowServer, ServerOptions } from './host/server-options.js';
+export type { S3Options } from './drivers/files/s3-options.js';
 export type { EngineOptions } from './engine/postgres/operating/options.js';
 export type { AuthOptions, KeyOptions, TokenRules } from './drivers/tokens/auth.js';
 export type { Authorize, Authorized } from './drivers/tokens/authorize.js';

@@ -19,7 +19,7 @@ spec:
       http:
         paths:
           - path: /sync
-            pathType: Exact
+            pathType: Prefix
             backend:
               service:
                 name: {{ include "oxbow.name" . }}

@@ -1,5 +1,5 @@
 /** `npm start`: serves the built page, sign-in and sync on one port. */
-import { createServer as createWebServer } from 'node:http';
+import { createServer as createWebServer, request as send, type RequestListener } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
@@ -26,10 +26,22 @@ const syncUrl = new URL((await sync.listen().catch(cannotStart)).url);
 
 const api = signInRoutes(accounts);
 const page = sirv(join(import.meta.dirname, '../page'), { single: true, etag: true, maxAge: 0 });
-const web = createWebServer((request, response) =>
-  api(request, response, () => page(request, response)));
 
-// Pass only /sync on to the sync server. Its other routes are for operators.
+// Pass only /sync and /sync/files/ on to the sync server. Its other routes are for operators.
+const files: RequestListener = (request, response) => {
+  const { method, url: path, headers } = request;
+  const inner = send(`http://${syncUrl.host}`, { method, path, headers }, (answer) => {
+    response.writeHead(answer.statusCode ?? 502, answer.headers);
+    pipeline(answer, response, () => inner.destroy());
+  });
+  inner.on('error', () => response.headersSent || response.destroy());
+  response.on('close', () => inner.destroy());
+  request.pipe(inner);
+};
+const web = createWebServer((request, response) => {
+  if (request.url?.startsWith('/sync/files/')) files(request, response);
+  else api(request, response, () => page(request, response));
+});
 web.on('upgrade', (request, socket, head) => {
   if (request.url?.split('?')[0] !== '/sync') return void socket.destroy();
   const inner = connect({ port: Number(syncUrl.port), host: syncUrl.hostname, noDelay: true });

@@ -11,7 +11,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { json as readJson } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { isSpaceId, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { isFileId, isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
+import type { FileId, Piece, SpaceId } from '@oxbow/sdk/protocol';
 import { isNodeName } from '../cluster/node-name.js';
 import { ALL_NODES, type ErasedPlace, type NodeErased } from '../cluster/order.js';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
@@ -20,6 +21,7 @@ import { pastWanted, type PastWanted } from '../backup/past-state.js';
 import {
   spaceUnknown, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
 } from '../backup/space-figures.js';
+import { isPlace, pieceOfName } from '../files/chunk-store.js';
 import { statusPage } from './status-page.js';
 
 export interface AdminOptions {
@@ -42,6 +44,22 @@ export interface AdminOptions {
   preview(order: Order): OrderResult;
   /** Says which nodes have removed the deleted data of a partition from their disks. */
   erasedBy(place: ErasedPlace): Promise<readonly NodeErased[]>;
+  readonly files: FileOrders;
+}
+
+/** What operators ask about files. Errors: `server-starting`, and the codes of `FILE_STATUS`. */
+export interface FileOrders {
+  /** Undefined: no node has the piece. Without `place`, the leader of the space is asked for it. */
+  read(
+    file: { readonly space: SpaceId; readonly id: FileId; readonly place: string | undefined },
+    piece: Piece,
+  ): Promise<Uint8Array | undefined>;
+  /** Deletes the files that no row names, without the grace time. */
+  collect(space: SpaceId): Promise<void>;
+  /** Resolves when no node has bytes of deleted files. More errors: `node-unreachable`. */
+  sweep(space: SpaceId): Promise<void>;
+  /** Makes this cluster the owner of its S3 store. */
+  adopt(): Promise<OrderResult>;
 }
 
 export const ADMIN_PATH = '/cluster';
@@ -58,6 +76,7 @@ const SPACE_ORDERS: Readonly<Record<string, SpaceOrder['kind']>> = {
   '/cluster/space/delete': 'delete-space',
   '/cluster/space/forget-history': 'forget-history',
 };
+const FILE_PATHS = new Set(['piece', 'collect', 'sweep', 'adopt'].map((word) => `/cluster/files/${word}`));
 const SPACE_PATHS = new Set(['/cluster/space', '/cluster/space/rows', ...Object.keys(SPACE_ORDERS)]);
 
 /** Derives the admin token from the cluster's secret, so that the secret itself is never sent. */
@@ -98,6 +117,9 @@ export function answerAdmin(
     answerReauthorize(request, response, url.searchParams.get('user') ?? '', options);
   } else if (SPACE_PATHS.has(url.pathname)) {
     answerSpace(request, response, url, options);
+  } else if (FILE_PATHS.has(url.pathname)) {
+    answerFiles(request, response, url, options.files)
+      .catch((error: unknown) => json(response, 500, failure(error)));
   } else if (!isReading) {
     json(response, 405, { code: 'method-not-allowed', message: 'Use GET for this address.' });
   } else if (url.pathname === '/cluster/status') {
@@ -167,6 +189,36 @@ function answerSpace(
       return json(response, 200, { ...details, leader: options.leaderOf(space) ?? null });
     }).catch((error: unknown) => json(response, 500, failure(error)));
   }
+}
+
+/** `piece` takes `?name=&id=&place=&piece=`. `collect` and `sweep` take the `name` of a space. */
+async function answerFiles(
+  { method }: IncomingMessage, response: ServerResponse, { pathname, searchParams }: URL,
+  files: FileOrders,
+): Promise<void> {
+  const word = pathname.slice(pathname.lastIndexOf('/') + 1);
+  const { name: space, id, place = '', piece: name = '' } = Object.fromEntries(searchParams);
+  if ((word === 'piece') === (method === 'POST')) {
+    return json(response, 405, { code: 'method-not-allowed', message: 'Orders are given with POST, all else is read with GET.' });
+  }
+  if (word === 'adopt') {
+    const result = await files.adopt();
+    return json(response, result.code === 'done' ? 200 : 409, result);
+  }
+  if (!isSpaceId(space)) {
+    return json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` });
+  }
+  if (word !== 'piece') {
+    await (word === 'sweep' ? files.sweep(space) : files.collect(space));
+    return json(response, 200, { code: 'done', message: 'Done.' });
+  }
+  const piece = pieceOfName(name);
+  if (!isFileId(id) || piece === undefined || !(place === '' || isPlace(place))) {
+    return json(response, 400, { code: 'bad-request', message: 'Give the `id` of a file and its `piece`.' });
+  }
+  const bytes = await files.read({ space, id, place: place || undefined }, piece);
+  if (bytes !== undefined) return write(response, 200, { type: 'application/octet-stream', text: bytes });
+  json(response, 404, { code: 'file-missing', message: 'No node has this piece of the file.' });
 }
 
 function* linesOf(items: readonly object[]): Generator<string> {
@@ -262,7 +314,7 @@ function json(response: ServerResponse, status: number, value: unknown): void {
 
 interface Body {
   readonly type: string;
-  readonly text: string;
+  readonly text: string | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
 }
 

@@ -377,10 +377,11 @@ export async function restoreData(
 }
 
 /** The owner of `path`, or of the nearest folder above it that exists. */
-const ownerOf = (path: string): fs.Stats =>
+export const ownerOf = (path: string): fs.Stats =>
   fs.statSync(path, { throwIfNoEntry: false }) ?? ownerOf(dirname(resolve(path)));
 
-function give({ uid, gid }: fs.Stats, paths: readonly string[]): void {
+/** Changes the owner of the paths, if root runs this process. */
+export function give({ uid, gid }: fs.Stats, paths: readonly string[]): void {
   if (process.geteuid?.() !== 0) return;
   for (const path of paths) fs.lchownSync(path, uid, gid);
 }

@@ -18,6 +18,7 @@ import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
 import { decodeRecords, type Refusal, type TravellingRecord } from '../store/records/state-chunks.js';
 import { isSpaceKey } from '../store/records/store-keys.js';
 import { ByteReader, GZIP_OPTIONS } from './byte-reader.js';
+import { FileRows, type BackedUpFile } from './file-rows.js';
 
 /** What the first line of the file says about how the backup was made. */
 export interface BackupTaking {
@@ -47,6 +48,8 @@ export interface BackupReport extends BackupHead {
   readonly spaces: number;
   readonly bytes: number;
   readonly digest: string;
+  /** The files that the server had. The backup has their rows, and not their bytes. */
+  readonly files: readonly BackedUpFile[];
 }
 
 export interface SavedBackup {
@@ -188,6 +191,7 @@ export class BackupReader {
   /** The size of the file. Undefined: it is a stream. */
   readonly fileBytes: number | undefined;
   readonly #input: Input;
+  readonly #files = new FileRows();
   #records = 0;
   #spaces = 0;
   #bytes = 0;
@@ -240,6 +244,7 @@ export class BackupReader {
         this.#records += records.length;
         this.#spaces += records.filter(({ key }) => isSpaceKey(key)).length;
         this.#bytes += size;
+        this.#files.take(records);
         yield { bytes, records };
       }
       this.#digest = hash.digest('hex');
@@ -267,7 +272,7 @@ export class BackupReader {
   report(): BackupReport {
     return {
       ...this.head, records: this.#records, spaces: this.#spaces, bytes: this.#bytes,
-      digest: this.#digest,
+      digest: this.#digest, files: this.#files.files,
     };
   }
 

@@ -6,19 +6,27 @@ import {
   backupBytes, backupName, BackupReader, saveBackup, verifyBackup,
   type BackupInput, type BackupReport, type SavedBackup,
 } from '../backup/backup-file.js';
+import { sourceOf } from '../backup/file-copying.js';
 import { momentText, pastWanted } from '../backup/past-state.js';
 import { rowLinesIn, spaceUnknown } from '../backup/space-figures.js';
 import { DatabaseData } from '../engine/postgres/backup/database-data.js';
 import { restoreDatabase } from '../engine/postgres/backup/restore.js';
 import { readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js';
+import { folderKey } from '../files/chunk-store.js';
 import { timeLimits } from '../time/limits.js';
 import { readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
 import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './engine-flags.js';
+import {
+  openFolder, pruneFiles, restoreFiles, saveFiles, verifyFiles,
+} from './files/backup-files.js';
+import { dataSources, nodeSource } from './files/sources.js';
+import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
 import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
 import { complain, say } from './program/terminal.js';
 import { withProgress } from './progress.js';
 
-interface BackupFlags extends DatabaseFlags {
+interface BackupFlags extends DatabaseFlags, StoreFlags {
+  readonly files?: string;
   readonly to?: string;
   readonly gzip?: true;
   readonly at?: string;
@@ -28,7 +36,9 @@ interface BackupFlags extends DatabaseFlags {
   readonly clusterSecretFile?: string;
 }
 
-interface RestoreFlags extends DatabaseFlags {
+interface RestoreFlags extends DatabaseFlags, StoreFlags {
+  readonly files?: string;
+  readonly filesOnly?: boolean;
   readonly from: string;
   readonly data?: string;
 }
@@ -47,28 +57,57 @@ export function backupCommand(): Command {
     .option('--to <path>', 'file to write (its name has an ending), a folder to make one in, or - for standard output; nothing is overwritten')
     .option('--gzip', 'compresses it (default: if the name of the file ends with .gz)')
     .option(AT_FLAG, AT_HELP)
+    .addOption(folderOption('OXBOW_BACKUP_FILES', 'the folder for the bytes of files, which all backups share; only new ones are copied'))
     .option('--data <folder>', 'data directory of a server that is stopped')
     .option(URL_FLAG, 'a running server: http://127.0.0.1:8787')
     .option('--admin-token-file <file>', 'the token of its operators, for --url')
     .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token');
-  return withDatabaseOptions(command, 'a database, with or without running nodes')
+  const filesOf = (): string | undefined => command.opts<BackupFlags>().files;
+  return withStoreOptions(withDatabaseOptions(command, 'a database, with or without running nodes'))
     .action((flags: BackupFlags) => backup(flags))
     .addCommand(new Command('verify')
-      .description('Reads a backup to its end and checks all of it.')
+      .description('Reads a backup to its end and checks all of it. With --files, also the bytes of its files.')
       .argument('<file>', 'the backup, compressed or not; - for standard input')
-      .action((file: string) => verify(file)));
+      .action((file: string) => verify(file, filesOf())))
+    .addCommand(new Command('prune')
+      .description('Deletes from the folder of --files what none of these backups needs.')
+      .argument('<files...>', 'all backups that you keep')
+      .action((backups: string[]) => prune(backups, filesOf())));
 }
 
 export function restoreCommand(): Command {
   const command = new Command('restore')
     .description('Fills a new data directory or an empty schema from a backup. This begins a new history; clients notice.')
     .requiredOption('--from <file>', 'the backup, compressed or not; - for standard input')
-    .option('--data <folder>', 'a data directory without state; created if missing');
-  return withDatabaseOptions(command, 'instead of --data, a database')
+    .option('--data <folder>', 'a data directory without state; created if missing')
+    .addOption(folderOption('OXBOW_BACKUP_FILES', 'the folder of backup --files'))
+    .option('--files-only', 'copies only the files that the server lacks; it may be running');
+  return withStoreOptions(withDatabaseOptions(command, 'instead of --data, a database'))
     .action((flags: RestoreFlags) => restore(flags));
 }
 
-async function restore(flags: RestoreFlags): Promise<void> {
+function restore(flags: RestoreFlags): Promise<void> {
+  const folder = flags.files === undefined ? undefined : openFolder(flags.files, { isMade: false });
+  return withStore(flags, async (store) => {
+    const to = store ?? flags.data;
+    const isWanted = folder !== undefined || flags.filesOnly === true;
+    if (isWanted && to === undefined) {
+      throw new OxbowError('config-invalid', 'Cannot restore files: give --data, or --files-store with an S3 store.');
+    }
+    const { files } =
+      await (flags.filesOnly === true ? checked(flags.from) : restoreState(flags));
+    if (to !== undefined && (isWanted || (store !== undefined && files.length > 0))) {
+      say(await restoreFiles(files, folder, to));
+    } else if (files.length > 0) {
+      complain(`The backup names ${files.length} files. Unless the server's store still has them, ` +
+        'run this command again with --files-only and --files.');
+    }
+    if (store === undefined || flags.filesOnly === true) return;
+    say('If another cluster has used this S3 store, the new one only reads files until you run `oxbow files adopt`.');
+  });
+}
+
+async function restoreState(flags: RestoreFlags): Promise<BackupReport> {
   const { data } = flags;
   const database = databaseIn(flags);
   const from = inputOf(flags.from);
@@ -76,22 +115,37 @@ async function restore(flags: RestoreFlags): Promise<void> {
     const report = await withProgress(RESTORE_STEPS, (progress) =>
       restoreData(from, data, progress));
     say(`${sentence(report)}\nRestored into '${data}'. Start one node on it; others join with empty directories.`);
-  } else if (database !== undefined && data === undefined) {
+    return report;
+  }
+  if (database !== undefined && data === undefined) {
     const report = await withProgress(RESTORE_STEPS, (progress) =>
       restoreDatabase(from, database, progress));
     say(`${sentence(report)}\nRestored into ${database.description}. Start any number of nodes on it.`);
-    if (report.highestUs <= Date.now() * 1_000 + timeLimits.wrongDateUs) return;
+    if (report.highestUs <= Date.now() * 1_000 + timeLimits.wrongDateUs) return report;
     process.exitCode = EXIT_CAREFUL;
     complain(`CAREFUL: the backup has commits with the date ${momentText(report.highestUs)}. New commits get later ` +
       'timestamps, so the past cannot be read before then.');
-  } else {
-    throw new OxbowError('config-invalid', 'Cannot restore: give either --data (a folder) or --engine (a database).');
+    return report;
   }
+  throw new OxbowError('config-invalid', 'Cannot restore: give either --data (a folder) or --engine (a database).');
 }
 
-async function verify(file: string): Promise<void> {
-  say(sentence(await withProgress(
-    { waiting: 'Checking' }, (progress) => verifyBackup(inputOf(file), progress))));
+const checked = (file: string): Promise<BackupReport> =>
+  withProgress({ waiting: 'Checking' }, (progress) => verifyBackup(inputOf(file), progress));
+
+async function verify(file: string, folder: string | undefined): Promise<void> {
+  const report = await checked(file);
+  const { files } = report;
+  say(sentence(report));
+  if (folder !== undefined) say(await verifyFiles(files, openFolder(folder, { isMade: false })));
+  else if (files.length > 0) complain(`Its ${files.length} files were not checked. Give --files for that.`);
+}
+
+async function prune(backups: readonly string[], folder: string | undefined): Promise<void> {
+  if (folder === undefined) throw new OxbowError('config-invalid', 'Cannot prune: name the folder with --files.');
+  const needed = new Set<string>();
+  for (const path of backups) for (const file of (await checked(path)).files) needed.add(folderKey(file));
+  say(await pruneFiles(needed, openFolder(folder, { isMade: false })));
 }
 
 /** The variables of a node's container may name a schema, although `--url` or `--data` is given. */
@@ -106,7 +160,27 @@ function inputOf(path: string): BackupInput {
   throw new OxbowError('config-invalid', 'Cannot read a backup from a terminal: name a file, or pipe one in.');
 }
 
+/** The rows come first: the bytes of a file are there before its row says `stored`. */
 async function backup(flags: BackupFlags): Promise<void> {
+  const { data, url } = flags;
+  if (flags.files === undefined) {
+    const { files } = await backupState(flags);
+    if (files.length === 0) return;
+    return complain(`Warning: the backup names ${files.length} files, and does not have their bytes. Give --files to save them.`);
+  }
+  const folder = openFolder(flags.files, { isMade: true });
+  return withStore(url === undefined ? flags : {}, async (store) => {
+    const sources = url !== undefined ? [nodeSource({ ...flags, url })]
+      : store !== undefined ? [sourceOf(store)] : data !== undefined ? dataSources(data) : [];
+    if (sources.length === 0 && flags.engine !== undefined) {
+      throw invalid('a database has no bytes of files. Name their S3 store with --files-store, or give --url');
+    }
+    const { files } = await backupState(flags);
+    (flags.to === PIPE ? complain : say)(await saveFiles(files, sources, folder));
+  });
+}
+
+async function backupState(flags: BackupFlags): Promise<BackupReport> {
   const { data, url, gzip: isCompressed } = flags;
   if (flags.to === undefined) throw invalid('say where to write it: --to <path>');
   if (flags.to === PIPE && process.stdout.isTTY) {
@@ -121,36 +195,39 @@ async function backup(flags: BackupFlags): Promise<void> {
   const save = (take: () => Promise<AsyncIterable<Uint8Array>>): Promise<SavedBackup> =>
     withProgress(BACKUP_STEPS, async (progress) =>
       saveBackup(await take(), to, backupName(takenAt), { isCompressed, progress }));
-  if ([data, url, database].filter((source) => source !== undefined).length !== 1) {
-    throw invalid('give either --data (a stopped server) or --url (a running one) or --engine (a database)');
-  }
+  const unclear = (): OxbowError =>
+    invalid('give either --data (a stopped server) or --url (a running one) or --engine (a database)');
+  if ([data, url, database].filter((source) => source !== undefined).length > 1) throw unclear();
   if (url !== undefined) {
     const node = { ...flags, url };
-    tell(await save(async () =>
+    return tell(await save(async () =>
       (atUs === undefined ? fetchBackup(node, '') : (await fetchPast(node, atUs)).bytes())));
-  } else if (database !== undefined) {
+  }
+  if (database !== undefined) {
     const source = new DatabaseData(database);
-    tell(await save(async () => {
+    return tell(await save(async () => {
       const { picture, caution } = await source.backup(past);
       return backupBytes(picture, { takenAt, caution, atUs });
     }).finally(() => source.close()));
-  } else if (data !== undefined) {
-    const saved = await withProgress(BACKUP_STEPS, (progress) =>
-      backupData(data, to, takenAt, { isCompressed, progress, past }));
-    tell(saved);
-    for (const name of saved.lost) complain(`missing: ${name}`);
-    if (saved.partitionsElsewhere > 0) {
-      complain('Start the nodes of the cluster, and make another backup with --url. It has all partitions.');
-    } else if (saved.mayLackCommits) {
-      complain('If the server still starts on these data, start it, stop it, and make another backup, which has all.');
-    }
   }
+  if (data === undefined) throw unclear();
+  const saved = await withProgress(BACKUP_STEPS, (progress) =>
+    backupData(data, to, takenAt, { isCompressed, progress, past }));
+  tell(saved);
+  for (const name of saved.lost) complain(`missing: ${name}`);
+  if (saved.partitionsElsewhere > 0) {
+    complain('Start the nodes of the cluster, and make another backup with --url. It has all partitions.');
+  } else if (saved.mayLackCommits) {
+    complain('If the server still starts on these data, start it, stop it, and make another backup, which has all.');
+  }
+  return saved.report;
 }
 
-function tell({ path, report }: SavedBackup): void {
+function tell({ path, report }: SavedBackup): BackupReport {
   if (path === PIPE) complain(sentence(report));
   else say(`${sentence(report)}\n${path}`);
   if (report.caution !== undefined) process.exitCode = EXIT_CAREFUL;
+  return report;
 }
 
 /** Errors: `backup-failed`, and those of the server, such as `backup-incomplete`. */

@@ -45,7 +45,7 @@ const SERVE = 'serve --app a.js --data d';
 test('every flag of every command has a variable, and the help names it', () => {
   for (const command of allOf(oxbowCommand()).slice(1)) {
     for (const { envVar } of command.options) {
-      expect(envVar).toMatch(/^OXBOW_[A-Z_]+$/);
+      expect(envVar).toMatch(/^OXBOW_[A-Z0-9_]+$/);
       expect(command.helpInformation()).toContain(envVar);
     }
   }
@@ -56,6 +56,15 @@ test('variables give required flags and replace defaults, and the command line w
   expect(flagsOf('serve', variables)).toMatchObject({ app: 'b.js', data: 'e', port: '1' });
   expect(flagsOf(`${SERVE} --port 2 --origin z`, variables))
     .toMatchObject({ app: 'a.js', data: 'd', port: '2', origin: ['z'] });
+});
+
+test('the store in the variables of a node is not taken for the folder of a backup', () => {
+  const variables = { OXBOW_FILES: 's3://bucket/prefix' };
+  expect(flagsOf(SERVE, variables)).toMatchObject({ files: 's3://bucket/prefix' });
+  for (const line of ['backup', 'restore --from a', 'space export a']) {
+    expect(flagsOf(line, variables)).toMatchObject({ filesStore: 's3://bucket/prefix' });
+    expect(flagsOf(line, variables)).not.toHaveProperty('files');
+  }
 });
 
 test('a switch is on only if its variable says so', () => {

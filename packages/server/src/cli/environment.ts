@@ -25,6 +25,7 @@ export function withVariables(command: Command): Command {
 const CONFIRMATIONS = ['yes', 'force'];
 
 function variableOf(command: Command, option: Option): string {
+  if (option.envVar !== undefined) return option.envVar;
   const scope = CONFIRMATIONS.includes(option.name()) ? pathOf(command) : [];
   return ['oxbow', ...scope, option.name()].join('_').replaceAll('-', '_').toUpperCase();
 }

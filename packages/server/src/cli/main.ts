@@ -12,6 +12,8 @@ import type { DevFlags } from './dev.js';
 import { variablesBehind, withVariables } from './environment.js';
 import { engineCommand } from './engine.js';
 import { withDatabaseOptions } from './engine-flags.js';
+import { filesCommand } from './files/files.js';
+import { withS3Options } from './files/store-flags.js';
 import { serve, type ServeFlags } from './serve.js';
 import { reauthorizeCommand } from './reauthorize.js';
 import { spaceCommand } from './space.js';
@@ -24,7 +26,7 @@ export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
   .addCommand(serveCommand()).addCommand(devCommand()).addCommand(tokenCommand())
   .addCommand(backupCommand()).addCommand(restoreCommand())
   .addCommand(clusterCommand()).addCommand(spaceCommand()).addCommand(engineCommand())
-  .addCommand(reauthorizeCommand()).addCommand(peersKeyCommand()));
+  .addCommand(filesCommand()).addCommand(reauthorizeCommand()).addCommand(peersKeyCommand()));
 
 export async function main(argv: readonly string[]): Promise<void> {
   const command = spoken(oxbowCommand());
@@ -80,6 +82,8 @@ function serveCommand(): Command {
     .option('--processes <count>', 'use this many cores of the machine: starts as many processes behind the port');
   withDatabaseOptions(command.optionsGroup('On a database, instead of --data:'), 'keep all data in this database')
     .option('--engine-synchronous', 'you promise that a failover of the database loses no commit');
+  withS3Options(command.optionsGroup('Files in S3:')
+    .option('--files <url>', 'keep the bytes of files in s3://bucket/prefix (default: in --data; --engine has no default)'));
   return withClusterOptions(command).action((flags: ServeFlags) => serve(flags));
 }
 

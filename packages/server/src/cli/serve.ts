@@ -12,12 +12,13 @@ import type { OxbowServer } from '../host/server-options.js';
 import type { NodeLimits } from '../clients/limits.js';
 import { clusterOf, togetherOf } from './cluster-flags.js';
 import { engineOf, type EngineFlags } from './engine-flags.js';
+import { s3Of, type S3Flags } from './files/store-flags.js';
 import { surviveApp } from './program/left-behind.js';
 import { loadApp } from './program/load-app.js';
 import type { CommonOptions } from './processes/messages.js';
 import { ProcessTeam } from './processes/team.js';
 
-export interface ServeFlags extends EngineFlags {
+export interface ServeFlags extends EngineFlags, S3Flags {
   readonly app: string;
   readonly port: string;
   readonly host: string;
@@ -36,6 +37,7 @@ export interface ServeFlags extends EngineFlags {
   readonly userQuota?: string;
   readonly userQuotaMb?: string;
   readonly history?: string;
+  readonly files?: string;
   readonly filesQuota?: string;
   readonly filesPerSpace?: string;
   readonly filesGrace?: string;
@@ -124,7 +126,10 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     ...(flags.peers === undefined ? {} : { peers: { file: flags.peers } }),
     behindProxy: flags.behindProxy === true,
     resetTime: flags.resetTime === true,
-    files: { key: flags.filesKeyFile && readSecret(flags.filesKeyFile, 'key for files') },
+    files: {
+      key: flags.filesKeyFile && readSecret(flags.filesKeyFile, 'key for files'),
+      s3: s3Of(flags.files, flags),
+    },
     limits: { ...quotasOf(flags), ...historyOf(flags), ...fileLimitsOf(flags) },
   };
 }

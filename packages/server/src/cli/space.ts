@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
-import { isSpaceId, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { isSpaceId, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeErased, OrderResult, SpaceOrder } from '../cluster/order.js';
 import { withStoppedStore } from '../backup/backup-data.js';
 import {
@@ -21,11 +21,17 @@ import { setAsideIn } from '../engine/embedded/open.js';
 import { eraseOffline } from '../host/lone-node.js';
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
 import { exportPast } from './backup.js';
+import { openFolder } from './files/backup-files.js';
+import { eraseFiles, sweepStopped } from './files/erase-files.js';
+import { exportFiles, notingFiles } from './files/export-files.js';
+import { filesOf } from './files/sources.js';
+import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
 import { AT_FLAG, AT_HELP } from './moment.js';
 import { table } from './table.js';
 import { complain, say } from './program/terminal.js';
 
-interface SpaceFlags {
+interface SpaceFlags extends StoreFlags {
+  readonly files?: string;
   readonly data?: string;
   readonly url?: string;
   readonly adminTokenFile?: string;
@@ -58,11 +64,12 @@ export function spaceCommand(): Command {
     .argument('<space>', 'its name')
     .option('--json', 'prints it as JSON')
     .action((name: string, flags: SpaceFlags) => show(mustName(name), flags)));
-  command.addCommand(part('export', 'Writes all rows of a space, one line of JSON for each.')
+  command.addCommand(withStoreOptions(part('export', 'Writes all rows of a space, one line of JSON for each.'))
     .argument('<space>', 'its name')
     .option('--to <file>', 'file to write; nothing is overwritten (default: standard output)')
     .option(AT_FLAG, AT_HELP)
-    .action((name: string, flags: SpaceFlags) => exportRows(mustName(name), flags)));
+    .addOption(folderOption('OXBOW_EXPORT_FILES', 'also saves the files that the rows name, in this folder'))
+    .action((name: string, flags: SpaceFlags) => exportSpace(mustName(name), flags)));
   command.addCommand(erasing('delete', 'Deletes a space for good: here, on all nodes, and on the devices that hold it.')
     .action((name: string, flags: SpaceFlags) => erase({ kind: 'delete-space', name: mustName(name) }, flags)));
   command.addCommand(erasing('forget-history', 'Keeps the rows of a space, and erases all that was deleted or overwritten in it.')
@@ -77,7 +84,7 @@ const part = (name: string, description: string): Command => new Command(name)
   .option('--admin-token-file <file>', 'the token of its operators, for --url')
   .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token');
 
-const erasing = (name: string, description: string): Command => part(name, description)
+const erasing = (name: string, description: string): Command => withStoreOptions(part(name, description))
   .argument('<space>', 'its name')
   .option('--yes', 'does not ask whether you are sure');
 
@@ -113,19 +120,28 @@ function detailsIn(place: Place, space: SpaceId): Promise<SpaceDetails> {
   });
 }
 
-async function exportRows(space: SpaceId, flags: SpaceFlags): Promise<void> {
+async function exportSpace(space: SpaceId, flags: SpaceFlags): Promise<void> {
+  const { at, files, to } = flags;
   const place = placeOf(flags);
-  if (flags.at !== undefined) {
-    return exportPast(place, space, flags.at, (lines) => write(lines, flags.to));
-  }
+  if (files === undefined) return exportRows(place, space, at, (lines) => write(lines, to));
+  openFolder(files, { isMade: true });
+  const ids = new Set<FileId>();
+  await exportRows(place, space, at, (lines) => write(notingFiles(textIn(lines), ids), to));
+  complain(await exportFiles(place, flags, space, ids, files));
+}
+
+async function exportRows(
+  place: Place, space: SpaceId, at: string | undefined, take: (lines: Lines) => Promise<void>,
+): Promise<void> {
+  if (at !== undefined) return exportPast(place, space, at, take);
   if ('node' in place) {
-    await write(await readNode(place.node, { path: pathOf('/rows', space), waitMs: Infinity }), flags.to);
+    await take(await readNode(place.node, { path: pathOf('/rows', space), waitMs: Infinity }));
     return;
   }
   await withStoppedStore(place.data, async ({ store, isWhole }) => {
     const stored = await readSpace(store, space);
     if (stored === undefined) throw unknown(space);
-    await write(rowLines(stored), flags.to);
+    await take(rowLines(stored));
     if (isWhole) return;
     process.exitCode = EXIT_CAREFUL;
     complain('CAREFUL: the server on these data was killed, or failed. What it acknowledged last may be missing: ' +
@@ -137,17 +153,27 @@ async function erase(order: SpaceOrder, flags: SpaceFlags): Promise<void> {
   const place = placeOf(flags);
   const details = await detailsIn(place, order.name);
   await mustBeSure(order, details, flags);
-  if ('node' in place) await eraseOnline(place.node, order);
-  else {
-    complain('Erasing: the state is written anew, and the log goes on in a new file.');
-    await eraseOffline(place.data, order);
-    for (const folder of setAsideIn(place.data)) {
-      process.exitCode = EXIT_CAREFUL;
-      complain(`CAREFUL: '${folder}' holds a damaged state or log from before. Delete it if nobody needs it.`);
-    }
-  }
+  if ('node' in place) {
+    // The rows of files go first, so that the history forgets them, too.
+    if (order.kind === 'forget-history') await eraseFiles(place.node, 'collect', order.name);
+    await eraseOnline(place.node, order);
+    await eraseFiles(place.node, 'sweep', order.name);
+  } else await eraseStopped(place.data, order, flags);
   const done = order.kind === 'delete-space' ? 'is deleted' : 'has forgotten its history';
   say(`'${order.name}' ${done}. ${OTHER_COPIES}`);
+}
+
+async function eraseStopped(data: string, order: SpaceOrder, flags: StoreFlags): Promise<void> {
+  await withStore(flags, async (s3) => {
+    const hadFiles = (await filesOf(data, order.name)).rows.some(({ state }) => state === 'stored');
+    complain('Erasing: the state is written anew, and the log goes on in a new file.');
+    await eraseOffline(data, order);
+    await sweepStopped(data, order.name, s3, hadFiles);
+  }, data);
+  for (const folder of setAsideIn(data)) {
+    process.exitCode = EXIT_CAREFUL;
+    complain(`CAREFUL: '${folder}' holds a damaged state or log from before. Delete it if nobody needs it.`);
+  }
 }
 
 async function mustBeSure(

@@ -28,7 +28,7 @@ import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/lim
 import type { UserQuotas } from '../clients/user-quotas.js';
 import { diagnose } from '../admin/cluster-doctor.js';
 import { resolveCluster } from '../engine/embedded/cluster-options.js';
-import type { ServerStatus, StartingStatus } from '../cluster/status/database-status.js';
+import { isOnDatabase, type ServerStatus, type StartingStatus } from '../cluster/status/database-status.js';
 import { datedClock } from '../engine/embedded/system/machine-time.js';
 import { prepareEmbedded } from '../engine/embedded/open.js';
 import { SYSTEM_GROUP, type Engine, type ServerFigures } from '../engine/engine.js';
@@ -37,6 +37,7 @@ import { resolveEngine } from '../engine/postgres/operating/options.js';
 import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js';
 import type { NodeCopies } from '../files/copies/removal.js';
 import { openPort, urlOf } from './client-port.js';
+import { FileAdmin } from './file-admin.js';
 import { EMPTY_GAUGES } from './group-host.js';
 import { Node, notYet } from './node.js';
 import { checkFilesOptions, openFiles, type OpenFiles } from './open-files.js';
@@ -162,6 +163,7 @@ export class NodeServer implements OxbowServer {
   #node: Node | undefined;
   #prepared: PreparedEngine | undefined;
   #files: OpenFiles | undefined;
+  readonly #fileAdmin: FileAdmin;
   #newStarts = 0;
   #http: HttpServer | undefined;
   readonly #abort = new AbortController();
@@ -186,6 +188,9 @@ export class NodeServer implements OxbowServer {
     this.#certifier = peers && certifierOf(peers.file, options.logger, peers.rightOf);
     this.#chosen = chooseEngine(options);
     this.#adminToken = resolveAdminToken(options.adminToken, this.#chosen.trust);
+    this.#fileAdmin = new FileAdmin({
+      node: () => this.#presentNode, files: () => this.#files, hasAppFiles: options.app.files !== undefined,
+    });
     this.#origins = options.origins?.map(mustBeOrigin);
     const metrics = createMetrics({
       engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
@@ -305,7 +310,7 @@ export class NodeServer implements OxbowServer {
     });
     this.#prepared = prepared;
     this.#mustGoOn();
-    this.#files = openFiles(this.#options, this.#logger);
+    this.#files = await openFiles(this.#options, this.#logger, () => this.#cluster());
     // Listen first, so that health checks get an answer while the log is read: the server is alive,
     // but not ready.
     const http = await this.#listenHttp();
@@ -371,6 +376,7 @@ export class NodeServer implements OxbowServer {
       reauthorize: (user) => this.reauthorize(user),
       preview: (order) => this.#node?.engine.preview(order) ?? STARTING,
       erasedBy: async (place) => this.#node?.engine.erasedBy(place) ?? [],
+      files: this.#fileAdmin,
     };
   }
 
@@ -385,6 +391,7 @@ export class NodeServer implements OxbowServer {
   #becameReady(): void {
     this.#endListening = undefined;
     this.#resolveReady?.();
+    this.#files?.owner?.watch(this.#logger);
   }
 
   /** If other nodes have the same data, a damaged disk need not end this one. */
@@ -434,6 +441,12 @@ export class NodeServer implements OxbowServer {
       { state: this.#readiness().state, advice: this.#prepared?.obstacle };
   }
 
+  /** On a database, the id of the history stands for the cluster. */
+  #cluster(): string | undefined {
+    const status = this.#node?.engine.status(this.#figures());
+    return status && (isOnDatabase(status) ? status.database.history : status.cluster);
+  }
+
   #figures(): ServerFigures {
     return {
       state: this.#readiness().state,
@@ -453,11 +466,15 @@ export class NodeServer implements OxbowServer {
       spaceFullest: this.#gauges().spaceFullest,
     };
     const status = this.#engine.status(this.#figures());
-    return { status, findings: diagnose(status, checkup) };
+    return { status, findings: [...diagnose(status, checkup), ...await this.#fileAdmin.findings()] };
   }
 
   get #engine(): Engine {
-    if (this.#node !== undefined) return this.#node.engine;
+    return this.#presentNode.engine;
+  }
+
+  get #presentNode(): Node {
+    if (this.#node !== undefined) return this.#node;
     const { message = 'Try again.' } = this.#prepared?.obstacle ?? {};
     throw new OxbowError('server-starting', `This node is starting. ${message}`);
   }

@@ -1,9 +1,10 @@
 /** Joins the machines for files (files/) to a node: its engine, its questions and its clock. */
 import { createHash, createHmac } from 'node:crypto';
 import type { AppDefinition } from '@oxbow/sdk/model';
-import { fileRules } from '@oxbow/sdk/protocol';
+import { fileRules, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { allDone } from '../clients/all-done.js';
 import type { ServingEngine } from '../engine/engine.js';
-import type { ChunkStore } from '../files/chunk-store.js';
+import type { ChunkStore, Done } from '../files/chunk-store.js';
 import { Collector } from '../files/collector.js';
 import { Keeper } from '../files/copies/keeper.js';
 import { copyLimits, type CopyLimits } from '../files/copies/surroundings.js';
@@ -13,6 +14,7 @@ import { FileService } from '../files/file-service.js';
 import { OneStore } from '../files/one-store.js';
 import { Tickets } from '../files/tickets.js';
 import { NO_LEADER } from '../group/file-tasks.js';
+import type { FileAnswer } from '../space/file-orders.js';
 import type { GroupHostParts } from './group-host.js';
 import type { NodeQuestions } from './node-questions.js';
 
@@ -29,7 +31,7 @@ export interface FileDrivers {
 export interface NodeFilesParts extends Pick<GroupHostParts, 'app' | 'clock' | 'logger'> {
   readonly name: string;
   readonly limits: FileParts['limits'];
-  readonly engine: Pick<ServingEngine, 'groupOf' | 'leaderOf' | 'copying'>;
+  readonly engine: Pick<ServingEngine, 'groupOf' | 'leaderOf' | 'copying' | 'nodes'>;
   readonly questions: Pick<NodeQuestions, 'askForFiles'>;
 }
 
@@ -41,6 +43,8 @@ export class NodeFiles {
   readonly collector: Collector;
   /** Undefined: clients get no files. */
   readonly routes: FileRoutes | undefined;
+  readonly #node: NodeFilesParts;
+  readonly #isShared: boolean;
 
   constructor(node: NodeFilesParts, drivers: FileDrivers, tickets: Tickets | undefined) {
     const { store, random } = drivers;
@@ -65,6 +69,29 @@ export class NodeFiles {
     this.service = new FileService(parts, this.keeper ?? new OneStore(parts));
     this.collector = new Collector(parts, this.service);
     this.routes = tickets && new FileRoutes(parts, this.service, tickets);
+    this.#node = node;
+    this.#isShared = store.isShared;
+  }
+
+  /** Calls `done` when no node has a folder of the space without a row, or says why one may. */
+  sweepEverywhere(space: SpaceId, done: Done): void {
+    if (this.#isShared) return this.service.sweep(space, done);
+    const { name, engine, questions } = this.#node;
+    const nodes = [...new Set([name, ...engine.nodes ?? []])].sort();
+    allDone<string, FileAnswer | undefined>(
+      nodes, (node, next) => questions.askForFiles(node, { what: 'sweep', space }, next),
+      (answers) => {
+        for (const [at, answer] of answers.entries()) {
+          if (answer && 'code' in answer) return done(new OxbowError(answer.code, `${nodes[at]}: ${answer.message}`));
+        }
+        const silent = nodes.filter((_, at) => answers[at] === undefined).join(', ');
+        done(silent === '' ? undefined : new OxbowError('node-unreachable', `No answer from ${silent}.`));
+      });
+  }
+
+  sweepHere(space: SpaceId, done: (answer: FileAnswer) => void): void {
+    this.service.sweep(space, (error) =>
+      done(error ? { code: 'files-unavailable', message: error.message } : { files: [] }));
   }
 }
 

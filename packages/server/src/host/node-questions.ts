@@ -33,7 +33,13 @@ export interface FileQuestion {
   readonly order: FileOrder;
 }
 
-type Question = NodeQuestion | FileQuestion;
+/** Delete your folders of this space that no row has, and answer when they are gone. */
+export interface SweepQuestion {
+  readonly what: 'sweep';
+  readonly space: SpaceId;
+}
+
+type Question = NodeQuestion | FileQuestion | SweepQuestion;
 type Answer = NodeAnswer | FileAnswer | HeadsFound;
 
 type Message =
@@ -47,9 +53,11 @@ export interface NodeQuestionsParts {
   readonly tell: (node: string, bytes: Uint8Array) => boolean;
   readonly hostOf: (group: number) => GroupHost | undefined;
   readonly reauthorizeHere: (user: string, done: () => void) => void;
+  readonly sweepHere: (space: SpaceId, done: (answer: FileAnswer) => void) => void;
 }
 
 const SEARCH_MS = 4_000;
+const SWEEP_MS = 300_000;
 /** A connection may have to end one renewal before it begins the next. */
 const REAUTHORIZE_MS = 2 * RENEWAL_MS + 2_000;
 
@@ -69,8 +77,11 @@ export class NodeQuestions {
     this.#ask(node, question, ms, (answer) => done(answer && 'length' in answer ? answer : undefined));
   }
 
-  askForFiles(node: string, question: FileQuestion, done: (answer?: FileAnswer) => void): void {
-    this.#ask(node, question, patienceFor(question.order), (answer) =>
+  askForFiles(
+    node: string, question: FileQuestion | SweepQuestion, done: (answer?: FileAnswer) => void,
+  ): void {
+    const ms = question.what === 'sweep' ? SWEEP_MS : patienceFor(question.order);
+    this.#ask(node, question, ms, (answer) =>
       done(answer && ('length' in answer || 'cursor' in answer) ? undefined : answer));
   }
 
@@ -133,6 +144,8 @@ export class NodeQuestions {
         const host = hostOf(question.group);
         return host ? host.askForHeads(question.ask, done) : done(undefined);
       }
+      case 'sweep':
+        return this.#parts.sweepHere(question.space, done);
       case 'reauthorize':
         return reauthorizeHere(question.user, () => done([]));
       default:

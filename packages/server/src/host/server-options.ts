@@ -2,6 +2,7 @@
 import type { AppDefinition } from '@oxbow/sdk/model';
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../clients/limits.js';
+import type { S3Options } from '../drivers/files/s3-options.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { AuthOptions } from '../drivers/tokens/auth.js';
 import type { ClusterOptions } from '../engine/embedded/cluster-options.js';
@@ -13,6 +14,11 @@ export interface FilesOptions {
    * the cluster's secret. A single server with `data` makes its own.
    */
   readonly key?: string | undefined;
+  /**
+   * Keeps the bytes in S3: `s3://bucket/prefix`, or an object with more options. Give all nodes the
+   * same. It needs the package `@aws-sdk/client-s3`. With `engine`, there is no other place.
+   */
+  readonly s3?: string | S3Options | undefined;
 }
 
 export interface ServerOptions {

@@ -3,9 +3,9 @@
  * own origin, and see the mistakes of the app in Vite's overlay.
  */
 import { realpathSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
+import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import { resolve } from 'node:path';
-import type { Duplex } from 'node:stream';
+import { pipeline, type Duplex } from 'node:stream';
 import { invariant } from '@oxbow/sdk/protocol';
 import {
   createIdResolver, normalizePath, resolveConfig,
@@ -37,8 +37,8 @@ export interface OxbowPlugin extends Plugin {
 }
 
 /**
- * Serves `/sync` from Vite's dev server, and starts the sync server again when the app changes. It
- * has no effect on `vite build`, `vite preview` and Vitest.
+ * Serves `/sync` and the files below it from Vite's dev server, and starts the sync server again
+ * when the app changes. It has no effect on `vite build`, `vite preview` and Vitest.
  *
  *     export default defineConfig({ plugins: [oxbow({ app: './src/app.ts' })] });
  */
@@ -64,6 +64,10 @@ export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions):
     },
     configureServer(server) {
       vite = server;
+      server.middlewares.use((request, response, next) => {
+        if (request.url?.startsWith(`${SYNC_PATH}/files/`) !== true) return next();
+        passOn(request, response, running?.server?.address);
+      });
     },
     async buildStart() {
       invariant(vite !== undefined, 'Vite configures its server before it starts it');
@@ -86,6 +90,22 @@ export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions):
       await dev?.close();
     },
   };
+}
+
+/** While the server is away, the connection is cut. The page then tries again, as if offline. */
+function passOn(
+  request: IncomingMessage, response: ServerResponse, address: OxbowServer['address'],
+): void {
+  if (address === undefined) return void response.destroy();
+  const { method, url: path, headers } = request;
+  const inner = httpRequest({ ...address, method, path, headers }, (answer) => {
+    response.writeHead(answer.statusCode ?? 502, answer.headers);
+    pipeline(answer, response, () => inner.destroy());
+  });
+  // The server may refuse a chunk before it has read it. That answer must still arrive.
+  inner.on('error', () => response.headersSent || response.destroy());
+  response.on('close', () => inner.destroy());
+  request.pipe(inner);
 }
 
 function devServerIn(

@@ -16,7 +16,7 @@ import { promisify } from 'node:util';
 import { findProgram } from '../../../../../../scripts/programs.mjs';
 
 const idOfNobody = (flag: string): number => Number(execFileSync('id', [flag, 'nobody']));
-const user = process.getuid?.() === 0 ? { uid: idOfNobody('-u'), gid: idOfNobody('-g') } : undefined;
+const nobody = process.getuid?.() === 0 ? { uid: idOfNobody('-u'), gid: idOfNobody('-g') } : undefined;
 
 /** The signal goes to the process group, because the id of a process that has ended is reused. */
 const RUN_UNTIL_PIPE_ENDS =
@@ -37,12 +37,17 @@ export class PrivateFolder {
   readonly #remover = spawn('sh', ['-c', REMOVE_WHEN_PIPE_ENDS, this.path], {
     detached: true, stdio: ['pipe', 'ignore', 'ignore'],
   });
-  /** Variables such as PGHOST must not lead the programs to another server. */
-  readonly #options = {
-    ...user, cwd: this.path, env: { PATH: process.env['PATH'], HOME: this.path, LC_ALL: 'C' },
-  };
+  readonly #user: typeof nobody;
+  readonly #options;
 
-  constructor() {
+  /** `keepsUser`: root runs the programs itself. */
+  constructor({ keepsUser = false } = {}) {
+    const user = keepsUser ? undefined : nobody;
+    this.#user = user;
+    // Variables such as PGHOST must not lead the programs to another server.
+    this.#options = {
+      ...user, cwd: this.path, env: { PATH: process.env['PATH'], HOME: this.path, LC_ALL: 'C' },
+    };
     if (user !== undefined) chownSync(this.path, user.uid, user.gid);
     letProcessEnd(this.#remover);
   }
@@ -51,12 +56,13 @@ export class PrivateFolder {
   write(name: string, text: string): string {
     const path = join(this.path, name);
     writeFileSync(path, text, { mode: 0o600 });
-    if (user !== undefined) chownSync(path, user.uid, user.gid);
+    if (this.#user !== undefined) chownSync(path, this.#user.uid, this.#user.gid);
     return path;
   }
 
   /** Hands a folder with all that it contains to the user who runs the programs. */
   async own(path: string): Promise<void> {
+    const user = this.#user;
     if (user !== undefined) await run('chown', ['-R', `${user.uid}:${user.gid}`, path]);
   }
 

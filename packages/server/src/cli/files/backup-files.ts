@@ -1,0 +1,104 @@
+/**
+ * The part of `oxbow backup` and `oxbow restore` that is about files. Their bytes lie in a folder
+ * beside the backups, which has the layout of a server's folder. Many backups share it.
+ */
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { ensureFolder } from '@oxbow/sdk/disk';
+import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { give, ownerOf } from '../../backup/backup-data.js';
+import {
+  called, copyFiles, deleteFolders, forAllFiles, readFile, sourceOf,
+  type FilesCopied, type PieceSource,
+} from '../../backup/file-copying.js';
+import type { BackedUpFile } from '../../backup/file-rows.js';
+import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';
+import { folderKey, type ChunkStore } from '../../files/chunk-store.js';
+import { complain } from '../program/terminal.js';
+import { withProgress } from '../progress.js';
+import type { NamedFile } from './sources.js';
+
+const EXIT_CAREFUL = 2;
+
+/** Errors: `config-invalid`. */
+export function openFolder(path: string, { isMade }: { isMade: boolean }): FolderStore {
+  if (path.includes('://')) {
+    throw new OxbowError('config-invalid', 'Here --files names a folder. The S3 store of the server is --files-store.');
+  }
+  try {
+    if (isMade) ensureFolder(path);
+    fs.opendirSync(path).closeSync();
+    return new FolderStore(path);
+  } catch (cause) {
+    throw new OxbowError('config-invalid', `Cannot use the folder '${path}' of --files: ${errorMessage(cause)}.`, { cause });
+  }
+}
+
+/** Each of these functions returns a sentence, and names the missing files on standard error. */
+export async function saveFiles(
+  files: readonly BackedUpFile[], from: readonly PieceSource[], to: ChunkStore,
+): Promise<string> {
+  const { copied, kept, missing } = await copy(files.filter(({ isLost }) => !isLost), from, to);
+  return `Files: ${copied} copied, ${kept} were there already${tellMissing(missing)}.`;
+}
+
+/** `to`: a data directory, or an S3 store. */
+export async function restoreFiles(
+  files: readonly BackedUpFile[], from: ChunkStore | undefined, to: string | ChunkStore,
+): Promise<string> {
+  const store = typeof to === 'string' ? new FolderStore(filesIn(to)) : to;
+  const { copied, kept, missing } = await copy(files, from ? [sourceOf(from)] : [], store)
+    .finally(() => typeof to === 'string' && handOver(to));
+  return `Files: ${copied} restored, ${kept} were there already${tellMissing(missing)}.`;
+}
+
+/** The service runs as the owner of its data directory, also if root has restored it. */
+function handOver(data: string): void {
+  const folder = filesIn(data);
+  if (!fs.existsSync(folder)) return;
+  const names = fs.readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  give(ownerOf(data), [folder, ...names.map((name) => join(folder, name))]);
+}
+
+export async function verifyFiles(
+  files: readonly BackedUpFile[], folder: ChunkStore,
+): Promise<string> {
+  let bytes = 0;
+  const { kept, missing } = await withProgress({ waiting: 'Checking files' }, (progress) =>
+    forAllFiles(files.filter(({ isLost }) => !isLost), async (file) => {
+      for await (const { length } of readFile(file, [sourceOf(folder)])) progress('reading', bytes += length);
+      return 'kept';
+    }));
+  const tail = tellMissing(missing);
+  if (missing.length > 0) complain('Delete the folders of these files. The next backup copies them again.');
+  return `Files: ${kept} are whole${tail}.`;
+}
+
+/** Deletes all files whose `folderKey` is not `needed`. */
+export async function pruneFiles(needed: ReadonlySet<string>, folder: ChunkStore): Promise<string> {
+  let deleted = 0;
+  for (const space of await called<readonly SpaceId[]>((done) => folder.spaces(done)) ?? []) {
+    deleted += await deleteFolders(folder, space, (place) => needed.has(folderKey({ space, place })));
+  }
+  return `Files: ${deleted} deleted.`;
+}
+
+function copy(
+  files: readonly BackedUpFile[], from: readonly PieceSource[], to: ChunkStore,
+): Promise<FilesCopied<BackedUpFile>> {
+  let bytes = 0;
+  return withProgress({ waiting: 'Copying files' }, (progress) =>
+    copyFiles(files, from, to, (more) => progress('writing', bytes += more)));
+}
+
+/** Returns the end of a sentence. */
+export function tellMissing(missing: FilesCopied<NamedFile>['missing']): string {
+  if (missing.length === 0) return '';
+  for (const { file: { space, id, place }, why } of missing) {
+    const folder = place === undefined ? '' : ` (${folderKey({ space, place })})`;
+    complain(`missing: ${id} of '${space}'${folder}. ${why}`);
+  }
+  process.exitCode = EXIT_CAREFUL;
+  complain(`CAREFUL: ${missing.length} files are missing.`);
+  return `, ${missing.length} missing`;
+}

@@ -1,0 +1,62 @@
+/** `oxbow space export --files`: saves the files that the exported rows name, each in one piece. */
+import * as fs from 'node:fs/promises';
+import { join } from 'node:path';
+import { errorMessage, fileIdsIn, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
+import { forAllFiles, readFile, sourceOf, type PieceSource } from '../../backup/file-copying.js';
+import type { NodeFlags } from '../ask-node.js';
+import { tellMissing } from './backup-files.js';
+import { dataSources, filesOf, nodeSource, type NamedFile } from './sources.js';
+import { withStore, type StoreFlags } from './store-flags.js';
+
+/** No id is longer. */
+const ID_CHARS_MAX = 100;
+
+/** Passes the texts on, and adds the ids in them to `ids`. An id may be cut in two. */
+export async function* notingFiles(
+  texts: AsyncIterable<string>, ids: Set<FileId>,
+): AsyncGenerator<string> {
+  let end = '';
+  for await (const text of texts) {
+    const joined = end + text;
+    for (const id of fileIdsIn(joined)) ids.add(id);
+    end = joined.slice(-ID_CHARS_MAX);
+    yield text;
+  }
+}
+
+/** Returns a sentence, and names the missing files on standard error. */
+export async function exportFiles(
+  from: { readonly data: string } | { readonly node: NodeFlags }, flags: StoreFlags,
+  space: SpaceId, ids: ReadonlySet<FileId>, folder: string,
+): Promise<string> {
+  const saveAll = async (sources: readonly PieceSource<NamedFile>[]): Promise<string> => {
+    const { copied, missing } = await forAllFiles(
+      [...ids].map((id) => ({ space, id })), (file) => save(file, sources, folder));
+    return `Files: ${copied} saved in '${folder}'${tellMissing(missing)}.`;
+  };
+  if ('node' in from) return saveAll([nodeSource(from.node)]);
+  const places = new Map((await filesOf(from.data, space)).rows.map(({ id, place }) => [id, place]));
+  const placed = (source: PieceSource): PieceSource<NamedFile> => async ({ id }, piece) => {
+    const place = places.get(id);
+    return place === undefined ? undefined : source({ space, id, place }, piece);
+  };
+  return withStore(flags, (store) =>
+    saveAll((store === undefined ? dataSources(from.data) : [sourceOf(store)]).map(placed)));
+}
+
+async function save(
+  file: NamedFile, sources: readonly PieceSource<NamedFile>[], folder: string,
+): Promise<'copied'> {
+  // Windows allows no colon in a name.
+  const path = join(folder, file.id.replaceAll(':', '-'));
+  const partial = `${path}.partial`;
+  try {
+    await fs.writeFile(partial, readFile(file, sources), { mode: 0o600 });
+    await fs.rename(partial, path);
+    return 'copied';
+  } catch (cause) {
+    await fs.rm(partial, { force: true });
+    throw cause instanceof OxbowError ? cause
+      : new OxbowError('backup-failed', `Cannot write '${path}': ${errorMessage(cause)}.`, { cause });
+  }
+}
