@@ -50,7 +50,9 @@ export class S3Store implements ChunkStore {
     this.#change(async () => {
       const path = `${folderKey(folder)}/`;
       const [names] = await Promise.all([this.#bucket.list(path), this.#owner?.mustOwn()]);
-      await this.#bucket.delete(names.map((name) => path + name));
+      // Some stores keep empty folders, and with them the name of the space, unless their keys are
+      // deleted. A key is never deleted together with those below it.
+      await this.#bucket.delete([...names.map((name) => path + name), path, `${spaceKey(folder.space)}/`]);
     }, done);
   }
 
