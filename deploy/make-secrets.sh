@@ -9,7 +9,7 @@ folder=${1:?Usage: make-secrets.sh FOLDER}
 mkdir -p -- "$folder"
 chmod 700 -- "$folder"
 umask 022
-for name in jwt-secret admin-token cluster-secret database-password; do
+for name in jwt-secret admin-token cluster-secret database-password files-key; do
   if [ ! -e "$folder/$name" ]; then
     secret=$(od -An -N32 -tx1 /dev/urandom)
     printf '%s' "$secret" | tr -d ' \n' >"$folder/$name"

@@ -4,6 +4,12 @@ name: oxbow-postgres
 x-engine: &engine
   OXBOW_ENGINE: postgres://oxbow@database:5432/oxbow
   OXBOW_ENGINE_PASSWORD_FILE: /run/secrets/database-password
+  # For an app with files. Also add the last two files to `secrets`, of both nodes and at the end.
+  # OXBOW_FILES: s3://bucket/prefix
+  # OXBOW_S3_REGION: eu-central-1
+  # OXBOW_S3_ACCESS_KEY_ID: …
+  # OXBOW_S3_SECRET_FILE: /run/secrets/s3-secret
+  # OXBOW_FILES_KEY_FILE: /run/secrets/files-key
 
 services:
   a:

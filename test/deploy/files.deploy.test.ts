@@ -48,6 +48,12 @@ test('the chart passes numbers, lists and special characters on as they were mea
   for (const value of ['"1000000"', '"a b"', '"$$(X): \\"y\\""']) expect(text).toContain(`value: ${value}\n`);
 });
 
+test('the chart takes the flags for S3, and its ingress forwards the routes of files', async () => {
+  const text = await rendered('postgres', [...ALL_OPTIONS, 'flags.s3-region="r"', 'secretFiles.s3-secret-file={"name":"a","key":"b"}']);
+  expect(text).toMatch(/OXBOW_S3_REGION.*OXBOW_S3_SECRET_FILE/s);
+  expect(text).toMatch(/path: \/sync\s+pathType: Prefix/);
+});
+
 test.each([undefined, 'cluster.conf', 'postgres.conf'])('systemd accepts the units, with the drop-in %s', async (dropIn) => {
   const units = mkdtempSync(join(folder, 'units-'));
   const names = readdirSync(join(DEPLOY, 'systemd')).filter((name) => !name.endsWith('.conf'));
@@ -74,7 +80,7 @@ test('make-secrets.sh makes different secrets in a private folder, and keeps tho
     return readdirSync(secrets).map((name) => readFileSync(join(secrets, name), 'utf8'));
   };
   const first = await made();
-  expect(new Set(first.filter((secret) => /^[0-9a-f]{64}$/.test(secret))).size).toBe(4);
+  expect(new Set(first.filter((secret) => /^[0-9a-f]{64}$/.test(secret))).size).toBe(5);
   expect(statSync(secrets).mode & 0o777).toBe(0o700);
   expect(await made()).toEqual(first);
 });

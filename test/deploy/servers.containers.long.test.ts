@@ -124,7 +124,7 @@ test('oxbow.service serves, and oxbow-backup.service backs it up and deletes onl
     utimesSync(join(backups, name), 0, 0);
   }
   for (const step of steps) expect(await firstOf(machines).exec(step.command ?? [], step)).toMatchObject({ code: 0 });
-  expect(readdirSync(backups).sort()).toEqual(['notes.txt', expect.stringMatching(/^oxbow-\d.*\.backup\.gz$/)]);
+  expect(readdirSync(backups).sort()).toEqual(['files', 'notes.txt', expect.stringMatching(/^oxbow-\d.*\.backup\.gz$/)]);
   await mustStop(machines);
 });
 

@@ -714,6 +714,10 @@ export const errors: readonly CodeGroup[] = [
         'An option, a limit, a key, a secret, [a file](server.md#files-that-you-write), or the answer of `authorize` cannot be used. The message says which.',
         'Correct it.',
       ],
+      'package-missing': [
+        'Files are to be kept in S3, and the optional package `@aws-sdk/client-s3` cannot be loaded.',
+        'Install it where `@oxbow/server` is installed.',
+      ],
       'app-not-found': [
         'There is no module at the path of `--app`.',
         'Give the path of a built module that exports what `defineApp` returned.',
@@ -974,6 +978,10 @@ export const errors: readonly CodeGroup[] = [
     title: 'Requests for files',
     intro: 'The [routes for files](files-server.md) answer with these codes, and with `forbidden`, `not-leader`, `server-busy` and `nodes-outdated`. A device keeps a file until the server has it.',
     codes: {
+      'files-store-foreign': [
+        'From `doctor`: the S3 store belongs to another cluster, as after a restore. This one only reads files.',
+        'If this cluster replaces the other one, run [`oxbow files adopt`](files-server.md#who-owns-the-bucket).',
+      ],
       'file-too-large': [
         '413: the file is larger than `files.bytesMax` of the app. `add` throws this at once.',
         'Make the file smaller, or raise the limit.',
@@ -995,8 +1003,8 @@ export const errors: readonly CodeGroup[] = [
         'Free some room, or use a larger disk. Uploads then go on by themselves.',
       ],
       'files-unavailable': [
-        '503: the server cannot reach its store of files, or enough copies.',
-        'Look for `files-failed` in its log. Devices try again by themselves.',
+        '503: the server cannot reach its store of files or enough copies, or may not change its S3 store. Updates go on.',
+        'Run `oxbow cluster doctor`, or look for `files-failed` in the log. Devices try again by themselves.',
       ],
       'files-off': [
         '501: the app has no `files`, or the server has no store or no secret for them. The server logs the latter two at its start.',
@@ -1131,7 +1139,7 @@ export const errors: readonly CodeGroup[] = [
     intro: '`oxbow cluster add`, `drain`, `remove`, `regroup` and `transfer-leader` end with these codes.',
     codes: {
       'command-needless': [
-        'The nodes run on [a database](postgres.md), where they join, leave and share the spaces by themselves. Or `regroup` was given to a cluster without partitions.',
+        'The nodes run on [a database](postgres.md), where they join, leave and share the spaces by themselves. Or `regroup` was given to a cluster without partitions, or `files adopt` to a server without S3.',
         'On a database, start or stop the node.',
       ],
       'node-not-empty': [

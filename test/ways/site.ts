@@ -13,6 +13,8 @@ import { SignJWT } from 'jose';
 import { expect } from 'vitest';
 import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
 import { saveBackup } from '../../packages/server/src/backup/backup-file.js';
+import type { S3Options } from '../../packages/server/src/drivers/files/s3-options.js';
+import { S3Server } from '../../packages/server/src/drivers/files/testing/s3-server.js';
 import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { nameOf, Nodes } from '../cluster/nodes.js';
@@ -23,6 +25,7 @@ import type { Way } from './ways.js';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const ADMIN_TOKEN = 'a-token-for-the-operators-of-this-test';
 const JWT_SECRET = 'a-secret-that-signs-the-tokens-of-this-test';
+const FILES_KEY = 'a-secret-for-the-tickets-of-this-test';
 const DATABASE_PASSWORD = 'a-password-of-the-database-of-this-test';
 export const SPACE_QUOTA_MB = 1;
 export const USER_QUOTA = 1_000;
@@ -45,6 +48,8 @@ export class Site {
   folder = '';
   /** The URL of the database. Undefined: the nodes use the embedded engine. */
   engine: string | undefined;
+  /** Where nodes on a database keep files. */
+  s3: { readonly server: S3Server; readonly place: Required<S3Options> } | undefined;
   #database: PostgresServer | undefined;
   #nodes: Nodes | undefined;
   #test = 0;
@@ -64,7 +69,10 @@ export class Site {
     await this.must('peers-key', this.path('peers.json'));
     await bundledApp(this.folder, '../spaces/cards-server');
     if (this.way.database !== undefined) {
-      this.#database = await PostgresServer.start({ password: DATABASE_PASSWORD });
+      const [database, s3] = await Promise.all([PostgresServer.start({ password: DATABASE_PASSWORD }), S3Server.start()]);
+      this.#database = database;
+      this.s3 = { server: s3, place: s3.newPlace() };
+      writeFileSync(this.path('files-key'), FILES_KEY, { mode: 0o600 });
       this.engine = (this.way.database === 'directly' ? this.#database : await this.#database.startPgBouncer()).url;
     }
     this.#nodes = await this.start(this.way, this.folder, this.engine);
@@ -72,19 +80,21 @@ export class Site {
 
   /** Starts servers with the app and keys of this site. The data is in `folder` or `engine`. */
   start({ nodes, flags }: Pick<Way, 'nodes' | 'flags'>, folder: string, engine?: string): Promise<Nodes> {
+    const s3 = engine === undefined ? undefined : this.s3;
     return Nodes.start({
       folder, engine, app: this.path('cards-server.mjs'), count: nodes, isAlone: nodes === 1,
       auth: ['--jwt-secret-file', this.path('jwt-secret')],
       flags: [
         ...flags, '--admin-token-file', this.path('admin-token'), '--peers', this.path('peers.json'),
         '--history', '1h', '--space-quota', `${SPACE_QUOTA_MB}`, '--user-quota', `${USER_QUOTA}`,
+        ...(s3 ? ['--files', s3.place.url, ...s3.server.flagsOf(s3.place), '--files-key-file', this.path('files-key')] : []),
       ],
     });
   }
 
   async remove(): Promise<void> {
     if (this.#nodes !== undefined) await this.stop();
-    await this.#database?.close();
+    await Promise.all([this.#database?.close(), this.s3?.server.close()]);
     rmSync(this.folder, { recursive: true, force: true });
   }
 

@@ -34,7 +34,9 @@ postgres:
 
 # To keep files in S3, which nodes on PostgreSQL need (docs/files-server.md):
 #   flags: { files: "s3://bucket/prefix", s3-region: eu-central-1, s3-access-key-id: … }
-#   secretFiles: { s3-secret-file: { name: oxbow, key: s3-secret } }
+#   secretFiles:
+#     s3-secret-file: { name: oxbow, key: s3-secret }
+#     files-key-file: { name: oxbow, key: files-key }
 
 # For each node of the embedded engine. Take a block device, and no shared file system such as NFS.
 storage:

@@ -15,7 +15,10 @@ import { ends, newFile, newSite } from './testing/files-site.js';
 
 let s3: S3Server;
 let database: PostgresServer;
-beforeAll(async () => void ([s3, database] = await Promise.all([S3Server.start(), PostgresServer.start()])));
+beforeAll(async () => {
+  [s3, database] = await Promise.all([S3Server.start(), PostgresServer.start()]);
+  await s3.untilWritable();
+});
 afterAll(() => Promise.all([s3.close(), database.close()]));
 
 const KEY = 'a-secret-for-the-tickets-of-this-test';

@@ -40,9 +40,11 @@ async function serve(limits: Partial<FilesHttpOptions['limits']> = {}, origins?:
   const tickets = ticketsOf(app, drivers);
   const { routes, service } = new NodeFiles({
     app, logger, name: 'a', limits: leader.limits, clock: systemClock,
-    engine: { groupOf: () => 0, leaderOf: () => 'a' },
+    engine: { groupOf: () => 0, leaderOf: () => 'a', nodes: ['a'] },
     questions: {
-      askForFiles(_, { space, order }, done) {
+      askForFiles(_, question, done) {
+        if (question.what !== 'files') return done();
+        const { space, order } = question;
         leader.machine.orderFiles(space, order, (answer) => setImmediate(done, answer), leader.now);
         leader.settle();
       },

@@ -4,6 +4,7 @@
  * or `*.s3.long.test.ts` (scripts/programs.mjs).
  */
 import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   CreateBucketCommand, paginateListObjectsV2, PutObjectCommand, S3Client,
@@ -15,7 +16,8 @@ import type { S3Options } from '../s3-options.js';
 const BUCKET = 'files';
 const REGION = 'test-region';
 const CREDENTIALS = { accessKeyId: 'test', secretAccessKey: 'a-secret-of-this-test' };
-const PORT_FLAGS = ['s3', 'master', 'volume', 'filer'].flatMap((part) => [`${part}.port`, `${part}.port.grpc`]);
+const PARTS = ['s3', 'master', 'volume', 'filer'];
+const PORT_FLAGS = PARTS.flatMap((part) => [`${part}.port`, `${part}.port.grpc`]);
 
 // No client of a test, here or in a child process, may look for credentials in the network.
 process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
@@ -25,6 +27,7 @@ export class S3Server {
   /** The program may lie where only the present user can read it. */
   readonly #folder = new PrivateFolder({ keepsUser: true });
   readonly #daemon: Daemon;
+  readonly #ports: readonly number[];
   readonly #client: S3Client;
   readonly #secretFile = this.#folder.write('secret', CREDENTIALS.secretAccessKey);
 
@@ -33,7 +36,6 @@ export class S3Server {
     const [client, daemon] = [server.#client, server.#daemon];
     try {
       await daemon.until(() => client.send(new CreateBucketCommand({ Bucket: BUCKET })));
-      await daemon.until(() => client.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'ready', Body: 'yes' })));
       return server;
     } catch (error) {
       await server.close();
@@ -46,6 +48,7 @@ export class S3Server {
     const { accessKeyId: accessKey, secretAccessKey: secretKey } = CREDENTIALS;
     const identities = [{ name: 'test', credentials: [{ accessKey, secretKey }], actions: ['Admin'] }];
     this.port = ports[0] ?? 0;
+    this.#ports = ports;
     this.#daemon = this.#folder.start('weed', [
       'server', '-s3', `-dir=${path}`, '-ip=127.0.0.1', '-ip.bind=127.0.0.1',
       ...PORT_FLAGS.map((flag, at) => `-${flag}=${ports[at]}`), '-s3.port.iceberg=0',
@@ -58,6 +61,13 @@ export class S3Server {
       endpoint: `http://127.0.0.1:${this.port}`, region: REGION, credentials: CREDENTIALS,
       forcePathStyle: true, maxAttempts: 1, requestChecksumCalculation: 'WHEN_REQUIRED',
     });
+  }
+
+  /** SeaweedFS lets uploads wait during its first 15 s. */
+  async untilWritable(): Promise<void> {
+    for (const Key of ['first', 'second']) {
+      await this.#daemon.until(() => this.#client.send(new PutObjectCommand({ Bucket: BUCKET, Key, Body: Key })));
+    }
   }
 
   /** A place that no other test has. `port`: that of a proxy in front of the store. */
@@ -89,5 +99,9 @@ export class S3Server {
     this.#client.destroy();
     await this.#daemon.end('SIGKILL');
     await this.#folder.remove();
+    // No flag moves these sockets.
+    for (const [at, part] of PARTS.entries()) {
+      rmSync(`/tmp/seaweedfs-${part}-grpc-${this.#ports[2 * at + 1]}.sock`, { force: true });
+    }
   }
 }
