@@ -17,3 +17,13 @@ export type { Change, FeedCall, FeedOptions } from './features/backend/feed/feed
 export type {
   FeedChange, FeedCommit, FeedRow, FeedWrite,
 } from './features/backend/feed/change.js';
+export { report } from './model/define/report.js';
+export type {
+  ReportArgs, ReportContext, ReportName, ReportOptions, ReportValue,
+} from './model/define/report.js';
+export type { ReportOf } from './model/define/inference.js';
+export { liveReport, runReport } from './features/backend/reports/run-report.js';
+export type {
+  LiveReportOptions, ReportCallOptions, ReportResult, RunReportOptions, WithReportArgs,
+} from './features/backend/reports/run-report.js';
+export type { ReportProgress } from './features/backend/reports/reporter.js';

@@ -1,0 +1,182 @@
+/** `runReport` and `liveReport`: the rounds of a `Reporter` as promises. */
+import { mustBeFunction, mustBeOptions } from '../../../api/arguments.js';
+import type { CallParts } from '../../../api/features.js';
+import { INSIDES } from '../../../api/insides.js';
+import type { Replica } from '../../../api/replica.js';
+import type { Waiting } from '../../../host/closing.js';
+import type { AppDefinition } from '../../../model/index.js';
+import type { ReportArgs, ReportName, ReportValue } from '../../../model/define/report.js';
+import { isSpaceId, OxbowError, type Value } from '../../../protocol/index.js';
+import { momentOf, timestampOf } from '../../multi-space/past.js';
+import { Reporter, type ReportProgress } from './reporter.js';
+
+/** Options of `runReport` and `liveReport`. */
+export interface ReportCallOptions extends Waiting {
+  /** A prefix and `*`, or the name of one space. Only spaces that the user may read count. */
+  readonly spaces: string;
+  /** Called whenever one more space has its result. */
+  readonly onProgress?: (progress: ReportProgress) => void;
+  /**
+   * The call fails with `report-unavailable` if it makes no progress for this long. Default: 30,000
+   * for `runReport`. `liveReport` waits until the servers are back.
+   */
+  readonly timeoutMs?: number;
+}
+
+export interface RunReportOptions extends ReportCallOptions {
+  /**
+   * The moment: `at` of an earlier result, the `timestamp` of a receipt, a date, or ms since 1970.
+   * Default: the present by the server's time.
+   */
+  readonly at?: Date | number | 'now';
+}
+
+export interface LiveReportOptions extends ReportCallOptions {
+  /** The shortest pause between two rounds. Default: 1,000. */
+  readonly everyMs?: number;
+}
+
+/** `args` is optional if the schema accepts undefined. */
+export type WithReportArgs<Args> =
+  undefined extends Args ? { readonly args?: Args } : { readonly args: Args };
+
+export interface ReportResult<V> {
+  /** The moment of all rows, as a value for `at` here and in `replica.read`. */
+  readonly at: number;
+  /** In the order of the keys. */
+  readonly values: ReadonlyMap<string, V>;
+  /** How many spaces had rows at that moment. */
+  readonly spaces: number;
+  /** On how many of them `map` has run for this result. */
+  readonly mapped: number;
+}
+
+type AnyOptions = ReportCallOptions & { readonly args?: Value };
+
+/**
+ * Runs a report of the app over many spaces, as they were at one moment. The servers run `map`, so
+ * no rows travel. They must keep the past (`oxbow serve --history 1h`). Errors: `report-failed`,
+ * `report-too-large`, `report-too-slow`, `report-unavailable`, `report-unknown`, `args-invalid`,
+ * `history-off`, `history-missing`, `app-outdated`, `server-outdated`, `replica-closed`, and the
+ * reason of the signal.
+ *
+ * @example
+ * const { values } = await runReport(replica, 'hoursByRoom', { spaces: 'team/*', args: { from } });
+ */
+export async function runReport<A extends AppDefinition, N extends ReportName<A>>(
+  replica: Replica<A>, name: N, options: RunReportOptions & WithReportArgs<ReportArgs<A, N>>,
+): Promise<ReportResult<ReportValue<A, N>>> {
+  const parts = partsOf(replica, options, "runReport(replica, name, { spaces: 'team/*', args })");
+  const { at = 'now', timeoutMs = 30_000 } = options;
+  const atUs = at === 'now' ? undefined : momentOf(at);
+  const reporter = reporterOf(parts, name, options);
+  try {
+    return await round(parts, reporter, { ...options, timeoutMs }, atUs);
+  } finally {
+    reporter.stop();
+  }
+}
+
+/**
+ * Yields the result of a report, and a new one whenever spaces have changed. Each result is exact
+ * at its own moment, but only changed spaces are mapped again. The next round begins when the loop
+ * asks for it. `break` ends it. Errors: those of `runReport`.
+ *
+ * @example
+ * for await (const { values } of liveReport(replica, 'failures', { spaces: 'site/*', signal })) {
+ *   draw(values);
+ * }
+ */
+export async function* liveReport<A extends AppDefinition, N extends ReportName<A>>(
+  replica: Replica<A>, name: N, options: LiveReportOptions & WithReportArgs<ReportArgs<A, N>>,
+): AsyncGenerator<ReportResult<ReportValue<A, N>>, never, undefined> {
+  const usage = "liveReport(replica, name, { spaces: 'team/*', args })";
+  const parts = partsOf(replica, options, usage);
+  const { closing, clock } = parts;
+  const { everyMs = 1_000, signal } = options;
+  if (!isDuration(everyMs)) throw badArgument('0 or more as everyMs', usage);
+  let changed = (): void => undefined;
+  const reporter = reporterOf(parts, name, options, () => changed());
+  let leave = (): void => undefined;
+  // The loop may be busy with a result for long. The watch must end even then.
+  const stop = (): void => reporter.stop();
+  closing.race<void>((resolve) => {
+    leave = resolve;
+    return () => undefined;
+  }, { signal }).then(stop, stop);
+  try {
+    for (;;) {
+      yield await round(parts, reporter, options, undefined);
+      await closing.race<void>((resolve) => clock.after(everyMs, resolve), { signal });
+      await closing.race<void>((resolve) => {
+        changed = () => {
+          if (!reporter.isBehind) return;
+          changed = () => undefined;
+          resolve();
+        };
+        changed();
+        return () => undefined;
+      }, { signal });
+    }
+  } finally {
+    leave();
+    stop();
+  }
+}
+
+/** Errors: `bad-argument`, `replica-closed`. */
+function partsOf<A extends AppDefinition>(
+  replica: Replica<A>, options: ReportCallOptions, usage: string,
+): CallParts<A> {
+  const parts: CallParts<A> | undefined = replica?.[INSIDES];
+  if (parts?.page === undefined || parts.app === undefined) throw badArgument('a replica', usage);
+  mustBeOptions(options, usage);
+  const { spaces, onProgress, timeoutMs = 0 } = options;
+  if (!isSpaceId(spaces)) throw badArgument('the name of a space, or its start and *', usage);
+  if (!isDuration(timeoutMs)) throw badArgument('0 or more as timeoutMs', usage);
+  if (onProgress !== undefined) mustBeFunction(onProgress, usage);
+  parts.closing.check();
+  return parts;
+}
+
+const reporterOf = <A extends AppDefinition>(
+  { app, clock, page }: CallParts<A>, report: string, { spaces, args }: AnyOptions,
+  changed?: () => void,
+): Reporter =>
+  new Reporter({ app, clock, host: () => page.present }, { report, spaces, args }, changed);
+
+function round<A extends AppDefinition, V>(
+  { closing, clock }: CallParts<A>, reporter: Reporter, options: AnyOptions,
+  atUs: number | undefined,
+): Promise<ReportResult<V>> {
+  const { onProgress, timeoutMs, signal } = options;
+  return closing.race((resolve, reject) => {
+    let isOver = false;
+    // The app's function must not run inside a turn of the replica.
+    const progress = (told: ReportProgress): void => clock.soon(() => {
+      try {
+        if (!isOver && signal?.aborted !== true) onProgress?.(told);
+      } catch (error) {
+        reject(error);
+      }
+    });
+    reporter.round({
+      atUs, timeoutMs, ...(onProgress && { progress }),
+      done: (result) => clock.soon(() => {
+        if (result instanceof OxbowError) return reject(result);
+        const { spaces, mapped } = result;
+        // reason: these are the values of the report's `map` and `reduce`.
+        const values = result.values as ReadonlyMap<string, V>;
+        resolve({ at: timestampOf(result.atUs), values, spaces, mapped });
+      }),
+    });
+    return () => {
+      isOver = true;
+    };
+  }, { signal });
+}
+
+const isDuration = (ms: unknown): boolean => typeof ms === 'number' && ms >= 0;
+
+const badArgument = (wanted: string, usage: string): OxbowError =>
+  new OxbowError('bad-argument', `Expected ${wanted}. Write: ${usage}.`);
