@@ -1,5 +1,5 @@
 /** An app whose updates build on each other across spaces. */
-import { coordination, enqueue } from '@oxbow/sdk/backend';
+import { coordination, enqueue, report } from '@oxbow/sdk/backend';
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
 import { app as accounts, eurosIn } from '../cluster/account-app.js';
 
@@ -75,6 +75,9 @@ export const app = defineApp({
       ifNeededIsRefused: 'review',
       apply: (tx, { id, from }) => tx.comment.put({ id, title: tx.in(from).card.get(id)?.title ?? '' }),
     }),
+  },
+  reports: {
+    money: report({ map: (tx, _args, emit) => emit('euros', eurosIn(tx)), reduce: (a, b) => a + b }),
   },
   access: {
     from: (space) => space.split('/')[0] ?? space,

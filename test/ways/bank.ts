@@ -9,8 +9,8 @@ export class Bank {
   /** How many transfers are committed. */
   moved = 0;
 
-  constructor(readonly site: Site) {
-    this.accounts = ['ann', 'bob', 'cal', 'dan'].map((name) => site.own(`money/${name}`));
+  constructor(readonly site: Site, stem = 'money') {
+    this.accounts = ['ann', 'bob', 'cal', 'dan'].map((name) => site.own(`${stem}/${name}`));
     this.total = this.accounts.length * FIRST_EUROS;
   }
 

@@ -19,13 +19,14 @@ import { peers } from './topics/peers.js';
 import { presence } from './topics/presence.js';
 import { quotas } from './topics/quotas.js';
 import { reauthorize } from './topics/reauthorize.js';
+import { reports } from './topics/reports.js';
 import { rules } from './topics/rules.js';
 import { transactions } from './topics/transactions.js';
 import type { Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
-  presence, jobs, changeFeed, damage, backups,
+  presence, jobs, changeFeed, reports, damage, backups,
 };
 
 export function suite(way: Way): void {

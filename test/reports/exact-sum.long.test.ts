@@ -1,0 +1,90 @@
+/** Reports over a cluster with partitions in real processes, while money moves and nodes die. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, it, onTestFinished } from 'vitest';
+import { liveReport, runReport, type ReportResult } from '@oxbow/sdk/backend';
+import { memory, openReplica, server } from '@oxbow/sdk/node';
+import { bundledApp } from '../cluster/bundled-app.js';
+import { Nodes } from '../cluster/nodes.js';
+import { urlsFor } from '../cluster/trial.js';
+import { Random } from '../sim/world/random.js';
+import { app } from './ledger-app.js';
+
+const ACCOUNTS = Array.from({ length: 1_000 }, (_, number) => `account/${number}`);
+const EUROS = 100;
+const GIVERS = 12;
+const ALL = { spaces: 'account/*', timeoutMs: 60_000 };
+const PATIENT = { timeout: 60_000, interval: 20 };
+
+it('a report over 1,000 spaces gives the exact sum while money moves and a node is killed', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'oxbow-reports-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const nodes = await Nodes.start({
+    folder, app: await bundledApp(folder, '../reports/ledger-app'), flags: ['--partitions', '--history', '1h'],
+  });
+  onTestFinished(() => nodes.stop());
+  const replicaAt = async (node: number) => {
+    const replica = await openReplica({
+      app, storage: memory(), onReport: () => undefined,
+      sync: [server(urlsFor(node, nodes.urls), { token: 'dev:bank' })],
+    });
+    onTestFinished(() => replica.close());
+    return replica;
+  };
+  const [clerk, teller, auditor, watcher] =
+    await Promise.all([replicaAt(0), replicaAt(0), replicaAt(0), replicaAt(1)]);
+  await Promise.all(ACCOUNTS.map(async (name) => (await clerk.open(name)).mutate.open(EUROS).until('committed')));
+  await clerk.close();
+
+  let [gifts, isOver] = [0, false];
+  const random = new Random(1);
+  const giving = ACCOUNTS.slice(0, GIVERS).map(async (name) => {
+    const home = await teller.open(name);
+    while (!isOver) {
+      const to = random.pick(ACCOUNTS.slice(GIVERS));
+      await home.mutate.give({ to, euros: random.int(1, 10) }).until('committed');
+      gifts += 1;
+      await sleep(100);
+    }
+  });
+  const live: ReportResult<number>[] = [];
+  const end = new AbortController();
+  const watching = (async () => {
+    const options = { ...ALL, everyMs: 100, signal: end.signal };
+    for await (const result of liveReport(watcher, 'money', options)) live.push(result);
+  })().catch((error: unknown) => error);
+  await expect.poll(() => gifts > GIVERS && live.length > 1, PATIENT).toBe(true);
+
+  const single: ReportResult<number>[] = [];
+  // Node 2 only leads spaces. Node 0 also has the link of the caller.
+  for (const victim of [2, 0]) {
+    let killed: Promise<void> | undefined;
+    single.push(await runReport(auditor, 'money', {
+      ...ALL,
+      onProgress: ({ done }) => {
+        if (done >= 300) killed ??= nodes.signal(victim, 'SIGKILL');
+      },
+    }));
+    await killed;
+    expect(nodes.isRunning(victim)).toBe(false);
+    nodes.spawn(victim);
+    await nodes.ready();
+    const [giftsBefore, roundsBefore] = [gifts, live.length];
+    await expect.poll(() => gifts > giftsBefore + GIVERS && live.length > roundsBefore, PATIENT).toBe(true);
+  }
+  isOver = true;
+  await Promise.all(giving);
+  end.abort('enough');
+  expect(await watching).toBe('enough');
+
+  for (const { values, spaces } of [...single, ...live]) {
+    expect({ sum: values.get('all'), spaces }).toEqual({ sum: ACCOUNTS.length * EUROS, spaces: ACCOUNTS.length });
+  }
+  expect(single[0]?.values, 'money has moved').not.toEqual(single[1]?.values);
+  const last = live.at(-1);
+  expect(last?.mapped).toBeLessThan(ACCOUNTS.length / 2);
+  const again = await runReport(auditor, 'money', { ...ALL, at: last?.at ?? 0 });
+  expect(again.values, 'a live result is that of its moment').toEqual(last?.values);
+}, 300_000);
