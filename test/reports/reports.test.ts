@@ -16,6 +16,10 @@ interface Booking {
   readonly room: string;
   readonly hours: number;
 }
+interface Merged {
+  readonly row: Booking;
+  readonly since: Date;
+}
 type Trouble = 'throws' | 'hangs' | 'reads' | 'hides' | 'keys' | 'text' | 'async' | 'writes' | 'number';
 
 const tables = {
@@ -51,7 +55,7 @@ const app = defineApp({
     merged: report({
       args: z.date(),
       map: (tx, since, emit) => tx.booking.all().forEach((row) => emit('all', { row, since })),
-      reduce: (a: { row: Booking; since: Date }, b) => {
+      reduce: (a: Merged, b: Merged) => {
         Object.assign(a.row, { hours: a.row.hours + b.row.hours });
         return a;
       },

@@ -22,7 +22,7 @@ export interface ReportOptions<T, S, V> {
   ) => void;
   /**
    * Combines two values of one key. It must be associative and commutative. It may change `a` and
-   * return it. Values are numbers, unless you give the parameters a type.
+   * return it. Values are numbers, unless you give both parameters a type.
    */
   readonly reduce: (a: V, b: V) => NoInfer<V>;
 }
