@@ -2,10 +2,12 @@
 import { measureFeed } from './backends/feed.js';
 import { measureJobs } from './backends/jobs.js';
 import { measureLocks } from './backends/locks.js';
+import { measureReports } from './backends/reports.js';
 import { documented } from './server-docs.js';
 
 export const partsOfBackends = {
   locks: documented('locks', measureLocks),
   jobs: documented('jobs', measureJobs),
   feed: documented('feed', measureFeed),
+  reports: documented('reports', measureReports),
 };

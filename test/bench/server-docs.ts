@@ -30,6 +30,9 @@ const ofProcesses = (title: string, figure: string): [string, ...Cell[]] =>
 const waited = (title: string, kind: string): [string, ...Cell[]] =>
   [title, `${kind}_p50_ms`, [`${kind}_p50_ms`, 'oxbow.one_space_p50_ms']];
 
+const ofReport = (title: string, kind: string): [string, ...Cell[]] =>
+  [title, `oxbow.${kind}_cpu_ms`, 'postgres.cpu_ms', [`oxbow.${kind}_cpu_ms`, 'postgres.cpu_ms']];
+
 export const TABLES = {
   cluster: [[
     ['three nodes', 'Oxbow', 'etcd', 'ratio'],
@@ -107,6 +110,15 @@ export const TABLES = {
     ['100,000 spaces, one server', 'Oxbow'],
     ['all heads are listed, ms', 'list_ms'],
     ['a new feed reads spaces of one row, per second', 'spaces_per_s'],
+  ]],
+  reports: [[
+    ['processor time for 1,000,000 rows', 'Oxbow, ms', 'PostgreSQL, ms', 'ratio'],
+    ofReport('the spaces are in memory', 'warm'),
+    ofReport('the server has just started', 'cold'),
+    ofReport('a past moment: all spaces have changed since', 'past'),
+  ], [
+    ['1,000 spaces', 'changed', 'mapped'],
+    ['a round of a live report', 'oxbow.live_changed', 'oxbow.live_mapped'],
   ]],
 } satisfies Readonly<Record<string, readonly Table[]>>;
 

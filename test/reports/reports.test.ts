@@ -20,7 +20,7 @@ interface Merged {
   readonly row: Booking;
   readonly since: Date;
 }
-type Trouble = 'throws' | 'hangs' | 'reads' | 'hides' | 'keys' | 'text' | 'async' | 'writes' | 'number';
+type Trouble = 'throws' | 'hangs' | 'sleeps' | 'reads' | 'hides' | 'keys' | 'text' | 'async' | 'writes' | 'number';
 
 const tables = {
   booking: table<Booking>()({ key: 'id', indexes: { byHours: ['hours'] } }),
@@ -68,6 +68,7 @@ const app = defineApp({
         };
         if (trouble === 'throws') throw new Error('no such room');
         if (trouble === 'hangs') for (;;);
+        if (trouble === 'sleeps') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
         if (trouble === 'reads') readAll();
         if (trouble === 'hides') expect(readAll).toThrow();
         if (trouble === 'keys') for (let key = 0; ; key++) emit(String(key), 1);
@@ -89,7 +90,8 @@ const app = defineApp({
   },
 });
 
-const HISTORY = { historyMs: 3_600_000 };
+/** On a busy machine, a large `map` must not end for its time. */
+const HISTORY = { historyMs: 3_600_000, reportMapMs: 60_000 };
 const rights = new Map<string, Claims['spaces']>();
 
 async function serve(data: string, served: AppDefinition, limits = {}) {
@@ -204,7 +206,6 @@ describe('runReport', () => {
     ['async', 'report-failed', /must be synchronous/u],
     ['writes', 'report-failed', /Cannot write in a query/u],
     ['number', 'report-failed', /a string as key/u],
-    ['hangs', 'report-too-slow', /stopped after 500 ms in 'trouble\/.'/u],
     ['reads', 'report-too-large', /more than 200000 rows/u],
     ['hides', 'report-too-large', /more than 200000 rows/u],
     ['keys', 'report-too-large', /more than 100000 keys/u],
@@ -212,7 +213,7 @@ describe('runReport', () => {
   ] as const)('ends a map with the trouble "%s" with %s, and the server goes on', async (args, code, message) => {
     const boss = await device();
     await Promise.all(['a', 'b'].map((team) => book(boss, `trouble/${team}`, 'a', 'red', 1)));
-    const failed = runReport(boss, 'troubled', { spaces: args === 'hangs' ? 'trouble/*' : 'trouble/a', args });
+    const failed = runReport(boss, 'troubled', { spaces: 'trouble/a', args });
     await expect(failed).rejects.toMatchObject({ code });
     await expect(failed).rejects.toThrow(message);
     await book(boss, 'trouble/a', 'a', 'red', 2);
@@ -336,7 +337,7 @@ describe('a report on another server', () => {
       await running?.close();
       rmSync(folder, { recursive: true, force: true });
     });
-    return async (served: AppDefinition, limits: object, own: ReturnType<typeof shop>) => {
+    return async <A extends AppDefinition>(served: AppDefinition, limits: object, own: A) => {
       await running?.close();
       const started = await serve(folder, served, limits);
       running = started.node;
@@ -369,6 +370,16 @@ describe('a report on another server', () => {
     await expect(runReport(bob, 'cents', { spaces: '*', at })).rejects.toMatchObject({ code: 'bad-migration' });
     const old = await release(shop(3), HISTORY, second);
     await expect(runReport(old, 'cents', { spaces: '*' })).rejects.toMatchObject({ code: 'app-outdated' });
+  });
+
+  it('stops a map that never ends, and the server goes on', async () => {
+    const boss = await releases()(app, { ...HISTORY, reportMapMs: 50 }, app);
+    await Promise.all(['a', 'b'].map((team) => book(boss, team, 'a', 'red', 1)));
+    for (const args of ['hangs', 'sleeps'] as const) {
+      await expect(runReport(boss, 'troubled', { spaces: '*', args })).rejects.toMatchObject({ code: 'report-too-slow' });
+    }
+    await book(boss, 'a', 'a', 'red', 2);
+    expect(await boss.read(['a'], (tx) => tx.in('a').booking.get('a')?.hours)).toBe(2);
   });
 
   it('refuses a past that takes too much memory', async () => {

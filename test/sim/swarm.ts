@@ -390,7 +390,8 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   const draw = scene.uploads === 1 ? drawWithUploads
     : scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping
     : scene.backends === 1 ? drawWithBackends : drawAll;
-  const all = draw(random, scene);
+  const bare = draw(random, scene);
+  const all = scene.backends === 1 ? plusBackends(bare, random, scene) : bare;
   const drawn = all.database === undefined ? all : slowedDown(all);
   const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, uploads: _, ...others } = scene.faults ?? {};
   return {
@@ -512,7 +513,7 @@ function drawWithBackends(random: Random, scene: Scene): Swarm {
   const few = keepingFew(dice, 0.5);
   const { partitions, paxos } = all.servers;
   return {
-    ...all, backends: drawBackends(random.fork('backends')),
+    ...all,
     app: { ...STEADY_APP, pins: all.app.pins },
     mutateEveryMs: 600, burst: 1, titleChars: 0,
     segmentBytes: Math.max(all.segmentBytes, 32 * 1_024),
@@ -522,6 +523,18 @@ function drawWithBackends(random: Random, scene: Scene): Swarm {
       ...few(all.servers), checkEveryMs: all.servers.checkEveryMs, partitions: partitions && few(partitions),
       askTimeEveryMs: 130, paxos: { ...paxos, tickMs: 80, heartbeatMs: 80, holdMs: 1_000 },
     },
+  };
+}
+
+/** Backends can also join a run of another kind, such as one with regroupings. */
+function plusBackends(swarm: Swarm, random: Random, scene: Scene): Swarm {
+  const backends = { ...drawBackends(random.fork('backends')), ...scene.faults?.backends };
+  const { servers, money } = swarm;
+  if (!backends.roles.includes('reports') || servers.historyMs > 0) return { ...swarm, backends };
+  // Reports need the past. The programs could not tell in this run which past they must see.
+  return {
+    ...swarm, backends,
+    servers: { ...servers, historyMs: 3_600_000 }, money: { ...money, countEveryMs: 0 },
   };
 }
 

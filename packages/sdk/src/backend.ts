@@ -1,5 +1,5 @@
 /**
- * What backend processes do around the data: locks, leader election, and jobs after a commit.
+ * What backend processes do around the data: locks, jobs, the change feed and reports.
  * A page that imports only `coordination`, `enqueue` and the queries loads none of the rest.
  */
 export { coordination } from './features/backend/rows/coordination.js';

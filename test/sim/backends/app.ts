@@ -3,8 +3,9 @@
  *
  * - `guarded` writes a note if its author holds the lock of the space `locks`.
  * - `order` takes a slot, which may be taken, and makes a job.
+ * - The report `weights` gives each space a number that nearly every commit changes.
  */
-import { coordination, enqueue, holds } from '@oxbow/sdk/backend';
+import { coordination, enqueue, holds, report } from '@oxbow/sdk/backend';
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
 import type { app } from '../clients/app.js';
 
@@ -18,6 +19,14 @@ export interface Order {
   readonly slot: number;
   readonly at?: number;
 }
+
+export const WEIGHED = ['booking', 'counter', 'pin', 'purse', 'list', 'note', 'order'] as const;
+/** The key of the total. No space has this name. */
+export const ALL_SPACES = 'all spaces';
+
+/** The sum of a row's characters does not depend on the order of its fields. */
+export const weightOf = (row: unknown): number =>
+  Buffer.from(JSON.stringify(row)).reduce((sum, byte) => sum + byte, 0);
 
 export function withBackends(base: typeof app) {
   const added = defineApp({
@@ -41,6 +50,17 @@ export function withBackends(base: typeof app) {
         check: (tx, { slot }) => !tx.order.has(slot),
         apply: (tx, order) => tx.order.put(order),
         server: { after: (tx, { id, at }) => enqueue(tx.in('jobs'), 'deliver', { id }, { at }) },
+      }),
+    },
+    reports: {
+      weights: report({
+        map: (tx, _args, emit, { space }) => {
+          for (const row of WEIGHED.flatMap((name): unknown[] => tx[name].all())) {
+            emit(space, weightOf(row));
+            emit(ALL_SPACES, weightOf(row));
+          }
+        },
+        reduce: (a, b) => a + b,
       }),
     },
   });

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../world/random.js';
 
-export const ROLE_NAMES = ['locks', 'jobs', 'feed'] as const;
+export const ROLE_NAMES = ['locks', 'jobs', 'feed', 'reports'] as const;
 export type RoleName = (typeof ROLE_NAMES)[number];
 
 /** Backends may write to this space, and not read it. */
@@ -14,6 +14,7 @@ export const HIDDEN = 'hidden';
 const SPACES: Readonly<Record<RoleName, readonly string[]>> = {
   locks: ['locks', 'ledger'],
   jobs: ['jobs', 'shop-a', 'shop-b'],
+  reports: [],
   feed: ['feeds/copy', HIDDEN],
 };
 

@@ -8,6 +8,7 @@ import { Reporter, type RoundResult } from '../../../packages/sdk/src/features/b
 import { rowsAfter, Violation, type Truth } from '../checks/checkers.js';
 import { truthOf } from '../setting.js';
 import { ALL_SPACES, WEIGHED, weightOf } from './app.js';
+import { HIDDEN } from './draw.js';
 import type { Role, RoleParts } from './role.js';
 import type { SimBackend } from './sim-backend.js';
 
@@ -151,7 +152,7 @@ export class ReportsRole implements Role {
     for (const [space, present] of this.#parts.setting.truths) {
       const truth = back === 0 ? present : present.formers[back - 1]?.truth ?? present;
       const shown = Number(seen.values.get(space) ?? 0);
-      const [least, most] = this.#csnsAt(truth, seen);
+      const [least, most] = space === HIDDEN ? [0, 0] : this.#csnsAt(truth, seen);
       let csn = least;
       while (csn <= most && weightAfter(truth.entries.slice(0, csn)) !== shown) csn += 1;
       if (csn > most) return `${space} weighs ${shown}, which it did not from commit ${least} to ${most}`;

@@ -38,7 +38,7 @@ export class ClientTasks {
     task.start();
   }
 
-  /** The report has failed, and each of its other tasks might block the server for as long. */
+  /** Each other task of the report might block the server for as long. */
   #tooSlow({ report }: Task, space: string): void {
     this.#outputs.log('warn', 'report-too-slow', { ...this.#connection.who, report, space });
     for (const task of [...this.#open]) if (task.report === report) task.fail('server-busy');

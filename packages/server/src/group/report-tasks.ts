@@ -263,7 +263,7 @@ export class Task implements PastReader {
       config.withinTime?.(reportMapMs, run) ?? { kind: 'done', result: run() }));
     tally.add('report_tasks');
     if (timed?.kind === 'done') this.#answer({ result: { pairs: timed.result, history, csn } });
-    else if (timed?.kind === 'starved') this.fail('server-busy');
+    else if (timed?.kind === 'starved') this.fail('report-too-slow');
     else if (timed?.kind === 'too-slow') {
       this.fail('report-too-slow', `The report '${report}' was stopped after ${reportMapMs} ms in '${space}'. Look for an endless loop, or narrow it by an index.`);
     }

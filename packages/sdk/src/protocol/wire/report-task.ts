@@ -9,7 +9,8 @@
  * | `barrier-at` | a `TaskResult` |
  * | `barrier-failed` | a text if the report has failed for good: the message of the error |
  *
- * Servers that know no tasks answer with `space-not-open`, or with rows.
+ * `report-too-slow` without a text says that the server's machine was busy, so `map` may be in time
+ * at the next try. Servers that know no tasks answer with `space-not-open`, or with rows.
  */
 import { BadField, fieldsOf, history, integer, list, text } from '../data/check.js';
 import * as limits from '../data/limits.js';

@@ -87,6 +87,8 @@ interface Round extends RoundOptions {
   mapped: number;
   /** The most spaces that have had their results. */
   mostDone: number;
+  /** How many tasks were stopped on a busy machine since the last result. */
+  stopped: number;
   /** Why the last task has got no result. */
   obstacle: string | undefined;
   cancelMark: () => void;
@@ -94,6 +96,8 @@ interface Round extends RoundOptions {
 }
 
 const TASKS_AT_ONCE = 16;
+/** A `map` that waits uses no processor, so to the server it always looks like a busy machine. */
+const STOPPED_MAX = 3;
 /** The results of all spaces together, as text. */
 const KEPT_CHARS_MAX = 128 * 1024 * 1024;
 const NOTHING = (): void => undefined;
@@ -137,7 +141,7 @@ export class Reporter {
   /** Only one round may run at a time. */
   round(options: RoundOptions): void {
     const round: Round = {
-      ...options, attempt: undefined, mapped: 0, mostDone: -1, obstacle: undefined,
+      ...options, attempt: undefined, mapped: 0, stopped: 0, mostDone: -1, obstacle: undefined,
       cancelMark: NOTHING, cancelTimeout: NOTHING,
     };
     this.#round = round;
@@ -217,6 +221,7 @@ export class Reporter {
       this.#keep(space, next);
       if (this.#keptChars > KEPT_CHARS_MAX) return this.#finish(round, tooLarge(this.#report));
       if (next.pairs !== undefined) round.mapped += 1;
+      round.stopped = 0;
       attempt.open -= 1;
       this.#advance(round, attempt);
     }, task);
@@ -236,6 +241,9 @@ export class Reporter {
     const { code } = answer;
     if (typeof past === 'string') return new OxbowError(code, past);
     if (code === 'space-not-open') return serverOutdated(space);
+    if (code === 'report-too-slow' && ++round.stopped >= STOPPED_MAX) {
+      return tooSlow(this.#report, space);
+    }
     if (code === 'forbidden') {
       return { pairs: undefined, csn: this.#watch.heads.get(space), isForbidden: true };
     }
@@ -309,6 +317,11 @@ const keptChars = (kept: Kept | undefined): number =>
 
 const serverOutdated = (space: string): OxbowError => new OxbowError(
   'server-outdated', `The server that has '${space}' is too old for reports. Update all nodes.`,
+);
+
+const tooSlow = (report: string, space: string): OxbowError => new OxbowError(
+  'report-too-slow',
+  `The report '${report}' was stopped again and again, last in '${space}'. The server is overloaded, or map waits for something.`,
 );
 
 const tooLarge = (report: string): OxbowError => new OxbowError(
