@@ -18,7 +18,7 @@
  * --members 1: rights come from rows. Clients also forget spaces, and keep queries across them.
  * --regrouping 1: groups are split and merged, and nodes are killed at each step (regrouping.ts).
  * --backends 1: backends play their roles (backends/). The seed draws the engine, unless
- * --regrouping 1 is given, too.
+ * --regrouping 1 is given, too. --role locks|jobs|feed|reports: they play only this one.
  * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
@@ -31,6 +31,7 @@
  * (--regrouping 1), --world backends (--backends 1), --world files (--uploads 1).
  */
 import { parseArgs } from 'node:util';
+import { ROLE_NAMES } from './backends/draw.js';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
 import { endHunts, hunt, SEEDS_TO_CATCH } from './bugs/planted.js';
 import { DATABASE_OUTAGES } from './database.js';
@@ -42,7 +43,7 @@ import type { Scene } from './swarm.js';
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--regrouping N] ' +
-  '[--backends N] [--uploads N] [--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--role NAME] [--uploads N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
@@ -97,6 +98,7 @@ function parsed() {
         backends: { type: 'string' },
         uploads: { type: 'string' },
         outage: { type: 'string' },
+        role: { type: 'string' },
         world: { type: 'string' },
         trace: { type: 'boolean', default: false },
         bugs: { type: 'boolean', default: false },
@@ -123,7 +125,9 @@ const counts: Scene = Object.fromEntries(COUNTS.flatMap(([name, least, most]) =>
 }));
 const outage = [...OUTAGES, 'none' as const].find((name) => name === values.outage);
 if (outage !== values.outage) misused(`There is no outage ${values.outage}: ${OUTAGES.join(', ')}, none.`);
-const scene: Scene = { ...world, ...counts, ...(outage && { outage }) };
+const role = ROLE_NAMES.find((name) => name === values.role);
+if (role !== values.role) misused(`There is no role ${values.role}: ${ROLE_NAMES.join(', ')}.`);
+const scene: Scene = { ...world, ...counts, ...(outage && { outage }), ...(role && { role }) };
 if (scene.postgres === 1) {
   if (scene.partitions === 0) misused('A database has at least one partition.');
   if (outage !== undefined && outage !== 'none' && !DATABASE_OUTAGES.includes(outage)) {

@@ -8,7 +8,7 @@
  * the servers, programs or browsers that suffer it.
  */
 import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/data/limits.js';
-import { drawBackends, type BackendSwarm } from './backends/draw.js';
+import { drawBackends, type BackendSwarm, type RoleName } from './backends/draw.js';
 import {
   DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
@@ -55,6 +55,8 @@ export interface Scene extends SharingScene {
   readonly regrouping?: number;
   /** 1: backends hold locks and run jobs, on any engine (backends/). */
   readonly backends?: number;
+  /** The only role of the backends. */
+  readonly role?: RoleName;
   /** 1: devices upload and read files, on any engine (files/). */
   readonly uploads?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
@@ -528,7 +530,8 @@ function drawWithBackends(random: Random, scene: Scene): Swarm {
 
 /** Backends can also join a run of another kind, such as one with regroupings. */
 function plusBackends(swarm: Swarm, random: Random, scene: Scene): Swarm {
-  const backends = { ...drawBackends(random.fork('backends')), ...scene.faults?.backends };
+  const role = scene.role && { roles: [scene.role] };
+  const backends = { ...drawBackends(random.fork('backends')), ...role, ...scene.faults?.backends };
   const { servers, money } = swarm;
   if (!backends.roles.includes('reports') || servers.historyMs > 0) return { ...swarm, backends };
   // Reports need the past. The programs could not tell in this run which past they must see.
@@ -651,7 +654,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'members' | 'regrouping' | 'backends' | 'uploads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

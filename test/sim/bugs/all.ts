@@ -17,6 +17,7 @@ import { PAXOS_BUGS } from './paxos.js';
 import type { PlantedBug } from './planted-bug.js';
 import { POSTGRES_BUGS } from './postgres.js';
 import { REGROUPING_BUGS } from './regrouping.js';
+import { REPORT_BUGS } from './reports.js';
 import { SERVER_GROUP_BUGS } from './server-group.js';
 import { SERVICE_BUGS } from './service.js';
 import { SEVERAL_SPACES_BUGS } from './several-spaces.js';
@@ -28,7 +29,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...ONE_SERVER_BUGS, ...SERVER_GROUP_BUGS, ...TAB_BUGS, ...PAXOS_BUGS, ...SEVERAL_SPACES_BUGS,
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
-  ...FEED_BUGS,
+  ...FEED_BUGS, ...REPORT_BUGS,
 ];
 
 /**

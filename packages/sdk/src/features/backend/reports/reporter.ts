@@ -23,13 +23,15 @@ import { encodeValue, type EncodedValue } from '../../../protocol/data/value.js'
 import {
   charsOf, decodePairs, readTaskResult, TASK_ARGS_CHARS_MAX,
 } from '../../../protocol/wire/report-task.js';
-import { HeadWatch, type HeadWatchParts, type Mark } from '../../heads/head-watch.js';
+import type { Reads } from '../../../replica/links/reads.js';
+import { HeadWatch, type Mark, type WatchHost } from '../../heads/head-watch.js';
 import { refusalOf } from '../../multi-space/past.js';
 import { Timers } from '../timers.js';
 
-export interface ReporterParts extends HeadWatchParts {
+export interface ReporterParts {
   readonly app: AppDefinition;
   readonly clock: Clock;
+  readonly host: () => WatchHost & { readonly machine: { readonly reads: Pick<Reads, 'ask'> } };
 }
 
 export interface ReportCall {
