@@ -4,7 +4,7 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -91,10 +91,13 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
   let browser: Browser;
   let inspector: Page;
   let manager: Page;
+  let failedBefore: number;
 
   const printed = (pattern: RegExp): string => pattern.exec(example.output)?.[1] ?? '';
   const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
   const shows = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
+  const failedThisMonth = async () =>
+    Number(/([\d,]+) failed/.exec(await manager.getByRole('figure').first().innerText())?.[1]?.replace(',', '') ?? 0);
 
   async function signIn(role: string): Promise<Page> {
     const context = await browser.newContext({ viewport: { width: 390, height: 844 } });
@@ -150,6 +153,14 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await expect.poll(() => monthsOn(inspector)).toEqual(thisMonthOf(1, 2, 3));
   });
 
+  test('the manager sees a chart over all 500 sites, and the inspector has none', async () => {
+    await manager.getByRole('link', { name: 'Overview' }).click({ timeout: 60_000 });
+    await shows(manager, 'Inspections at 500 sites that you manage');
+    expect(await manager.getByRole('figure').count()).toBe(4);
+    failedBefore = await failedThisMonth();
+    expect(await inspector.getByRole('link', { name: 'Overview' }).count()).toBe(0);
+  });
+
   test('the page reloads offline, and the work arrives after a restart of the servers', async () => {
     await inspector.evaluate('navigator.serviceWorker.ready.then(() => true)');
     await stop(example.child);
@@ -172,6 +183,14 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await shows(inspector, /^Approved by Manager on/);
   });
 
+  test('the inspection that has failed is mailed once, and counts in the chart', async () => {
+    await manager.getByRole('link', { name: 'Overview' }).click();
+    await expect.poll(failedThisMonth, { timeout: 60_000 }).toBe(failedBefore + 1);
+    const failures = () => readdirSync(join(data, 'mail')).map((file) => readFileSync(join(data, 'mail', file), 'utf8'))
+      .filter((mail) => mail.includes('Subject: Failed'));
+    await expect.poll(failures).toEqual([expect.stringMatching(/To: manager@[^]*North Quay Depot 1[^]*Wasps nest/)]);
+  });
+
   test('a viewer sees the inspections, and nothing to change them with', async () => {
     const viewer = await signIn('viewer');
     await viewer.getByRole('link', { name: 'North Quay Depot 1' }).first().click();
@@ -188,7 +207,7 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
 
   test('axe finds nothing on any screen, in light and dark', async () => {
     const screens = [
-      ['due', '3 sites'], ['search', 'Wasps'], ['sites', 'Harbour Logistics'],
+      ['due', '3 sites'], ['search', 'Wasps'], ['sites', 'Harbour Logistics'], ['overview', 'that you manage'],
       [`sites/site-2/${month}`, 'Plan an inspection'],
       [`sites/site-2/${month}/site-2-${month}-28`, '6 to answer'],
     ] as const;

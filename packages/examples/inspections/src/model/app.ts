@@ -3,10 +3,12 @@
  * the server knows are in server/rules.ts.
  */
 import { defineApp, mutation, reject, type ReadTx } from '@oxbow/sdk';
+import { coordination } from '@oxbow/sdk/backend';
 import { z } from 'zod';
 import { monthOf } from './days.js';
-import { homeSpace, membersSpaceOf, monthSpace } from './spaces.js';
+import { homeSpace, MAIL_JOBS, membersSpaceOf, monthSpace } from './spaces.js';
 import { answerId, id, name, role, tables, type Inspection, type Tables } from './tables.js';
+import { bySite } from './tally.js';
 
 function mustBe(tx: ReadTx<Tables>, inspection: string, state: Inspection['state']) {
   return tx.inspection.get(inspection)?.state === state || reject(`not-${state}`);
@@ -16,6 +18,7 @@ export const inspections = defineApp({
   name: 'inspections',
   version: 1,
   tables,
+  reports: { bySite },
 
   // The server asks this for each space to which a token has the right `ask`, and asks again when
   // the rows change.
@@ -29,6 +32,8 @@ export const inspections = defineApp({
   },
 
   mutations: {
+    ...coordination.mutations,
+
     // In the home of a user.
     keep: mutation({
       args: z.object({ site: id, isKept: z.boolean() }),
@@ -82,6 +87,8 @@ export const inspections = defineApp({
     }),
     finish: mutation({
       args: z.object({ inspection: id }),
+      // If it has failed, the server's rule adds a mail for each manager of the site.
+      spaces: (_args, { space }) => [membersSpaceOf(space), MAIL_JOBS],
       check: (tx, { inspection }) => mustBe(tx, inspection, 'open'),
       apply: (tx, { inspection }) => {
         const answers = tx.answer.index('byInspection').get(inspection).count();

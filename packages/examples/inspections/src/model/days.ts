@@ -5,8 +5,7 @@ export const monthOf = (day: string): string => day.slice(0, 7);
 export const dayIn = (month: string, day: number): string => `${month}-${twoDigits(day)}`;
 
 /** By the clock and time zone of this machine, so it is not for mutations. */
-export function today(): string {
-  const now = new Date();
+export function today(now = new Date()): string {
   return dayIn(`${now.getFullYear()}-${twoDigits(now.getMonth() + 1)}`, now.getDate());
 }
 

@@ -7,6 +7,7 @@
  * | `{org-1}` | staff and checklists of an organisation | its staff |
  * | `{site-7}` | a site and its members | its members |
  * | `{site-7}/2026-12` | inspections and answers of one month | the members of the site |
+ * | `jobs/mail`, `locks` | mails to send, and which backend leads | backends |
  *
  * The braces keep a site and its months in one partition, so the members can decide about both.
  */
@@ -14,6 +15,10 @@ export const homeSpace = (user: string): string => `home/${user}`;
 export const organisationSpace = (organisation: string): string => `{${organisation}}`;
 export const siteSpace = (site: string): string => `{${site}}`;
 export const monthSpace = (site: string, month: string): string => `{${site}}/${month}`;
+export const MAIL_JOBS = 'jobs/mail';
+export const LOCKS = 'locks';
+/** All sites and their months. */
+export const SITES = '{site-*';
 
 /** The space whose rows say who may use `space`: `{site-7}` for `{site-7}/2026-12`. */
 export const membersSpaceOf = (space: string): string => space.replace(/\/.*/, '');
@@ -23,5 +28,7 @@ export const rightsOf = (user: string): Record<string, 'rw' | 'w' | 'ask'> => ({
   [homeSpace(user)]: 'rw',
   // An invitation writes into the home of the guest.
   'home/*': 'w',
+  // An inspection that fails adds a job. Nobody but a backend reads the jobs.
+  [MAIL_JOBS]: 'w',
   '{*': 'ask',
 });

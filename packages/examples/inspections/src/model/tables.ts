@@ -1,16 +1,27 @@
 /** The tables. Every space has all of them, and uses a few: spaces.ts says which. */
 import { table, words, type RowOf } from '@oxbow/sdk';
+import { coordination } from '@oxbow/sdk/backend';
 import { z } from 'zod';
 
 export const id = z.string().regex(/^[\w-]{1,64}$/);
 export const role = z.enum(['manager', 'inspector', 'viewer']);
 export const name = z.string().min(1).max(100);
+const counts = z.object({ passed: z.number(), failed: z.number(), open: z.number() });
+const tally = z.record(z.string(), counts);
 
 export const tables = {
+  // In the spaces of jobs and locks.
+  ...coordination.tables,
+
   // In the home of a user.
   mySite: table({
-    /** `isKept`: the present month of the site stays on the user's devices. */
-    schema: z.object({ id, name, organisation: id, isKept: z.boolean() }),
+    schema: z.object({
+      id, name, organisation: id,
+      /** The present month of the site stays on the user's devices. */
+      isKept: z.boolean(),
+      /** A backend writes it for the managers of the site. */
+      tally: tally.optional(),
+    }),
     key: 'id', indexes: { byName: ['name'], byKept: ['isKept'] },
   }),
 
@@ -47,6 +58,9 @@ export const tables = {
 
 export type Tables = typeof tables;
 export type Role = z.infer<typeof role>;
+export type Counts = z.infer<typeof counts>;
+/** By month. */
+export type Tally = z.infer<typeof tally>;
 export type MySite = RowOf<Tables, 'mySite'>;
 export type Checklist = RowOf<Tables, 'checklist'>;
 export type Inspection = RowOf<Tables, 'inspection'>;

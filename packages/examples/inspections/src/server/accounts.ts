@@ -30,6 +30,7 @@ export interface Accounts {
   answer(request: IncomingMessage, response: ServerResponse): Promise<void>;
   /** A token that may write everything. It must never reach a browser. */
   backendToken(): Promise<string>;
+  addressOf(user: string): Promise<string | undefined>;
 }
 
 interface Saved {
@@ -84,6 +85,10 @@ export async function openAccounts(file: string, origin: string): Promise<Accoun
     async backendToken() {
       const payload = { sub: 'backend', spaces: { '*': 'all' } };
       return (await auth.api.signJWT({ body: { payload } })).token;
+    },
+    async addressOf(user) {
+      const { internalAdapter } = await auth.$context;
+      return (await internalAdapter.findUserById(user))?.email;
     },
   };
 }

@@ -1,4 +1,7 @@
-/** `npm run inspections`: starts sign-in, the sync server and the page, for this machine only. */
+/**
+ * `npm run inspections`: starts sign-in, the sync server, two backends and the page, for this
+ * machine only.
+ */
 import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer as createWebServer, type ServerResponse } from 'node:http';
@@ -6,10 +9,12 @@ import type { AddressInfo } from 'node:net';
 import { extname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createLogger, createServer } from '@oxbow/server';
+import { runBackend } from '../backend/backend.js';
 import { AUDIENCE, openAccounts } from './accounts.js';
 import { buildPage, type Files } from './build-page.js';
 import { generate } from './demo-data.js';
 import { withRules } from './rules.js';
+import { mailTransport } from './transport.js';
 
 const TYPES: Record<string, string> = {
   '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css',
@@ -22,6 +27,8 @@ const { values: flags } = parseArgs({
     data: { type: 'string' },
     port: { type: 'string', default: '5174' },
     'sync-port': { type: 'string', default: '8788' },
+    smtp: { type: 'string' },
+    'summary-at': { type: 'string', default: '0 2 * * *' },
   },
 });
 const sites = flags.large ? 500 : 12;
@@ -39,6 +46,8 @@ const sync = createServer({
   data: join(data, 'sync'),
   port: Number(flags['sync-port']),
   auth: { jwks: new URL('/api/auth/jwks', origin), issuer: origin, audience: AUDIENCE },
+  // Reports read all spaces at one moment, which is in the past while they run.
+  limits: { historyMs: 3_600_000 },
   logger: createLogger({ level: 'warn' }),
   dev: false,
   onFailure: () => process.exit(1),
@@ -52,9 +61,15 @@ web.on('request', (request, response) => {
     response.destroy();
   });
 });
-for (const signal of ['SIGINT', 'SIGTERM']) {
-  process.once(signal, () => void sync.close().then(() => process.exit()));
+const stopping = new AbortController();
+const backends: Promise<void>[] = [];
+async function stop(): Promise<void> {
+  stopping.abort();
+  await Promise.all(backends);
+  await sync.close();
+  process.exit();
 }
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void stop());
 
 const { url } = await sync.listen();
 const generated = join(data, 'generated');
@@ -63,6 +78,15 @@ if (!existsSync(generated)) {
   const rows = await generate(url, accounts, sites);
   writeFileSync(generated, '');
   console.log(`Wrote ${rows} inspections and answers.`);
+}
+// In production each backend is a process on a machine of its own.
+const transport = mailTransport(flags.smtp, join(data, 'mail'));
+for (const name of ['backend-1', 'backend-2']) {
+  backends.push(runBackend({
+    name, url, token: () => accounts.backendToken(), signal: stopping.signal,
+    post: { transport, addressOf: (user) => accounts.addressOf(user) },
+    summaryAt: flags['summary-at'],
+  }));
 }
 for (const [path, content] of await buildPage(url)) page.set(path, content);
 console.log(`

@@ -5,6 +5,7 @@ import { signOut, useDevice, type Kept } from '../session/device.js';
 import { useRoute } from './route.js';
 import { Due } from './Due.js';
 import { InspectionScreen } from './Inspection.js';
+import { Overview } from './Overview.js';
 import { Search } from './Search.js';
 import { Site } from './Site.js';
 import { Sites } from './Sites.js';
@@ -14,13 +15,18 @@ const TABS = [
   { id: 'search', label: 'Findings', icon: 'M4 11a7 7 0 1 0 14 0 7 7 0 1 0-14 0M16 16l5 5' },
   { id: 'sites', label: 'Sites', icon: 'M3 21V9l6 3V9l6 3V4h6v17zM8 17h1M13 17h1' },
 ];
+const TABS_OF_MANAGERS = [
+  ...TABS, { id: 'overview', label: 'Overview', icon: 'M5 21V11M12 21V4M19 21v-7' },
+];
 
 export function Shell() {
-  const { replica, keptNames } = useDevice();
+  const { replica, home, keptNames } = useDevice();
   // Open on every screen, so that all kept spaces are up to date when the network goes.
   const kept = useAcross(replica, keptNames);
   const route = useRoute();
-  const tab = TABS.find(({ id }) => id === route[0])?.id ?? 'due';
+  const isManager = useLive(home, (tx) => tx.mySite.all().some(({ tally }) => tally), []);
+  const tabs = isManager ? TABS_OF_MANAGERS : TABS;
+  const tab = tabs.find(({ id }) => id === route[0])?.id ?? 'due';
   return (
     <>
       <TopBar />
@@ -29,10 +35,11 @@ export function Shell() {
           {tab === 'due' && <Due kept={kept} />}
           {tab === 'search' && <Search kept={kept} />}
           {tab === 'sites' && <SitesTab kept={kept} route={route.slice(1)} />}
+          {tab === 'overview' && <Overview />}
         </Suspense>
       </main>
       <nav aria-label="Screens">
-        {TABS.map(({ id, label, icon }) => (
+        {tabs.map(({ id, label, icon }) => (
           <a key={id} href={`#/${id}`} aria-current={id === tab ? 'page' : undefined}>
             <svg viewBox="0 0 24 24" aria-hidden="true"><path d={icon} /></svg>
             {label}

@@ -1,0 +1,120 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { memory, openReplica, server } from '@oxbow/sdk/node';
+import { createServer, silentLogger } from '@oxbow/server';
+import { createTransport } from 'nodemailer';
+import { SMTPServer } from 'smtp-server';
+import { expect, onTestFinished, test } from 'vitest';
+import { inspections } from '../model/app.js';
+import { monthOf, today } from '../model/days.js';
+import { homeSpace, MAIL_JOBS, monthSpace, rightsOf, siteSpace } from '../model/spaces.js';
+import { withRules } from '../server/rules.js';
+import { runBackend } from './backend.js';
+
+const month = monthOf(today());
+const [SITE, MONTH] = [siteSpace('site-1'), monthSpace('site-1', month)];
+const IDS = Array.from({ length: 30 }, (_, index) => `inspection-${index}`);
+const NEVER = '0 0 29 2 *';
+const headerOf = (mail: string, name: string) => new RegExp(`^${name}: *(.*)$`, 'im').exec(mail.replaceAll(/\r\n +/g, ' '))?.[1];
+
+async function mailServer() {
+  const mails: string[] = [];
+  const smtp = new SMTPServer({
+    authOptional: true, disabledCommands: ['STARTTLS'], disableReverseLookup: true,
+    onData: (stream, _session, done) => void text(stream).then((mail) => {
+      mails.push(mail);
+      done();
+    }, done),
+  });
+  const listening = smtp.listen(0, '127.0.0.1');
+  await once(listening, 'listening');
+  onTestFinished(() => new Promise<void>((resolve) => smtp.close(resolve)));
+  return { mails, transport: createTransport(`smtp://127.0.0.1:${(listening.address() as AddressInfo).port}`) };
+}
+
+/** A site with 30 open inspections of one question, and two backends. Tokens are the names of users. */
+async function serveSite(summaryAt: string) {
+  const { mails, transport } = await mailServer();
+  const data = mkdtempSync(join(tmpdir(), 'oxbow-inspections-'));
+  const sync = createServer({
+    app: withRules, data, port: 0, limits: { historyMs: 3_600_000 }, logger: silentLogger,
+    auth: { authorize: async (user = '') => ({ user, spaces: user === 'backend' ? { '*': 'all' } : rightsOf(user) }) },
+  });
+  const { url } = await sync.listen();
+  onTestFinished(async () => {
+    await sync.close();
+    rmSync(data, { recursive: true });
+  });
+  async function as(user: string) {
+    const replica = await openReplica({ app: inspections, user, storage: memory(), sync: [server(url, { token: user })] });
+    onTestFinished(() => replica.close());
+    return replica;
+  }
+  const admin = await as('backend');
+  await admin.transact([SITE, MONTH, homeSpace('manager')], { id: 'site' }, (tx) => {
+    const site = { id: 'site-1', name: 'Depot', organisation: 'org-1' };
+    tx.in(SITE).site.put(site);
+    tx.in(homeSpace('manager')).mySite.put({ ...site, isKept: true });
+    for (const role of ['manager', 'inspector'] as const) tx.in(SITE).member.put({ user: role, name: role, role });
+    for (const id of IDS) {
+      tx.in(MONTH).inspection.put({
+        id, site: 'site-1', checklist: 'fire', title: 'Fire safety', due: `${month}-01`, questions: 1, state: 'open', approval: null,
+      });
+    }
+  });
+  const senders: string[] = [];
+  const stops = new Map(['first', 'second'].map((name) => {
+    const stop = new AbortController();
+    const addressOf = async (user: string) => {
+      senders.push(name);
+      return `${user}@inspections.example`;
+    };
+    const ended = runBackend({ name, url, token: async () => 'backend', post: { transport, addressOf }, summaryAt, signal: stop.signal });
+    const end = () => {
+      stop.abort();
+      return ended;
+    };
+    onTestFinished(end);
+    return [name, end];
+  }));
+  return { as, admin, mails, senders, stops };
+}
+
+test('20 failed inspections give 20 mails and reach the chart, with two backends and two inspectors', async () => {
+  const { as, admin, mails } = await serveSite(NEVER);
+  const devices = await Promise.all([as('inspector'), as('inspector')]);
+  const spaces = await Promise.all(devices.map((device) => device.open(MONTH)));
+  for (const space of spaces) await expect.poll(() => space.query((tx) => tx.inspection.all().length)).toBe(30);
+  const receipts = spaces.flatMap(({ mutate }) => IDS.slice(0, 25).map((inspection, index) => {
+    mutate.answer({ inspection, question: 0, isOk: index >= 20, note: `Leak ${index}` });
+    return mutate.finish({ inspection });
+  }));
+  await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+
+  await expect.poll(() => admin.read([MAIL_JOBS], (tx) => tx.in(MAIL_JOBS).oxbowJob.all())).toEqual([]);
+  expect(mails.map((mail) => /Question 1: Leak (\d+)/.exec(mail)?.[1]).map(Number).sort((a, b) => a - b))
+    .toEqual(IDS.slice(0, 20).map((_, index) => index));
+  expect(new Set(mails.map((mail) => headerOf(mail, 'Message-ID'))).size).toBe(20);
+  expect(new Set(mails.map((mail) => `${headerOf(mail, 'To')} ${headerOf(mail, 'Subject')}`)))
+    .toEqual(new Set(['manager@inspections.example Failed: Fire safety at Depot']));
+
+  const home = await (await as('manager')).open(homeSpace('manager'));
+  await expect.poll(() => home.query((tx) => tx.mySite.get('site-1')?.tally))
+    .toEqual({ [month]: { passed: 5, failed: 20, open: 5 } });
+});
+
+test('one of two backends sends the summary, and the other goes on when it stops', async () => {
+  const { mails, senders, stops } = await serveSite('* * * * * *');
+  await expect.poll(() => mails.length).toBeGreaterThanOrEqual(2);
+  expect(mails[0]).toMatch(/Subject: Summary of \d{4}-\d\d-\d\d[^]*Passed: 0\s+Failed: 0\s+Open: 30/);
+  const [leader = '', ...others] = new Set(senders);
+  expect(others).toEqual([]);
+
+  await stops.get(leader)?.();
+  await expect.poll(() => new Set(senders).size).toBe(2);
+  expect(new Set(mails.map((mail) => headerOf(mail, 'Message-ID'))).size).toBe(mails.length);
+});

@@ -1,0 +1,49 @@
+/**
+ * The handlers of the mail jobs. A job runs at least once, so a crash can repeat a mail. Its
+ * Message-ID comes from the job's key, by which mail programs can recognise the copy.
+ */
+import { enqueue, runReport, type Handler, type ScheduledRun } from '@oxbow/sdk/backend';
+import type { Replica } from '@oxbow/sdk/node';
+import type { SendMailOptions } from 'nodemailer';
+import type { Inspections } from '../model/app.js';
+import { monthOf, today } from '../model/days.js';
+import { MAIL_JOBS, SITES } from '../model/spaces.js';
+import { byManager, NONE, sum } from '../model/tally.js';
+
+export interface Post {
+  readonly transport: { sendMail(mail: SendMailOptions): Promise<unknown> };
+  addressOf(user: string): Promise<string | undefined>;
+}
+
+/** The arguments of the job `mail`. */
+export type Mail = { readonly user: string; readonly subject: string; readonly text: string };
+
+export const mailHandlers = (
+  replica: Replica<Inspections>, post: Post,
+): Record<string, Handler> => ({
+  async mail({ user, subject, text }: Mail, { key }) {
+    const to = await post.addressOf(user);
+    if (to === undefined) throw new Error(`The user ${user} has no account.`);
+    await post.transport.sendMail({
+      from: 'Inspections <no-reply@inspections.example>', to, subject, text,
+      messageId: `<${key}@inspections.example>`,
+    });
+  },
+
+  // Each manager gets a job of their own, so that one full mailbox repeats no other mail.
+  async night({ at }: ScheduledRun, { key, signal }) {
+    const day = today(new Date(at));
+    const { values } = await runReport(replica, 'bySite', { spaces: SITES, signal });
+    await replica.transact([MAIL_JOBS], { id: key, signal }, (tx) => {
+      for (const [user, tallies] of byManager(values)) {
+        const { passed, failed, open } = [...tallies.values()]
+          .reduce((all, tally) => sum(all, tally[monthOf(day)]), NONE);
+        const text = [
+          'This month at your sites:', '', `Passed: ${passed}`, `Failed: ${failed}`, `Open: ${open}`,
+        ].join('\n');
+        const mail: Mail = { user, subject: `Summary of ${day}`, text };
+        enqueue(tx.in(MAIL_JOBS), 'mail', mail);
+      }
+    });
+  },
+});
