@@ -119,6 +119,22 @@ groups:
           summary: The disk of {{ $labels.instance }} is slow, and commits wait for it. Use a local SSD of its own.
           description: One sync of the log in a hundred takes {{ $value | humanizeDuration }} or longer.
 
+      - alert: OxbowFilesLost
+        expr: sum by (job) (oxbow_files_lost) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: No node of {{ $labels.job }} has all chunks of {{ $value }} files. Copy their folders from a backup.
+          description: The log event file-lost names them. Devices that still have them upload them again.
+
+      - alert: OxbowFilesMissing
+        expr: oxbow_files_missing > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} lacks copies of {{ $value }} files. Run `oxbow cluster doctor`.'
+          description: This is expected while a new or repaired node fetches them, and the number falls.
+
   - name: oxbow-cluster
     rules:
       - alert: OxbowVoterMissing

@@ -36,8 +36,10 @@ function releasedApp(folder: string, name: string): string {
 
 async function todaysApp(folder: string): Promise<string> {
   const outfile = join(folder, 'app.mjs');
+  // With files, today's nodes want a link that the released ones do not know.
+  const contents = "import { app } from './app.ts';\nexport default { ...app, files: {} };\n";
   await build({
-    entryPoints: [join(RELEASED, 'app.ts')], outfile,
+    stdin: { contents, resolveDir: RELEASED, loader: 'ts' }, outfile,
     bundle: true, platform: 'node', format: 'esm', conditions: ['oxbow-source'],
   });
   return outfile;
@@ -98,6 +100,7 @@ test.each(builds)('a cluster of build %s is updated node by node, and writes to 
     }
     await expect.poll(async () =>
       new Set(await Promise.all(nodes.numbers.map((node) => stateDigest(nodes, node, folder)))).size, WAIT).toBe(1);
+    expect(nodes.logs.join()).not.toContain('bad-frame');
   } catch (error) {
     throw new Error(`${String(error)}\n${nodes.logs.join('\n')}`, { cause: error });
   } finally {

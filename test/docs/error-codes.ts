@@ -1143,8 +1143,8 @@ export const errors: readonly CodeGroup[] = [
         'On a database, start or stop the node.',
       ],
       'node-not-empty': [
-        'The node still has partitions, and is running.',
-        'Move them to others with `oxbow cluster drain`. Remove the node when `oxbow cluster status` shows that it has none.',
+        'The node is running, and still has partitions, or copies of files that other nodes are fetching.',
+        'Move partitions to others with `oxbow cluster drain`. Remove the node when `oxbow cluster status` shows that it has none, and `oxbow cluster doctor` that no file is missing or moving.',
       ],
       'quorum-at-risk': [
         'Without this node the others could not commit any more.',
@@ -1255,6 +1255,18 @@ export const errors: readonly CodeGroup[] = [
       'versions-differ': [
         'The nodes run different builds. This is normal during a rolling update.',
         'Finish the update.',
+      ],
+      'file-lost': [
+        'No node has a right copy of some chunk of a file. The log event of this name says which.',
+        'Wait for a device that has the file, or [copy its folder from a backup](files-server.md#lost-files).',
+      ],
+      'files-missing': [
+        'A node lacks copies of files, and fetches them from the others.',
+        'Wait. If the number does not fall, start all nodes, and look for `file-not-fetched` in the log.',
+      ],
+      'files-moving': [
+        'A node keeps files of partitions that it has left, until their new nodes have them.',
+        'Keep it running.',
       ],
       'regrouping-stuck': [
         'Groups are being split or merged, and this does not go on: a group has no leader, or a node cannot copy the spaces.',

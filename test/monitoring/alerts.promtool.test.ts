@@ -74,6 +74,8 @@ const cases: Readonly<Record<string, Case>> = {
     severity: 'critical',
   },
   OxbowDiskSlow: { ...slow('oxbow_log_fsync_seconds', 0.2), severity: 'warning' },
+  OxbowFilesLost: { ...level('oxbow_files_lost', 0, 1), severity: 'critical', labels: JOB },
+  OxbowFilesMissing: { ...level('oxbow_files_missing', 0, 1), severity: 'warning' },
   OxbowVoterMissing: {
     fires: { oxbow_peers_linked: always(1), oxbow_voters: always(3) },
     silent: [

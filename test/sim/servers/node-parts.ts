@@ -25,6 +25,12 @@ const LIFT_CHARS_MAX = 20;
 const STEPS_PER_TURN_MAX = 8;
 const TOLD_CHARS_PER_TURN_MAX = 1_000;
 
+const YEARS_MS = 1e13;
+
+/** As with tokens, a server whose clock is far ahead would refuse the tickets of the others. */
+const haveRightDates = ({ database, servers: { hasClocks, driftPpm, wallJumpEveryMs } }: Swarm): boolean =>
+  database === undefined && !hasClocks && driftPpm <= TRUSTED_PPM && wallJumpEveryMs === 0;
+
 /** `logged` gets each event of the node's log, after it was traced. */
 export function nodePartsOf(
   { world, swarm, rights, certifier, files }: Setting, process: Process, version: Version,
@@ -60,7 +66,10 @@ export function nodePartsOf(
       liftCharsMax: LIFT_CHARS_MAX,
       replicasActiveMax: swarm.programs.runs.activeMax,
       historyMs: swarm.servers.historyMs,
-      ...(swarm.uploads && { fileGraceMs: swarm.uploads.graceMs, fileSearchMs: swarm.uploads.searchMs }),
+      ...(swarm.uploads && {
+        fileGraceMs: swarm.uploads.graceMs, fileSearchMs: swarm.uploads.searchMs,
+        fileTicketMs: haveRightDates(swarm) ? 2_000 : YEARS_MS,
+      }),
       stepsPerTurnMax: STEPS_PER_TURN_MAX,
       toldCharsPerTurnMax: TOLD_CHARS_PER_TURN_MAX,
     },

@@ -213,6 +213,19 @@ describe('a node is refused', () => {
     expect(b.told.toSorted()).toEqual(['linked a bulk', 'linked a control']);
   });
 
+  test('never on the channel for files, which is dialled only for a node that has announced it', async () => {
+    const [a, b] = [await node('a'), await node('b')];
+    const channels = (): string[] => a.links.states().map(({ channel }) => channel);
+    want(a, 'b', b.address);
+    expect(channels()).toEqual(['control', 'bulk']);
+    a.links.wantFiles?.('b', true);
+    await expect.poll(() => b.told, WAIT).toContain('linked a files');
+    a.links.wantFiles?.('b', false);
+    await stopped(b.links);
+    await expect.poll(channels, WAIT).toEqual(['control', 'bulk']);
+    ends.pop();
+  });
+
   test('when it starts with a secret that is too short, or without its certificate files', async () => {
     await expect(async () => node('a', { trust: { kind: 'secret', secret: 'short' } }))
       .rejects.toMatchObject({ code: 'config-invalid' });

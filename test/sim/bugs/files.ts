@@ -1,0 +1,42 @@
+/** Planted bugs that show while devices upload and read files (../files/). */
+import type { ListedBug, PlantedBug } from './planted-bug.js';
+
+const server = 'packages/server/src';
+
+const bugs: readonly ListedBug[] = [
+  {
+    name: 'stored-after-one-copy',
+    what: 'a file is stored when one node has it',
+    faults: { uploads: { place: 'cluster' } },
+    file: `${server}/files/copies/quorum.ts`,
+    find: 'Math.floor(voters.length / 2) + 1;',
+    put: 'Math.min(voters.length, 1);',
+  },
+  {
+    name: 'mark-not-cleared',
+    what: 'a commit that names a marked file leaves the mark',
+    faults: { uploads: { place: 'alone', contents: 3, graceMs: 1_500, searchMs: 700 } },
+    file: `${server}/space/space-files.ts`,
+    find: 'if (marked.length === 0) return effects;',
+    put: 'if (marked.length >= 0) return effects;',
+  },
+  {
+    name: 'folder-without-place',
+    what: 'all uploads of one content have the same folder',
+    faults: { uploads: { place: 'alone', contents: 3, graceMs: 300, searchMs: 200, deleteMs: 300 } },
+    file: `${server}/group/file-tasks.ts`,
+    find: 'place: `${actor.nextCsn}-${random}`',
+    put: 'place: `1-${id.slice(-16)}`',
+  },
+  {
+    name: 'leaver-deletes-early',
+    what: 'a node that has left a group deletes a file when one member has it',
+    faults: { uploads: { place: 'partitions' } },
+    file: `${server}/files/copies/handover.ts`,
+    find: 'tally.of(piece) >= majorityOf(voters)',
+    put: 'tally.of(piece) >= 1',
+  },
+];
+
+export const FILE_BUGS: readonly PlantedBug[] =
+  bugs.map(({ faults, ...bug }) => ({ ...bug, home: { uploads: 1, ...(faults && { faults }) } }));
