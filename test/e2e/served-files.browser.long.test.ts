@@ -109,7 +109,7 @@ describe.runIf(chromium !== undefined)('in Chromium', () => {
     for (const open of [() => frame(page, url), () => page.evaluate((to) => location.assign(to), url)]) {
       await Promise.all([page.waitForEvent('download'), open()]);
     }
-    await page.goto(await uploaded(content, 'image/png'));
+    for (const claimed of ['image/png', 'application/pdf']) await page.goto(await uploaded(content, claimed));
     expect(said).not.toContain('the upload ran');
 
     // The same bytes do run if they are served plainly.

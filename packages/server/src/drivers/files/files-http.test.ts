@@ -102,11 +102,11 @@ test('only types that run no script are served as they are, and a name cannot ad
     Object.fromEntries((await fetch(ann.url({ id: photo.id, type, name }))).headers);
   expect(await headersOf('Image/JPEG; q=1')).toMatchObject({
     'content-type': 'image/jpeg', 'content-disposition': 'inline', 'cache-control': 'no-store',
-    'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff',
+    'content-security-policy': 'sandbox allow-same-origin', 'x-content-type-options': 'nosniff',
     'referrer-policy': 'no-referrer',
   });
   expect(await headersOf('image/svg+xml', 'ä"\r\nA: \'b')).toMatchObject({
-    'content-type': 'application/octet-stream',
+    'content-type': 'application/octet-stream', 'content-security-policy': 'sandbox',
     'content-disposition': "attachment; filename*=UTF-8''%C3%A4%22%0D%0AA%3A%20%27b",
   });
 });

@@ -143,6 +143,7 @@ async function sendFile(
   const type = safeType(admitted.type);
   const begin = (): ServerResponse => response.writeHead(range === undefined ? 200 : 206, {
     'Content-Type': type, 'Content-Length': to - from, 'Accept-Ranges': 'bytes',
+    'Content-Security-Policy': policyOf(type),
     'Content-Disposition': dispositionOf(type, admitted.name), ETag: `"${hashOfList(file.id)}"`,
     ...(range && { 'Content-Range': `bytes ${from}-${to - 1}/${size}` }),
   });
@@ -169,6 +170,16 @@ function written(response: ServerResponse, bytes: Uint8Array): Promise<void> {
     };
     response.once('close', done).write(bytes, done);
   });
+}
+
+/**
+ * The type and `nosniff` already keep a file from becoming a page, so the sandbox is a second line
+ * of defence. WebKit shows no PDF in a sandbox. Chromium plays a video in its own tab only if the
+ * tab keeps its origin.
+ */
+function policyOf(type: string): string {
+  if (type === 'application/pdf') return "base-uri 'none'; form-action 'none'";
+  return type === OCTET_STREAM ? 'sandbox' : 'sandbox allow-same-origin';
 }
 
 /** RFC 6266 and RFC 8187. */
