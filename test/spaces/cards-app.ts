@@ -10,6 +10,7 @@ interface Card {
 
 export const app = defineApp({
   name: 'cards',
+  files: {},
   version: 1,
   presence: unchecked<string>(),
   tables: {

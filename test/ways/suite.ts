@@ -9,6 +9,7 @@ import { access } from './topics/access.js';
 import { backups } from './topics/backups.js';
 import { damage } from './topics/damage.js';
 import { erasure } from './topics/erasure.js';
+import { filesInRows } from './topics/files.js';
 import { jobs } from './topics/jobs.js';
 import { changeFeed } from './topics/feed.js';
 import { listing } from './topics/listing.js';
@@ -25,6 +26,7 @@ import { transactions } from './topics/transactions.js';
 import type { Way } from './ways.js';
 
 const topics = {
+  files: filesInRows,
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   presence, jobs, changeFeed, reports, damage, backups,
 };
