@@ -35,10 +35,11 @@ export interface Reply {
 }
 
 type Replied = (reply: Reply) => void;
+type Taken = (why?: FileRefusal) => void;
 
 const MISSING_TOLD_MAX = 1_024;
 const FAILURES_LOGGED_MS = 60_000;
-const NO_BYTES = new Uint8Array();
+const TAKEN: Reply = { status: 204, body: new Uint8Array() };
 
 const REFUSALS = {
   'bad-request': 'This is no request for a file.',
@@ -113,8 +114,10 @@ export class FileRoutes {
         this.read(file, piece, refuse, (bytes) => done({ status: 200, body: bytes })));
     }
     if (body?.bytes.length !== bodyBytes) return refuse(refusal('file-hash-wrong'));
-    if (piece === 'list') this.#takeList(request, body, refuse, (upload) => done(json(200, upload)));
-    else this.#takeChunk(request, piece, body, refuse, () => done({ status: 204, body: NO_BYTES }));
+    if (piece === 'list') {
+      return this.#takeList(request, body, refuse, (upload) => done(json(200, upload)));
+    }
+    this.#takeChunk(request, piece, body, (why) => done(why ? refused(why) : TAKEN));
   }
 
   find(
@@ -151,7 +154,7 @@ export class FileRoutes {
       const complete = (mayPut: boolean): void => this.#service.complete(file, (missing, error) => {
         if (missing === undefined) return refuse(this.#failure(error));
         if (mayPut && missing[0] === 'list') {
-          return this.#put(file, 'list', bytes, refuse, () => complete(false));
+          return this.#put(file, 'list', bytes, (why) => (why ? refuse(why) : complete(false)));
         }
         const state: FileRow['state'] = missing.length === 0 ? 'stored' : 'coming';
         then({ state, missing: missing.filter((one) => one !== 'list').slice(0, MISSING_TOLD_MAX) });
@@ -160,30 +163,22 @@ export class FileRoutes {
     });
   }
 
-  #takeChunk(
-    request: Admitted, chunk: number, { bytes, hash }: Body, refuse: (why: FileRefusal) => void,
-    then: () => void,
-  ): void {
-    this.find(request, refuse, (file) => this.#service.hashOf(file, chunk, (wanted, error) => {
-      if (wanted === undefined) return refuse(this.#failure(error));
-      if (hash !== wanted) return refuse(refusal('file-hash-wrong'));
-      this.#put(file, chunk, bytes, refuse, then);
+  #takeChunk(request: Admitted, chunk: number, { bytes, hash }: Body, done: Taken): void {
+    this.find(request, done, (file) => this.#service.hashOf(file, chunk, (wanted, error) => {
+      if (wanted === undefined) return done(this.#failure(error));
+      if (hash !== wanted) return done(refusal('file-hash-wrong'));
+      this.#put(file, chunk, bytes, done);
     }));
   }
 
   /** The row may be deleted and its folder swept during the put, which makes the folder again. */
-  #put(
-    file: PlacedFile, piece: Piece, bytes: Uint8Array, refuse: (why: FileRefusal) => void,
-    then: () => void,
-  ): void {
+  #put(file: PlacedFile, piece: Piece, bytes: Uint8Array, done: Taken): void {
     const { space, id, place } = file;
     this.#service.copies.put(file, piece, bytes, (error) => {
       this.#parts.ask(space, { kind: 'find', id }, (answer) => {
-        const isGone = !('code' in answer) && answer.files[0]?.place !== place;
-        if (isGone) return this.#service.sweep(space, () => refuse(refusal('file-missing')));
-        if ('code' in answer) refuse(answer);
-        else if (error !== undefined) refuse(this.#failure(error));
-        else then();
+        if ('code' in answer) done(answer);
+        else if (answer.files[0]?.place === place) done(error && this.#failure(error));
+        else this.#service.sweep(space, () => done(refusal('file-missing')));
       });
     });
   }

@@ -52,6 +52,9 @@ test('a data directory that every user can read is closed to others when the ser
   await oneCommit(data);
   // Nodes of a cluster also have this file.
   fs.writeFileSync(join(data, 'clock'), '');
+  // An app with files has these.
+  fs.mkdirSync(join(data, 'files'));
+  fs.writeFileSync(join(data, 'files-key.json'), '');
   // Let all users read everything, as in data directories of earlier versions.
   const names = fs.readdirSync(data, { recursive: true, encoding: 'utf8' });
   for (const path of [data, ...names.map((name) => join(data, name))]) {

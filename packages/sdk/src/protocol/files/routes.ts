@@ -75,7 +75,8 @@ export function fileTarget({ id, piece, grant, signature, type, name }: FileRequ
 const LONE = /[\uD800-\uDFFF]/gu;
 
 export const OCTET_STREAM = 'application/octet-stream';
-const SAFE = /^(?:image\/(?:jpeg|png|gif|webp|avif)|(?:video|audio)\/(?:mp4|webm|ogg)|audio\/mpeg|application\/pdf)$/;
+const SAFE =
+  /^(image\/(jpeg|png|gif|webp|avif)|(video|audio)\/(mp4|webm|ogg)|audio\/mpeg|application\/pdf)$/;
 
 /**
  * The type with which a browser may be given a file. Any user can have written it, so it must be

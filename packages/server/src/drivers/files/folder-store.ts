@@ -64,7 +64,8 @@ export class FolderStore implements ChunkStore {
   }
 
   places(space: SpaceId, done: Found<readonly string[]>): void {
-    this.#list(join(this.#root, spaceKey(space)), (name) => (isPlace(name) ? name : undefined), done);
+    const path = join(this.#root, spaceKey(space));
+    this.#list(path, (name) => (isPlace(name) ? name : undefined), done);
   }
 
   spaces(done: Found<readonly SpaceId[]>): void {

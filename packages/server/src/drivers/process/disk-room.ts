@@ -54,7 +54,7 @@ export function diskText(use: DiskUse, level: DiskLevel): string {
     `the state ${sizeText(stateBytes)}.`;
   if (level === 'roomy') return figures;
   const cause = others > logBytes + stateBytes
-    ? 'Most of the disk is taken by other files: look for old backups, logs, and data that were set aside.'
+    ? 'Most of the disk is taken by other files: look for uploads in `files`, old backups, logs, and data that were set aside.'
     : 'Most of the disk is taken by this server: delete what your app no longer needs, or use a larger disk.';
   return `${figures} When the disk is full, the server stops. ${cause}`;
 }
