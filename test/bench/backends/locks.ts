@@ -16,9 +16,10 @@ const WAITERS = 50;
 type Waiter = (held: () => void) => Promise<void>;
 
 export async function measureLocks({ isQuick }: { readonly isQuick: boolean }): Promise<Record<string, number>> {
-  const ms = isQuick ? 1_000 : 8_000;
+  const ms = isQuick ? 3_000 : 7_000;
   const oxbow = await withNodes(3, async (connect) => {
     const spaces = await Promise.all(Array.from({ length: WAITERS }, async () => (await connect()).open('locks')));
+    await Promise.all(spaces.map((space) => space.read(() => undefined, { timeoutMs: 30_000 })));
     return handOver('oxbow', ms, spaces.map((space) => (held) => lead(space, 'bench', {}, held)));
   });
   if (spawnSync('etcd', ['--version']).status !== 0) return oxbow;
@@ -32,7 +33,7 @@ export async function measureLocks({ isQuick }: { readonly isQuick: boolean }): 
   }
 }
 
-/** The first half of the time warms the servers up. */
+/** The first half of the time warms the servers up. It begins when all are connected. */
 async function handOver(name: string, ms: number, waiters: readonly Waiter[]): Promise<Record<string, number>> {
   const from = performance.now() + ms;
   const gaps: number[] = [];
