@@ -94,8 +94,9 @@ export const TABLES = {
   ]],
   locks: [[
     ['50 waiters, three nodes', 'Oxbow', 'etcd', 'ratio'],
-    beside('etcd', 'from one holder to the next, median, ms', 'hand_over_p50_ms'),
-    beside('etcd', 'the same, p99, ms', 'hand_over_p99_ms'),
+    beside('etcd', 'held for 30 ms: from a release to the next holder, median, ms', 'hand_over_p50_ms'),
+    beside('etcd', 'the same, p90, ms', 'hand_over_p90_ms'),
+    beside('etcd', 'released at once: holders per second', 'hand_overs_per_s'),
   ]],
   jobs: [[
     ['jobs per second', 'Oxbow', 'pg-boss', 'ratio'],

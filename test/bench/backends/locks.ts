@@ -1,22 +1,25 @@
 /**
  * Measures how long a lock is free between two holders, on three nodes of Oxbow and of etcd. Each
- * waiter has its own connection, releases the lock at once, and queues again.
+ * waiter has its own connection, and queues again after its turn.
  */
 import { spawnSync } from 'node:child_process';
 import { Agent, request } from 'node:http';
 import { json } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { lead } from '@oxbow/sdk/backend';
 import { EtcdCluster } from '../etcd.js';
 import { median, quantile } from '../statistics.js';
 import { scratch, withNodes } from './served.js';
 
 const WAITERS = 50;
+/** So long that all waiters have dealt with one hand-over before the next. */
+const HOLD_MS = 30;
 
 /** Waits for the lock, calls `held`, and releases the lock. */
-type Waiter = (held: () => void) => Promise<void>;
+type Waiter = (held: () => Promise<void>) => Promise<void>;
 
 export async function measureLocks({ isQuick }: { readonly isQuick: boolean }): Promise<Record<string, number>> {
-  const ms = isQuick ? 3_000 : 7_000;
+  const ms = isQuick ? 1_500 : 4_000;
   const oxbow = await withNodes(3, async (connect) => {
     const spaces = await Promise.all(Array.from({ length: WAITERS }, async () => (await connect()).open('locks')));
     await Promise.all(spaces.map((space) => space.read(() => undefined, { timeoutMs: 30_000 })));
@@ -33,20 +36,34 @@ export async function measureLocks({ isQuick }: { readonly isQuick: boolean }): 
   }
 }
 
-/** The first half of the time warms the servers up. It begins when all are connected. */
 async function handOver(name: string, ms: number, waiters: readonly Waiter[]): Promise<Record<string, number>> {
-  const from = performance.now() + ms;
+  // Servers are slower when they have just started.
+  await gapsOf(waiters, ms, 0);
+  const since = performance.now();
+  const perS = (await gapsOf(waiters, ms, 0)).length / (performance.now() - since) * 1_000;
+  const gaps = await gapsOf(waiters, ms, HOLD_MS);
+  return {
+    [`${name}.hand_over_p50_ms`]: median(gaps), [`${name}.hand_over_p90_ms`]: quantile(gaps, 0.9),
+    [`${name}.hand_overs_per_s`]: perS,
+  };
+}
+
+/** The times from each release to the next holder. After `ms`, the queue only empties. */
+async function gapsOf(waiters: readonly Waiter[], ms: number, holdMs: number): Promise<number[]> {
+  const until = performance.now() + ms;
   const gaps: number[] = [];
-  let last = performance.now();
-  const held = (): void => {
+  let releasedAt: number | undefined;
+  const held = async (): Promise<void> => {
     const now = performance.now();
-    if (now >= from && now < from + ms) gaps.push(now - last);
-    last = now;
+    const isMeasured = holdMs === 0 || now < until;
+    if (isMeasured && releasedAt !== undefined) gaps.push(now - releasedAt);
+    if (isMeasured && holdMs > 0) await sleep(holdMs);
+    releasedAt = performance.now();
   };
   await Promise.all(waiters.map(async (waiter) => {
-    while (performance.now() < from + ms) await waiter(held);
+    while (performance.now() < until) await waiter(held);
   }));
-  return { [`${name}.hand_over_p50_ms`]: median(gaps), [`${name}.hand_over_p99_ms`]: quantile(gaps, 0.99) };
+  return gaps;
 }
 
 /** Uses etcd's own lock service, through its gateway for JSON. */
@@ -62,7 +79,7 @@ async function etcdWaiter(url: string): Promise<Waiter> {
   const { ID: lease } = await call('lease/grant', { TTL: 600 });
   return async (held) => {
     const { key } = await call('lock/lock', { name: btoa('bench'), lease });
-    held();
+    await held();
     await call('lock/unlock', { key });
   };
 }
