@@ -126,10 +126,10 @@ export const damaged = (space: SpaceId, id: FileId | undefined): OxbowError => n
   `This device has lost the file ${id} of '${space}' before the server had it. Add it again.`,
 );
 
-/** Negative if `b` is better. The last key makes all tabs choose the same copy. */
+/** Negative if `b` is better. The newer copy wins, so adding a file again repairs it. */
 const compare = (a: Copy, b: Copy): number =>
   a.bytes - b.bytes || Number(a.isUnsent ?? 0) - Number(b.isUnsent ?? 0)
-  || (a.place > b.place ? 1 : -1);
+  || a.usedAt - b.usedAt;
 
 function readNote(note: string): Copy | undefined {
   try {

@@ -132,7 +132,9 @@ export class Downloads {
     if (!copy || copy.bytes <= (piece === 'list' ? 0 : piece * chunkBytes)) return undefined;
     const usedAt = out.wallNow();
     if (piece === 0 && usedAt - copy.usedAt > USE_MS) copies.change(copy.place, { usedAt });
-    return yield* copies.get({ ...copy, id }, piece, list);
+    // If this copy is gone, a second one may have replaced it.
+    return (yield* copies.get({ ...copy, id }, piece, list)) ?? (copies.all.has(copy.place)
+      ? undefined : yield* this.#here(space, id, piece, list));
   }
 
   *#fetch(space: SpaceId, id: FileId, piece: Piece, list?: Bytes): Task<Bytes> {

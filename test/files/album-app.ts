@@ -1,0 +1,30 @@
+/** An app whose rows name files. */
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+
+interface Page {
+  readonly id: string;
+  readonly photo?: string;
+}
+
+export const album = defineApp({
+  name: 'album',
+  version: 1,
+  files: {},
+  tables: { page: table<Page>()({ key: 'id' }) },
+  mutations: {
+    put: mutation({ args: unchecked<Page>(), apply: (tx, page) => tx.page.put(page) }),
+    /** Rejected if the page exists. */
+    begin: mutation({
+      args: unchecked<Page>(),
+      check: (tx, { id }) => !tx.page.has(id) || reject('taken'),
+      apply: (tx, page) => tx.page.put(page),
+    }),
+    remove: mutation({ args: unchecked<string>(), apply: (tx, id) => void tx.page.delete(id) }),
+  },
+  access: {
+    from: (space) => space,
+    right: (tx, user) => (tx.page.has(`member ${user}`) ? 'rw' : undefined),
+  },
+});
+
+export type Album = typeof album;
