@@ -52,6 +52,8 @@ for (const engine of ENGINES) describe.runIf(engine.isHere)(`files in ${engine.n
     profile = await (engine.name === 'Firefox'
       ? launchFirefox(findBrowsers().Firefox ?? '', place, { 'dom.quotaManager.temporaryStorage.fixedLimit': FIREFOX_KIB })
       : engine.launch(place));
+    // WebKit's driver ends with its last tab.
+    await profile.open(pages.url);
   }, SCENE_MS);
   afterAll(() => profile?.close());
 

@@ -8,6 +8,7 @@ import { createServer } from '@oxbow/server';
 import { expect, onTestFinished, test } from 'vitest';
 import { testApp as app } from '../../packages/server/src/group/testing/test-app.js';
 import { findNode24 } from '../../scripts/node-24.mjs';
+import { album } from '../files/album-app.js';
 import { bundled, expectLaws, run, scratch } from './with-library.js';
 
 const node = findNode24() ?? '';
@@ -43,6 +44,18 @@ test.runIf(node !== '')('a replica on SQLite survives kill -9 with all saved upd
     expect(stored, stdout).toBeGreaterThanOrEqual(saved);
     expect(committed).toBe(stored);
     expect((await run(node, [program, join(backup, 'replica.db'), url])).stdout).toBe(stdout);
+  } finally {
+    await server.close();
+  }
+});
+
+test.runIf(node !== '')('a file on SQLite survives a restart, is sent without WebCrypto, and leaves no record', async () => {
+  const program = await bundled('sqlite-files.js', 'node-sqlite');
+  const server = createServer({ app: album, data: scratch(), port: 0, auth: { devAuth: true }, logger: { log: () => undefined } });
+  const { url } = await server.listen();
+  try {
+    const { stdout } = await run(node, ['--no-warnings', program, join(scratch(), 'replica.db'), url]);
+    expect(JSON.parse(stdout)).toEqual({ offline: true, hasRecords: true, fromServer: true });
   } finally {
     await server.close();
   }

@@ -31,9 +31,9 @@ it('useFile shows a file when it has come, never under another id, and releases 
   const page = newPage();
   const show = (id: string | null) => page.show(createElement(StrictMode, null, element({ id })));
   const shows = (what: object) => vi.waitFor(async () => {
-    await settled();
+    await settled(() => new Promise((done) => setTimeout(done, 20)));
     expect(seen.at(-1)).toMatchObject(what);
-  }, 30_000);
+  }, { timeout: 30_000, interval: 1 });
   await show(null);
   await shows({ url: undefined, state: undefined });
   await show(first);

@@ -29,12 +29,12 @@ export function indexedDbChunks(name: string): ChunkStore {
     change: (notes: Records, pieces: Records) => Promise<unknown>[], done: Done<void>,
   ): void => connection.run(async (database) => {
     const transaction = database.transaction([NOTES, PIECES], 'readwrite');
-    // If a request fails, the transaction does, and knows why.
-    const ended = transaction.done.catch((cause: unknown) => { throw transaction.error ?? cause; });
     const requests = change(transaction.objectStore(NOTES), transaction.objectStore(PIECES));
-    void Promise.allSettled(requests);
     transaction.commit();
-    await ended;
+    await Promise.all([...requests, transaction.done]).catch((cause: unknown) => {
+      // Firefox gives the reason to the request, and Chromium to the transaction.
+      throw errorName(cause) === 'AbortError' ? transaction.error ?? cause : cause;
+    });
   }, done);
   const store: ChunkStore = {
     notes: (done) => {
