@@ -189,8 +189,8 @@ export const errors: readonly CodeGroup[] = [
         'Close the space in every tab first.',
       ],
       'space-unsynced': [
-        '`replica.forget` was called while updates or conflicts wait in the space. With `peers()`, updates of others count, too. Nothing was deleted.',
-        'Go online until the updates are committed, and accept or dismiss the conflicts.',
+        '`replica.forget` was called while updates, files or conflicts wait in the space. With `peers()`, updates of others count, too. Nothing was deleted.',
+        'Go online until the server has the updates and files, and accept or dismiss the conflicts.',
       ],
       'space-not-open': [
         'The space was closed before this call, or while it waited, or `across` has not opened it. Or `inspect()` was asked about a space that is not open in this replica.',
@@ -337,7 +337,7 @@ export const errors: readonly CodeGroup[] = [
         'Check the disk. If `openReplica` fails with this code, delete the store. For a server, see [a damaged state](cluster.md#a-damaged-state-without-other-nodes).',
       ],
       'store-full': [
-        "The disk or the browser's quota is full. The write is repeated until there is space. After 10 s, updates are sent to the server without being saved.",
+        "The disk or the browser's quota is full. The write is repeated until there is space. After 10 s, updates are sent to the server without being saved. `add` of a file fails with this code.",
         'Free space. `usageBytes` and `quotaBytes` show how much there is.',
       ],
       'store-failed': [
@@ -349,7 +349,7 @@ export const errors: readonly CodeGroup[] = [
         'Nothing.',
       ],
       'store-evicted': [
-        'The browser deleted the store. The message names the spaces whose unsent updates were lost with it. [Some browsers](browsers.md#how-they-differ) delete the traces, too.',
+        'The browser deleted the store. The message names the spaces whose unsent updates or files were lost with it. [Some browsers](browsers.md#how-they-differ) delete the traces, too.',
         'Tell the user. Call `keepStorage()`. Import a file of `exportUnsynced()` if there is one.',
       ],
       'store-deleted': [
@@ -481,7 +481,7 @@ export const errors: readonly CodeGroup[] = [
         'Try again. `replica.stored()` names the spaces on this device.',
       ],
       'server-outdated': [
-        '`replica.spaces`, a feed or a report needs a newer server. With `tabs()`, the tab that is connected to the server may also run an older build.',
+        '`replica.spaces`, a file, a feed or a report needs a newer server. With `tabs()`, the tab that is connected to the server may also run an older build.',
         'Update the server, or reload the other tabs.',
       ],
       'history-off': [
@@ -975,6 +975,24 @@ export const errors: readonly CodeGroup[] = [
     },
   },
   {
+    title: 'Files on a device',
+    intro: 'The calls of [`@oxbow/sdk/files`](files.md) also fail with the codes of the store, and with those of the next group.',
+    codes: {
+      'file-unreadable': [
+        '`add` could not read the content. The file may have been changed or deleted since the user chose it.',
+        'Let the user choose it again.',
+      ],
+      'file-damaged': [
+        'Reported: the device has lost bytes of a file that the server does not have. The message names the space and the id.',
+        'Add the file again. It gets the same id, so the rows need no change.',
+      ],
+      'files-left-out': [
+        'Reported: `exportUnsynced` has only the updates, and some files are unsynced.',
+        'Save these files with `blob()`, and add them on the other device.',
+      ],
+    },
+  },
+  {
     title: 'Requests for files',
     intro: 'The [routes for files](files-server.md) answer with these codes, and with `forbidden`, `not-leader`, `server-busy` and `nodes-outdated`. A device keeps a file until the server has it.',
     codes: {
@@ -987,7 +1005,7 @@ export const errors: readonly CodeGroup[] = [
         'Make the file smaller, or raise the limit.',
       ],
       'file-hash-wrong': [
-        '422: the bytes of a chunk or a list do not fit the id of the file. They were not kept.',
+        '422: the bytes of a chunk or a list do not fit the id of the file. They were not kept. A device also gives this code for wrong bytes that it has fetched.',
         'Nothing, if it happens once. Otherwise look for a proxy that changes bodies, or add the file again.',
       ],
       'file-missing': [
@@ -1003,7 +1021,7 @@ export const errors: readonly CodeGroup[] = [
         'Free some room, or use a larger disk. Uploads then go on by themselves.',
       ],
       'files-unavailable': [
-        '503: the server cannot reach its store of files or enough copies, or may not change its S3 store. Updates go on.',
+        '503: the server cannot reach its store of files or enough copies, or may not change its S3 store. Updates go on. A device also gives this code if it cannot reach the server.',
         'Run `oxbow cluster doctor`, or look for `files-failed` in the log. Devices try again by themselves.',
       ],
       'files-off': [

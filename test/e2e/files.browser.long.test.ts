@@ -46,48 +46,46 @@ afterAll(async () => {
 
 for (const engine of ENGINES) describe.runIf(engine.isHere)(`files in ${engine.name}`, () => {
   let profile: Profile;
+  let tab: Tab;
 
   beforeAll(async () => {
     const place = mkdtempSync(join(folder, 'profile-'));
     profile = await (engine.name === 'Firefox'
       ? launchFirefox(findBrowsers().Firefox ?? '', place, { 'dom.quotaManager.temporaryStorage.fixedLimit': FIREFOX_KIB })
       : engine.launch(place));
-    // WebKit's driver ends with its last tab.
-    await profile.open(pages.url);
+    tab = await profile.open(pages.url);
   }, SCENE_MS);
   afterAll(() => profile?.close());
 
-  async function open(user: string, offline: boolean, known?: Tab): Promise<Tab> {
-    const tab = known ?? await profile.open(pages.url);
-    await tab.evaluate((args) => album.open(...args), [user, url, offline] as const);
-    await tab.until(() => album.must().replica.health.files);
-    return tab;
+  async function open(user: string, offline: boolean, where = tab): Promise<void> {
+    await where.reload();
+    await where.evaluate((args) => album.open(...args), [user, url, offline] as const);
+    await where.until(() => album.must().replica.health.files);
   }
 
   test('a file that a second tab has added offline is sent after a reload, and another user has it offline', async () => {
-    const [first, second] = [await open('ann', true), await open('ann', true)];
+    const second = await profile.open(pages.url);
+    await open('ann', true);
+    await open('ann', true, second);
     const { id, digest } = await second.evaluate((size) => album.add(size), 2 * MIB + 1);
-    await first.until(() => album.must().replica.health.files?.unsynced === 1 && album.wouldWarn());
-    expect(await first.evaluate((of) => album.digest(of), id)).toBe(digest);
+    await tab.until(() => album.must().replica.health.files?.unsynced === 1 && album.wouldWarn());
+    expect(await tab.evaluate((of) => album.digest(of), id)).toBe(digest);
     await second.close();
-    await first.reload();
-    await open('ann', false, first);
-    await first.evaluate((of) => album.must().photos.stored(of), id);
-    await first.until(() => !album.wouldWarn());
-    expect(await first.evaluate(() => album.signOut('ann'))).toEqual([]);
+    await open('ann', false);
+    await tab.evaluate((of) => album.must().photos.stored(of), id);
+    await tab.until(() => !album.wouldWarn());
+    expect(await tab.evaluate(() => album.signOut('ann'))).toEqual([]);
 
-    await open('bob', false, first);
-    expect(await first.evaluate((of) => album.digest(of), id)).toBe(digest);
-    await first.reload();
-    await open('bob', true, first);
-    expect(await first.evaluate((of) => album.digest(of), id)).toBe(digest);
-    expect(await first.evaluate(() => album.reports)).toEqual([]);
-    await first.evaluate(() => album.signOut('bob'));
-    await first.close();
+    await open('bob', false);
+    expect(await tab.evaluate((of) => album.digest(of), id)).toBe(digest);
+    await open('bob', true);
+    expect(await tab.evaluate((of) => album.digest(of), id)).toBe(digest);
+    expect(await tab.evaluate(() => album.reports)).toEqual([]);
+    await tab.evaluate(() => album.signOut('bob'));
   }, SCENE_MS);
 
   test('a large file has an address of the server, and an SVG has one that is no image', async () => {
-    const tab = await open('cat', false);
+    await open('cat', false);
     const seen = await tab.evaluate(async (id) => {
       const { photos } = album.must();
       const { url: address } = await photos.url(id, { type: 'video/mp4', timeoutMs: 30_000 });
@@ -104,11 +102,10 @@ for (const engine of ENGINES) describe.runIf(engine.isHere)(`files in ${engine.n
       types: ['video/mp4', 'application/octet-stream'],
     });
     await tab.evaluate(() => album.signOut('cat'));
-    await tab.close();
   }, SCENE_MS);
 
   test('the loss of an unsent file with the databases is reported, and files can be added again', async () => {
-    const tab = await open('dan', true);
+    await open('dan', true);
     await tab.evaluate(() => album.add(10));
     await tab.until(() => localStorage.getItem('oxbow/dan')?.includes('files'));
     await tab.evaluate(() => {
@@ -120,15 +117,13 @@ for (const engine of ENGINES) describe.runIf(engine.isHere)(`files in ${engine.n
     expect(await tab.evaluate((of) => album.digest(of), id)).toBe(digest);
     expect(await tab.evaluate(() => album.must().replica.health.files)).toMatchObject({ unsynced: 1, hereBytes: 10 });
     await tab.evaluate(() => album.signOut('dan'));
-    await tab.close();
   }, SCENE_MS);
 
   if (engine.name === 'Firefox') test('a file beyond the quota gives store-full, and leaves the room for others', async () => {
-    const tab = await open('fay', true);
+    await open('fay', true);
     const code = await tab.evaluate((size) => album.add(size).catch((error: { code: string }) => error.code), 12 * MIB);
     expect(code).toBe('store-full');
     const { id, digest } = await tab.evaluate((size) => album.add(size), 2 * MIB);
     expect(await tab.evaluate((of) => album.digest(of), id)).toBe(digest);
-    await tab.close();
   }, SCENE_MS);
 });

@@ -303,6 +303,20 @@ describe.concurrent('the cache', () => {
   });
 });
 
+test.concurrent('an upload does not begin anew when its space is deleted on the way', async ({ expect, onTestFinished }) => {
+  const world = await deviceWorld({ onTestFinished });
+  const { photos, replica } = await world.filled(1);
+  world.requests.length = 0;
+  world.meddle = async (_what, pass) => {
+    world.meddle = undefined;
+    await new Promise((done) => world.node.order({ kind: 'delete-space', name: 'team' as SpaceId }, done));
+    return pass();
+  };
+  await photos.add(content(7));
+  await until(() => expect(replica.health.files?.hereBytes).toBe(0));
+  expect(world.requests).toEqual(['POST list']);
+});
+
 test.concurrent('each tab adds, reads and keeps files, and the next keeper goes on with an upload', async ({ expect, onTestFinished }) => {
   const world = await deviceWorld({ onTestFinished });
   const { ids: [kept = '', read = ''], contents, photos: bobs } = await world.filled(150, 150);

@@ -78,7 +78,10 @@ export class FileServer {
       if (status < 300) return bytes;
       const isTicketBad = status === 401 || status === 403;
       if (isTicketBad) this.#tickets.delete(space);
-      if (isTicketBad && !isLast) continue;
+      // The ticket may have ended with the deletion of the space, and a list would begin the file
+      // anew. The next attempt of the upload knows.
+      const mayBeDeleted = status === 401 && method === 'POST' && piece === 'list';
+      if (isTicketBad && !isLast && !mayBeDeleted) continue;
       const { code, message } = jsonOf(bytes);
       throw typeof code === 'string' ? new OxbowError(code, String(message))
         : unavailable(`HTTP status ${status}`);
