@@ -7,10 +7,12 @@ import {
   destroyStorage, file, memory, openReplica, OxbowError, tabs, type SpaceId, type Storage,
 } from '@oxbow/sdk/node';
 import type { ChunkStore } from '@oxbow/sdk/storage';
-import { describe, test } from 'vitest';
+import { describe, test, vi } from 'vitest';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { album } from './album-app.js';
 import { bytesOf, CHUNK, content, deviceWorld, until, type Device } from './device-world.js';
+
+vi.setConfig({ maxConcurrency: 20 });
 
 const here = ({ photos }: Device, ids: readonly string[]): boolean[] =>
   ids.map((id) => photos.state(id).hereBytes === photos.state(id).bytes);
