@@ -22,8 +22,11 @@ const pure = [
   'packages/examples/calendar/src/{ics,time}/**/*.test.ts',
   'test/checkers/*.test.ts',
 ];
-/** By default there is one worker fewer than there are cores. */
-const inParallel = { maxWorkers: availableParallelism(), sequence: { groupOrder: 0 } };
+/**
+ * By default there is one worker fewer than there are cores. Long tests get one more than there are
+ * cores, because they mostly wait for elections and timeouts.
+ */
+const inParallel = { maxWorkers: availableParallelism() + (withLong ? 1 : 0), sequence: { groupOrder: 0 } };
 /** `npm test` gives these tests only the processor time that the others leave (scripts/test.mjs). */
 const computing = { ...inParallel, testTimeout: 3_600_000 };
 
