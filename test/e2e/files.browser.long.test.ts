@@ -104,6 +104,20 @@ for (const engine of ENGINES) describe.runIf(engine.isHere)(`files in ${engine.n
     await tab.evaluate(() => album.signOut('cat'));
   }, SCENE_MS);
 
+  // Firefox does not cache a page that has a Web Lock.
+  if (engine.name !== 'Firefox') test('a page that comes back from the back/forward cache still has its files, and sends new ones', async () => {
+    await open('gus', false);
+    const before = await tab.evaluate(() => album.add(10));
+    await tab.evaluate((id) => album.must().photos.stored(id), before.id);
+    await tab.until(() => !album.wouldWarn());
+    await tab.leave(() => { location.href = '/elsewhere'; });
+    await tab.leave(() => history.back());
+    await tab.until((id) => album.must().photos.state(id).hereBytes === 10, before.id);
+    const { id } = await tab.evaluate(() => album.add(10));
+    await tab.evaluate((of) => album.must().photos.stored(of), id);
+    await tab.evaluate(() => album.signOut('gus'));
+  }, SCENE_MS);
+
   test('the loss of an unsent file with the databases is reported, and files can be added again', async () => {
     await open('dan', true);
     await tab.evaluate(() => album.add(10));

@@ -1,4 +1,4 @@
-/** `@oxbow/sdk/files` against a real server. The tests mostly wait, so they run at the same time. */
+/** `@oxbow/sdk/files` against a real server. The tests mostly wait, so they run together. */
 import { resolveObjectURL } from 'node:buffer';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -148,7 +148,7 @@ export class Device {
   read(space: string, id: FileId, timeoutMs: number, done: (code?: string) => void, chunk = 0): void {
     const { contents, checks } = this.#parts;
     if (contents.find((one) => one.id === id)?.pieces.has(chunk) !== true) return done();
-    this.#files?.read(spaceId(space), id, chunk, timeoutMs, (got) => {
+    this.#files?.read({ space: spaceId(space), id, piece: chunk }, timeoutMs, (got) => {
       if (!got.ok) return done(got.error.code);
       checks.mustBeRight(this.process.name, id, chunk, got.value);
       this.read(space, id, timeoutMs, done, chunk + 1);

@@ -118,9 +118,9 @@ export interface Store {
 }
 
 /**
- * Where the files of a replica lie (docs/files.md). Each copy of a file has a place, with a note and
- * the pieces of the file. Writes to one place take effect in the order of the calls. Errors: those
- * of `Store.write`.
+ * Where the files of a replica lie. Each copy of a file has a place, with a note and the pieces of
+ * the file. Writes to one place take effect in the order of the calls. Errors: those of
+ * `Store.write`.
  */
 export interface ChunkStore {
   /** The notes of all places. */

@@ -95,18 +95,19 @@ export class Files<A extends AppDefinition = AppDefinition> {
     const { size, byteLength }: { size?: number; byteLength?: number } = Object(content);
     if ((size ?? byteLength) === undefined) throw badArgument('add(blob), or add(bytes)');
     const part = async (from: number, to: number): Promise<Bytes> => {
-      if (isOver) throw new Error('the call has ended');
       if ('size' in content) return new Uint8Array(await content.slice(from, to).arrayBuffer());
       const { buffer, byteOffset } = 'buffer' in content ? content : new Uint8Array(content);
       return new Uint8Array(buffer, byteOffset + from, to - from).slice();
     };
-    const read = (from: number, to: number, done: Done<Bytes>): void => void part(from, to).then(
-      (value) => done({ ok: true, value }),
-      (cause: unknown) => done({ ok: false, error: unreadable(cause) }),
-    );
-    let isOver = false;
-    return this.#wait<FileId>(waiting, (machine, done) => {
-      machine.add(this.#space.id, { size: size ?? byteLength ?? 0, read }, done);
+    return this.#wait<FileId>(waiting, (machine, added) => {
+      let isOver = false;
+      const read = (from: number, to: number, done: Done<Bytes>): void => {
+        (isOver ? Promise.reject(new Error('the call has ended')) : part(from, to)).then(
+          (value) => done({ ok: true, value }),
+          (cause: unknown) => done({ ok: false, error: unreadable(cause) }),
+        );
+      };
+      machine.add(this.#space.id, { size: size ?? byteLength ?? 0, read }, added);
       return () => { isOver = true; };
     });
   }
@@ -236,21 +237,33 @@ export class Files<A extends AppDefinition = AppDefinition> {
     const { timeoutMs = 5_000 } = options;
     const count = chunkCount(id, fileRules(this.#insides.parts.app.files ?? {}).chunkBytes);
     let chunk = 0;
-    return async () => (chunk === count ? undefined : this.#wait<Bytes>(options, (machine, done) =>
-      machine.read(this.#space.id, id, chunk++, timeoutMs, done)));
+    return async () => {
+      if (chunk === count) return undefined;
+      const what = { space: this.#space.id, id, piece: chunk++ };
+      return this.#wait<Bytes>(options, (machine, done) => machine.read(what, timeoutMs, done));
+    };
   }
 
-  /** `begin` may return a function, which is called when the wait ends. */
+  /**
+   * `begin` may return a function, which is called when the wait ends. If the page goes into the
+   * back/forward cache, its machine stops, and `begin` is called again with the next one.
+   */
   #wait<T>(
     waiting: Waiting, begin: (machine: FileMachine, done: Done<T>) => (() => void) | void,
   ): Promise<T> {
-    const { parts: { closing, id }, untilClosed } = this.#insides;
+    const { parts: { closing, id, page }, untilClosed } = this.#insides;
     closing.check();
     return closing.race<T>((resolve, reject) => {
-      const stop = begin(machineOf(this.#insides), (result) =>
-        (result.ok ? resolve(result.value) : reject(result.error)));
+      const stop = page.ask((host) => {
+        const machine = machineOf(this.#insides);
+        return begin(machine, (result) => {
+          if (result.ok) resolve(result.value);
+          // A page that has lost its store may never get another machine.
+          else if (!machine.isStopped || host.storage.loss !== undefined) reject(result.error);
+        }) ?? (() => undefined);
+      });
       return untilClosed(() => {
-        stop?.();
+        stop();
         // This does nothing if the wait has ended in another way.
         reject(spaceClosed(id));
       });

@@ -7,7 +7,7 @@ import {
   OxbowError, pieceBytes, type FileId, type Piece, type SpaceId,
 } from '../../../protocol/index.js';
 import { fileName, isWhole, type Copies } from './copies.js';
-import type { Bytes, Copy, FileOutputs } from './outputs.js';
+import type { Bytes, Copy, FileOutputs, FilePiece } from './outputs.js';
 import { attempt, call, run, Shared, type Task } from './task.js';
 
 /** Where files come from. The server is the first source. */
@@ -151,14 +151,17 @@ export class Downloads {
       }
       if (list === undefined || piece === 'list') return got.value;
       // The caller gets the bytes even if the cache cannot take them.
-      const saved = yield* attempt(withRoom(() => this.#save(space, id, piece, got.value, list)));
+      const save = (): Task<void> => this.#save({ space, id }, piece, got.value, list);
+      const saved = yield* attempt(withRoom(save));
       if (!saved.ok && saved.error.code !== 'store-lost') out.report(saved.error);
       return got.value;
     }
     throw error;
   }
 
-  *#save(space: SpaceId, id: FileId, chunk: number, bytes: Bytes, list: Bytes): Task<void> {
+  *#save(
+    { space, id }: Omit<FilePiece, 'piece'>, chunk: number, bytes: Bytes, list: Bytes,
+  ): Task<void> {
     const { out, copies, chunkBytes, fits, newCopy } = this.#parts;
     const known = copies.of(space, id);
     if ((known?.bytes ?? 0) !== chunk * chunkBytes || !fits(space, id)) return;

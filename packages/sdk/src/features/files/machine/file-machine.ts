@@ -17,8 +17,8 @@ import { Cache, DAY_MS } from './cache.js';
 import { Copies, damaged, isWhole, type NamedCopy } from './copies.js';
 import { Downloads, type FileSource } from './downloads.js';
 import { FileServer, stateOnServer, unavailable } from './file-server.js';
-import type { Bytes, Copy, FileOutputs, FileWord, Progress } from './outputs.js';
-import { attempt, call, OK, run, type Done, type Task } from './task.js';
+import type { Bytes, Copy, FileOutputs, FilePiece, FileWord, Progress } from './outputs.js';
+import { attempt, call, OK, run, Slots, type Done, type Task } from './task.js';
 import { Uploads } from './uploads.js';
 
 /** Where a file is. */
@@ -84,6 +84,8 @@ export class FileMachine implements Extension {
   /** Then the replica goes on without its earlier files, and tries again in each round. */
   #isLoadFailed = false;
   readonly #adding: SpaceId[] = [];
+  /** Each add holds a chunk in memory, and a user may choose hundreds of photos at once. */
+  readonly #addSlots = new Slots(4);
   #isKeeper = false;
   #isStopped = false;
   #timer: { readonly atMs: number; readonly cancel: () => void } | undefined;
@@ -123,6 +125,10 @@ export class FileMachine implements Extension {
     this.#tell({ kind: 'hello', seat: out.seat });
   }
 
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
   // ---- called for the app
 
   /** Errors: `file-too-large`, `replica-closed`, those of the content and those of the store. */
@@ -130,7 +136,7 @@ export class FileMachine implements Extension {
     const draft = this.#newCopy(space);
     this.#adding.push(space);
     this.#machine.onHealth();
-    this.#whenLoaded(() => run(this.#add(draft, content), (added) => {
+    this.#whenLoaded(() => run(this.#addSlots.use(this.#add(draft, content)), (added) => {
       this.#adding.splice(this.#adding.indexOf(space), 1);
       if (!added.ok && !this.#isStopped) this.#copies.remove(draft.place);
       done(added);
@@ -138,7 +144,7 @@ export class FileMachine implements Extension {
   }
 
   /** Gives one checked piece. `timeoutMs`: how long to try again after a failure. */
-  read(space: SpaceId, id: FileId, piece: Piece, timeoutMs: number, done: Done<Bytes>): void {
+  read({ space, id, piece }: FilePiece, timeoutMs: number, done: Done<Bytes>): void {
     this.#patiently(timeoutMs, () => this.#downloads.read(space, id, piece), done);
   }
 

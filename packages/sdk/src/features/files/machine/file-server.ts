@@ -9,7 +9,7 @@ import {
 import { FILE_TABLE, fileKey, fileOfRow, type FileRow } from '../../../model/index.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
-import type { Bytes, FileHttpAnswer, FileHttpRequest, FileOutputs } from './outputs.js';
+import type { Bytes, FileHttpAnswer, FileHttpRequest, FileOutputs, FilePiece } from './outputs.js';
 import { call, Shared, Slots, type Done, type Task } from './task.js';
 
 /** One chunk needs 210 s on the slowest supported link. */
@@ -52,7 +52,7 @@ export class FileServer {
   }
 
   get(space: SpaceId, id: FileId, piece: Piece): Task<Bytes> {
-    return this.inTurn('GET', this.request('GET', space, id, piece));
+    return this.inTurn('GET', this.request('GET', { space, id, piece }));
   }
 
   /** Runs the task when fewer than the allowed requests with this method are under way. */
@@ -62,7 +62,7 @@ export class FileServer {
 
   /** Errors: `files-unavailable`, `server-outdated`, and the server's own codes. */
   *request(
-    method: FileHttpRequest['method'], space: SpaceId, id: FileId, piece: Piece, body?: Bytes,
+    method: FileHttpRequest['method'], { space, id, piece }: FilePiece, body?: Bytes,
   ): Task<Bytes> {
     const slots = this.#slots[method];
     for (let isLast = false; ; isLast = true) {

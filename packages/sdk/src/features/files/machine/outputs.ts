@@ -5,6 +5,13 @@ import type { Done } from './task.js';
 
 export type Bytes = Uint8Array<ArrayBuffer>;
 
+/** Names one piece of a file. */
+export interface FilePiece {
+  readonly space: SpaceId;
+  readonly id: FileId;
+  readonly piece: Piece;
+}
+
 /** What this device has of one file. The store keeps it as a note beside the pieces. */
 export interface Copy {
   /**

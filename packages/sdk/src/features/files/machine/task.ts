@@ -68,9 +68,13 @@ export class Shared<T> {
 
 /** A semaphore: at most `width` tasks run, and the others wait in order. */
 export class Slots {
-  width = 1;
+  width: number;
   #used = 0;
   readonly #waiting: Done<void>[] = [];
+
+  constructor(width = 1) {
+    this.width = width;
+  }
 
   *use<T>(task: Task<T>): Task<T> {
     yield* call<void>((done) => {

@@ -86,12 +86,13 @@ export class Uploads {
     const list = yield* this.#read(copy, 'list');
     let before = '';
     while (this.#wanted.has(place)) {
-      const { state, missing } = jsonOf(yield* server.request('POST', space, id, 'list', list));
+      const answer = yield* server.request('POST', { space, id, piece: 'list' }, list);
+      const { state, missing } = jsonOf(answer);
       if (!Array.isArray(missing)) throw unavailable('an answer that is not from Oxbow');
       const queue = missing.filter((chunk): chunk is number =>
         Number.isInteger(chunk) && chunk >= 0 && pieceBytes(id, chunk, chunkBytes) > 0);
-      const endBytes = queue.length < LONG_ANSWER ? Infinity : ((queue.at(-1) ?? 0) + 1) * chunkBytes;
-      sent.bytes = Math.min(copy.bytes, endBytes);
+      const lastTold = queue.length < LONG_ANSWER ? Infinity : Math.max(...queue);
+      sent.bytes = Math.min(copy.bytes, (lastTold + 1) * chunkBytes);
       for (const chunk of queue) sent.bytes -= pieceBytes(id, chunk, chunkBytes);
       progress(place, { sentBytes: sent.bytes });
       if (state === 'stored' || queue.join() === before) return;
@@ -122,7 +123,7 @@ export class Uploads {
     const chunk = queue.shift();
     if (chunk === undefined) return 0;
     const bytes = yield* this.#read(copy, chunk, list);
-    yield* this.#parts.server.request('POST', copy.space, copy.id, chunk, bytes);
+    yield* this.#parts.server.request('POST', { ...copy, piece: chunk }, bytes);
     return bytes.length;
   }
 
