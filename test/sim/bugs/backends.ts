@@ -11,7 +11,7 @@ type Faults = NonNullable<Scene['faults']>;
 /** Only the backends have faults, and only these. */
 export function onlyBackends(backends: Partial<BackendSwarm>, meanMs = 1): Faults {
   const sound = soundClients({ count: 1 });
-  const { partitions: _, ...servers } = only({}, { disk: { meanMs: 0.1, slow: 0, tears: false } });
+  const servers = { ...only({}, { disk: { meanMs: 0.1, slow: 0, tears: false } }), partitions: undefined };
   return {
     ...sound, servers, restore: undefined, turmoilMs: 12_000, mutateEveryMs: 10_000,
     ...(sound.network && { network: { ...sound.network, meanMs } }),

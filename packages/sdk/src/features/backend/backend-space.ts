@@ -8,7 +8,7 @@ import type { Space, SpaceInsides } from '../../api/space.js';
 import type { Clock, Entropy } from '../../drivers/clock.js';
 import { systemEntropy } from '../../drivers/system-entropy.js';
 import { spaceClosed } from '../../host/host-errors.js';
-import type { AppDefinition, ArgsIn, MutationOf, ReadTx } from '../../model/index.js';
+import type { AppDefinition, ArgsIn, ReadTx } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { FinalOutcome } from '../../replica/log/receipt.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
@@ -17,7 +17,7 @@ import { coordination } from './rows/coordination.js';
 
 export type CoordinationTx = ReadTx<typeof coordination.tables>;
 type Mutations = typeof coordination.mutations;
-type ArgsOf<M> = M extends MutationOf<infer _T, infer S> ? ArgsIn<S> : never;
+type ArgsOf<M> = M extends () => { readonly args?: infer S } ? ArgsIn<S> : never;
 
 export interface BackendSpaceParts {
   readonly id: string;

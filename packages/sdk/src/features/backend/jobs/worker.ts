@@ -144,7 +144,9 @@ export class Worker {
     if (onStopped === undefined && lease?.isHeld === true && !this.#isResting) {
       const now = this.#space.clock.now();
       const wakeAt = Math.min(this.#schedule(lease, now), this.#pick(lease, now));
-      if (wakeAt < Infinity) this.#cancelWake = this.#timers.after(wakeAt - now, () => this.#turnSoon());
+      if (wakeAt < Infinity) {
+        this.#cancelWake = this.#timers.after(wakeAt - now, () => this.#turnSoon());
+      }
     }
     this.#sendEnds();
     const isIdle = this.#running.size === 0 && (this.#beginning === 0 || lease === undefined);
@@ -158,7 +160,8 @@ export class Worker {
     let wakeAt = Infinity;
     for (const timetable of this.#options.timetables) {
       if (this.#busyTimetables.has(timetable)) continue;
-      const step = timetable.next(this.#space.query((tx) => tx.oxbowSchedule.get(timetable.kind)), now);
+      const row = this.#space.query((tx) => tx.oxbowSchedule.get(timetable.kind));
+      const step = timetable.next(row, now);
       if (typeof step === 'number') {
         wakeAt = Math.min(wakeAt, step);
         continue;
@@ -211,8 +214,8 @@ export class Worker {
       this.#beginning -= jobs.length;
       for (const { key, attempt } of jobs) {
         const job = this.#space.query((tx) => tx.oxbowJob.get(key));
-        const isBegun = outcome.kind === 'applied' && job?.attempts === attempt && job.state === 'tried';
-        if (isBegun && lease.isHeld) this.#run(job, lease);
+        const isBegun = job?.attempts === attempt && job.state === 'tried';
+        if (outcome.kind === 'applied' && isBegun && lease.isHeld) this.#run(job, lease);
         else this.#busy.delete(key);
       }
       this.#answered(outcome);
@@ -271,7 +274,8 @@ export class Worker {
       this.#answered(outcome);
     };
     if (keys.length > 0) this.#space.call('oxbowEndJobs', { keys }, release(keys));
-    if (jobs.length > 0) this.#space.call('oxbowFailJobs', { jobs }, release(jobs.map(({ key }) => key)));
+    if (jobs.length === 0) return;
+    this.#space.call('oxbowFailJobs', { jobs }, release(jobs.map(({ key }) => key)));
   }
 
   #answered(outcome: FinalOutcome): void {

@@ -105,8 +105,8 @@ export class Ticket {
       this.#watchAll();
       this.#look();
     };
-    if (this.#phase === 'taking') this.#space.call('oxbowTake', { id, name, leaseMs, label }, answered);
-    else this.#space.call('oxbowRenew', { id }, answered);
+    if (this.#phase !== 'taking') return this.#space.call('oxbowRenew', { id }, answered);
+    this.#space.call('oxbowTake', { id, name, leaseMs, label }, answered);
   }
 
   #beginTerm(): Term {
@@ -153,7 +153,8 @@ export class Ticket {
    * many processes have died together, they do not cost a lease each.
    */
   #watchAll(): void {
-    const queue = this.#space.query((tx) => tx.oxbowTicket.index('queue').get(this.#options.name).all());
+    const { name } = this.#options;
+    const queue = this.#space.query((tx) => tx.oxbowTicket.index('queue').get(name).all());
     const earlier = queue.slice(0, Math.max(0, queue.findIndex(({ id }) => id === this.id)));
     const ids = new Set(earlier.map(({ id }) => id));
     for (const [id, { cancel }] of this.#watches) {
