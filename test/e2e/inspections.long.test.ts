@@ -3,6 +3,7 @@
  * follow one inspector and one manager, and build on each other.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -75,6 +76,25 @@ async function monthsOn(page: Page): Promise<string[]> {
   return [...new Set(ids)].sort();
 }
 const thisMonthOf = (...sites: number[]): string[] => sites.map((site) => `site-${site}-${month}`);
+
+/** A PNG of noise, so that it has about 3 MB, which are several chunks. */
+async function photoBy(page: Page, name: string) {
+  const url = await page.evaluate<string>(`(() => {
+    const canvas = Object.assign(document.createElement('canvas'), { width: 1000, height: 1000 });
+    const image = new ImageData(1000, 1000);
+    image.data.set(image.data.map((_, at) => (at % 4 === 3 ? 255 : Math.random() * 256)));
+    canvas.getContext('2d').putImageData(image, 0, 0);
+    return canvas.toDataURL();
+  })()`);
+  return { name, mimeType: 'image/png', buffer: Buffer.from(url.slice(url.indexOf(',') + 1), 'base64') };
+}
+
+/** The SHA-256 of each picture that the page has decoded, sorted. */
+const picturesOn = (page: Page): Promise<string[]> => page.evaluate<string[]>(`Promise.all(
+  [...document.images].filter((image) => image.naturalWidth === 1000).map(async ({ src }) => {
+    const hash = await crypto.subtle.digest('SHA-256', await (await fetch(src)).arrayBuffer());
+    return btoa(String.fromCharCode(...new Uint8Array(hash)));
+  })).then((hashes) => hashes.sort())`);
 
 async function barriersOn(page: Page): Promise<string[]> {
   await page.evaluate(axe);
@@ -220,5 +240,45 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
         expect(await barriersOn(manager), `${route}, ${colorScheme}`).toEqual([]);
       }
     }
+  });
+
+  test('photos that are added offline survive a reload and a cut upload, and reach a colleague', async () => {
+    const screen = `${address}#/sites/site-3/${month}/site-3-${month}-28`;
+    const photos = await Promise.all(['a.png', 'b.png', 'c.png'].map((name) => photoBy(inspector, name)));
+    const hashes = photos.map(({ buffer }) => createHash('sha256').update(buffer).digest('base64')).sort();
+    await Promise.all([inspector.goto(screen), manager.goto(screen)]);
+    await inspector.context().setOffline(true);
+    await inspector.reload();
+    await inspector.getByLabel('Add photos').setInputFiles(photos);
+    await shows(inspector, 'Offline · 6 to send');
+    await inspector.reload();
+    await expect.poll(() => picturesOn(inspector)).toEqual(hashes);
+
+    // Two chunks arrive, and then the connection breaks for all others.
+    const arrived: string[] = [];
+    let [allowed, cuts] = [2, 0];
+    await inspector.context().route(/\/files\/oxfile[^/]*\/\d+\?/, (route) => {
+      if (arrived.length < allowed) {
+        arrived.push(new URL(route.request().url()).pathname);
+        return route.continue();
+      }
+      cuts += 1;
+      return route.abort('connectionreset');
+    });
+    await inspector.context().setOffline(false);
+    await expect.poll(() => manager.getByText('Not sent yet').count()).toBe(3);
+    await expect.poll(() => cuts).toBeGreaterThan(4);
+    expect(await picturesOn(manager)).toEqual([]);
+    expect(await barriersOn(inspector)).toEqual([]);
+
+    allowed = Infinity;
+    await expect.poll(() => picturesOn(manager), { timeout: 70_000 }).toEqual(hashes);
+    await inspector.getByText('Online', { exact: true }).waitFor();
+    expect(arrived.length).toBe(photos.reduce((sum, { buffer }) => sum + Math.ceil(buffer.length / 2 ** 20), 0));
+
+    await manager.evaluate('navigator.serviceWorker.ready.then(() => true)');
+    await stop(example.child);
+    await manager.reload();
+    await expect.poll(() => picturesOn(manager)).toEqual(hashes);
   });
 });

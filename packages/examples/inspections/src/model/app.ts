@@ -7,7 +7,9 @@ import { coordination } from '@oxbow/sdk/backend';
 import { z } from 'zod';
 import { monthOf } from './days.js';
 import { homeSpace, MAIL_JOBS, membersSpaceOf, monthSpace } from './spaces.js';
-import { answerId, id, name, role, tables, type Inspection, type Tables } from './tables.js';
+import {
+  answerId, id, name, photoType, role, tables, type Inspection, type Tables,
+} from './tables.js';
 import { bySite } from './tally.js';
 
 function mustBe(tx: ReadTx<Tables>, inspection: string, state: Inspection['state']) {
@@ -18,6 +20,7 @@ export const inspections = defineApp({
   name: 'inspections',
   version: 1,
   tables,
+  files: { bytesMax: 30e6 },
   reports: { bySite },
 
   // The server asks this for each space to which a token has the right `ask`, and asks again when
@@ -84,6 +87,20 @@ export const inspections = defineApp({
         if (question >= questions) return reject('no-such-question');
         return tx.answer.put({ ...answer, id: answerId(inspection, question) });
       },
+    }),
+    // A photo also counts if a colleague has finished the inspection meanwhile.
+    addPhoto: mutation({
+      args: z.object({ inspection: id, file: z.string().max(100), type: photoType }),
+      check: (tx, { inspection }) => tx.inspection.has(inspection) || reject('no-such-inspection'),
+      apply: (tx, photo) => tx.photo.put({ ...photo, id: tx.id() }),
+    }),
+    removePhoto: mutation({
+      args: z.object({ id }),
+      check: (tx, { id }) => {
+        const photo = tx.photo.get(id);
+        return photo === undefined || mustBe(tx, photo.inspection, 'open');
+      },
+      apply: (tx, { id }) => tx.photo.delete(id),
     }),
     finish: mutation({
       args: z.object({ inspection: id }),

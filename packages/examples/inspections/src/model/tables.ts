@@ -6,6 +6,7 @@ import { z } from 'zod';
 export const id = z.string().regex(/^[\w-]{1,64}$/);
 export const role = z.enum(['manager', 'inspector', 'viewer']);
 export const name = z.string().min(1).max(100);
+export const photoType = z.enum(['image/jpeg', 'image/png', 'image/webp']);
 const counts = z.object({ passed: z.number(), failed: z.number(), open: z.number() });
 const tally = z.record(z.string(), counts);
 
@@ -54,6 +55,11 @@ export const tables = {
     }),
     key: 'id', indexes: { byInspection: ['inspection', 'question'], byWord: [words('note')] },
   }),
+  photo: table({
+    /** `file` is the id that `files(space).add` has returned. */
+    schema: z.object({ id, inspection: id, file: z.string().max(100), type: photoType }),
+    key: 'id', indexes: { byInspection: ['inspection'] },
+  }),
 };
 
 export type Tables = typeof tables;
@@ -65,6 +71,7 @@ export type MySite = RowOf<Tables, 'mySite'>;
 export type Checklist = RowOf<Tables, 'checklist'>;
 export type Inspection = RowOf<Tables, 'inspection'>;
 export type Answer = RowOf<Tables, 'answer'>;
+export type Photo = RowOf<Tables, 'photo'>;
 
 /** Two inspectors who answer the same question offline write the same row. */
 export const answerId = (inspection: string, question: number): string =>

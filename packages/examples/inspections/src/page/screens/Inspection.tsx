@@ -7,6 +7,7 @@ import { siteLink } from './route.js';
 import { dayName, momentName } from './wording.js';
 import { StateBadge } from './InspectionList.js';
 import { useIsManager } from './Members.js';
+import { Photos } from './Photos.js';
 import { Refusals } from './Refusals.js';
 
 export function InspectionScreen({ site, month, id }: { site: MySite; month: string; id: string }) {
@@ -39,6 +40,7 @@ export function InspectionScreen({ site, month, id }: { site: MySite; month: str
           onAnswer={(isOk, note) => space.mutate.answer({ inspection: id, question, isOk, note })}
         />
       ))}
+      <Photos space={space} inspection={id} isEditable={isEditable} />
       {isEditable && (
         <button
           className="primary" disabled={left > 0}

@@ -6,6 +6,7 @@ import { useRoute } from './route.js';
 import { Due } from './Due.js';
 import { InspectionScreen } from './Inspection.js';
 import { Overview } from './Overview.js';
+import { KeptPhotos } from './Photos.js';
 import { Search } from './Search.js';
 import { Site } from './Site.js';
 import { Sites } from './Sites.js';
@@ -30,6 +31,7 @@ export function Shell() {
   return (
     <>
       <TopBar />
+      <KeptPhotos />
       <main>
         <Suspense fallback={<p className="empty">Opening …</p>}>
           {tab === 'due' && <Due kept={kept} />}
@@ -63,7 +65,9 @@ function SitesTab({ kept, route }: { kept: Kept; route: string[] }) {
 function TopBar() {
   const device = useDevice();
   const isOnline = useHealth(device.replica, (health) => health.online);
-  const unsynced = useHealth(device.replica, (health) => health.unsynced);
+  const unsynced = useHealth(
+    device.replica, (health) => health.unsynced + (health.files?.unsynced ?? 0),
+  );
   function leave() {
     if (unsynced > 0 && !confirm('Changes that were not sent will be lost. Sign out?')) return;
     signOut(device).catch((error: Error) => alert(`Cannot sign out: ${error.message}`));

@@ -1,0 +1,101 @@
+/**
+ * The photos of an inspection. A row holds the id of each, and syncs at once. The bytes follow when
+ * there is a connection.
+ */
+import type { Space } from '@oxbow/sdk';
+import { files } from '@oxbow/sdk/files';
+import { useFile, useLive, useSpace } from '@oxbow/sdk/react';
+import { Suspense, useEffect, useState } from 'react';
+import type { Inspections } from '../../model/app.js';
+import { monthSpace } from '../../model/spaces.js';
+import { photoType, type Photo } from '../../model/tables.js';
+import { useDevice } from '../session/device.js';
+
+interface Props {
+  readonly space: Space<Inspections>;
+  readonly inspection: string;
+  readonly isEditable: boolean;
+}
+
+export function Photos({ space, inspection, isEditable }: Props) {
+  const photos = useLive(
+    space, (tx) => tx.photo.index('byInspection').get(inspection).all(), [inspection],
+  );
+  const [problem, setProblem] = useState('');
+
+  async function add(chosen: readonly File[]): Promise<void> {
+    setProblem('');
+    for (const one of chosen) {
+      const type = photoType.safeParse(one.type).data;
+      if (type === undefined) setProblem(`${one.name} is not a JPEG, PNG or WebP picture.`);
+      else space.mutate.addPhoto({ inspection, type, file: await files(space).add(one) });
+    }
+  }
+
+  if (photos.length === 0 && !isEditable) return null;
+  return (
+    <section>
+      <h2>Photos</h2>
+      <div className="photos">
+        {photos.map((photo, index) => (
+          <Picture
+            key={photo.id} space={space} photo={photo} label={`Photo ${index + 1}`}
+            isEditable={isEditable}
+          />
+        ))}
+        {isEditable && (
+          <label className="card add">
+            Add photos
+            <input
+              type="file" multiple accept={photoType.options.join()}
+              onChange={({ target }) => {
+                add([...target.files ?? []]).catch((error: Error) => setProblem(error.message));
+                target.value = '';
+              }}
+            />
+          </label>
+        )}
+      </div>
+      {problem !== '' && <p role="alert" className="bad">{problem}</p>}
+    </section>
+  );
+}
+
+function Picture({ space, photo, label, isEditable }: Omit<Props, 'inspection'> & {
+  readonly photo: Photo;
+  readonly label: string;
+}) {
+  const { url, state } = useFile(files(space), photo.file, { type: photo.type });
+  const isStored = state?.server === 'stored';
+  return (
+    <div className="card">
+      {url === undefined
+        ? <small>{isStored ? 'Not loaded yet' : 'Not sent yet'}</small>
+        : <a href={url} target="_blank"><img src={url} alt={label} /></a>}
+      {url !== undefined && state !== undefined && !isStored && (
+        <progress aria-label={`${label} is being sent`} max={state.bytes} value={state.sentBytes} />
+      )}
+      {isEditable && (
+        <button
+          aria-label={`Remove ${label}`} onClick={() => space.mutate.removePhoto({ id: photo.id })}
+        >
+          ×
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** Fetches this month's photos of the kept sites in advance, so that they are there offline. */
+export function KeptPhotos() {
+  const { home } = useDevice();
+  const sites = useLive(home, (tx) => tx.mySite.index('byKept').get(true).all(), []);
+  return sites.map(({ id }) => <Suspense key={id}><KeptOfSite site={id} /></Suspense>);
+}
+
+function KeptOfSite({ site }: { site: string }) {
+  const { replica, month } = useDevice();
+  const space = useSpace(replica, monthSpace(site, month));
+  useEffect(() => files(space).keep((tx) => tx.photo.all().map(({ file }) => file)), [space]);
+  return null;
+}
