@@ -11,6 +11,7 @@ import { measureCluster } from './cluster.js';
 import { measureCore } from './core.js';
 import { measureEngines } from './engines.js';
 import { measureFanOut } from './fan-out.js';
+import { measureFiles } from './files.js';
 import { measureGrowth } from './growth.js';
 import { measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
@@ -45,6 +46,7 @@ const benches: Readonly<Record<string, Bench>> = {
   ...partsOfCommit,
   backends: inTurn(partsOfBackends),
   ...partsOfBackends,
+  files: documented('files', measureFiles),
   access: measureAccess,
   processes: documented('processes', measureProcesses),
   transactions: documented('transactions', measureTransactions),
@@ -76,7 +78,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These and files take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 client and peers also take:
   --runs 3

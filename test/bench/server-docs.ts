@@ -76,6 +76,18 @@ export const TABLES = {
     beside('ws', 'until the last reader has the commit, ms', 'fan_out_ms'),
     beside('ws', 'main thread for each reader, µs', 'fan_out_us_per_reader'),
   ]],
+  files: [[
+    ['processor time of the server', 'Oxbow', 'bare Node', 'ratio'],
+    beside('bare', 'upload, ms per MiB', 'upload_ms_per_mib'),
+    beside('bare', 'download, ms per MiB', 'download_ms_per_mib'),
+  ], [
+    ['16 writers', 'during uploads', 'without', 'ratio'],
+    ['commits: p99, ms', 'uploads.commit_p99_ms', 'alone.commit_p99_ms', ['uploads.commit_p99_ms', 'alone.commit_p99_ms']],
+  ], [
+    ['', 'Oxbow'],
+    ['speed of those uploads, MiB/s', 'uploads.mib_per_s'],
+    ['growth of memory for a file of 1 GiB, MB', 'oxbow.growth_mb'],
+  ]],
   processes: [[
     ['', 'one process', 'two processes', 'ratio'],
     ofProcesses('small updates: commits per second', 'commits_per_s_small_updates'),
