@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { appSource, newProject } from './project.js';
+import { appSource, mustPassFiles, newProject } from './project.js';
 
 const BIN = join(import.meta.dirname, '../../packages/server/bin/oxbow.js');
 
@@ -29,6 +29,7 @@ test('oxbow dev starts with a broken app, serves it once it is corrected, and en
   save('app.ts', `${appSource()}void Promise.reject(new Error('left behind'));`);
   expect((await health).status).toBe(200);
   await expect.poll(printed).toContain('left behind');
+  await mustPassFiles(/ws:\S+/u.exec(printed())?.[0] ?? '');
   child.kill('SIGINT');
   expect(await ended).toEqual([0, null]);
 });

@@ -1,10 +1,13 @@
 /** A developer's project in a folder of its own, with an app that the tests edit. */
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { oxbow, type OxbowPluginOptions } from '@oxbow/server/vite';
 import { createLogger, createServer, type InlineConfig } from 'vite';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
+import { cutFile, FileClient, refusalOf, ticketOf } from '../../packages/server/src/drivers/testing/file-client.js';
+import { RawClient } from '../../packages/server/src/drivers/testing/raw-client.js';
 
 interface AppParts {
   readonly version?: number;
@@ -29,7 +32,7 @@ const write = () => mutation({
   apply: (tx, { id }: { id: string }) => tx.note.put({ id, text: mark }),
 });
 export default defineApp({
-  name: 'notes', version: ${version},
+  name: 'notes', version: ${version}, files: {},
   tables: { note: table({ schema: Note, key: 'id', ${table} }), ${tables} },
   mutations: { ${names.map((name) => `${name}: write()`).join(', ')} },
 });
@@ -75,4 +78,17 @@ export async function startVite(...parts: Parameters<typeof newVite>) {
   // reason: Vite listens on a TCP port.
   const { port } = vite.httpServer?.address() as AddressInfo;
   return { vite, plugin, printed, page: `http://127.0.0.1:${port}`, sync: `ws://127.0.0.1:${port}/sync` };
+}
+
+/** Sends a file of two chunks through a dev server, and gets it back. */
+export async function mustPassFiles(url: string): Promise<void> {
+  const link = await RawClient.connect({ url, app: 'notes', replica: 'files', token: 'dev:ann' });
+  onTestFinished(() => link.close());
+  await link.open('home');
+  const client = new FileClient(url, await ticketOf(link, 'home'));
+  const file = cutFile(randomBytes(2 ** 20 + 1));
+  await client.upload(file);
+  expect((await client.download(file.id)).equals(file.bytes)).toBe(true);
+  const forged = new FileClient(url, { ...client.ticket, key: 'wrong' });
+  expect(await refusalOf(forged.post(file.id, 0, file.chunks[0]))).toBe('401 ticket-invalid');
 }

@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineApp, memory, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
-import { appSource, markSource, newProject, newVite, startVite } from './project.js';
+import { appSource, markSource, mustPassFiles, newProject, newVite, startVite } from './project.js';
 
 const write = { args: unchecked<{ id: string }>() };
 /** The app of a page that is ahead of the server: it also has `pin`. */
@@ -57,6 +57,12 @@ test('an update that is sent right after a save runs with the saved code', async
 
   await saveAndSee('app.ts', appSource({ names: ['pin'] }), "the mutation 'add' is gone");
   expect(await run('add', 'd')).toMatchObject({ kind: 'rejected', code: 'mutation-unknown' });
+});
+
+test('files go through Vite, and the routes for operators do not', async () => {
+  const { sync, page } = await startVite(newProject().root);
+  await mustPassFiles(sync);
+  expect((await fetch(`${page}/metrics`)).status).toBe(404);
 });
 
 test('each mistake is shown with its place, and updates wait until it is corrected', async () => {

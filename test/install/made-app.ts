@@ -55,6 +55,8 @@ export async function produce({ bench, browser, folder, manager }: MadeApp): Pro
     return server;
   }
   const first = await start();
+  const chunk = await fetch(`${origin}/sync/files/any`, { method: 'POST', body: new Uint8Array(2 ** 20) });
+  expect(await chunk.json()).toMatchObject({ code: 'files-off' });
   const ann = await visit(browser, origin);
   await shoot(ann, 'sign-in');
   await submit(ann, 'ann', 'Sign in');

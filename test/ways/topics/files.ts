@@ -1,7 +1,11 @@
 /** Files in rows. Each request of a device may reach another node or process. */
 import { randomBytes } from 'node:crypto';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { files } from '@oxbow/sdk/files';
+import type { SpaceId } from '@oxbow/sdk/protocol';
 import { expect, it } from 'vitest';
+import { spaceKey } from '../../../packages/server/src/files/chunk-store.js';
 import { PATIENT, put, type Site } from '../site.js';
 
 export function filesInRows(site: Site): void {
@@ -23,5 +27,28 @@ export function filesInRows(site: Site): void {
     const eve = await site.device('eve', { rights: { [other]: 'rw' } });
     await put(eve, other, 'card', id);
     expect(files(await eve.open(other)).state(id).server).toBe('missing');
+  });
+
+  it('backs up a file through any node, and has no chunk of a deleted space', async () => {
+    const team = site.own('photos');
+    const key = spaceKey(team as SpaceId);
+    const chunksIn = (paths: readonly string[]): string[] =>
+      paths.filter((path) => path.includes(key) && path.endsWith('/0'));
+    const below = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' });
+    const kept = async (): Promise<string[]> => (site.s3 ? site.s3.server.keysIn(site.s3.place)
+      : site.nodes.numbers.flatMap((node) => below(site.nodes.data(node))));
+    const ann = await site.device('ann');
+    const photos = files(await ann.open(team));
+    const id = await photos.add(new Blob([randomBytes(100)]));
+    await put(ann, team, 'card', id);
+    await photos.stored(id);
+    await expect.poll(async () => chunksIn(await kept()), PATIENT).toHaveLength(site.way.copies);
+    await site.agree();
+
+    const backups = site.path(site.own('backups'));
+    await site.must('backup', '--to', backups, '--files', join(backups, 'files'), ...site.door(site.way.nodes - 1));
+    expect(chunksIn(below(backups))).toHaveLength(1);
+    await site.must('space', 'delete', team, '--yes', ...site.door());
+    expect((await kept()).filter((path) => path.includes(key))).toEqual([]);
   });
 }

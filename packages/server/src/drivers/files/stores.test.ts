@@ -1,6 +1,8 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { build } from 'esbuild';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { chunkStoreLaws } from '../../files/testing/chunk-store-laws.js';
 import { MemoryChunkStore } from '../../files/testing/memory-chunk-store.js';
@@ -32,4 +34,23 @@ test('wrong options of an S3 store are refused, and no message shows a password'
       code: 'config-invalid', message: expect.not.stringContaining('hunter2') as string,
     }) as Error);
   }
+});
+
+test('a bundle leaves the client for S3 out, and says how to install it', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'oxbow-bundle-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const place = resolveS3({
+    url: 's3://bucket', endpoint: 'http://127.0.0.1:1', region: 'none',
+    credentials: { accessKeyId: 'a', secretAccessKey: 'b' },
+  });
+  const contents = `import { S3Bucket } from './s3-bucket.js';
+    await S3Bucket.open(${JSON.stringify(place)}).catch(({ code, message }) => console.log(code, message));`;
+  const outfile = join(folder, 'server.mjs');
+  await build({
+    stdin: { contents, resolveDir: import.meta.dirname }, outfile,
+    bundle: true, minify: true, platform: 'node', format: 'esm', conditions: ['oxbow-source'],
+  });
+  const env = { AWS_EC2_METADATA_DISABLED: 'true' };
+  expect(execFileSync(process.execPath, [outfile], { env, encoding: 'utf8' }))
+    .toMatch(/^package-missing .*npm install @aws-sdk\/client-s3/);
 });
