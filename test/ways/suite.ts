@@ -26,9 +26,8 @@ import { transactions } from './topics/transactions.js';
 import type { Way } from './ways.js';
 
 const topics = {
-  files: filesInRows,
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
-  presence, jobs, changeFeed, reports, damage, backups,
+  presence, jobs, changeFeed, reports, files: filesInRows, damage, backups,
 };
 
 export function suite(way: Way): void {
