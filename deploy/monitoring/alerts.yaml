@@ -124,7 +124,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: No node of {{ $labels.job }} has all chunks of {{ $value }} files. Copy their folders from a backup.
+          summary: No node of {{ $labels.job }} has all chunks of {{ $value }} files. Restore them from a backup.
           description: The log event file-lost names them. Devices that still have them upload them again.
 
       - alert: OxbowFilesMissing

@@ -89,6 +89,7 @@ test('files are read right and their copies come back, after a wiped folder and 
     for (const { id, bytes } of files) expect((await at(node).download(id)).equals(bytes)).toBe(true);
   }
   await areAllWhole();
+  for (const { id, bytes } of files) expect((await at(A).download(id)).equals(bytes)).toBe(true);
   expect(nodes.logs[B]).toContain('chunk-damaged');
   await expect.poll(findings, WAIT).toEqual(['files']);
 
@@ -131,6 +132,13 @@ test('files follow their spaces to a second process, and come back before its fo
   await readAll();
   await served.stop();
 
+  // A plain file in the place of a space's folder keeps the first process from taking its files.
+  const obstacle = join(served.data, 'files', readdirSync(join(second, 'files'))[0] ?? '');
+  writeFileSync(obstacle, '');
+  served.start('--processes', '1', '--log-level', 'debug');
+  await served.until('files hold up the removal', () => JSON.stringify(served.log).includes('is handing over 1 file'));
+  await served.stop();
+  rmSync(obstacle);
   served.start('--processes', '1');
   await served.until('the second process has left', () => !existsSync(second));
   expect(piecesIn(served.data)).toEqual(whole);

@@ -1276,7 +1276,7 @@ export const errors: readonly CodeGroup[] = [
       ],
       'file-lost': [
         'No node has a right copy of some chunk of a file. The log event of this name says which.',
-        'Wait for a device that has the file, or [copy its folder from a backup](files-server.md#lost-files).',
+        'Wait for a device that has the file, or [restore it from a backup](files-server.md#lost-files).',
       ],
       'files-missing': [
         'A node lacks copies of files, and fetches them from the others.',

@@ -9,7 +9,7 @@ export function diagnoseFiles(nodes: readonly NodeCopies[] | undefined): readonl
   const lost = nodes.reduce((sum, { status }) => sum + (status?.lost ?? 0), 0);
   if (lost > 0) {
     const message = `No node has all of ${filesText(lost)}: the log names them (\`file-lost\`). Devices that have them upload ` +
-      'them again. Otherwise copy their folders back from a backup, and restart that node.';
+      'them again. Otherwise run `oxbow restore --files-only` on one node, and restart it.';
     findings.unshift({ level: 'error', code: 'file-lost', message });
   }
   if (findings.length > 0) return findings;

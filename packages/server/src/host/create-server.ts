@@ -254,6 +254,12 @@ export class NodeServer implements OxbowServer {
     return count > 0 && isDivided;
   }
 
+  /** True if this member of the cluster may have copies of files, and cannot be asked for them. */
+  missesFilesOf(name: string): boolean {
+    const { engine, files } = this.#node ?? {};
+    return files?.keeper?.isLinked(name) === false && engine?.nodes?.includes(name) !== false;
+  }
+
   /** What users have written here. Undefined: the node is starting. */
   get quotas(): UserQuotas | undefined {
     return this.#node?.budgets.quotas;

@@ -119,6 +119,8 @@ async function arrange(
 ): Promise<void> {
   for (const order of orders) {
     for (;;) {
+      // A process that is still starting would be removed like a dead node, with its last files.
+      while (order.kind === 'remove' && server.missesFilesOf(order.name)) await sleep(RETRY_MS);
       const result = await new Promise<{ code: string }>((done) => server.order(order, done));
       logger.log('debug', 'process-order', { order: order.kind, name: order.name, ...result });
       // A node that is unknown has left earlier.

@@ -26,7 +26,10 @@ export function otherProcesses(data: string): readonly number[] {
  */
 export function clearProcess(data: string, number: number, isEmpty: boolean): void {
   const folder = dataOfProcess(data, number);
-  if (isEmpty) return rmSync(folder, { recursive: true, force: true });
+  // Files do not move while the app has no `files`.
+  const files = join(folder, 'files');
+  const hasFiles = existsSync(files) && readdirSync(files).length > 0;
+  if (isEmpty && !hasFiles) return rmSync(folder, { recursive: true, force: true });
   for (let count = 1; ; count++) {
     const aside = join(data, `set-aside-${count}-process-${number}`);
     if (!existsSync(aside)) return renameOver(folder, aside);

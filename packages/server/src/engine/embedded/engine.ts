@@ -106,14 +106,12 @@ export class EmbeddedEngine implements Engine {
       }),
     };
     this.purging = files?.purging;
-    const hasDeletedFiles = (): boolean => host.keeper?.()?.hasDeletedFiles === true;
     const groups = new Groups({
       ...parts, host, files,
       time: parts.time ?? parts.loneTime,
       send: (to, channel, ...bytes) => links?.send(to, channel, ...bytes) === true,
       unreadableBy: (format) => this.system.unreadableBy(format),
-      hasOldCopies: () => this.map?.hasOldCopies === true || this.system.isPurging ||
-        hasDeletedFiles(),
+      hasOldCopies: () => this.map?.hasOldCopies === true || this.system.isPurging,
       progressed: (from, progress) => this.map?.progressed(from, progress),
       give: (question) => this.#data.give(question),
       failed: (group, error) => {
@@ -133,7 +131,7 @@ export class EmbeddedEngine implements Engine {
         share: () => this.map?.systemShare ?? NO_SHARE,
         sayToSpace: (to, message) => groups.sayToSpace(to, message),
       },
-      hasDeletedCopies: () => this.map?.hasDeletedData === true || hasDeletedFiles(),
+      hasDeletedCopies: () => this.map?.hasDeletedData === true,
       keepsFiles: () => host.keeper?.() !== undefined,
       chosen: (batches) => this.map?.chosen(batches),
       saved: (batches) => this.map?.saved(batches),
@@ -335,7 +333,7 @@ export class EmbeddedEngine implements Engine {
     }
     const keeper = this.#host.keeper?.();
     if (order.kind === 'remove' && keeper !== undefined) {
-      return keeper.mayRemove(order.name, (refusal) => {
+      return keeper.mayRemove(order.name, this.system.keepsFiles(order.name), (refusal) => {
         if (refusal === undefined) this.system.order(order, done);
         else done(refusal);
       });

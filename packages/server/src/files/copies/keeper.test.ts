@@ -8,7 +8,7 @@ import { cutFile, type CutFile } from '../../drivers/testing/file-client.js';
 import { folderKey } from '../chunk-store.js';
 import type { PlacedFile } from '../file-copies.js';
 import { MemoryChunkStore } from '../testing/memory-chunk-store.js';
-import { Keeper } from './keeper.js';
+import { FileKeeper } from './keeper.js';
 import { decodeFrame, encodeHead, type Head } from './message.js';
 import type { NodeCopies } from './removal.js';
 import { copyLimits } from './surroundings.js';
@@ -25,7 +25,7 @@ class Cluster {
   readonly views = new Map<string, readonly string[]>();
   readonly diskMs = { a: 1, b: 1, c: 1, d: 1 };
   readonly fetched: unknown[] = [];
-  readonly #nodes = new Map<string, { keeper: Keeper; store: MemoryChunkStore }>();
+  readonly #nodes = new Map<string, { keeper: FileKeeper; store: MemoryChunkStore }>();
   #tasks: { readonly atMs: number; readonly run: () => void }[] = [];
   #now = 0;
 
@@ -38,7 +38,7 @@ class Cluster {
   #add(name: Name, limits: typeof copyLimits): void {
     const voters = (): readonly string[] => this.views.get(name) ?? [];
     const store = new MemoryChunkStore((task) => void this.#after(this.diskMs[name], task));
-    const keeper = new Keeper({
+    const keeper = new FileKeeper({
       name, store, limits, rules: { bytesMax: 1_000, chunkBytes: CHUNK },
       isLeaderOf: () => voters()[0] === name,
       clock: { now: () => this.#now, after: (delayMs, task) => this.#after(delayMs, task) },
@@ -64,13 +64,13 @@ class Cluster {
     keeper.start();
   }
 
-  #node(name: string): { keeper: Keeper; store: MemoryChunkStore } {
+  #node(name: string): { keeper: FileKeeper; store: MemoryChunkStore } {
     const node = this.#nodes.get(name);
     if (node === undefined) throw new Error(`no node ${name}`);
     return node;
   }
 
-  keeper = (name: string): Keeper => this.#node(name).keeper;
+  keeper = (name: string): FileKeeper => this.#node(name).keeper;
   store = (name: string): MemoryChunkStore => this.#node(name).store;
 
   vote(...voters: readonly Name[]): void {
@@ -232,7 +232,7 @@ test('a file is lost only when all nodes have said that they lack it', () => {
 test('a node that has left keeps a file until a majority has right copies, and cannot be removed before', () => {
   const cluster = new Cluster();
   const file = cluster.file('moving', 'a', 'b', 'd');
-  const refusal = (): unknown => cluster.answer((done) => cluster.keeper('a').mayRemove('d', done))[0];
+  const refusal = (): unknown => cluster.answer((done) => cluster.keeper('a').mayRemove('d', false, done))[0];
   for (const name of ['a', 'b'] as const) cluster.flip(name, file);
   for (const name of ['b', 'c']) cluster.store(name).failure = 'files-disk-full';
   cluster.pass(10_000);
@@ -249,10 +249,12 @@ test('a running member cannot be removed while another one still fetches files, 
   const cluster = new Cluster();
   cluster.file('only twice', 'a', 'b');
   cluster.store('c').failure = 'files-disk-full';
-  const refusal = (name: Name): unknown => cluster.answer((done) => cluster.keeper('a').mayRemove(name, done))[0];
+  const refusal = (name: Name, isUp = false): unknown =>
+    cluster.answer((done) => cluster.keeper('a').mayRemove(name, isUp, done))[0];
   expect(refusal('b')).toMatchObject({ message: expect.stringContaining("'c' is fetching 1 file.") });
   expect(refusal('c')).toBeUndefined();
   cluster.link('b', false);
+  expect(refusal('b', true)).toMatchObject({ message: expect.stringContaining("'b' has not answered.") });
   expect(refusal('b')).toBeUndefined();
 });
 
@@ -274,7 +276,6 @@ test('a piece that arrives after its row was deleted does not stay', () => {
   expect(cluster.holders(file)).toBe('abc');
   cluster.pass(2_000);
   expect(cluster.holders(file)).toBe('');
-  expect(NAMES.map((name) => cluster.keeper(name).hasDeletedFiles)).toEqual([false, false, false, false]);
 });
 
 test('frames come back as they were sent, and a changed one never names a path outside the folder', () => {

@@ -30,7 +30,7 @@ import type { KeeperEvents, Surroundings } from './surroundings.js';
 /** How long `remove` waits for rounds and repairs before it is refused. */
 const REMOVAL_TICKS = 10;
 
-export class Keeper implements FileCopies, KeeperEvents {
+export class FileKeeper implements FileCopies, KeeperEvents {
   readonly #around: Surroundings;
   readonly #own: OwnCopies;
   readonly #questions: Questions;
@@ -90,29 +90,28 @@ export class Keeper implements FileCopies, KeeperEvents {
 
   #noteArrangement(): void {
     const { arrangement } = this.#around.engine;
-    // A node that has left a group no longer hears of deletions there.
-    if (arrangement !== this.#arrangement) this.#rounds.wantRound('round', 'deleted');
+    if (arrangement !== this.#arrangement) this.#rounds.wantRound();
     this.#arrangement = arrangement;
   }
 
   /** A piece may arrive after its row was deleted, or after this node has left the group. */
   #mustHaveRow({ space, id, place }: PlacedFile): void {
     this.#around.engine.readTable({ space, table: FILE_TABLE, key: fileKey(id) }, (rows) => {
-      if (fileOfRow(rows?.[0])?.place !== place) this.#rounds.want(space, 'deleted');
+      if (fileOfRow(rows?.[0])?.place !== place) this.#rounds.want(space);
     });
   }
 
   /** Call this when commits are in the state. Undefined: a snapshot has replaced a state. */
   saved(batches: readonly SpaceEntries[] | undefined): void {
-    if (batches === undefined) return this.#rounds.wantRound('round', 'deleted');
+    if (batches === undefined) return this.#rounds.wantRound();
     for (const { space, entries, erasure } of batches) {
-      if (erasure !== undefined) this.#rounds.want(space, 'deleted');
+      if (erasure !== undefined) this.#rounds.want(space);
       for (const { effects } of entries) {
         for (const { table, row } of effects) {
           if (table !== FILE_TABLE) continue;
           const file = fileOfRow(row);
-          if (row === null) this.#rounds.want(space, 'deleted');
-          if (file?.isLost === true || this.#rounds.hasLost(space)) this.#rounds.want(space, 'rows');
+          const mayCountAsLost = file?.isLost === true || this.#rounds.hasLost(space);
+          if (row === null || mayCountAsLost) this.#rounds.want(space);
           if (file === undefined || (file.state === 'coming' && file.isLost !== true)) continue;
           this.#look({ space, id: file.id, place: file.place });
         }
@@ -146,7 +145,7 @@ export class Keeper implements FileCopies, KeeperEvents {
     this.#look(file);
     if (this.#ticks - this.#suspectedAt < this.#around.limits.pauseTicksMax) return;
     this.#suspectedAt = this.#ticks;
-    this.#rounds.wantRound('round');
+    this.#rounds.wantRound();
   }
 
   missing(file: PlacedFile, done: Found<readonly Piece[]>): void {
@@ -222,34 +221,37 @@ export class Keeper implements FileCopies, KeeperEvents {
 
   // For operators.
 
-  get hasDeletedFiles(): boolean {
-    this.#noteArrangement();
-    return this.#rounds.awaits('deleted') || this.#rounds.leaving > 0;
+  isLinked(node: string): boolean {
+    return this.#questions.isLinked(node);
   }
 
   status(): CopiesStatus {
     this.#noteArrangement();
     const { missing, lost, leaving } = this.#rounds;
     const { hasPartitions } = this.#around.engine;
-    return { missing, lost, leaving, hasPartitions, isChecked: !this.#rounds.awaits('round') };
+    return { missing, lost, leaving, hasPartitions, isChecked: this.#rounds.isChecked };
   }
 
   /** Asks all nodes that are linked. */
   statusOfAll(done: (nodes: readonly NodeCopies[]) => void): void {
     const { name, engine } = this.#around;
-    const linked = (engine.nodes ?? [name]).filter((node) => this.#questions.isLinked(node));
+    const linked = (engine.nodes ?? [name]).filter((node) => this.isLinked(node));
     allDone<string, NodeCopies>(linked, (node, next) => {
       this.#questions.ask(node, { kind: 'status' }, ({ status }) => next({ node, status }));
     }, done);
   }
 
-  mayRemove(node: string, done: (refusal: OrderResult | undefined) => void, ticks = 0): void {
+  mayRemove(
+    node: string, isUp: boolean, done: (refusal: OrderResult | undefined) => void, ticks = 0,
+  ): void {
     const { clock, limits } = this.#around;
+    // A node that is down can give no file away, so waiting would not help.
+    if (!isUp && !this.isLinked(node)) return done(undefined);
     this.statusOfAll((nodes) => {
       const refusal = refusedRemoval(node, nodes);
       const isLast = ticks >= REMOVAL_TICKS || this.#cancelTick === undefined;
       if (refusal === undefined || isLast || !refusal.mayPass) return done(refusal?.result);
-      clock.after(limits.tickMs, () => this.mayRemove(node, done, ticks + 1));
+      clock.after(limits.tickMs, () => this.mayRemove(node, true, done, ticks + 1));
     });
   }
 }

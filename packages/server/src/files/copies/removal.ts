@@ -20,16 +20,16 @@ export interface Refusal {
 
 export const filesText = (count: number): string => `${count} ${count === 1 ? 'file' : 'files'}`;
 
-/** `nodes`: those that are linked. A node that is down can give no file away, so it may go. */
+/** `nodes`: those that are linked. */
 export function refusedRemoval(name: string, nodes: readonly NodeCopies[]): Refusal | undefined {
   const leaver = nodes.find(({ node }) => node === name);
-  if (leaver === undefined) return undefined;
-  if (leaver.status?.hasPartitions === true) {
+  if (leaver?.status?.hasPartitions === true) {
     const message = `'${name}' still has partitions. Run \`oxbow cluster drain ${name}\` first, and remove the node when ` +
       '`oxbow cluster status` shows that it has none.';
     return { result: { code: 'node-not-empty', message }, mayPass: false };
   }
-  const reasons = nodes.flatMap(({ node, status }) => {
+  const asked = leaver === undefined ? [{ node: name, status: undefined }] : nodes;
+  const reasons = asked.flatMap(({ node, status }) => {
     if (status === undefined) return `'${node}' has not answered.`;
     if (node === name && status.leaving > 0) return `'${node}' is handing over ${filesText(status.leaving)}.`;
     if (node !== name && status.missing > 0) return `'${node}' is fetching ${filesText(status.missing)}.`;

@@ -30,10 +30,10 @@ export interface RoundsParts {
 }
 
 /**
- * Why a space is looked at. `rows` and `deleted`: its rows have changed, or some were deleted. Only
- * `round` and `scrub` look into each folder.
+ * Each visit of a space deletes its unused folders. For a `round`, it also looks into each of the
+ * others, and for a `scrub` it has some of them read.
  */
-export type Reason = 'rows' | 'deleted' | 'round' | 'scrub';
+type Reason = 'round' | 'scrub';
 
 interface Visit {
   readonly reasons: Set<Reason>;
@@ -51,10 +51,9 @@ export class Rounds {
   readonly #due = new Set<SpaceId>();
   #visit: Visit | undefined;
   #isStarting = false;
-  /** The reasons for the next round. A crash may have come between a deletion and its folders. */
-  #wanted = new Set<Reason>(['deleted', 'scrub']);
-  /** The reasons of the round whose spaces are being listed. */
-  #listing: ReadonlySet<Reason> | undefined;
+  /** The reasons for the next round. Empty: none is due. */
+  #wanted = new Set<Reason>(['round', 'scrub']);
+  #isListing = false;
   readonly #listingPause: Pause;
   /** Files that the last round found incomplete, and for which repair had no room. */
   #unqueued = 0;
@@ -85,14 +84,15 @@ export class Rounds {
     return this.#lost.has(space);
   }
 
-  /** True if a round or a visit for this reason has not ended. */
-  awaits(reason: Reason): boolean {
-    const all = [this.#visit, ...this.#visits.values()].map((visit) => visit?.reasons);
-    return [this.#wanted, this.#listing, ...all].some((reasons) => reasons?.has(reason));
+  /** False until a round has ended. */
+  get isChecked(): boolean {
+    const visits = [this.#visit, ...this.#visits.values()];
+    return this.#wanted.size === 0 && !this.#isListing &&
+      !visits.some((visit) => visit?.reasons.has('round'));
   }
 
   wantRound(...reasons: readonly Reason[]): void {
-    for (const reason of reasons) this.#wanted.add(reason);
+    for (const reason of ['round', ...reasons] as const) this.#wanted.add(reason);
     this.#listingPause.end();
   }
 
@@ -106,13 +106,14 @@ export class Rounds {
   }
 
   hurry(): void {
+    this.#listingPause.end();
     for (const { pause } of this.#visits.values()) pause.end();
   }
 
   tick(): void {
     const isIdle = this.#visit === undefined && this.#due.size === 0;
-    if (this.#unqueued > 0 && isIdle && this.#parts.repair.hasRoom) this.wantRound('round');
-    const mayList = this.#listingPause.tick() && this.#listing === undefined;
+    if (this.#unqueued > 0 && isIdle && this.#parts.repair.hasRoom) this.wantRound();
+    const mayList = this.#listingPause.tick() && !this.#isListing;
     if (mayList && this.#wanted.size > 0) this.#listSpaces();
     for (const [space, { pause }] of this.#visits) if (pause.tick()) this.#due.add(space);
     this.#startVisits();
@@ -124,21 +125,21 @@ export class Rounds {
 
   #listSpaces(): void {
     const { engine, store } = this.#around;
-    const reasons = this.#wanted.add('round');
-    [this.#listing, this.#wanted] = [reasons, new Set()];
+    const reasons = this.#wanted;
+    this.#wanted = new Set();
+    this.#isListing = true;
     engine.spacesWith(FILE_TABLE, (withRows, isWhole) => store.spaces((withFolders) => {
       const spaces = new Set([...withRows, ...withFolders ?? [], ...this.#lost.keys()]);
       for (const space of spaces) {
         this.want(space, ...reasons);
         this.#due.add(space);
       }
-      this.#listing = undefined;
+      this.#isListing = false;
       this.#unqueued = 0;
       if (!isWhole || withFolders === undefined) {
         this.#wanted.add('round');
-        if (withFolders === undefined && reasons.has('deleted')) this.#wanted.add('deleted');
         this.#listingPause.failed();
-      }
+      } else this.#listingPause.end();
       this.#startVisits();
     }));
   }
@@ -185,7 +186,6 @@ export class Rounds {
         const used = new Set(files.map(({ place }) => place));
         const suspects = places.filter((place) => !used.has(place));
         this.#parts.own.deleteUnused(space, suspects, (error) => {
-          if (error === undefined) reasons.delete('deleted');
           const end = (): void => done(error === undefined);
           if (reasons.has('round')) this.#compare(space, files, reasons, end);
           else end();

@@ -33,10 +33,11 @@ export interface KeeperEvents {
   linked(node: string): void;
   cut(node: string): void;
   frame(node: string, bytes: Uint8Array): void;
-  /** True if this disk may still have chunks of deleted files. */
-  readonly hasDeletedFiles: boolean;
-  /** Refuses if files would have too few copies without the node. */
-  mayRemove(node: string, done: (refusal: OrderResult | undefined) => void): void;
+  /**
+   * Refuses if files would have too few copies without the node. `isUp`: the node is known to run,
+   * even if its link for files is not up.
+   */
+  mayRemove(node: string, isUp: boolean, done: (refusal: OrderResult | undefined) => void): void;
 }
 
 export interface CopyLimits {

@@ -49,7 +49,7 @@ export interface GroupsParts extends GroupSurroundings {
   readonly send: NodeLinks['send'];
   /** Undefined: the node runs without partitions. */
   readonly files: PartitionFiles | undefined;
-  /** True if old copies of deleted spaces, or their files, may be left on this disk. */
+  /** True if a regrouping may have left copies of deleted spaces on this disk. */
   readonly hasOldCopies: () => boolean;
   /** Another node, or this one, says how far it has come with its regroupings. */
   readonly progressed: (node: string, progress: readonly Progress[]) => void;

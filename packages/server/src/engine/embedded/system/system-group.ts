@@ -30,7 +30,7 @@ export interface SystemGroupParts extends
   Pick<GroupPlace, 'wal' | 'store' | 'paxos' | 'among' | 'chosen' | 'saved' | 'ready' | 'failed'> {
   readonly groups: Groups;
   readonly purgeNote: PurgeNote;
-  /** True if data that was deleted here may still be in the partitions, or in chunks of files. */
+  /** True if data that was deleted here may still be in the files of the partitions. */
   readonly hasDeletedCopies: () => boolean;
   /** The time of a server that runs alone. */
   readonly loneTime?: LoneTime | undefined;
@@ -130,6 +130,11 @@ export class SystemGroup {
     if (name === this.#parts.node) return placeOf(this.#parts);
     const said = this.#cluster.machine?.heard.get(name);
     return said && placeOf(said);
+  }
+
+  /** True if this other node is linked, and has said that it has copies of files. */
+  keepsFiles(name: string): boolean {
+    return this.#cluster.machine?.heard.get(name)?.keepsFiles === true;
   }
 
   /** True if this node leads, or knows who does. */
