@@ -461,7 +461,6 @@ function drawWithRegrouping(random: Random, scene: Scene): Swarm {
   const few = keepingFew(dice, FAULT_KEPT);
   return {
     ...all, regrouping, titleChars: 0,
-    ...(scene.backends === 1 && { backends: drawBackends(random.fork('backends')) }),
     money: { ...money, swapEveryMs: 3 * money.swapEveryMs, countEveryMs: 2 * money.countEveryMs },
     spaces: drawSpaces(dice.fork('spaces')),
     outage: hasOutage ? 'node' : undefined,
@@ -533,11 +532,15 @@ function plusBackends(swarm: Swarm, random: Random, scene: Scene): Swarm {
   const role = scene.role && { roles: [scene.role] };
   const backends = { ...drawBackends(random.fork('backends')), ...role, ...scene.faults?.backends };
   const { servers, money } = swarm;
-  if (!backends.roles.includes('reports') || servers.historyMs > 0) return { ...swarm, backends };
-  // Reports need the past. The programs could not tell in this run which past they must see.
+  if (!backends.roles.includes('reports')) return { ...swarm, backends };
+  // Reports need the past, and clocks that do not drift apart for good.
+  const historyMs = servers.historyMs || 3_600_000;
+  const driftPpm = Math.min(servers.driftPpm, 1_000);
+  // In a run that was drawn without them, the programs cannot tell which past they must see.
+  const countEveryMs = servers.hasClocks && servers.historyMs > 0 ? money.countEveryMs : 0;
   return {
-    ...swarm, backends,
-    servers: { ...servers, historyMs: 3_600_000 }, money: { ...money, countEveryMs: 0 },
+    ...swarm, backends, money: { ...money, countEveryMs },
+    servers: { ...servers, hasClocks: true, historyMs, driftPpm },
   };
 }
 

@@ -16,6 +16,8 @@ const EXACT = 'a report shows the rows of its moment';
 const SINGLE_EVERY_MS = 1_500;
 /** An erasure has no timestamp that the oracle knows. After this time it is surely in the past. */
 const ERASED_MS = 1_000;
+/** The time of simulated servers goes back only from a wrong date, and then by more than this. */
+const WRONG_DATE_US = 4_000_000;
 
 interface Seen extends RoundResult {
   readonly by: string;
@@ -34,6 +36,8 @@ export class ReportsRole implements Role {
   readonly #seen: Seen[] = [];
   readonly #live = new Map<SimBackend, RoundResult>();
   readonly #running = new Set<Reporter>();
+  #latestUs = 0;
+  #hasTimeGoneBack = false;
   #last: 'due' | 'running' | 'done' = 'due';
 
   constructor(parts: RoleParts) {
@@ -112,6 +116,17 @@ export class ReportsRole implements Role {
     const { atUs, values, mapped } = result;
     this.#parts.setting.world.trace(`${name} reports ${JSON.stringify([...values])} at ${atUs}, mapped ${mapped}`);
     this.#seen.push({ ...result, by: name, beganMs });
+    if (beganMs >= this.#parts.setting.world.now - ERASED_MS) this.#noteTime(atUs);
+    else this.#latestUs = Math.max(this.#latestUs, atUs);
+  }
+
+  chosen(_space: string, { timestampUs }: CommitEntry): void {
+    if (timestampUs !== undefined) this.#noteTime(timestampUs);
+  }
+
+  #noteTime(us: number): void {
+    this.#hasTimeGoneBack ||= us < this.#latestUs - WRONG_DATE_US;
+    this.#latestUs = Math.max(this.#latestUs, us);
   }
 
   /** The backends whose live reports lack the newest commits. */
@@ -123,7 +138,7 @@ export class ReportsRole implements Role {
 
   isServed(): boolean {
     const [first] = this.#parts.backends;
-    if (this.#last === 'due' && first?.host !== undefined) {
+    if (this.#last === 'due' && first?.host !== undefined && !first.process.isPaused) {
       this.#last = 'running';
       this.#single(first, undefined, undefined, () => { this.#last = 'done'; });
     }
@@ -164,7 +179,7 @@ export class ReportsRole implements Role {
 
   /** The last commit up to the moment. It is a range if some commits have no timestamps. */
   #csnsAt({ entries, deletions }: Truth, { atUs, beganMs }: Seen): readonly [number, number] {
-    if (!this.#parts.setting.timestamps.areAllBound) return [0, entries.length];
+    if (this.#hasTimeGoneBack || !this.#parts.setting.timestamps.areAllBound) return [0, entries.length];
     const stamped = entries.findLast(({ timestampUs = Infinity }) => timestampUs <= atUs)?.csn ?? 0;
     const deleted = deletions.findLast(({ chosenMs }) => chosenMs < beganMs - ERASED_MS)?.csn ?? 0;
     const later = entries.find(({ timestampUs = 0 }) => timestampUs > atUs)?.csn ?? entries.length + 1;

@@ -102,6 +102,7 @@ const TASKS_AT_ONCE = 16;
 const STOPPED_MAX = 3;
 /** The results of all spaces together, as text. */
 const KEPT_CHARS_MAX = 128 * 1024 * 1024;
+const NO_MARK = 'the moment has not passed, a leader is missing, or the clocks of the servers disagree';
 const NOTHING = (): void => undefined;
 
 export class Reporter {
@@ -285,8 +286,9 @@ export class Reporter {
     round.cancelTimeout();
     if (timeoutMs === undefined) return;
     round.cancelTimeout = this.#parts.clock.after(timeoutMs, () => {
-      const why = round.attempt === undefined ? this.#watch.obstacle : round.obstacle;
-      this.#finish(round, unavailable(this.#report, timeoutMs, why ?? round.obstacle ?? 'no answer'));
+      const why = round.attempt === undefined
+        ? this.#watch.obstacle ?? NO_MARK : round.obstacle ?? 'a task has got no answer';
+      this.#finish(round, unavailable(this.#report, timeoutMs, why));
     });
   }
 
