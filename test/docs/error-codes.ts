@@ -129,11 +129,11 @@ export const errors: readonly CodeGroup[] = [
         'Write the call as the message shows it.',
       ],
       'args-invalid': [
-        'The arguments do not fit the schema of the mutation. Nothing was written.',
+        'The arguments do not fit the schema of the mutation or report. Nothing was written.',
         'Pass arguments that fit. The message lists what does not.',
       ],
       'args-too-large': [
-        'The arguments are longer than 1 Mi characters as text.',
+        'The arguments are longer than 1 Mi characters as text, or those of a report longer than 64 Ki.',
         'Split them over several updates.',
       ],
       'mutation-unknown': [
@@ -265,6 +265,26 @@ export const errors: readonly CodeGroup[] = [
       'job-failed': [
         'The handler of a job threw `cause`. The job is tried again, unless that was its last attempt.',
         'Mend the cause. Then [`retry`](backends.md#when-a-job-fails) the jobs that were given up.',
+      ],
+      'report-unknown': [
+        'The app of the caller or of the server has no report of this name.',
+        'Add it to `reports` of [`defineApp`](reports.md#define-a-report), and install that app on the server.',
+      ],
+      'report-failed': [
+        '`map` or `reduce` of a report has thrown, or has returned a promise. The message names the space.',
+        'Correct the function.',
+      ],
+      'report-too-large': [
+        'A report reads too many rows of one space, or has too large a result. The message says which [limit](reports.md#limits).',
+        'Narrow `map` by an index, emit less, or cut the space into smaller ones.',
+      ],
+      'report-too-slow': [
+        'The `map` of a report was stopped, because it ran for too long in one space. The message names the space.',
+        'Look for an endless loop, or narrow `map` by an index.',
+      ],
+      'report-unavailable': [
+        'A report has made no progress for `timeoutMs`: the caller is offline, a partition has no leader, or the servers cannot compare their clocks.',
+        'Try again. `oxbow cluster doctor` names missing servers and wrong clocks.',
       ],
       'job-timeout': [
         'The handler of a job has not ended within `timeoutMs`. Its signal is aborted, and the attempt has failed.',
@@ -455,7 +475,7 @@ export const errors: readonly CodeGroup[] = [
         'Nothing while the user is offline. The function is called at each attempt.',
       ],
       'app-outdated': [
-        'The server or the data has a newer version of the app. Rows are shown as they are, and updates are still sent. `undo` is not possible until the new version is loaded.',
+        'The server or the data has a newer version of the app. Rows are shown as they are, and updates are still sent. `undo` and reports are not possible until the new version is loaded.',
         'Reload the page to get the newer version.',
       ],
     },
@@ -485,7 +505,7 @@ export const errors: readonly CodeGroup[] = [
         'Update the server, or reload the other tabs.',
       ],
       'history-off': [
-        '`replica.read` or a command asked for the past with `at`, and the server keeps none.',
+        'A report needs the past, or `replica.read` or a command asked for it with `at`. The server keeps none.',
         'Start the server with [`--history 30d`](server.md#the-past), and all nodes of a cluster alike.',
       ],
       'history-missing': [

@@ -46,6 +46,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'history-forgotten': 'An operator has erased everything that was deleted or overwritten in the space.',
   'space-migrated': 'The rows of the space were converted to this `version` of the app.',
   'row-not-migrated': 'A `migrate` step has failed for a row, which stays as it was. Correct the step.',
+  'report-too-slow': 'The `map` of this `report` was stopped in this `space`, because it ran for too long.',
   'past-not-read': 'A read of the past has failed in the store.',
   'proposal-refused': 'The log did not take a batch, usually because another node leads now. Clients connect again and repeat their updates.',
 
