@@ -1,6 +1,7 @@
 /**
  * Measures what files cost a single server: memory for a large file, processor time beside a bare
- * server, and the delay of commits during uploads. It fails if the memory grows too much. Linux only.
+ * server, and the delay of commits during uploads. It fails if the memory grows too much. Linux
+ * only.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 /**
- * The least that a server must do with a chunk. A POST is hashed, written, synced and renamed. A GET
- * is read and hashed. The argument is its folder, and it tells its parent its port.
+ * The least that a server must do with a chunk. A POST is hashed, written, synced and renamed. A
+ * GET is read and hashed. The argument is its folder, and it tells its parent its port.
  */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs/promises';

@@ -11,7 +11,8 @@ import type { PlacedFile } from '../files/file-copies.js';
 import { inParallel } from './in-parallel.js';
 
 /** Gets a piece, which may be damaged. Undefined: this place lacks it. */
-export type PieceSource<F = PlacedFile> = (file: F, piece: Piece) => Promise<Uint8Array | undefined>;
+export type PieceSource<F = PlacedFile> =
+  (file: F, piece: Piece) => Promise<Uint8Array | undefined>;
 
 export interface FilesCopied<F> {
   /** How many files were whole in the target before. */
@@ -46,7 +47,8 @@ export function copyFiles<F extends PlacedFile>(
       tell(bytes.length);
     };
     const listHash = hashOfList(file.id);
-    const own = present.has('list') ? await rightPiece([sourceOf(to)], file, 'list', listHash) : undefined;
+    const own = present.has('list')
+      ? await rightPiece([sourceOf(to)], file, 'list', listHash) : undefined;
     const list = own ?? await mustRead(from, file, 'list', listHash);
     if (own === undefined) await put('list', list);
     const lacking = chunksOf(list).filter((chunk) => !present.has(chunk));
@@ -62,7 +64,9 @@ export async function* readFile<F extends Pick<PlacedFile, 'id'>>(
   file: F, from: readonly PieceSource<F>[],
 ): AsyncGenerator<Uint8Array> {
   const list = await mustRead(from, file, 'list', hashOfList(file.id));
-  for (const chunk of chunksOf(list)) yield await mustRead(from, file, chunk, hashOfChunk(list, chunk));
+  for (const chunk of chunksOf(list)) {
+    yield await mustRead(from, file, chunk, hashOfChunk(list, chunk));
+  }
 }
 
 /**

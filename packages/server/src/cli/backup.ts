@@ -144,7 +144,9 @@ async function verify(file: string, folder: string | undefined): Promise<void> {
 async function prune(backups: readonly string[], folder: string | undefined): Promise<void> {
   if (folder === undefined) throw new OxbowError('config-invalid', 'Cannot prune: name the folder with --files.');
   const needed = new Set<string>();
-  for (const path of backups) for (const file of (await checked(path)).files) needed.add(folderKey(file));
+  for (const path of backups) {
+    for (const file of (await checked(path)).files) needed.add(folderKey(file));
+  }
   say(await pruneFiles(needed, openFolder(folder, { isMade: false })));
 }
 

@@ -84,9 +84,10 @@ const part = (name: string, description: string): Command => new Command(name)
   .option('--admin-token-file <file>', 'the token of its operators, for --url')
   .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token');
 
-const erasing = (name: string, description: string): Command => withStoreOptions(part(name, description))
-  .argument('<space>', 'its name')
-  .option('--yes', 'does not ask whether you are sure');
+const erasing = (name: string, description: string): Command =>
+  withStoreOptions(part(name, description))
+    .argument('<space>', 'its name')
+    .option('--yes', 'does not ask whether you are sure');
 
 async function list(flags: SpaceFlags): Promise<void> {
   const place = placeOf(flags);
@@ -127,7 +128,7 @@ async function exportSpace(space: SpaceId, flags: SpaceFlags): Promise<void> {
   openFolder(files, { isMade: true });
   const ids = new Set<FileId>();
   await exportRows(place, space, at, (lines) => write(notingFiles(textIn(lines), ids), to));
-  complain(await exportFiles(place, flags, space, ids, files));
+  complain(await exportFiles(place, space, ids, { ...flags, files }));
 }
 
 async function exportRows(

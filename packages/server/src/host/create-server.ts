@@ -189,13 +189,15 @@ export class NodeServer implements OxbowServer {
     this.#chosen = chooseEngine(options);
     this.#adminToken = resolveAdminToken(options.adminToken, this.#chosen.trust);
     this.#fileAdmin = new FileAdmin({
-      node: () => this.#presentNode, files: () => this.#files, hasAppFiles: options.app.files !== undefined,
+      node: () => this.#presentNode, files: () => this.#files,
+      hasAppFiles: options.app.files !== undefined,
     });
     this.#origins = options.origins?.map(mustBeOrigin);
     const metrics = createMetrics({
       engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
       figures: () => ({
-        ...this.#prepared?.figures(), node: this.#gauges(), files: this.#node?.files?.keeper?.status(),
+        ...this.#prepared?.figures(), node: this.#gauges(),
+        files: this.#node?.files?.keeper?.status(),
       }),
     });
     this.#metrics = {
@@ -472,7 +474,8 @@ export class NodeServer implements OxbowServer {
       spaceFullest: this.#gauges().spaceFullest,
     };
     const status = this.#engine.status(this.#figures());
-    return { status, findings: [...diagnose(status, checkup), ...await this.#fileAdmin.findings()] };
+    const findings = [...diagnose(status, checkup), ...await this.#fileAdmin.findings()];
+    return { status, findings };
   }
 
   get #engine(): Engine {

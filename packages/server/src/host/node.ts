@@ -109,7 +109,8 @@ export class Node<E extends ServingEngine = Engine> {
       reauthorizeHere: (user, done) => allDone(
         [this.#router, ...this.#hosts.values()], (host, next) => host.reauthorize(user, next),
         () => done()),
-      sweepHere: (space, done) => (this.files ? this.files.sweepHere(space, done) : done({ files: [] })),
+      sweepHere: (space, done) =>
+        (this.files ? this.files.sweepHere(space, done) : done({ files: [] })),
     });
     this.files = parts.files &&
       new NodeFiles({ ...parts, engine, questions: this.#questions }, parts.files, this.#tickets);

@@ -41,7 +41,8 @@ export async function openFiles(
 ): Promise<OpenFiles | undefined> {
   const { app, data, engine, files: { s3 } = {} } = options;
   const key = app.files && keyOf(options);
-  const place = s3 !== undefined ? await inS3(resolveS3(s3), { cluster, passesOn: engine !== undefined })
+  const passesOn = engine !== undefined;
+  const place = s3 !== undefined ? await inS3(resolveS3(s3), { cluster, passesOn })
     : data !== undefined ? inFolder(data) : undefined;
   if (app.files !== undefined && (place === undefined || key === undefined)) {
     logger.log('warn', 'files-off', { message: place === undefined ? NO_STORE : NO_KEY });

@@ -78,7 +78,8 @@ export async function verifyFiles(
 export async function pruneFiles(needed: ReadonlySet<string>, folder: ChunkStore): Promise<string> {
   let deleted = 0;
   for (const space of await called<readonly SpaceId[]>((done) => folder.spaces(done)) ?? []) {
-    deleted += await deleteFolders(folder, space, (place) => needed.has(folderKey({ space, place })));
+    const isKept = (place: string): boolean => needed.has(folderKey({ space, place }));
+    deleted += await deleteFolders(folder, space, isKept);
   }
   return `Files: ${deleted} deleted.`;
 }

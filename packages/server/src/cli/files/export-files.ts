@@ -26,16 +26,18 @@ export async function* notingFiles(
 
 /** Returns a sentence, and names the missing files on standard error. */
 export async function exportFiles(
-  from: { readonly data: string } | { readonly node: NodeFlags }, flags: StoreFlags,
-  space: SpaceId, ids: ReadonlySet<FileId>, folder: string,
+  from: { readonly data: string } | { readonly node: NodeFlags }, space: SpaceId,
+  ids: ReadonlySet<FileId>, flags: StoreFlags & { readonly files: string },
 ): Promise<string> {
+  const { files: folder } = flags;
   const saveAll = async (sources: readonly PieceSource<NamedFile>[]): Promise<string> => {
     const { copied, missing } = await forAllFiles(
       [...ids].map((id) => ({ space, id })), (file) => save(file, sources, folder));
     return `Files: ${copied} saved in '${folder}'${tellMissing(missing)}.`;
   };
   if ('node' in from) return saveAll([nodeSource(from.node)]);
-  const places = new Map((await filesOf(from.data, space)).rows.map(({ id, place }) => [id, place]));
+  const { rows } = await filesOf(from.data, space);
+  const places = new Map(rows.map(({ id, place }) => [id, place]));
   const placed = (source: PieceSource): PieceSource<NamedFile> => async ({ id }, piece) => {
     const place = places.get(id);
     return place === undefined ? undefined : source({ space, id, place }, piece);

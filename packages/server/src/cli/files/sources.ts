@@ -46,6 +46,7 @@ export function filesOf(
     const { rows: all = [] } = await readSpace(store, space) ?? {};
     const rows = all.flatMap(({ table, row }) => (table === FILE_TABLE && fileOfRow(row)) || []);
     const others = rows.length === 0 ? [] : all.filter(({ table }) => table !== FILE_TABLE);
-    return { rows, named: new Set(others.flatMap(({ key, row }) => fileIdsIn(encodeRow([key, row])))) };
+    const named = others.flatMap(({ key, row }) => fileIdsIn(encodeRow([key, row])));
+    return { rows, named: new Set(named) };
   });
 }

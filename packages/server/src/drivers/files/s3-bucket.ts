@@ -86,7 +86,8 @@ export class S3Bucket {
 
   async delete(keys: readonly string[]): Promise<void> {
     for (let from = 0; from < keys.length; from += DELETED_MAX) {
-      const Objects = keys.slice(from, from + DELETED_MAX).map((key) => ({ Key: this.#at(key).Key }));
+      const Objects = keys.slice(from, from + DELETED_MAX)
+        .map((key) => ({ Key: this.#at(key).Key }));
       const input = { Bucket: this.#place.bucket, Delete: { Objects, Quiet: true } };
       await this.#call('delete in', async (options) => {
         // The request succeeds even if no object was deleted.

@@ -19,6 +19,7 @@ export interface S3Place extends S3Options {
 }
 
 const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/(?!\.\.?(?:\/|$))[\w.=-]+)*)\/?$/u;
+const ENDPOINT = /^https?:\/\/[^@?#]+$/u;
 
 /** No message shows a refused address, because it may hold a password. Errors: `config-invalid`. */
 export function resolveS3(given: string | S3Options): S3Place {
@@ -28,7 +29,7 @@ export function resolveS3(given: string | S3Options): S3Place {
   if (bucket === undefined) {
     throw invalid('give s3://bucket/prefix. A prefix may have letters, digits and . _ = - between its slashes');
   }
-  if (endpoint !== undefined && !(/^https?:\/\/[^@?#]+$/u.test(endpoint) && URL.canParse(endpoint))) {
+  if (endpoint !== undefined && !(ENDPOINT.test(endpoint) && URL.canParse(endpoint))) {
     throw invalid('give its endpoint as https://host or http://host:port, without a user');
   }
   if (credentials !== undefined && !(credentials.accessKeyId && credentials.secretAccessKey)) {
