@@ -2,6 +2,7 @@
  * The files of a run (`--world files`). This part gives each server a store of chunks, carries the
  * requests of devices, and plans the faults of both. checks.ts judges.
  */
+import type { FileRow } from '@oxbow/sdk/model';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { FileOutputs } from '../../../packages/sdk/src/features/files/machine/outputs.js';
 import type { ServingEngine } from '../../../packages/server/src/engine/engine.js';
@@ -262,7 +263,7 @@ export class FileWorld implements Part, ServerFiles {
     }
     for (const file of files) {
       const what = `${file.place} of ${space}`;
-      if (this.#mustCollect && !checks.isNamed(space, file.id)) return `${what} is not collected`;
+      if (this.#mustCollect(space, file) && !checks.isNamed(space, file.id)) return `${what} is not collected`;
       if (file.state === 'coming') {
         if (checks.isWholeOn(nodes, space, file)) return `${what} is whole, but not stored`;
         continue;
@@ -280,10 +281,14 @@ export class FileWorld implements Part, ServerFiles {
     return undefined;
   }
 
-  /** A mark from a server with a wrong date may take years to get old. */
-  get #mustCollect(): boolean {
-    const { hasClocks, historyMs } = this.#setting.swarm.servers;
-    return historyMs <= 3_000 && (!hasClocks || this.#bucket !== undefined);
+  /**
+   * A mark from a server whose date was ahead takes long to get old. And with a bucket, only spaces
+   * that have a folder are searched.
+   */
+  #mustCollect(space: SpaceId, { unnamedAt = 0 }: FileRow): boolean {
+    const isAhead = [...this.#servers.values()].some(({ process }) => unnamedAt > process.clock.now() + 60_000);
+    if (this.#bucket === undefined) return !isAhead && !this.#setting.swarm.servers.hasClocks;
+    return !isAhead && [...this.#bucket.keys()].some((key) => key.startsWith(`${spaceKey(space)}/`));
   }
 
   /** The disks of the cluster's nodes, and those of the voters of the space, as its leader knows. */
