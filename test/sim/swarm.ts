@@ -395,11 +395,12 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   const bare = draw(random, scene);
   const all = scene.backends === 1 ? plusBackends(bare, random, scene) : bare;
   const drawn = all.database === undefined ? all : slowedDown(all);
-  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, uploads: _, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, uploads, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     ...(drawn.regrouping && { regrouping: { ...drawn.regrouping, ...regrouping } }),
     ...(drawn.backends && { backends: { ...drawn.backends, ...backends } }),
+    ...(drawn.uploads && { uploads: { ...drawn.uploads, ...uploads } }),
     app: app === undefined ? drawn.app : { ...STEADY_APP, ...app },
     servers: { ...drawn.servers, ...servers, paxos: { ...drawn.servers.paxos, ...servers?.paxos } },
     programs: { ...drawn.programs, ...programs },

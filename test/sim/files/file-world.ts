@@ -30,7 +30,7 @@ interface Server extends Disk {
   node?: SimServer;
 }
 
-/** A round takes two seconds, and reads all chunks. Few files may wait, so that some find no room. */
+/** A round takes two seconds, and reads all chunks. So few files may wait that some cannot. */
 const LIMITS = {
   ...copyLimits, tickMs: 100, roundTicks: 20, scrubRounds: 1, pauseTicksMax: 8, answerMs: 1_500, waitingMax: 4,
 };
@@ -291,7 +291,7 @@ export class FileWorld implements Part, ServerFiles {
     return !isAhead && [...this.#bucket.keys()].some((key) => key.startsWith(`${spaceKey(space)}/`));
   }
 
-  /** The disks of the cluster's nodes, and those of the voters of the space, as its leader knows. */
+  /** The disks of the cluster's nodes, and of those in the group of the space. */
   #holdersOf(space: SpaceId): { readonly nodes: readonly Disk[]; readonly members: readonly Disk[] } {
     const disks = this.#disks;
     if (this.#bucket !== undefined) return { nodes: disks, members: disks };
