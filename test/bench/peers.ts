@@ -62,10 +62,7 @@ const later: Plugin = {
 };
 
 export async function measurePeers({ runs }: ClientFlags): Promise<Record<string, number>> {
-  const executable = findChromium();
-  if (executable === undefined) throw new Error('There is no Chromium: set OXBOW_CHROMIUM to its path.');
-  mkdirSync(scratch, { recursive: true });
-  const modules = fetchedPeers(scratch);
+  const { pages, modules } = await prepare();
   const samples = new Map<string, number[]>();
   const add = (figures: Readonly<Record<string, number>>): void => {
     for (const [name, value] of Object.entries(figures)) {
@@ -73,7 +70,6 @@ export async function measurePeers({ runs }: ClientFlags): Promise<Record<string
       console.error(`${name} ${value.toPrecision(4)}`);
     }
   };
-  const pages = await Pages.serve(executable, modules);
   try {
     add(await weigh(modules));
     for (let run = 0; run < Number(runs ?? RUNS); run++) {
@@ -84,6 +80,31 @@ export async function measurePeers({ runs }: ClientFlags): Promise<Record<string
     await pages.close();
   }
   return Object.fromEntries([...samples].map(([name, values]) => [name, median(values)]));
+}
+
+/** The part `presence-peers` of `npm run bench -- backends`. */
+export async function measurePeerPresence({ isQuick }: { readonly isQuick: boolean }): Promise<Record<string, number>> {
+  const { pages } = await prepare();
+  const figures: Record<string, number> = {};
+  try {
+    for (const library of LIBRARIES) {
+      figures[`${library.name}.presence_ms`] = await withPair(pages, library, async (ann, bob) => {
+        await bob.evaluate(() => members[0]?.mirror());
+        return median(await ann.evaluate((count) => members[0]?.point(count, count / 5), isQuick ? 15 : 50) ?? []);
+      });
+    }
+  } finally {
+    await pages.close();
+  }
+  return figures;
+}
+
+async function prepare(): Promise<{ readonly pages: Pages; readonly modules: string }> {
+  const executable = findChromium();
+  if (executable === undefined) throw new Error('There is no Chromium: set OXBOW_CHROMIUM to its path.');
+  mkdirSync(scratch, { recursive: true });
+  const modules = fetchedPeers(scratch);
+  return { modules, pages: await Pages.serve(executable, modules) };
 }
 
 async function weigh(modules: string): Promise<Record<string, number>> {
@@ -97,8 +118,10 @@ async function weigh(modules: string): Promise<Record<string, number>> {
   };
 }
 
-/** Two members in two browsers. */
-async function measurePair(pages: Pages, library: Library): Promise<Record<string, number>> {
+/** Connects two members in two browsers, and ends the server that has introduced them. */
+async function withPair<R>(
+  pages: Pages, library: Library, use: (ann: Page, bob: Page, linkMs: number | undefined) => Promise<R>,
+): Promise<R> {
   const introducer = await library.introducer();
   const [ann, bob] = await Promise.all([pages.open(), pages.open()]);
   try {
@@ -106,6 +129,14 @@ async function measurePair(pages: Pages, library: Library): Promise<Record<strin
     await ann.evaluate(() => members[0]?.seek());
     const linkMs = await bob.evaluate(() => members[0]?.connect());
     await introducer.end();
+    return await use(ann, bob, linkMs);
+  } finally {
+    await pages.end(ann, bob);
+  }
+}
+
+function measurePair(pages: Pages, library: Library): Promise<Record<string, number>> {
+  return withPair(pages, library, async (ann, bob, linkMs) => {
     await bob.evaluate((count) => members[0]?.reply(count), QUESTIONS);
     const times = await ann.evaluate(
       ([count, uncounted]) => members[0]?.ask(count, uncounted), [QUESTIONS, UNCOUNTED] as const,
@@ -122,9 +153,7 @@ async function measurePair(pages: Pages, library: Library): Promise<Record<strin
       [`${library.name}.updates_5000_ms`]: endMs - startMs,
       [`${library.name}.updates_5000_processor_ms`]: ownProcessorMs() - beforeMs,
     };
-  } finally {
-    await pages.end(ann, bob);
-  }
+  });
 }
 
 /**

@@ -104,6 +104,16 @@ export const TABLES = {
     waited('PostgreSQL, two databases', 'postgres.two_databases'),
     waited('PostgreSQL, two databases with a standby each', 'postgres.two_copied_databases'),
   ]],
+  presence: [[
+    ['50 cursors, 20 moves per second each', 'Oxbow', 'y-websocket', 'ratio'],
+    beside('y-websocket', 'processor time of the server, µs per move', 'cpu_us_per_move'),
+    beside('y-websocket', 'moves that reach a listener, per second', 'arrived_per_s'),
+    beside('y-websocket', 'their age then, median, ms', 'delay_p50_ms'),
+  ]],
+  'presence-peers': [[
+    ['two browsers without a server', 'Oxbow', 'y-webrtc', 'ratio'],
+    beside('y_webrtc', 'until the other page sees a value, median, ms', 'presence_ms'),
+  ]],
   locks: [[
     ['50 waiters, three nodes', 'Oxbow', 'etcd', 'ratio'],
     beside('etcd', 'held for 30 ms: from a release to the next holder, median, ms', 'hand_over_p50_ms'),

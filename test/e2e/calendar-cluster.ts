@@ -7,8 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll } from 'vitest';
+import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
 import { freePorts } from '../bench/free-ports.js';
-import { launchBrowser } from './browser.js';
+import { allowConnections, launchConnectable } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
 import { PageServer, SyncServer } from './processes.js';
@@ -19,6 +20,9 @@ const DAY = '2031-05-14';
 
 export interface CalendarCluster {
   readonly nodes: ReadonlyMap<string, SyncServer>;
+  dataOf(node: string): string;
+  /** The node that leads, while all of them run. */
+  leader(): Promise<SyncServer>;
   /** Opens a calendar in a browser profile of the person's own. */
   arrive(name: string, space?: string): Promise<Person>;
   /** Opens another calendar in a new tab of the same browser. */
@@ -53,7 +57,7 @@ export function calendarCluster(
     }
     await Promise.all([...nodes.values()].map((node) => node.start()));
     pages = await PageServer.start(outDir);
-    browser = await launchBrowser(chromium ?? '');
+    browser = await launchConnectable(chromium ?? '');
   });
 
   afterAll(async () => {
@@ -68,6 +72,7 @@ export function calendarCluster(
     url.searchParams.set('server', [...nodes.values()].map((node) => node.url).join(','));
     url.searchParams.set('space', space);
     const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+    await allowConnections(context);
     return Person.arrive(context, name, { url: url.href, day: DAY });
   }
 
@@ -80,5 +85,14 @@ export function calendarCluster(
     return person;
   }
 
-  return { nodes, arrive, openToo };
+  async function leader(): Promise<SyncServer> {
+    const [first] = nodes.values();
+    const response = await fetch(new URL('/cluster/status', first?.url.replace(/^ws/, 'http')));
+    // reason: the node has written it.
+    const node = nodes.get((await response.json() as ClusterStatus).leader ?? '');
+    if (node === undefined) throw new Error('no node leads');
+    return node;
+  }
+
+  return { nodes, arrive, openToo, leader, dataOf: (node) => join(folder, node) };
 }

@@ -28,7 +28,7 @@
  * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
  * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1),
  * --world members (programs and one server, with --members 1), --world regrouping
- * (--regrouping 1), --world backends (--backends 1), --world files (--uploads 1).
+ * (--regrouping 1), --world backends (--backends 1), --world presence, --world files (--uploads 1).
  */
 import { parseArgs } from 'node:util';
 import { ROLE_NAMES } from './backends/draw.js';
@@ -65,6 +65,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   postgres: { postgres: 1 },
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },
+  presence: { presence: 1 },
   files: { uploads: 1 },
 };
 

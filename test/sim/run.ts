@@ -29,6 +29,7 @@ import { ServiceCheck } from './checks/service.js';
 import { TimestampChecks } from './checks/timestamps.js';
 import { EventCounter } from '../checkers/history.js';
 import { Browsers } from './clients/browsers.js';
+import { Presences } from './clients/presences.js';
 import { Programs } from './clients/programs.js';
 import type { FileCounts } from './files/checks.js';
 import { FileWorld } from './files/file-world.js';
@@ -102,6 +103,7 @@ class Run {
   readonly #servers: Servers | DatabaseServers;
   readonly #programs: Programs;
   readonly #browsers: Browsers;
+  readonly #presences: Presences | undefined;
   readonly #backends: Backends | undefined;
   readonly #files: FileWorld | undefined;
   readonly #parts: readonly Part[];
@@ -134,6 +136,7 @@ class Run {
     };
     this.#programs = new Programs(this.#setting);
     this.#browsers = new Browsers(this.#setting, this.#programs.nearby);
+    this.#presences = swarm.presence && new Presences(this.#setting, () => [...this.#programs.devices, ...this.#browsers.devices]);
     this.#backends = swarm.backends && new Backends(this.#setting, swarm.backends);
     this.#files = swarm.uploads && new FileWorld(this.#setting, swarm.uploads);
     const clients = (): readonly string[] =>
@@ -163,7 +166,9 @@ class Run {
     for (const part of this.#parts) part.begin();
     const users = [...new Set([...this.#programs.names, ...this.#browsers.names].map(userNamed))];
     rights.begin(users, (...change) => this.#programs.invite(...change));
+    this.#presences?.begin();
     world.run(swarm.turmoilMs);
+    this.#presences?.heal();
     rights.freeze();
     this.#programs.gather();
     network.healAll();
@@ -172,9 +177,14 @@ class Run {
     if (access !== undefined) {
       checkDevices(this.#setting, access, [...this.#programs.devices, ...this.#browsers.devices]);
     }
+    this.#presences?.checkAtRest();
     for (const part of this.#parts) part.lastActs();
     rights.returnAll();
     this.#settle();
+    if (this.#presences !== undefined) {
+      this.#presences.checkAtRest();
+      this.#settle();
+    }
     this.#sufferOutage();
     if (swarm.money.gifts > 0) this.#setting.authors.check(this.#setting);
     for (const space of swarm.spaces) this.#checkOrder(space);

@@ -57,6 +57,8 @@ export interface Scene extends SharingScene {
   readonly backends?: number;
   /** The only role of the backends. */
   readonly role?: RoleName;
+  /** 1: programs and tabs use presence (clients/presences.ts), in a world that the seed picks. */
+  readonly presence?: number;
   /** 1: devices upload and read files, on any engine (files/). */
   readonly uploads?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
@@ -123,6 +125,7 @@ export interface Swarm {
   readonly regrouping?: Regrouping;
   /** Missing: the run has no backends. */
   readonly backends?: BackendSwarm;
+  readonly presence?: true;
   /** Missing: the app has no files. */
   readonly uploads?: FileSwarm;
   readonly outage: Outage | undefined;
@@ -388,7 +391,27 @@ const RATE = /EveryMs$|^(crashInSync|loss|reordering|holes)$/;
 const FAULT_KEPT = 0.2;
 const DATABASE_TURMOIL_MS = [8_000, 20_000] as const;
 
+/** Presence meets tabs, peers, rights, routers, regroupings and a database. */
+const PRESENCE_SCENES: readonly Scene[] = [
+  { servers: 1, programs: 1, browsers: 2 },
+  { servers: 1, programs: 3, browsers: 1, peers: 1 },
+  { servers: 1, programs: 2, browsers: 1, sharing: 1 },
+  { servers: 1, programs: 3, browsers: 0, members: 1 },
+  { servers: 3, programs: 2, browsers: 0, partitions: 2 },
+  { regrouping: 1 },
+  { postgres: 1, programs: 2, browsers: 0, peers: 0 },
+];
+
+/** A replica and its copy would be one tab to the others. */
+function drawWithPresence(random: Random, scene: Scene): Swarm {
+  const around = scene.servers === undefined && scene.postgres === undefined
+    ? random.fork('around presence').pick(PRESENCE_SCENES) : {};
+  const all = drawSwarm(random, { ...around, outage: 'none', ...scene, presence: 0 });
+  return { ...all, presence: true, programs: { ...all.programs, isCopied: false, runs: NO_RUNS } };
+}
+
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
+  if (scene.presence === 1) return drawWithPresence(random, scene);
   const draw = scene.uploads === 1 ? drawWithUploads
     : scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping
     : scene.backends === 1 ? drawWithBackends : drawAll;
@@ -658,7 +681,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

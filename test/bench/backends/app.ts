@@ -1,12 +1,20 @@
-/** The app of the benchmarks of locks, jobs and the feed. */
+/** The app of the benchmarks of presence, locks, jobs and the feed. */
 import { coordination, enqueue } from '@oxbow/sdk/backend';
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
 
 export const TEXT = 'x1y2z3w4'.repeat(25);
 
+export interface Cursor {
+  readonly x: number;
+  readonly y: number;
+  /** When it was there, by `performance.now()`. */
+  readonly at: number;
+}
+
 export default defineApp({
   name: 'backends',
   version: 1,
+  presence: unchecked<Cursor>(),
   tables: { ...coordination.tables, note: table<{ id: 'note'; text: string }>()({ key: 'id' }) },
   mutations: {
     ...coordination.mutations,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { createServer, silentLogger } from '@oxbow/server';
 import { WebSocketServer, type WebSocket } from 'ws';
 import { addPeersKey } from '../../../packages/server/src/drivers/peers/peers-file.js';
-import { app } from '../bench-app.js';
+import { app } from './app.js';
 
 export interface Introducer {
   readonly url: string;

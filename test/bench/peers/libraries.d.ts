@@ -7,6 +7,11 @@ declare module 'y-webrtc' {
       readonly peerOpts: { readonly config: { readonly iceServers: readonly string[] } };
     });
     readonly room: { readonly webrtcConns: ReadonlyMap<string, { readonly connected: boolean }> } | null;
+    readonly awareness: {
+      setLocalState(state: { readonly value: number }): void;
+      getStates(): ReadonlyMap<number, { readonly value?: number }>;
+      on(event: 'change', fn: () => void): void;
+    };
     on(event: 'synced' | 'status', fn: () => void): void;
   }
 }

@@ -12,6 +12,10 @@ export interface Member {
   write(id: string, text: string): void;
   has(id: string): boolean;
   readonly size: number;
-  /** Calls `fn` each time that the data or the links may have changed. */
+  /** Shows a number as presence. */
+  show(value: number): void;
+  /** True if another member shows this number. */
+  sees(value: number): boolean;
+  /** Calls `fn` each time that presence, the data or the links may have changed. */
   onChange(fn: () => void): void;
 }

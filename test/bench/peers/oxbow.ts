@@ -1,7 +1,7 @@
 /** Oxbow, as docs/peers.md describes it: replicas that go on together when the server is lost. */
 import { indexedDb, openReplica, server, type Replica, type Space } from '@oxbow/sdk';
 import { peers } from '@oxbow/sdk/peers';
-import { app } from '../bench-app.js';
+import { app } from './app.js';
 import type { Member } from './member.js';
 
 class OxbowMember implements Member {
@@ -35,12 +35,21 @@ class OxbowMember implements Member {
     return this.#open.query((tx) => tx.item.has(id));
   }
 
+  show(value: number): void {
+    this.#open.presence.set(value);
+  }
+
+  sees(value: number): boolean {
+    return this.#open.presence.others.some((other) => other.value === value);
+  }
+
   get size(): number {
     return this.#open.query((tx) => tx.item.all().length);
   }
 
   onChange(fn: () => void): void {
     this.#open.subscribe(fn);
+    this.#open.presence.subscribe(fn);
     this.#replica?.peers.subscribe(fn);
   }
 

@@ -70,6 +70,27 @@ export class Workload {
     return times.slice(uncounted);
   }
 
+  /** Shows each number of `point`, too. */
+  mirror(): void {
+    let next = 0;
+    this.#looking.add(() => {
+      if (this.#member.sees(next)) this.#member.show(next++);
+    });
+  }
+
+  /** Like `ask`, with presence. It pauses, because Oxbow signs at most five values a second. */
+  async point(count: number, uncounted: number): Promise<number[]> {
+    const times: number[] = [];
+    for (let i = 0; i < count; i++) {
+      const startMs = performance.now();
+      this.#member.show(i);
+      await this.#until(() => this.#member.sees(i));
+      times.push((performance.now() - startMs) / 2);
+      await new Promise((resolve) => setTimeout(resolve, 210));
+    }
+    return times.slice(uncounted);
+  }
+
   /** Returns the time when all updates of `writeMany` were here, in ms since 1970. */
   async receive(count: number): Promise<number> {
     const before = this.#member.size;

@@ -25,6 +25,7 @@ class YMember implements Member {
       signaling: [this.#introducer], peerOpts: { config: { iceServers: [] } },
     });
     this.#provider.on('synced', () => this.#changed());
+    this.#provider.awareness.on('change', () => this.#changed());
     await new Promise<void>((resolve) => this.#provider?.on('status', () => resolve()));
   }
 
@@ -38,6 +39,15 @@ class YMember implements Member {
 
   has(id: string): boolean {
     return this.#items.has(id);
+  }
+
+  show(value: number): void {
+    this.#provider?.awareness.setLocalState({ value });
+  }
+
+  sees(value: number): boolean {
+    return [...this.#provider?.awareness.getStates() ?? []]
+      .some(([client, state]) => client !== this.#doc.clientID && state.value === value);
   }
 
   get size(): number {

@@ -17,6 +17,7 @@ import { PARTITION_BUGS } from './partitions.js';
 import { PAXOS_BUGS } from './paxos.js';
 import type { PlantedBug } from './planted-bug.js';
 import { POSTGRES_BUGS } from './postgres.js';
+import { PRESENCE_BUGS } from './presence.js';
 import { REGROUPING_BUGS } from './regrouping.js';
 import { REPORT_BUGS } from './reports.js';
 import { SERVER_GROUP_BUGS } from './server-group.js';
@@ -31,7 +32,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS,
-  ...FILE_BUGS,
+  ...FILE_BUGS, ...PRESENCE_BUGS,
 ];
 
 /**

@@ -6,6 +6,8 @@
 import { encodeEntry, type CommitEntry } from '@oxbow/sdk/protocol';
 import { Violation, type Truth } from './checkers.js';
 
+/** Every value of presence contains this text. No file may ever have it. */
+export const PRESENCE_MARK = 'fleeting';
 /** Every commit begins with this text. */
 const BEGINNING = '{"csn":';
 /**
@@ -34,8 +36,10 @@ export class ErasedData {
 
   /** `bytes`: all that the file has, whether it is in use or not. */
   mustNotBeIn(place: string, bytes: Uint8Array): void {
+    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    if (buffer.includes(PRESENCE_MARK)) throw new Violation('no presence value reaches a disk', place);
     if (this.#texts.size === 0) return;
-    const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+    const file = buffer.toString('latin1');
     for (let at = file.indexOf(BEGINNING); at >= 0; at = file.indexOf(BEGINNING, at + 1)) {
       const texts = this.#texts.get(file.slice(at, at + HEAD_CHARS)) ?? [];
       const found = texts.find((text) => file.startsWith(text, at));

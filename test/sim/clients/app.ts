@@ -275,13 +275,24 @@ export const backendApp = withBackends(app);
 
 const appWithFiles: typeof app = { ...app, files: { chunkBytes: CHUNK_BYTES } };
 
+/** What a tab shows to the others in a run with presence. */
+export interface Shown {
+  readonly tab: string;
+  readonly user: string;
+  readonly space: string;
+  readonly move: string;
+}
+export const SHOWN = unchecked<Shown>();
+
 /** Runs with members, backends or files have no second version. */
 export function appOf(
-  { members, backends, uploads }: Partial<Record<'members' | 'backends' | 'uploads', unknown>>,
+  { members, backends, uploads, presence }: Partial<Record<'members' | 'backends' | 'uploads' | 'presence', unknown>>,
   version: Version,
 ): typeof app {
   if (uploads !== undefined) return appWithFiles;
   // reason: it has all tables and mutations of `app`, but its type names only the added mutations.
   if (backends !== undefined) return backendApp as unknown as typeof app;
-  return members === undefined ? apps[version] : appWithAccess;
+  const plain = members === undefined ? apps[version] : appWithAccess;
+  // reason: only a server reads this field of the app that it was given.
+  return presence === undefined ? plain : { ...plain, presence: SHOWN as unknown as undefined };
 }

@@ -6,7 +6,6 @@
 import { updateKey } from '@oxbow/sdk/protocol';
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { checkRolledBack, rowsAfter, Violation, type Truth } from '../checks/checkers.js';
-import type { Device } from '../checks/devices.js';
 import type { Customer } from '../checks/service.js';
 import type { Part, Setting } from '../setting.js';
 import type { BrowserSwarm } from '../swarm.js';
@@ -64,7 +63,7 @@ export class Browsers implements Part {
     return this.#tabs.filter(({ canWrite }) => canWrite);
   }
 
-  get devices(): readonly Device[] {
+  get devices(): readonly SimTab[] {
     return this.#tabs.filter(({ canWrite }) => canWrite);
   }
 

@@ -3,7 +3,7 @@
  * leave it, and signs with its keys where that helps.
  */
 import {
-  decodeEntry, decodeMessage, decodePeerMessage, decodeUpdate, encodeEntry, encodeMessage,
+  decodeCertificate, decodeEntry, decodeMessage, decodePeerMessage, decodeUpdate, encodeEntry, encodeMessage,
   encodePeerMessage, encodeUpdate, isPeerFrame, isSignedUpdate, signableUpdate,
   type ReplicaId, type SignedCommits, type SignedUpdate, type SignedUpdates, type SpaceId, type Update,
 } from '@oxbow/sdk/protocol';
@@ -35,6 +35,7 @@ export class Liar {
   readonly #said: string[] = [];
   /** The last update of another member that has passed through here. */
   #victim: Update | undefined;
+  readonly #certified: ReplicaId[] = [];
 
   constructor(parts: LiarParts) {
     this.#parts = parts;
@@ -51,6 +52,12 @@ export class Liar {
         return this.#aboutUpdates(message, lie, user) ?? [frame];
       case 'signed-commits':
         return [aboutCommits(message, lie) ?? frame];
+      case 'certificate':
+        this.#certified.push(decodeCertificate(message.text).replica);
+        return [frame];
+      case 'signed-presence':
+        // Its own value under the name of a replica whose certificate it has passed on.
+        return [lie === undefined ? frame : encodePeerMessage({ ...message, replica: random.pick(this.#certified) })];
       case 'open':
       case 'opened': {
         if (!lies.includes('boast') || !random.chance(OFTEN)) return [frame];

@@ -29,6 +29,7 @@ import { forgetSpace } from './forgetting.js';
 import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
 import { ProgramDisk } from './program-disk.js';
+import { withPresence } from './presences.js';
 import { CANNOT_UNDO, drawMutation, drawPlain } from './workload.js';
 
 /**
@@ -167,7 +168,10 @@ export class SimProgram implements Viewer, Customer {
       clock: this.process.clock,
       entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
       user: nearby && userOf(this.process),
-      extend: nearby && ((extended) => nearby.arrived(this.process, extended)),
+      extend: (extended) => {
+        nearby?.arrived(this.process, extended);
+        if (swarm.presence) withPresence(this.process, extended);
+      },
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.
       joinSpaces: swarm.money.gifts > 0 ? joinSpaces : undefined,

@@ -2,7 +2,6 @@
  * All simulated clients that run in Node. This class plans their faults, and what their users do.
  */
 import { rowsAfter } from '../checks/checkers.js';
-import type { Device } from '../checks/devices.js';
 import type { Customer, Pair } from '../checks/service.js';
 import type { Part, Setting } from '../setting.js';
 import type { ProgramSwarm } from '../swarm.js';
@@ -59,7 +58,7 @@ export class Programs implements Part {
     return this.#programs;
   }
 
-  get devices(): readonly Device[] {
+  get devices(): readonly SimProgram[] {
     return this.#programs;
   }
 

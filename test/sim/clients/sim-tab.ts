@@ -27,6 +27,7 @@ import type { Losses } from './losses.js';
 import type { Nearby } from './nearby.js';
 import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.js';
 import type { ProfileDisk } from './profile-disk.js';
+import { withPresence } from './presences.js';
 import { CANNOT_UNDO, drawMutation, drawPlain } from './workload.js';
 
 /** What the tabs of a browser profile share. */
@@ -142,7 +143,10 @@ export class SimTab implements Viewer, Customer {
       transports: [network.transport(this.process, addresses)],
       clock: this.process.clock,
       entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
-      extend: nearby && ((extended) => nearby.arrived(this.process, extended)),
+      extend: (extended) => {
+        nearby?.arrived(this.process, extended);
+        if (swarm.presence) withPresence(this.process, extended);
+      },
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.
       joinSpaces: swarm.money.gifts > 0 ? joinSpaces : undefined,

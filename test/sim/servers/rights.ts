@@ -40,6 +40,9 @@ export class Rights {
   /** For each user, the spaces to which they lack a part of the rights. */
   readonly #limited = new Map<string, Map<string, Right>>();
   #inviteAll: (() => void) | undefined;
+  /** Users and spaces, each pair as one text. */
+  readonly #neverRead = new Set<string>();
+  areAllReturned = false;
 
   constructor(parts: RightsParts) {
     this.#parts = parts;
@@ -53,7 +56,10 @@ export class Rights {
     if (sharing === undefined) return;
     this.#planMembers(users.filter((user) => user !== OWNER), invite);
     for (const user of users) {
-      if (random.chance(sharing.writeOnly)) this.#set(user, random.pick(spaces), 'w');
+      if (!random.chance(sharing.writeOnly)) continue;
+      const space = random.pick(spaces);
+      this.#set(user, space, 'w');
+      this.#neverRead.add(`${user} ${space}`);
     }
     turmoil.every(sharing.revokeEveryMs, () => {
       const [user, space] = [random.pick(users), random.pick(spaces)];
@@ -90,6 +96,7 @@ export class Rights {
 
   /** Everybody gets all rights. */
   returnAll(): void {
+    this.areAllReturned = true;
     this.#inviteAll?.();
     for (const [user, spaces] of this.#limited) {
       for (const space of spaces.keys()) this.#set(user, space, 'all');
@@ -106,6 +113,10 @@ export class Rights {
   wasLimited(user: string, space: string): boolean {
     return this.#parts.access?.wasLimited(user, space) ??
       this.#limited.get(user)?.has(space) === true;
+  }
+
+  hasNeverRead(user: string, space: string): boolean {
+    return this.#neverRead.has(`${user} ${space}`);
   }
 
   inTokenOf(user: string | null): Claims['spaces'] {
@@ -125,6 +136,7 @@ export class Rights {
 
   #set(user: string, space: string, right: Right): void {
     this.#parts.world.trace(`${user} has the right '${right}' to ${space}`);
+    if (right === 'r' || right === 'all') this.#neverRead.delete(`${user} ${space}`);
     this.#limited.set(user, (this.#limited.get(user) ?? new Map<string, Right>()).set(space, right));
   }
 }

@@ -35,6 +35,7 @@ import {
   EngagementRow,
   inBounds,
   isSameSlot,
+  Looking,
   MoveArgs,
   MovedRow,
   ofVersion1,
@@ -289,6 +290,7 @@ export const calendar = defineApp({
   name: 'calendar',
   version: 4,
   tables,
+  presence: Looking,
   mutations: {
     /**
      * Adding a room that exists changes nothing. So if two browsers both add the starter rooms,

@@ -55,6 +55,12 @@ export type Room = z.infer<typeof RoomRow>;
 export const PersonRow = z.object({ id: Id, name: Name, colour: Colour });
 export type Person = z.infer<typeof PersonRow>;
 
+/** What a tab shows. `day` is a date like 2031-05-14, so it names the same day in every zone. */
+export const Looking = z.object({
+  view: z.enum(['day', 'week', 'month']),
+  day: z.string().regex(/^\d{4}-\d\d-\d\d$/),
+});
+
 /**
  * What a calendar file said about the text of an imported booking when it was last imported.
  * `changedAt` is the time at which the event was last changed, according to the file.

@@ -158,6 +158,7 @@ declare module 'pouchdb-find' {
 
 declare module 'yjs' {
   export class Doc {
+    readonly clientID: number;
     transact(task: () => void): void;
     getMap<T>(name: string): Map<T>;
   }

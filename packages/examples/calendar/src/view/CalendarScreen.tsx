@@ -10,6 +10,7 @@ import { HOUR_MS } from '../time/clock.js';
 import type { ShownZone } from '../stores/shown-zone.js';
 import { BoardArea, STRETCHES } from './BoardArea.js';
 import { exportAll } from './exportAll.js';
+import { Here } from './Here.js';
 import { Icon } from './icons.js';
 import { InspectorButton } from './InspectorButton.js';
 import { MyMeetings } from './MyMeetings.js';
@@ -231,6 +232,7 @@ export function CalendarScreen(props: CalendarScreenProps) {
         noticeCount={list.notices.length}
         noticesOpen={list.isOpen}
         menuOpen={drawer.isOpen}
+        here={<Here session={session} place={board} onShow={board.show} />}
         sync={<SyncStatus state={sync} onToggle={screen.offline} />}
         onView={board.setView}
         onStep={board.turn}

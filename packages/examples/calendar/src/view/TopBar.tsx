@@ -14,6 +14,7 @@ export interface TopBarProps {
   readonly noticesOpen: boolean;
   /** True if the sidebar covers the calendar on a narrow screen. */
   readonly menuOpen: boolean;
+  readonly here: ReactNode;
   readonly sync: ReactNode;
   onView(view: BoardView): void;
   onStep(by: -1 | 1): void;
@@ -95,6 +96,7 @@ export function TopBar(props: TopBarProps) {
       </div>
       <Navigation {...props} />
       <div className="status">
+        {props.here}
         {sync}
         <button
           type="button"

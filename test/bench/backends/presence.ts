@@ -1,0 +1,132 @@
+/**
+ * Measures what 50 cursors that move 20 times a second cost the server, with Oxbow and with the
+ * server of y-websocket. One more client only listens, and measures how old each position is when
+ * it arrives.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { WebSocket } from 'ws';
+import { fetchedPackages } from '../../install/fetched-packages.js';
+import { freePorts } from '../free-ports.js';
+import { startClock } from '../processor-time.js';
+import { median } from '../statistics.js';
+import type { Cursor } from './app.js';
+import { scratch, withNodes } from './served.js';
+
+/** Later versions have no server. */
+const VERSIONS = { 'y-websocket': '2.1.0', yjs: '13.6.33' };
+const CURSORS = 50;
+const MOVE_EVERY_MS = 50;
+const WARM_UP_MS = 2_000;
+
+interface Room {
+  readonly pid: number;
+  readonly cursors: readonly ((cursor: Cursor) => void)[];
+  /** The listener adds the age of each position, in ms. */
+  readonly delays: number[];
+}
+
+type Figures = Record<string, number>;
+
+export async function measurePresence({ isQuick }: { readonly isQuick: boolean }): Promise<Figures> {
+  const measure = (name: string) => async (room: Room): Promise<Figures> => {
+    await move(room, WARM_UP_MS);
+    room.delays.length = 0;
+    const [clock, sinceMs] = [startClock(room.pid), performance.now()];
+    const moves = await move(room, isQuick ? 2_000 : 8_000);
+    const [{ allUs }, seconds] = [clock(), (performance.now() - sinceMs) / 1_000];
+    return {
+      [`${name}.moves_per_s`]: moves / seconds,
+      [`${name}.arrived_per_s`]: room.delays.length / seconds,
+      [`${name}.cpu_us_per_move`]: allUs / moves,
+      [`${name}.delay_p50_ms`]: median(room.delays),
+    };
+  };
+  return { ...await withOxbow(measure('oxbow')), ...await withYWebsocket(measure('y-websocket')) };
+}
+
+/** The cursors move at different moments, as those of real users do. Returns how often. */
+async function move({ cursors }: Room, forMs: number): Promise<number> {
+  const sinceMs = performance.now();
+  let moves = 0;
+  for (let passedMs = 0; passedMs < forMs; passedMs = performance.now() - sinceMs) {
+    for (; moves < passedMs * CURSORS / MOVE_EVERY_MS; moves++) {
+      cursors[moves % CURSORS]?.({ x: moves % 1_280, y: moves % 720, at: performance.now() });
+    }
+    await sleep(1);
+  }
+  return moves;
+}
+
+const withOxbow = (use: (room: Room) => Promise<Figures>): Promise<Figures> => withNodes(1, async (connect, nodes) => {
+  const enter = async () => (await (await connect()).open('board')).presence;
+  const listener = await enter();
+  const movers = await Promise.all(Array.from({ length: CURSORS }, enter));
+  const [delays, seen]: [number[], WeakSet<object>] = [[], new WeakSet()];
+  listener.subscribe(() => {
+    for (const entry of listener.others) {
+      if (!seen.has(entry)) delays.push(performance.now() - entry.value.at);
+      seen.add(entry);
+    }
+  });
+  return use({ pid: nodes.pid(0) ?? NaN, delays, cursors: movers.map((mover) => (cursor) => mover.set(cursor)) });
+});
+
+/** The parts of lib0 that write a message of y-protocols. */
+interface Encoding {
+  encode(write: (encoder: unknown) => void): Uint8Array;
+  writeVarUint(encoder: unknown, value: number): void;
+  writeVarString(encoder: unknown, text: string): void;
+  writeVarUint8Array(encoder: unknown, bytes: Uint8Array): void;
+}
+const AWARENESS = 1;
+
+/**
+ * The clients send only their own moves. Those of y-websocket also send back what they receive,
+ * which would cost its server much more.
+ */
+async function withYWebsocket(use: (room: Room) => Promise<Figures>): Promise<Figures> {
+  const modules = fetchedPackages(join(scratch, 'y-websocket'), VERSIONS);
+  // reason: see `Encoding`.
+  const lib = createRequire(`${modules}/`)('lib0/encoding') as Encoding;
+  const [port] = await freePorts(1);
+  const server = spawn(process.execPath, [join(modules, 'y-websocket/bin/server.cjs')], {
+    env: { HOST: '127.0.0.1', PORT: `${port}`, NODE_ENV: 'production' }, stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const ended = once(server, 'exit');
+  const sockets: WebSocket[] = [];
+  const enter = async (): Promise<WebSocket> => {
+    const socket = new WebSocket(`ws://127.0.0.1:${port}/board`);
+    sockets.push(socket);
+    await once(socket, 'open');
+    return socket;
+  };
+  try {
+    await Promise.race([once(server.stdout, 'data'), ended]);
+    const delays: number[] = [];
+    (await enter()).on('message', (data) => {
+      const [, at] = /"at":([\d.]+)/.exec(String(data)) ?? [];
+      if (at !== undefined) delays.push(performance.now() - Number(at));
+    });
+    const movers = await Promise.all(Array.from({ length: CURSORS }, enter));
+    let clock = 0;
+    const cursors = movers.map((socket, client) => (cursor: Cursor): void => {
+      const update = lib.encode((encoder) => {
+        for (const number of [1, client + 1, ++clock]) lib.writeVarUint(encoder, number);
+        lib.writeVarString(encoder, JSON.stringify(cursor));
+      });
+      socket.send(lib.encode((encoder) => {
+        lib.writeVarUint(encoder, AWARENESS);
+        lib.writeVarUint8Array(encoder, update);
+      }));
+    });
+    return await use({ pid: server.pid ?? NaN, cursors, delays });
+  } finally {
+    for (const socket of sockets) socket.terminate();
+    server.kill();
+    await ended;
+  }
+}
