@@ -125,6 +125,7 @@ describe.runIf(chromium !== undefined)('the demo', () => {
   it('leads through its three acts with the Enter key alone', async () => {
     const visitor = await arrive(await profile('light'));
     const { page } = visitor;
+    await expect.poll(() => visitor.at('ann', 'here').getAttribute('title'), PATIENCE).toBe('Also here: Ben');
     await page.getByTestId('next-step').focus();
     await visitor.press('Begin the first act');
     await visitor.press('Take both offline');

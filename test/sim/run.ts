@@ -49,6 +49,8 @@ import { World } from './world/world.js';
 /** After the faults have ended, everything must settle within this virtual time. */
 const SETTLE_MS = 240_000;
 const LOOK_EVERY_MS = 250;
+/** After this time no client shows the presence of the former leader any more. */
+const LISTS_KEPT_MS = 3_000;
 
 export interface RunResult {
   readonly seed: number;
@@ -181,10 +183,7 @@ class Run {
     for (const part of this.#parts) part.lastActs();
     rights.returnAll();
     this.#settle();
-    if (this.#presences !== undefined) {
-      this.#presences.checkAtRest();
-      this.#settle();
-    }
+    this.#checkPresence();
     this.#sufferOutage();
     if (swarm.money.gifts > 0) this.#setting.authors.check(this.#setting);
     for (const space of swarm.spaces) this.#checkOrder(space);
@@ -199,6 +198,19 @@ class Run {
       if (isWhole && isOnce) moments.check(truths, orders, timestamps.areAllBound);
     }
     for (const part of this.#parts) part.check();
+  }
+
+  /** The end of the faults has cut all links. So leaders change once more while the links stay. */
+  #checkPresence(): void {
+    if (this.#presences === undefined) return;
+    const { world, swarm } = this.#setting;
+    this.#presences.checkAtRest();
+    if (this.#servers instanceof Servers && swarm.servers.partitions !== undefined) {
+      this.#servers.changeLeaders();
+      world.run(world.now + LISTS_KEPT_MS);
+      this.#presences.checkAtRest();
+    }
+    this.#settle();
   }
 
   #sufferOutage(): void {

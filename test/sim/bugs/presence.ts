@@ -6,10 +6,10 @@ const machine = 'packages/sdk/src/features/presence/machine';
 const calm = { presence: 1, postgres: 0, members: 0, sharing: 0, peers: 0 };
 
 export const PRESENCE_BUGS: readonly PlantedBug[] = [
-  ...inScene({ ...calm, servers: 3, partitions: 2, programs: 2, browsers: 0 }, [{
+  ...inScene({ ...calm, servers: 3, partitions: 4, programs: 2, browsers: 0 }, [{
     name: 'presence-not-sent-again',
     what: 'a client does not send its presence again to a new leader',
-    faults: { ...soundClients({}), servers: only({ handOverEveryMs: 300 }) },
+    faults: { ...soundClients({}), servers: only({}) },
     file: `${machine}/space-presence.ts`,
     find: 'if (peers.get(link)?.servedRound(this.#space) === round) continue;',
     put: 'if (peers.has(link)) continue;',

@@ -196,6 +196,11 @@ export class Servers implements Part {
     turmoil.every(partitions.handOverEveryMs, () => anyNode().handOver(this.#random.unit()));
   }
 
+  /** Each node gives one of its groups to another. Clients behind a router keep their links. */
+  changeLeaders(): void {
+    for (const node of this.#members()) node.process.bound(() => node.handOver(this.#random.unit()))();
+  }
+
   heal(): void {
     const { world, swarm } = this.#setting;
     this.#turmoil.end();
