@@ -10,7 +10,7 @@ import { calendarCluster } from './calendar-cluster.js';
 import type { Person } from './calendar-person.js';
 
 const chromium = chromiumFor('presence');
-const PATIENCE = { timeout: 60_000 };
+const PATIENCE = { timeout: 30_000 };
 
 /** Waits until the page lists exactly these people and days. */
 function sees(person: Person, ...visits: readonly string[]): Promise<void> {

@@ -95,9 +95,10 @@ export async function openReplica<A extends AppDefinition>(
     throw new OxbowError('storage-missing', 'There is no storage. Use indexedDb(name) or memory().');
   }
   const isJoint = [...app.definitions.values()].some(({ spaces }) => spaces);
+  const loadingPresence = app.presence && presenceOr(onReport);
   const near = sync.find(isPeers);
   const peers = near && await near.open(storage, onReport, systemEntropy);
-  const presence = app.presence && await presenceOr(onReport);
+  const presence = await loadingPresence;
   const config: HostConfig<A> = {
     app, storage, user, offline, fallbackToMemory,
     transports: sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way)),

@@ -20,9 +20,8 @@ import { spaceId } from './open-space.js';
 const presenceApp = { ...app, presence: SHOWN };
 
 const ACT_EVERY_MS = 100;
-/** Peers keep an entry for 30 s. A keeper notices only after 150 s that a tab has crashed. */
+/** Peers keep an entry for 30 s. */
 const REST_MS = 45_000;
-const TABS_REST_MS = 200_000;
 const LOOK_EVERY_MS = 500;
 
 export interface PresentDevice extends Device {
@@ -81,7 +80,7 @@ export class Presences {
   /** No tab changes its value meanwhile, because a new value would mend a lost one. */
   checkAtRest(): void {
     const { world } = this.#setting;
-    const deadline = world.now + (this.#setting.swarm.browsers.count > 0 ? TABS_REST_MS : REST_MS);
+    const deadline = world.now + REST_MS;
     for (;;) {
       this.#follow();
       const [wrong] = this.#seats.flatMap((seat) => this.#mistakeOf(seat) ?? []);

@@ -17,10 +17,10 @@ const app = defineApp({
 function browser() {
   const [locks, storage] = [new MemoryTabs(), memory()];
   return async () => {
-    const sync = [tabs({ driver: locks.tab((task) => void setTimeout(task)) })];
-    const replica = await openReplica({ app, storage, sync, user: 'ann' });
+    const driver = locks.tab((task) => void setTimeout(task));
+    const replica = await openReplica({ app, storage, sync: [tabs({ driver })], user: 'ann' });
     onTestFinished(() => replica.close());
-    return { replica, team: await replica.open('team') };
+    return { driver, replica, team: await replica.open('team') };
   };
 }
 
@@ -67,6 +67,15 @@ it('each tab has its own entry, which outlasts the keeper and ends with its spac
   await becomes(() => cellsIn(second.team), '2');
   third.team.close();
   await becomes(() => cellsIn(second.team), '');
+}, 30_000);
+
+it('the entry of a tab that ends without a word goes when its locks are free', async () => {
+  const openTab = browser();
+  const [keeper, second] = [await openTab(), await openTab()];
+  second.team.presence.set({ cell: 'b1' });
+  await becomes(() => cellsIn(keeper.team), 'b1');
+  second.driver.die();
+  await becomes(() => cellsIn(keeper.team), '');
 }, 30_000);
 
 it('an app without presence is told what to declare', async () => {

@@ -61,6 +61,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   readonly #wire: TabWire;
   /** The links that other tabs have opened to this one. */
   readonly #ends = new Map<LinkId, FarEnd>();
+  readonly #seatWatches = new Map<LinkId, () => void>();
   readonly #letGo: (() => void)[] = [];
   #leaveLead: (() => void) | undefined;
   /**
@@ -114,7 +115,10 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
         // Remember at once how to give up the lock. The user may leave the page before the lock is
         // held, and then no event may come any more.
         this.#letGo.push(this.#driver.lock(name(`seat:${seat}`), 'at-once', {
-          held: () => this.#election.seatHeld(),
+          held: () => {
+            if (this.config.app.presence) this.#letGo.push(this.#whenAliveLock(seat, () => undefined));
+            this.#election.seatHeld();
+          },
           taken: () => this.#election.seatTaken(),
           lost: () => (this.#election.hasSeat ? this.#seatLost() : this.#startAlone()),
         }));
@@ -487,6 +491,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     if (!this.#isLeading || tabs === undefined || this.phase !== 'running') return undefined;
     const link = tabs.accept(seat, this.now);
     this.#ends.set(link, far);
+    if (this.config.app.presence !== undefined) this.#watchSeat(link, seat);
     return {
       received: (text) => this.machine.frame(link, text, this.now),
       word: (word) => {
@@ -495,10 +500,34 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
         else tabs.word(link, word, this.now);
       },
       closed: (reason) => {
-        this.#ends.delete(link);
+        this.#forgetEnd(link);
         this.machine.linkClosed(link, reason, this.now);
       },
     };
+  }
+
+  /**
+   * A tab that is closed or crashes says nothing, and its link ends only after a long silence. Its
+   * presence should end at once. So it holds one more lock, for which the keeper waits. Waiting for
+   * the seat itself could take it from a tab that must ask for its locks again (moved-locks.ts).
+   */
+  #watchSeat(link: LinkId, seat: number): void {
+    const stop = this.#whenAliveLock(seat, () => {
+      stop();
+      this.#tabs?.tabGone(link, this.now);
+    });
+    this.#seatWatches.set(link, stop);
+  }
+
+  #whenAliveLock(seat: number, held: () => void): () => void {
+    const name = lockName(this.#storage.sharedName, `alive:${seat}`);
+    return this.#driver.lock(name, 'queue', { held, taken: () => undefined, lost: () => undefined });
+  }
+
+  #forgetEnd(link: LinkId): void {
+    this.#ends.delete(link);
+    this.#seatWatches.get(link)?.();
+    this.#seatWatches.delete(link);
   }
 
   #word(link: LinkId, word: TabWord): void {
@@ -536,7 +565,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   protected override cut(link: LinkId, reason: string): void {
     const end = this.#ends.get(link);
     if (end === undefined) return super.cut(link, reason);
-    this.#ends.delete(link);
+    this.#forgetEnd(link);
     end.close(reason);
   }
 
@@ -660,6 +689,6 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #leave(): void {
     this.#election.leave();
     this.#wire.close();
-    for (const letGo of this.#letGo) letGo();
+    for (const letGo of [...this.#letGo, ...this.#seatWatches.values()]) letGo();
   }
 }

@@ -45,6 +45,8 @@ export class ServedTab<A extends AppDefinition> {
   readonly guest: Guest;
   readonly seat: number;
   peer: SyncLink | undefined;
+  /** See `TabMachine.tabGone`. */
+  goneUntilMs = 0;
   /** The spaces that the other tab has asked for. */
   readonly wanted = new Set<SpaceId>();
   /**

@@ -16,6 +16,7 @@ import {
   byReplica, seatId, updateKey,
   type Ack, type Barrier, type ReplicaId, type SpaceId, type SpaceMessage,
 } from '../../../protocol/index.js';
+import { tabTickMs } from '../../../protocol/data/limits.js';
 import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
 import { isListQuestion } from '../../../protocol/wire/listing.js';
 import { diskOf, fromDisk, toDisk } from './bring-together.js';
@@ -200,7 +201,19 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   }
 
   serves(link: LinkId, space: SpaceId): boolean {
-    return this.#served.get(link)?.wanted.has(space) === true;
+    const served = this.#served.get(link);
+    return served?.wanted.has(space) === true && this.#machine.now >= served.goneUntilMs;
+  }
+
+  /**
+   * The tab seems to have gone. Its link stays, because its last updates may be on their way. If it
+   * speaks after those, it has only lost its locks.
+   */
+  tabGone(link: LinkId, now: number): void {
+    this.#machine.turn(now, () => {
+      const served = this.#served.get(link);
+      if (served !== undefined) served.goneUntilMs = now + tabTickMs;
+    });
   }
 
   /**
