@@ -14,7 +14,7 @@ import { restoreDatabase } from '../engine/postgres/backup/restore.js';
 import { readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js';
 import { folderKey } from '../files/chunk-store.js';
 import { timeLimits } from '../time/limits.js';
-import { readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
+import { readNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
 import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './engine-flags.js';
 import {
   openFolder, pruneFiles, restoreFiles, saveFiles, verifyFiles,
@@ -23,7 +23,7 @@ import { dataSources, nodeSource } from './files/sources.js';
 import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
 import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
 import { complain, say } from './program/terminal.js';
-import { withProgress } from './progress.js';
+import { withProgress } from './program/progress.js';
 
 interface BackupFlags extends DatabaseFlags, StoreFlags {
   readonly files?: string;

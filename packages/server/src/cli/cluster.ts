@@ -17,9 +17,9 @@ import {
 } from '../cluster/status/partitions-status.js';
 import { ALL_NODES } from '../cluster/order.js';
 import type { MovesStatus } from '../cluster/placement/moves.js';
-import { adminToken } from './admin-token.js';
-import type { Answer } from './answer.js';
-import { askNode, URL_FLAG, type NodeFlags } from './ask-node.js';
+import { adminToken } from './asking/admin-token.js';
+import type { Answer } from './asking/answer.js';
+import { askNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
 import { table } from './table.js';
 import { say } from './program/terminal.js';
 

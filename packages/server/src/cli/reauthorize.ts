@@ -1,8 +1,8 @@
 /** `oxbow reauthorize`: the same as `OxbowServer.reauthorize`, for a server that runs by itself. */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { Command } from 'commander';
-import type { Answer } from './answer.js';
-import { askNode, URL_FLAG, type NodeFlags } from './ask-node.js';
+import type { Answer } from './asking/answer.js';
+import { askNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
 import { say } from './program/terminal.js';
 
 export function reauthorizeCommand(): Command {

@@ -19,7 +19,7 @@ import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { isOnDatabase, type ServerStatus } from '../cluster/status/database-status.js';
 import { setAsideIn } from '../engine/embedded/open.js';
 import { eraseOffline } from '../host/lone-node.js';
-import { askNode, readNode, URL_FLAG, type NodeFlags } from './ask-node.js';
+import { askNode, readNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
 import { exportPast } from './backup.js';
 import { openFolder } from './files/backup-files.js';
 import { eraseFiles, sweepStopped } from './files/erase-files.js';

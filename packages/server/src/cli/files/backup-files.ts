@@ -15,7 +15,7 @@ import type { BackedUpFile } from '../../backup/file-rows.js';
 import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';
 import { folderKey, type ChunkStore } from '../../files/chunk-store.js';
 import { complain } from '../program/terminal.js';
-import { withProgress } from '../progress.js';
+import { withProgress } from '../program/progress.js';
 import type { NamedFile } from './sources.js';
 
 const EXIT_CAREFUL = 2;

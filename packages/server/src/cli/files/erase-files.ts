@@ -8,7 +8,7 @@ import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { deleteFolders } from '../../backup/file-copying.js';
 import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';
 import type { ChunkStore } from '../../files/chunk-store.js';
-import type { NodeFlags } from '../ask-node.js';
+import type { NodeFlags } from '../asking/ask-node.js';
 import { complain } from '../program/terminal.js';
 import { orderFiles } from './files.js';
 import { filesOf } from './sources.js';

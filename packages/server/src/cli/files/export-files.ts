@@ -3,7 +3,7 @@ import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, fileIdsIn, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
 import { forAllFiles, readFile, sourceOf, type PieceSource } from '../../backup/file-copying.js';
-import type { NodeFlags } from '../ask-node.js';
+import type { NodeFlags } from '../asking/ask-node.js';
 import { tellMissing } from './backup-files.js';
 import { dataSources, filesOf, nodeSource, type NamedFile } from './sources.js';
 import { withStore, type StoreFlags } from './store-flags.js';

@@ -1,8 +1,8 @@
 /** `oxbow files …`: orders about the bytes of files, for a running server. */
 import { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
-import type { Answer } from '../answer.js';
-import { askNode, URL_FLAG, type NodeFlags } from '../ask-node.js';
+import type { Answer } from '../asking/answer.js';
+import { askNode, URL_FLAG, type NodeFlags } from '../asking/ask-node.js';
 import { say } from '../program/terminal.js';
 
 export function filesCommand(): Command {

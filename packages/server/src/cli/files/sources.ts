@@ -8,7 +8,7 @@ import { sourceOf, type PieceSource } from '../../backup/file-copying.js';
 import { readSpace } from '../../backup/space-figures.js';
 import { dataOfProcess, otherProcesses } from '../../drivers/disk/process-data.js';
 import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';
-import { readNode, type NodeFlags } from '../ask-node.js';
+import { readNode, type NodeFlags } from '../asking/ask-node.js';
 
 export interface NamedFile {
   readonly space: SpaceId;

@@ -3,8 +3,8 @@
  * file, or computed from the cluster's secret.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
-import { adminTokenOf, mustAdminToken } from '../admin/admin-http.js';
-import { readClusterSecret, readSecret } from '../drivers/settings/settings-file.js';
+import { adminTokenOf, mustAdminToken } from '../../admin/admin-http.js';
+import { readClusterSecret, readSecret } from '../../drivers/settings/settings-file.js';
 
 export interface ProofFlags {
   readonly clusterSecretFile?: string | undefined;

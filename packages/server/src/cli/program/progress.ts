@@ -3,7 +3,7 @@
  * output may be the backup. A terminal gets one line that is rewritten, and a log gets a line now
  * and then. A short run prints nothing.
  */
-import type { Progress } from '../backup/backup-file.js';
+import type { Progress } from '../../backup/backup-file.js';
 
 type Step = Parameters<Progress>[0];
 
