@@ -14,6 +14,7 @@ import { app } from './ledger-app.js';
 
 const ACCOUNTS = Array.from({ length: 1_000 }, (_, number) => `account/${number}`);
 const EUROS = 100;
+const OPEN_AT_ONCE = 100;
 const GIVERS = 12;
 const ALL = { spaces: 'account/*', timeoutMs: 60_000 };
 const PATIENT = { timeout: 60_000, interval: 20 };
@@ -35,7 +36,13 @@ it('a report over 1,000 spaces gives the exact sum while money moves and a node 
   };
   const [clerk, teller, auditor, watcher] =
     await Promise.all([replicaAt(0), replicaAt(0), replicaAt(0), replicaAt(1)]);
-  await Promise.all(ACCOUNTS.map(async (name) => (await clerk.open(name)).mutate.open(EUROS).until('committed')));
+  for (let from = 0; from < ACCOUNTS.length; from += OPEN_AT_ONCE) {
+    await Promise.all(ACCOUNTS.slice(from, from + OPEN_AT_ONCE).map(async (name) => {
+      const account = await clerk.open(name);
+      await account.mutate.open(EUROS).until('committed');
+      await account.close();
+    }));
+  }
   await clerk.close();
 
   let [gifts, isOver] = [0, false];

@@ -73,6 +73,22 @@ export function pastLaws(name: string, make: () => PastStoreUnderTest, isTimed =
       await close(store);
     });
 
+    test('a row with many former values is read at each moment, and so are its neighbours', async () => {
+      const store = begin();
+      const slots = Array.from({ length: 20 }, (_, at) => at + 1);
+      await Promise.all(slots.map((n) => {
+        const keys = n % 10 === 1 ? ['a', 'b', 'b2', 'c'] : ['b', 'c'];
+        const effects = keys.map((key) => put(key, { n }));
+        return apply(store, n, [{ space: SPACE, entries: [entry(n, { effects })] }], FIRST + n);
+      }));
+      for (const n of slots) {
+        const rare = { n: n > 10 ? 11 : 1 };
+        expect(await rowsAt(store, SPACE, FIRST + n))
+          .toEqual({ 'item/a': rare, 'item/b': { n }, 'item/b2': rare, 'item/c': { n } });
+      }
+      await close(store);
+    });
+
     test('an update over several groups counts from its own timestamp, not from that of each log entry', async () => {
       const store = begin();
       const [home, other] = [space('home'), space('other')];

@@ -11,7 +11,7 @@ import type { PastAsk, PastFound } from '../../space/state-store.js';
 import { NO_ROW } from './former-rows.js';
 import type { PastTimeline } from './past-timeline.js';
 import {
-  formerKey, pastStartKey, placeOfRow, rowAtPlace, rowOfFormer, spaceKey, spanOf, tableOf,
+  formerKey, momentOf, pastStartKey, placeOfRow, rowAtPlace, rowOfFormer, spaceKey, spanOf, tableOf,
 } from './store-keys.js';
 import { openRecord, readSpaceRecord, type RecordView } from './store-records.js';
 
@@ -20,11 +20,18 @@ const PAGE_ROWS_MAX = 4_096;
 /** How many rows are looked at for a page, also rows that did not exist at that time. */
 const ROWS_SEEN_MAX = 20_000;
 const AT_ONCE = 64;
+const STEPS_PER_ROW_MAX = 8;
 
 interface Found {
   /** The key of the row's record. */
   readonly key: Buffer;
   readonly text: string;
+}
+
+interface Changed {
+  readonly key: Buffer;
+  /** The value that the row had at the moment. Undefined: it has not changed since. */
+  text: string | undefined;
 }
 
 /** `timeline`: see `FormerRows.timeline`. Errors: `store-damaged`. */
@@ -83,22 +90,22 @@ function* rowsAt(
   view: RecordView, { start, end }: { readonly start: Buffer; readonly end: Buffer },
   number: number, atUs: number,
 ): Generator<Found> {
-  let changed = nextChanged(view, start, number);
-  for (const { key, value } of view.range(start, end)) {
-    while (changed !== undefined && changed.compare(key) < 0) {
-      yield { key: changed, text: formerAt(view, changed, atUs) ?? NO_ROW };
-      changed = nextChanged(view, behind(changed), number);
+  const formers = formersAt(view, start, number, atUs);
+  try {
+    let changed = formers.next().value;
+    for (const { key, value } of view.range(start, end)) {
+      for (; changed !== undefined && changed.key.compare(key) < 0; changed = formers.next().value) {
+        yield { key: changed.key, text: changed.text ?? NO_ROW };
+      }
+      const own = changed?.key.equals(key) === true ? changed : undefined;
+      yield { key, text: own?.text ?? openRecord(key, value) };
+      if (own !== undefined) changed = formers.next().value;
     }
-    if (changed?.equals(key) !== true) {
-      yield { key, text: openRecord(key, value) };
-      continue;
+    for (; changed !== undefined; changed = formers.next().value) {
+      yield { key: changed.key, text: changed.text ?? NO_ROW };
     }
-    yield { key, text: formerAt(view, changed, atUs) ?? openRecord(key, value) };
-    changed = nextChanged(view, behind(changed), number);
-  }
-  while (changed !== undefined) {
-    yield { key: changed, text: formerAt(view, changed, atUs) ?? NO_ROW };
-    changed = nextChanged(view, behind(changed), number);
+  } finally {
+    formers.return(undefined);
   }
 }
 
@@ -106,15 +113,39 @@ function* rowsAt(
 const behind = (row: Buffer): Buffer => Buffer.concat([row, ONE]);
 const ONE = Buffer.from([1]);
 
-/** The first row from this key on that has former values. */
-function nextChanged(view: RecordView, from: Buffer, number: number): Buffer | undefined {
-  const start = Buffer.from(from);
+/**
+ * The rows from this key on that have former values. Most rows have one or two, and a step of a
+ * cursor costs much less than a new cursor. But a row with very many values is skipped by a seek.
+ */
+function* formersAt(
+  view: RecordView, from: Buffer, number: number, atUs: number,
+): Generator<Changed, undefined> {
+  const wanted = Buffer.from(from);
   // The range of a space begins with the record that `pastStartKey` names. No row has this key.
   const first = Buffer.concat([pastStartKey(number), ONE]);
-  first.copy(start, 0, 0, 1);
+  first.copy(wanted, 0, 0, 1);
   const { end } = spanOf('former', number);
-  const lowest = start.compare(first) < 0 ? first : start;
-  for (const { key } of view.range(lowest, end)) return rowOfFormer(key);
+  let seek: Buffer | undefined = wanted.compare(first) < 0 ? first : wanted;
+  while (seek !== undefined) {
+    const records = view.range(seek, end);
+    seek = undefined;
+    let changed: Changed | undefined;
+    let steps = 0;
+    for (const { key, value } of records) {
+      const row = rowOfFormer(key);
+      if (changed?.key.equals(row) !== true) {
+        if (changed !== undefined) yield changed;
+        changed = { key: row, text: undefined };
+        steps = 0;
+      }
+      if (momentOf(key) >= atUs + 1) changed.text ??= openRecord(key, value);
+      if (++steps < STEPS_PER_ROW_MAX) continue;
+      changed.text ??= formerAt(view, row, atUs);
+      seek = formerKey(row, Infinity);
+      break;
+    }
+    if (changed !== undefined) yield changed;
+  }
   return undefined;
 }
 
