@@ -52,7 +52,7 @@ export interface ReportTasksParts {
 
 /** How many tasks may hold rows of the past. */
 const READING_MAX = 2;
-/** These rows do not count as those of open spaces, so a task gets only a part of a space's room. */
+/** These rows do not count as those of open spaces, so a task gets a part of a space's room. */
 const READ_SHARE = 1 / 8;
 
 /** The tasks of one group. */

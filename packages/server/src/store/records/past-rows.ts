@@ -94,8 +94,9 @@ function* rowsAt(
   try {
     let changed = formers.next().value;
     for (const { key, value } of view.range(start, end)) {
-      for (; changed !== undefined && changed.key.compare(key) < 0; changed = formers.next().value) {
+      while (changed !== undefined && changed.key.compare(key) < 0) {
         yield { key: changed.key, text: changed.text ?? NO_ROW };
+        changed = formers.next().value;
       }
       const own = changed?.key.equals(key) === true ? changed : undefined;
       yield { key, text: own?.text ?? openRecord(key, value) };

@@ -21,7 +21,7 @@ import {
 import * as limits from '../../../protocol/data/limits.js';
 import { encodeValue, type EncodedValue } from '../../../protocol/data/value.js';
 import {
-  charsOf, decodePairs, readTaskResult, TASK_ARGS_CHARS_MAX,
+  charsOf, decodePairs, readTaskResult, TASK_ARGS_CHARS_MAX, type ReportTask,
 } from '../../../protocol/wire/report-task.js';
 import type { Reads } from '../../../replica/links/reads.js';
 import { HeadWatch, type Mark, type WatchHost } from '../../heads/head-watch.js';
@@ -206,7 +206,9 @@ export class Reporter {
 
   #send(round: Round, attempt: Attempt, space: SpaceId): void {
     const { app, host } = this.#parts;
-    const task = { report: this.#report, at: attempt.atUs, appVersion: app.version, args: this.#args };
+    const task: ReportTask = {
+      report: this.#report, at: attempt.atUs, appVersion: app.version, args: this.#args,
+    };
     host().machine.reads.ask(space, (answer) => {
       if (round.attempt !== attempt) return;
       const next = answer === undefined ? { again: 'not-connected' } : this.#read(round, answer);
@@ -271,7 +273,9 @@ export class Reporter {
       if (pairs === undefined) continue;
       spaces += 1;
       try {
-        for (const [key, value] of decodePairs(pairs)) combine(values, this.#definition, key, value);
+        for (const [key, value] of decodePairs(pairs)) {
+          combine(values, this.#definition, key, value);
+        }
       } catch (error) {
         return reportFailed({ report: this.#report, space }, error);
       }
