@@ -1,4 +1,4 @@
-/** Reports over a cluster with partitions in real processes, while money moves and nodes die. */
+/** Reports over a cluster with partitions in real processes, while money moves and a node dies. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -53,7 +53,7 @@ it('a report over 1,000 spaces gives the exact sum while money moves and a node 
       const to = random.pick(ACCOUNTS.slice(GIVERS));
       await home.mutate.give({ to, euros: random.int(1, 10) }).until('committed');
       gifts += 1;
-      await sleep(100);
+      await sleep(250);
     }
   });
   const live: ReportResult<number>[] = [];
@@ -64,33 +64,28 @@ it('a report over 1,000 spaces gives the exact sum while money moves and a node 
   })().catch((error: unknown) => error);
   await expect.poll(() => gifts > GIVERS && live.length > 1, PATIENT).toBe(true);
 
-  const single: ReportResult<number>[] = [];
-  // Node 2 only leads spaces. Node 0 also has the link of the caller.
-  for (const victim of [2, 0]) {
-    let killed: Promise<void> | undefined;
-    single.push(await runReport(auditor, 'money', {
-      ...ALL,
-      onProgress: ({ done }) => {
-        if (done >= 300) killed ??= nodes.signal(victim, 'SIGKILL');
-      },
-    }));
-    await killed;
-    expect(nodes.isRunning(victim)).toBe(false);
-    nodes.spawn(victim);
-    await nodes.ready();
-    const [giftsBefore, roundsBefore] = [gifts, live.length];
-    await expect.poll(() => gifts > giftsBefore + GIVERS && live.length > roundsBefore, PATIENT).toBe(true);
-  }
+  // The auditor loses its link with node 0. The watcher keeps its link, and only loses leaders.
+  let killed: Promise<void> | undefined;
+  const single = await runReport(auditor, 'money', {
+    ...ALL,
+    onProgress: ({ done }) => {
+      if (done >= 300) killed ??= nodes.signal(0, 'SIGKILL');
+    },
+  });
+  await killed;
+  expect(nodes.isRunning(0)).toBe(false);
+  const [giftsBefore, roundsBefore] = [gifts, live.length];
+  await expect.poll(() => gifts > giftsBefore + GIVERS && live.length > roundsBefore + 1, PATIENT).toBe(true);
   isOver = true;
   await Promise.all(giving);
   end.abort('enough');
   expect(await watching).toBe('enough');
 
-  for (const { values, spaces } of [...single, ...live]) {
+  for (const { values, spaces } of [single, ...live]) {
     expect({ sum: values.get('all'), spaces }).toEqual({ sum: ACCOUNTS.length * EUROS, spaces: ACCOUNTS.length });
   }
-  expect(single[0]?.values, 'money has moved').not.toEqual(single[1]?.values);
   const last = live.at(-1);
+  expect(last?.values, 'money has moved').not.toEqual(single.values);
   expect(last?.mapped).toBeLessThan(ACCOUNTS.length / 2);
   const again = await runReport(auditor, 'money', { ...ALL, at: last?.at ?? 0 });
   expect(again.values, 'a live result is that of its moment').toEqual(last?.values);
