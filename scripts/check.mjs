@@ -1,7 +1,6 @@
 // npm run check: everything that a change must pass before you share it. It takes a few minutes.
 // With --source, as in CI, it leaves out the steps that concern tests, and stops at the first failure.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { ensureInstalled } from './setup.mjs';
 
@@ -25,18 +24,14 @@ const steps = [
   ['a short simulation', ['scripts/run.mjs', 'test/sim/cli.ts', '--seeds', '1..60'], OF_TESTS],
 ];
 const failed = [];
-async function runInTurn(lane) {
-  for (const [name, args, isOfTests] of lane) {
-    if (isSourceOnly && (isOfTests || failed.length > 0)) continue;
-    const started = Date.now();
-    const [status] = await once(spawn(process.execPath, args, { cwd: root, stdio: 'inherit' }), 'exit');
-    const seconds = ((Date.now() - started) / 1000).toFixed(1);
-    console.log(`${status === 0 ? 'ok  ' : 'FAIL'} ${name} (${seconds} s)`);
-    if (status !== 0) failed.push(name);
-  }
+for (const [name, args, isOfTests] of steps) {
+  if (isSourceOnly && (isOfTests || failed.length > 0)) continue;
+  const started = Date.now();
+  const run = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
+  const seconds = ((Date.now() - started) / 1000).toFixed(1);
+  console.log(`${run.status === 0 ? 'ok  ' : 'FAIL'} ${name} (${seconds} s)`);
+  if (run.status !== 0) failed.push(name);
 }
-// The linter uses only one core, and needs no build.
-await Promise.all([runInTurn(steps.slice(0, 1)), runInTurn(steps.slice(1))]);
 if (failed.length > 0) {
   console.error(`check failed: ${failed.join(', ')}`);
   process.exit(1);
