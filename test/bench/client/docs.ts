@@ -89,9 +89,9 @@ const NOTES = `- **Durable** means what each library does by default: its Indexe
   figure is one save after all writes.
 - **Yjs** has no queries. Its live figure is a callback that looks only at the changed map.
 - **Rebase.** Replicache and Oxbow run 1,000 pending edits again on top of what arrives. RxDB and PouchDB resolve
-  conflicts between revisions, and Yjs merges a CRDT. These cannot reject an edit. Yjs receives only the changed titles, in a
-  binary format. Oxbow receives whole rows and their updates as JSON: parsing and checking them takes a quarter of its
-  time. The rest is spread over many small steps, which the engine has not yet compiled after a restart.
+  conflicts between revisions, and Yjs merges a CRDT. These cannot reject an edit. Yjs receives only the changed
+  titles, in a binary format. Oxbow receives whole rows and their updates as JSON: parsing and checking them takes a
+  quarter of its time. The rest is spread over many small steps, which the engine has not yet compiled after a restart.
 - **One day of 50,000.** Queries of Oxbow are synchronous, so it reads all rows of a space when it opens, and Dexie only
   those of the day. Most of the time is the browser's reading. With [a space for each month](#queries-over-many-spaces),
   Oxbow reads only that month.
