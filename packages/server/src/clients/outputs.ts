@@ -94,6 +94,7 @@ export interface ConnectionOutputs {
   readonly search?: ((search: Search, done: (found: Searched) => void) => void) | undefined;
   /** Like `search`, for watches of heads. `send` is called in later inputs. */
   readonly watchHeads?:
-    ((claims: Claims, send: (id: number, answer: HeadsAnswer) => void) => ClientWatches) | undefined;
+    | ((claims: Claims, send: (id: number, answer: HeadsAnswer) => void) => ClientWatches)
+    | undefined;
   log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
 }

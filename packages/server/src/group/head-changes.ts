@@ -144,7 +144,8 @@ export class HeadChanges {
     if (journal === undefined || this.#questions.size >= QUESTIONS_MAX) return done(undefined);
     journal.askedMs = elapsedMs;
     const fits = ask.cursor?.journal === journal.name && ask.cursor.told >= journal.dropped;
-    const cursor = fits ? ask.cursor : { journal: journal.name, told: endOf(journal), listFrom: '' };
+    const cursor = fits
+      ? ask.cursor : { journal: journal.name, told: endOf(journal), listFrom: '' };
     const question: Question = { ask, journal, done, cursor, sinceMs: elapsedMs, awaits: 'news' };
     this.#questions.set(ask.watch, question);
     if (cursor.listFrom !== undefined) this.#list(question, cursor.listFrom);

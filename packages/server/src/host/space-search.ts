@@ -53,10 +53,11 @@ export class SpaceSearch {
 
   search(search: Search, done: Done): void {
     if (search.ranges.length === 0) return done({ names: [], until: undefined });
-    const isTaken = this.#enqueue(search.claims.user, (ended) => this.#findNames(search, (found) => {
-      ended();
-      done(found);
-    }));
+    const isTaken = this.#enqueue(search.claims.user, (ended) =>
+      this.#findNames(search, (found) => {
+        ended();
+        done(found);
+      }));
     if (!isTaken) done({ code: 'server-busy' });
   }
 

@@ -1,4 +1,4 @@
-/** The cursors of a feed in memory, while this process holds its lock, and their way to the rows. */
+/** The cursors of a feed in the memory of the lock's holder, and their way to the rows. */
 import type { BackendSpace } from '../backend-space.js';
 import type { Lease } from '../locks/candidate.js';
 import { ROUND_ID, type RoundRow } from '../rows/cursors.js';

@@ -201,10 +201,10 @@ export class Delivery {
 
   #read(space: SpaceId): void {
     if (this.#spoiled.delete(space)) this.#cursors.set(space, 0);
-    const place = { history: this.#watch.history, csn: this.#cursors.of(space) };
+    const [{ history }, csn] = [this.#watch, this.#cursors.of(space)];
     this.#busy.add(space);
     this.#reader.read(
-      space, place.csn === 0 ? undefined : place, (read) => this.#onRead(space, place.history, read));
+      space, csn > 0 ? { history, csn } : undefined, (read) => this.#onRead(space, history, read));
   }
 
   #onRead(space: SpaceId, history: string, read: Read): void {

@@ -1,4 +1,4 @@
-/** The public function of the change feed. It connects the app's asynchronous code to a `Feeder`. */
+/** The public function of the feed. It connects the app's asynchronous code to a `Feeder`. */
 import { mustBeFunction, mustBeOptions } from '../../../api/arguments.js';
 import { INSIDES } from '../../../api/insides.js';
 import type { Replica } from '../../../api/replica.js';
@@ -76,8 +76,9 @@ export async function feed<A extends AppDefinition>(
   }
   const handlers: FeedHandlers = {
     change: (change, lease, done) => run(
+      `The handler for '${change.space}'`,
       // reason: the rows are those of the app's tables.
-      `The handler for '${change.space}'`, (call) => handler(change as Change<A>, call), lease, done),
+      (call) => handler(change as Change<A>, call), lease, done),
     restore: (names, lease, done) =>
       run('`onRestore`', (call) => onRestore(names, call), lease, done),
   };

@@ -142,7 +142,9 @@ export class SpaceReader {
       pumpSoon: () => undefined,
     });
     this.#live = { link, exchanges };
-    for (const [space, { holder }] of this.#readings) exchanges.open(space, { holder, wants: 'all' });
+    for (const [space, { holder }] of this.#readings) {
+      exchanges.open(space, { holder, wants: 'all' });
+    }
   }
 
   #onFrame(link: LinkId, frame: string): void {
