@@ -8,4 +8,6 @@ describe('a simulation of backends keeps every guarantee', () => {
   test('on a database', () => mustHold(1, 10, { backends: 1, postgres: 1 }));
   test('with reports, while groups are split and merged', () =>
     mustHold(1, 4, { backends: 1, role: 'reports', regrouping: 1 }));
+  test('with a feed, while groups are split and merged', () =>
+    mustHold(1, 2, { backends: 1, role: 'feed', regrouping: 1 }));
 });
