@@ -177,7 +177,7 @@ export interface UpdateFacts {
   readonly user: string | null;
   /**
    * A new id (the text of a UUID). It is derived from the update, so each execution gets the same
-   * ids.
+   * ids. Updates of different spaces may get equal ids.
    */
   id(): string;
   /** A number from 0 up to, not including, 1. It is derived from the update like `id`. */
