@@ -107,7 +107,7 @@ export const TABLES = {
   presence: [[
     ['50 cursors, 20 moves per second each', 'Oxbow', 'y-websocket', 'ratio'],
     beside('y-websocket', 'processor time of the server, µs per move', 'cpu_us_per_move'),
-    beside('y-websocket', 'moves that reach a listener, per second', 'arrived_per_s'),
+    beside('y-websocket', 'moves that reach a listener, %', 'arrived_percent'),
     beside('y-websocket', 'their age then, median, ms', 'delay_p50_ms'),
   ]],
   'presence-peers': [[

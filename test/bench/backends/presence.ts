@@ -4,16 +4,20 @@
  * it arrives.
  */
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { server } from '@oxbow/sdk/node';
+import { encodeMessage, isOthersFrame, protocolVersions, type SpaceId } from '@oxbow/sdk/protocol';
 import { WebSocket } from 'ws';
+import { encodePresence } from '../../../packages/sdk/src/protocol/presence/frames.js';
 import { fetchedPackages } from '../../install/fetched-packages.js';
 import { freePorts } from '../free-ports.js';
 import { startClock } from '../processor-time.js';
 import { median } from '../statistics.js';
-import type { Cursor } from './app.js';
+import app, { type Cursor } from './app.js';
 import { scratch, withNodes } from './served.js';
 
 /** Later versions have no server. */
@@ -21,6 +25,7 @@ const VERSIONS = { 'y-websocket': '2.1.0', yjs: '13.6.33' };
 const CURSORS = 50;
 const MOVE_EVERY_MS = 50;
 const WARM_UP_MS = 2_000;
+const QUIET_MS = 500;
 
 interface Room {
   readonly pid: number;
@@ -35,13 +40,11 @@ export async function measurePresence({ isQuick }: { readonly isQuick: boolean }
   const measure = (name: string) => async (room: Room): Promise<Figures> => {
     await move(room, WARM_UP_MS);
     room.delays.length = 0;
-    const [clock, sinceMs] = [startClock(room.pid), performance.now()];
+    const clock = startClock(room.pid);
     const moves = await move(room, isQuick ? 2_000 : 8_000);
-    const [{ allUs }, seconds] = [clock(), (performance.now() - sinceMs) / 1_000];
     return {
-      [`${name}.moves_per_s`]: moves / seconds,
-      [`${name}.arrived_per_s`]: room.delays.length / seconds,
-      [`${name}.cpu_us_per_move`]: allUs / moves,
+      [`${name}.arrived_percent`]: 100 * room.delays.length / moves,
+      [`${name}.cpu_us_per_move`]: clock().allUs / moves,
       [`${name}.delay_p50_ms`]: median(room.delays),
     };
   };
@@ -49,7 +52,7 @@ export async function measurePresence({ isQuick }: { readonly isQuick: boolean }
 }
 
 /** The cursors move at different moments, as those of real users do. Returns how often. */
-async function move({ cursors }: Room, forMs: number): Promise<number> {
+async function move({ cursors, delays }: Room, forMs: number): Promise<number> {
   const sinceMs = performance.now();
   let moves = 0;
   for (let passedMs = 0; passedMs < forMs; passedMs = performance.now() - sinceMs) {
@@ -58,13 +61,13 @@ async function move({ cursors }: Room, forMs: number): Promise<number> {
     }
     await sleep(1);
   }
+  // A server that has fallen behind still has work to do for these moves.
+  for (let arrived = -1; arrived < delays.length; await sleep(QUIET_MS)) arrived = delays.length;
   return moves;
 }
 
-const withOxbow = (use: (room: Room) => Promise<Figures>): Promise<Figures> => withNodes(1, async (connect, nodes) => {
-  const enter = async () => (await (await connect()).open('board')).presence;
-  const listener = await enter();
-  const movers = await Promise.all(Array.from({ length: CURSORS }, enter));
+const withOxbow = (use: (room: Room) => Promise<Figures>): Promise<Figures> => withNodes(1, async (connect, nodes, token) => {
+  const { presence: listener, id: space } = await (await connect()).open('board');
   const [delays, seen]: [number[], WeakSet<object>] = [[], new WeakSet()];
   listener.subscribe(() => {
     for (const entry of listener.others) {
@@ -72,7 +75,36 @@ const withOxbow = (use: (room: Room) => Promise<Figures>): Promise<Figures> => w
       seen.add(entry);
     }
   });
-  return use({ pid: nodes.pid(0) ?? NaN, delays, cursors: movers.map((mover) => (cursor) => mover.set(cursor)) });
+  const cursors = await Promise.all(Array.from({ length: CURSORS }, () => mover(nodes.urls, token, space)));
+  return use({ pid: nodes.pid(0) ?? NaN, delays, cursors });
+});
+
+/**
+ * A client that acknowledges the lists without reading them. Fifty replicas in one process would
+ * fall behind, and send fewer moves. Its link ends with the server.
+ */
+const mover = (urls: readonly string[], token: string, space: SpaceId) => new Promise<(cursor: Cursor) => void>((resolve, reject) => {
+  let send = (_frame: string): void => undefined;
+  let read = 0;
+  const show = (cursor: Cursor): void => {
+    send(encodePresence({ space, tabs: [[0, JSON.stringify(cursor)]], read }));
+    read = 0;
+  };
+  server(urls).connect({
+    opened: (link) => {
+      send = (frame) => link.send(frame);
+      send(JSON.stringify({ kind: 'hello', versions: protocolVersions, app: app.name, appVersion: 1, replica: randomUUID(), token }));
+    },
+    received: (frame) => {
+      if (isOthersFrame(frame)) read += frame.length;
+      else if (frame.startsWith('{"kind":"opened"')) resolve(show);
+      else if (frame.startsWith('{"kind":"welcome"')) {
+        const summary = { history: '', csn: 0, vector: {} };
+        send(encodeMessage({ kind: 'open', space, round: 1, wants: 'all', summary, settledSeq: 0 }));
+      }
+    },
+    closed: (reason) => reject(new Error(reason)),
+  }, urls[0]);
 });
 
 /** The parts of lib0 that write a message of y-protocols. */
@@ -93,10 +125,10 @@ async function withYWebsocket(use: (room: Room) => Promise<Figures>): Promise<Fi
   // reason: see `Encoding`.
   const lib = createRequire(`${modules}/`)('lib0/encoding') as Encoding;
   const [port] = await freePorts(1);
-  const server = spawn(process.execPath, [join(modules, 'y-websocket/bin/server.cjs')], {
+  const child = spawn(process.execPath, [join(modules, 'y-websocket/bin/server.cjs')], {
     env: { HOST: '127.0.0.1', PORT: `${port}`, NODE_ENV: 'production' }, stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const ended = once(server, 'exit');
+  const ended = once(child, 'exit');
   const sockets: WebSocket[] = [];
   const enter = async (): Promise<WebSocket> => {
     const socket = new WebSocket(`ws://127.0.0.1:${port}/board`);
@@ -105,7 +137,7 @@ async function withYWebsocket(use: (room: Room) => Promise<Figures>): Promise<Fi
     return socket;
   };
   try {
-    await Promise.race([once(server.stdout, 'data'), ended]);
+    await Promise.race([once(child.stdout, 'data'), ended]);
     const delays: number[] = [];
     (await enter()).on('message', (data) => {
       const [, at] = /"at":([\d.]+)/.exec(String(data)) ?? [];
@@ -123,10 +155,10 @@ async function withYWebsocket(use: (room: Room) => Promise<Figures>): Promise<Fi
         lib.writeVarUint8Array(encoder, update);
       }));
     });
-    return await use({ pid: server.pid ?? NaN, cursors, delays });
+    return await use({ pid: child.pid ?? NaN, cursors, delays });
   } finally {
     for (const socket of sockets) socket.terminate();
-    server.kill();
+    child.kill();
     await ended;
   }
 }

@@ -12,7 +12,7 @@ import app from './app.js';
 export const scratch = fileURLToPath(new URL('../../../.tmp/bench', import.meta.url));
 
 export async function withNodes<R>(
-  count: number, use: (connect: () => Promise<Replica<typeof app>>, nodes: Nodes) => Promise<R>,
+  count: number, use: (connect: () => Promise<Replica<typeof app>>, nodes: Nodes, token: string) => Promise<R>,
 ): Promise<R> {
   mkdirSync(scratch, { recursive: true });
   const folder = mkdtempSync(join(scratch, 'backends-'));
@@ -31,7 +31,7 @@ export async function withNodes<R>(
       const replica = await openReplica({ app, storage: memory(), dev: false, sync });
       replicas.push(replica);
       return replica;
-    }, nodes);
+    }, nodes, token);
   } finally {
     await Promise.all(replicas.map((replica) => replica.close()));
     await nodes.stop();
