@@ -51,7 +51,8 @@ export {
 export type {
   CertificateMessage, Certify, Digest, Digests, FixedAddress, HandOver, Members, PeerMessage,
   PlainUpdate, Present, Prove, RefusedUpdates, RevocationsMessage, Rival, Signal, Signatures,
-  SignedCommits, SignedPresence, SignedUpdate, SignedUpdates, Taken, Unsigned, WhyWithheld, Withheld,
+  SignedCommits, SignedPresence, SignedUpdate, SignedUpdates, Taken, Unsigned, WhyWithheld,
+  Withheld,
 } from './wire/peer-message.js';
 export {
   decodeHeadsQuestion, encodeHeadsAnswer, HEADS_BEAT_MS, HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS,

@@ -116,7 +116,9 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
         // held, and then no event may come any more.
         this.#letGo.push(this.#driver.lock(name(`seat:${seat}`), 'at-once', {
           held: () => {
-            if (this.config.app.presence) this.#letGo.push(this.#whenAliveLock(seat, () => undefined));
+            if (this.config.app.presence !== undefined) {
+              this.#letGo.push(this.#whenAliveLock(seat, () => undefined));
+            }
             this.#election.seatHeld();
           },
           taken: () => this.#election.seatTaken(),
