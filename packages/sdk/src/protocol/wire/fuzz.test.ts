@@ -12,6 +12,9 @@ import {
   OxbowError, readBatch,
   type Message, type PeerMessage, type Wants,
 } from '../index.js';
+import {
+  decodeOthers, decodePresence, decodeStampedTabs, encodeOthers, encodePresence,
+} from '../presence/frames.js';
 import { SPACE } from '../testing/exchange-pair.js';
 import { mutate, randomFrame, seededChance } from '../testing/mutate.js';
 import { NaiveHolder } from '../testing/naive-holder.js';
@@ -61,6 +64,7 @@ const peerMessages: readonly PeerMessage[] = [
   { kind: 'present', space: S, replicas: [replica] },
   { kind: 'signal', space: S, from: replica, to: replica, text: 'o' },
   { kind: 'address', space: S, replica, text: 'here' },
+  { kind: 'signed-presence', space: S, replica, text: '{}', signature: 'signed' },
 ];
 
 const targets: readonly Target[] = [
@@ -87,6 +91,26 @@ const targets: readonly Target[] = [
     name: 'decodeListAnswer',
     seeds: [encodeListAnswer(1, { names: [S], isEnd: true }), encodeListAnswer(2, { code: 'x' })],
     again: (text) => encodeListAnswer(...decodeListAnswer(text)),
+  },
+  {
+    name: 'decodePresence',
+    seeds: [encodePresence({ space: S, tabs: [[0, '"a"'], [2, '{}']], read: 9, has: 3 })],
+    again: (text) => encodePresence(decodePresence(text)),
+  },
+  {
+    name: 'decodeOthers',
+    seeds: [
+      encodeOthers({ space: S, code: 'x' }),
+      encodeOthers({
+        space: S, version: 2, isWhole: false, more: 1,
+        entries: [[replica, 0, 'ann', '"a"'], [replica, 1, null, null]],
+      }),
+    ],
+    again: (text) => encodeOthers(decodeOthers(text)),
+  },
+  {
+    name: 'decodeStampedTabs', seeds: [JSON.stringify({ stamp: 5, tabs: [[0, '"a"']] })],
+    again: (text) => JSON.stringify(decodeStampedTabs(text)),
   },
   {
     name: 'decodePeerMessage', seeds: peerMessages.map(encodePeerMessage),
