@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll } from 'vitest';
-import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
+import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
 import { freePorts } from '../bench/free-ports.js';
 import { allowConnections, launchConnectable } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
@@ -21,7 +21,7 @@ const DAY = '2031-05-14';
 export interface CalendarCluster {
   readonly nodes: ReadonlyMap<string, SyncServer>;
   dataOf(node: string): string;
-  /** The node that leads, while all of them run. */
+  /** Waits until a node leads. */
   leader(): Promise<SyncServer>;
   /** Opens a calendar in a browser profile of the person's own. */
   arrive(name: string, space?: string): Promise<Person>;
@@ -86,13 +86,21 @@ export function calendarCluster(
   }
 
   async function leader(): Promise<SyncServer> {
-    const [first] = nodes.values();
-    const response = await fetch(new URL('/cluster/status', first?.url.replace(/^ws/, 'http')));
-    // reason: the node has written it.
-    const node = nodes.get((await response.json() as ClusterStatus).leader ?? '');
-    if (node === undefined) throw new Error('no node leads');
-    return node;
+    for (;;) {
+      for (const node of nodes.values()) {
+        if (await leads(node)) return node;
+      }
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    }
   }
 
   return { nodes, arrive, openToo, leader, dataOf: (node) => join(folder, node) };
+}
+
+async function leads({ url }: SyncServer): Promise<boolean> {
+  const status = url.replace('ws:', 'http:').replace('/sync', '/cluster/status');
+  const headers = { authorization: `Bearer ${adminTokenOf(SECRET)}` };
+  const answer = await fetch(status, { headers }).catch(() => undefined);
+  const seen: unknown = await answer?.json();
+  return typeof seen === 'object' && seen !== null && 'isLeading' in seen && seen.isLeading === true;
 }

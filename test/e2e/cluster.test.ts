@@ -4,27 +4,16 @@
  * doubled.
  */
 import { describe, expect, it } from 'vitest';
-import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
 import { chromiumFor } from './browser.js';
-import { calendarCluster, SECRET } from './calendar-cluster.js';
+import { calendarCluster } from './calendar-cluster.js';
 import type { Seen } from './calendar-person.js';
-import type { SyncServer } from './processes.js';
 
 const chromium = chromiumFor('the calendar on a cluster');
 /** How many times the leader is killed. */
 const KILLS = 3;
 
 describe.runIf(chromium !== undefined)('the calendar on a cluster', () => {
-  const { nodes, arrive } = calendarCluster(chromium);
-
-  async function leader(): Promise<SyncServer> {
-    for (;;) {
-      for (const node of nodes.values()) {
-        if (await leads(node)) return node;
-      }
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-  }
+  const { arrive, leader } = calendarCluster(chromium);
 
   it('users see no error when the leader is killed three times in a row', async () => {
     const ann = await arrive('ann');
@@ -66,11 +55,3 @@ describe.runIf(chromium !== undefined)('the calendar on a cluster', () => {
 
 const isBobs = (title: string): boolean => title.startsWith('Bob');
 const texts = (seen: readonly Seen[]): string[] => seen.map((one) => JSON.stringify(one));
-
-async function leads({ url }: SyncServer): Promise<boolean> {
-  const status = url.replace('ws:', 'http:').replace('/sync', '/cluster/status');
-  const headers = { authorization: `Bearer ${adminTokenOf(SECRET)}` };
-  const answer = await fetch(status, { headers }).catch(() => undefined);
-  const seen: unknown = await answer?.json();
-  return typeof seen === 'object' && seen !== null && 'isLeading' in seen && seen.isLeading === true;
-}

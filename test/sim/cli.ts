@@ -43,13 +43,13 @@ import type { Scene } from './swarm.js';
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--regrouping N] ' +
-  '[--backends N] [--role NAME] [--uploads N] [--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--presence N] [--role NAME] [--uploads N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
-  ['members', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['uploads', 0, 1],
+  ['members', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
 ] as const;
 
 const WORLDS: Readonly<Record<string, Scene>> = {
@@ -97,6 +97,7 @@ function parsed() {
         members: { type: 'string' },
         regrouping: { type: 'string' },
         backends: { type: 'string' },
+        presence: { type: 'string' },
         uploads: { type: 'string' },
         outage: { type: 'string' },
         role: { type: 'string' },

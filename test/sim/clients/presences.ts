@@ -33,7 +33,7 @@ export interface PresentDevice extends Device {
 interface Seat {
   readonly device: PresentDevice;
   readonly space: string;
-  readonly machine: ExtendedHost['machine'];
+  readonly host: PresentDevice['host'];
   readonly presence: Presence<typeof presenceApp>;
   readonly close: () => void;
   shown: Shown | undefined;
@@ -93,9 +93,9 @@ export class Presences {
   /** Uses presence in the spaces that the running devices have open, and in no others. */
   #follow(): void {
     const devices = this.#devices();
-    this.#seats = this.#seats.filter(({ device, space, machine, close }) => {
-      const { process, host, openSpaces } = device;
-      if (!process.isAlive || host?.isClosed !== false || host.machine !== machine) return false;
+    this.#seats = this.#seats.filter(({ device, space, host, close }) => {
+      const { process, openSpaces } = device;
+      if (!process.isAlive || host?.isClosed !== false || host !== device.host) return false;
       if (process.isPaused || openSpaces.includes(space)) return true;
       close();
       return false;
@@ -116,7 +116,7 @@ export class Presences {
       report: (error) => { throw error.cause; },
       onClose: (end) => { close = end; },
     });
-    const seat: Seat = { device, space, machine, presence, close, shown: undefined };
+    const seat: Seat = { device, space, host: device.host, presence, close, shown: undefined };
     presence.subscribe(() => {
       for (const entry of presence.others) this.#checkEntry(seat, entry);
     });

@@ -20,10 +20,12 @@ export interface HereProps {
 const AVATARS_MAX = 3;
 
 function placeText(place: Place, clock: Clock): string {
-  const { from, to } = stretchOf(place, clock);
-  if (place.view === 'month') return clock.daysText(from, from, { month: 'long', year: 'numeric' });
-  const weekday = place.view === 'day' ? { weekday: 'short' } as const : {};
-  return clock.daysText(from, to - 1, { ...weekday, day: 'numeric', month: 'short' });
+  const { from } = stretchOf(place, clock);
+  const text = (parts: Intl.DateTimeFormatOptions): string =>
+    clock.daysText(from, from, { month: 'short', ...parts });
+  if (place.view === 'month') return text({ year: 'numeric' });
+  if (place.view === 'week') return `Week of ${text({ day: 'numeric' })}`;
+  return text({ weekday: 'short', day: 'numeric' });
 }
 
 /** One line for each person and place. The user's own tabs are left out. */
