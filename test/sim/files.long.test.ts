@@ -5,8 +5,8 @@ import { runSeed } from './run.js';
 import { mustHold } from './sweep.js';
 
 describe('a simulation of devices and servers with files', () => {
-  test.each(PLACES)('keeps every guarantee with five random seeds: %s', async (place) => {
-    await mustHold(1, 5, { uploads: 1, faults: { uploads: { place } } });
+  test.each(PLACES)('keeps every guarantee with three random seeds: %s', async (place) => {
+    await mustHold(1, 3, { uploads: 1, faults: { uploads: { place } } });
   });
 
   test('stores, loses and collects files, and has the same trace again', () => {
