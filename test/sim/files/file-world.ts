@@ -35,6 +35,8 @@ const LIMITS = {
   ...copyLimits, tickMs: 100, roundTicks: 20, scrubRounds: 1, pauseTicksMax: 8, answerMs: 1_500, waitingMax: 4,
 };
 
+const RESET_MS = 1_000;
+
 export class FileWorld implements Part, ServerFiles {
   readonly checks: FileChecks;
   readonly #setting: Setting;
@@ -143,10 +145,18 @@ export class FileWorld implements Part, ServerFiles {
         if (isCut) answer({ ok: false, error: new OxbowError('files-unavailable', 'cut') });
         else arrive();
       });
-      // If the server is down or crashes, no answer comes. The device notices that its link ends.
       pass(() => {
         const { process, node } = this.#servers.get(name) ?? {};
+        let isAnswered = false;
+        // The end of the server's process resets its connections.
+        const watch = (): void => void world.after(RESET_MS, () => {
+          if (isAnswered) return;
+          if (process?.isAlive === true && this.#servers.get(name)?.node === node) watch();
+          else answer({ ok: false, error: new OxbowError('files-unavailable', 'reset') });
+        });
+        watch();
         process?.bound(() => node?.files?.routes?.handle(method, target, body && maybeGarbled(body), (reply) => {
+          isAnswered = true;
           world.trace(`${name} answers ${from.name} ${method} ${id?.slice(0, 20)} ${piece}: ${reply.status}`);
           if (method === 'GET' && reply.status === 200 && id !== undefined && piece !== undefined) {
             world.soon(() => this.checks.mustBeRight(name, id, piece, reply.body));
