@@ -116,6 +116,7 @@ export async function openReplica<A extends AppDefinition>(
     onReport,
   };
   const files = app.files && await loaded('files', import('./features/files/open-files.js'));
+  const passing = files && peers && await loaded('files', import('./features/files/with-peers.js'));
   // Check the signal first, because a tab contacts other tabs as soon as its host is created.
   throwIfAborted(signal);
   const tabs = sync.find(isTabs);
@@ -142,7 +143,7 @@ export async function openReplica<A extends AppDefinition>(
   const stopChecks = app.access
     && loaded('the check of closed spaces', import('./features/stored-spaces/closed-check.js'))
       .then(({ checkClosedSpaces }) => page.ask(checkClosedSpaces), onReport);
-  const stopFiles = files?.openFiles(page);
+  const stopFiles = files?.openFiles(page, passing?.newPeerFiles);
   const stopHints = onNetworkHint(() => page.present.hurry());
   const onClose = (): void => {
     stopHints();

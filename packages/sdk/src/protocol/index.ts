@@ -49,10 +49,10 @@ export {
   decodePeerMessage, encodePeerMessage, isPeerFrame, isSignedUpdate, spaceTag,
 } from './wire/peer-message.js';
 export type {
-  CertificateMessage, Certify, Digest, Digests, FixedAddress, HandOver, Members, PeerMessage,
-  PlainUpdate, Present, Prove, RefusedUpdates, RevocationsMessage, Rival, Signal, Signatures,
-  SignedCommits, SignedPresence, SignedUpdate, SignedUpdates, Taken, Unsigned, WhyWithheld,
-  Withheld,
+  CertificateMessage, Certify, Digest, Digests, FileAsk, FileSlice, FixedAddress, HandOver, Members,
+  PeerMessage, PlainUpdate, Present, Prove, RefusedUpdates, RevocationsMessage, Rival, Signal,
+  Signatures, SignedCommits, SignedPresence, SignedUpdate, SignedUpdates, Taken, Unsigned,
+  WhyWithheld, Withheld,
 } from './wire/peer-message.js';
 export {
   decodeHeadsQuestion, encodeHeadsAnswer, HEADS_BEAT_MS, HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS,

@@ -192,6 +192,8 @@ export class ServedClient implements ClientHandler, PastReader {
         case 'hand-over':
         case 'taken':
         case 'signed-presence':
+        case 'file-ask':
+        case 'file-slice':
           return this.#connection.unexpected(message.kind);
       }
     } catch (error) {

@@ -8,10 +8,12 @@ import { indexedDbChunks } from './drivers/indexeddb-chunks.js';
 import { recordChunks } from './drivers/record-chunks.js';
 import { hmac, http, sha256 } from './drivers/web.js';
 import type { FileWishes } from './machine/file-machine.js';
-import { startFiles } from './start-files.js';
+import { startFiles, type FileDrivers } from './start-files.js';
 
 /** The returned function ends it. */
-export function openFiles<A extends AppDefinition>(page: Page<A>): () => void {
+export function openFiles<A extends AppDefinition>(
+  page: Page<A>, newPeerFiles?: FileDrivers['newPeerFiles'],
+): () => void {
   const wishes: FileWishes = { keeps: new Map() };
   return page.ask((host) => {
     if (host.files === undefined) {
@@ -19,7 +21,7 @@ export function openFiles<A extends AppDefinition>(page: Page<A>): () => void {
       // A replica that has fallen back to memory does not hold the lock of its folder.
       const store = typeof chunks === 'string' ? indexedDbChunks(chunks)
         : chunks && host.storage.kind !== 'memory' ? chunks : recordChunks(host);
-      startFiles(host, { store, http, sha256, hmac }, wishes);
+      startFiles(host, { store, http, sha256, hmac, newPeerFiles }, wishes);
     }
     return () => host.files?.stop();
   });

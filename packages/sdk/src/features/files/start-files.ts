@@ -9,9 +9,12 @@ import type { AppDefinition } from '../../model/index.js';
 import { fileRules } from '../../protocol/index.js';
 import { FileMachine, type FileWishes } from './machine/file-machine.js';
 import type { FileOutputs, FileWord } from './machine/outputs.js';
+import type { NewPeerFiles } from './machine/peers/peer-files.js';
 
 export interface FileDrivers extends Pick<FileOutputs, 'http' | 'sha256' | 'hmac'> {
   readonly store: ChunkStore;
+  /** Only for a replica with peers. */
+  readonly newPeerFiles?: NewPeerFiles | undefined;
 }
 
 /** Call it once, when the host has started. Call `stop` of the result before the host closes. */
@@ -37,7 +40,7 @@ export function startFiles<A extends AppDefinition>(
     now: () => host.now,
     after: (delayMs, task) => clock.after(delayMs, task),
     report: (error) => onReport?.(error),
-  }, fileRules(app.files ?? {}), wishes);
+  }, fileRules(app.files ?? {}), wishes, drivers.newPeerFiles);
   drivers.store.onLost = () => files.storeLost();
   machine.extensions.push(files);
   host.files = files;

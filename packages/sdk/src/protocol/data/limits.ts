@@ -467,6 +467,13 @@ export const signedCommitsChars = MI;
  * control allows less.
  */
 export const uncheckedCharsMax = 4 * windowChars;
+
+/**
+ * Peers pass a file in slices of this size, of which so many are under way on a link. That is all
+ * that an update can find ahead of it: as base64, a sixteenth of `windowChars`.
+ */
+export const fileSliceBytes = 24_576;
+export const fileSlicesMax = 2;
 /** How many members of a space an introducer names at once. */
 export const presentMax = 32;
 /** The description of a connection, with all addresses of a device. */

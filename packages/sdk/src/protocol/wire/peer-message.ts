@@ -19,6 +19,8 @@
  * | `digests` | a peer | a peer |
  * | `rival` | a peer | a peer |
  * | `signed-presence` | a peer | a peer that has named `presence` in `members` |
+ * | `file-ask` | a peer | a peer that has named `files` in `members` |
+ * | `file-slice` | a peer | the peer that has asked |
  * | `hand-over` | a replica without a certificate | a peer |
  * | `taken` | a peer | a replica without a certificate |
  * | `present` | a replica, or the server | the server, or a peer |
@@ -35,6 +37,7 @@ import {
 import { OxbowError } from '../data/error.js';
 import type { ReplicaId, SpaceId, VersionVector } from '../data/ids.js';
 import * as limits from '../data/limits.js';
+import { isFileId, type FileId, type Piece } from '../files/file-id.js';
 import { readFeatures } from './codec.js';
 import { checksum } from './page.js';
 import { parsed } from './record-codec.js';
@@ -159,6 +162,26 @@ export interface SignedPresence extends Signed {
   readonly replica: ReplicaId;
 }
 
+/** "Send me a slice of this piece." See features/files/machine/peers/asking.ts. */
+export interface FileAsk {
+  readonly kind: 'file-ask';
+  readonly space: SpaceId;
+  /** The answer repeats it. */
+  readonly serial: number;
+  readonly id: FileId;
+  readonly piece: Piece;
+  /** Where the slice begins in the piece, in bytes. */
+  readonly from: number;
+}
+
+/** Each `file-ask` gets one answer. It needs no signature, because the id proves the bytes. */
+export interface FileSlice {
+  readonly kind: 'file-slice';
+  readonly serial: number;
+  /** The bytes as base64. Absent: the sender lacks the piece, or does not give it. */
+  readonly text?: string | undefined;
+}
+
 const WHY_WITHHELD =
   ['not-certified', 'certificate-ended', 'other-history', 'too-far-behind', 'app-newer'] as const;
 
@@ -273,7 +296,7 @@ export const spaceTag = (space: SpaceId, { here, there }: LinkBinding): string =
 export type PeerMessage =
   | Certify | CertificateMessage | RevocationsMessage | SignedUpdates | SignedCommits | Unsigned
   | Signatures | RefusedUpdates | Prove | Members | Withheld | Digests | Rival | HandOver | Taken
-  | Present | Signal | FixedAddress | SignedPresence;
+  | Present | Signal | FixedAddress | SignedPresence | FileAsk | FileSlice;
 
 export const isSignedUpdate = (update: SignedUpdate | PlainUpdate): update is SignedUpdate =>
   'signature' in update;
@@ -292,7 +315,7 @@ export function encodePeerMessage(message: PeerMessage): string {
 const KINDS: ReadonlySet<string | undefined> = new Set<PeerMessage['kind']>([
   'certify', 'certificate', 'revocations', 'signed-updates', 'signed-commits', 'refused',
   'unsigned', 'signatures', 'prove', 'members', 'withheld', 'digests', 'rival', 'hand-over',
-  'taken', 'present', 'signal', 'address', 'signed-presence',
+  'taken', 'present', 'signal', 'address', 'signed-presence', 'file-ask', 'file-slice',
 ]);
 
 /** Reads only the beginning, because `encodePeerMessage` writes the kind first. */
@@ -363,6 +386,19 @@ function readPeerMessage(value: unknown): PeerMessage {
       return {
         kind, space: spaceId(fields.space, 'space'), replica: replicaId(fields.replica, 'replica'),
         ...readSigned(value, limits.updateCharsMax),
+      };
+    case 'file-ask':
+      if (!isFileId(fields.id)) throw new BadField('id', 'is not that of a file');
+      return {
+        kind, space: spaceId(fields.space, 'space'), serial: integer(fields.serial, 'serial'),
+        id: fields.id, piece: fields.piece === 'list' ? 'list' : integer(fields.piece, 'piece'),
+        from: integer(fields.from, 'from'),
+      };
+    case 'file-slice':
+      return {
+        kind, serial: integer(fields.serial, 'serial'),
+        text: fields.text === undefined
+          ? undefined : text(fields.text, 'text', limits.fileSliceBytes / 3 * 4),
       };
     case 'withheld':
       // A newer build may know more reasons.

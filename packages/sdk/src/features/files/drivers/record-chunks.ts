@@ -14,6 +14,7 @@
 import type { ChunkStore, Done, Store, StoreOp } from '../../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../../drivers/storage/store-queue.js';
 import { OxbowError } from '../../../protocol/index.js';
+import { bytesOf, textOf } from './base64.js';
 
 export interface StoreLender {
   /** See `ReplicaHost.beside`. */
@@ -72,26 +73,4 @@ export function recordChunks(lender: StoreLender): ChunkStore {
       [put(`${HAS}${place} ${piece}`), put(`${PIECE}${place} ${piece}`, textOf(bytes))], done),
     remove,
   };
-}
-
-function textOf(bytes: Uint8Array): string {
-  let chars = '';
-  // A call takes only so many arguments.
-  for (let at = 0; at < bytes.length; at += 8_192) {
-    chars += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + 8_192));
-  }
-  return btoa(chars);
-}
-
-function bytesOf(text: string): Uint8Array<ArrayBuffer> | undefined {
-  let chars;
-  try {
-    chars = atob(text);
-  } catch {
-    // The record is damaged.
-    return undefined;
-  }
-  const bytes = new Uint8Array(chars.length);
-  for (let at = 0; at < chars.length; at++) bytes[at] = chars.charCodeAt(at);
-  return bytes;
 }

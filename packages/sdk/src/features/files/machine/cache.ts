@@ -7,7 +7,7 @@
  * | `stored` | is kept, or an update or a conflict names it | it stays |
  * | `stored` | any other | it stays within the budget; the least recently used go first |
  * | other | is unsent | it is sent, and goes if nothing names it for a week |
- * | other | is named by a committed row | the server has lost it, so it is unsent again |
+ * | other | is named by a committed row | the server lost it, or a peer gave it: it is unsent |
  * | other | is kept, or an update or a conflict names it | it stays |
  * | other | any other | the server has deleted it, so it goes |
  */
@@ -57,14 +57,18 @@ export class Cache {
     return sum;
   }
 
-  /** Applies the table above to copies of this space, except for the budget. */
-  judge({ space, replica, right }: OpenSpace, ofSpace: readonly NamedCopy[]): void {
+  /**
+   * Applies the table above to copies of this space, except for the budget. Returns true if a copy
+   * may soon become unsent, because the server lacks it and updates are about to commit.
+   */
+  judge({ space, replica, right }: OpenSpace, ofSpace: readonly NamedCopy[]): boolean {
     const { out, copies } = this.#parts;
     const hasEnded = isDroppedHistory(replica.head.history);
     const kept = hasEnded ? new Set() : this.#parts.kept(space);
     const { deletedCsn } = replica.insides.state;
     const now = out.wallNow();
     let waiting: ReadonlySet<FileId> | undefined;
+    let isUndecided = false;
     for (const copy of ofSpace) {
       const { place, id, isUnsent = false, isKept = false } = copy;
       if (kept !== undefined && kept.has(id) !== isKept) copies.change(place, { isKept: !isKept });
@@ -76,6 +80,8 @@ export class Cache {
       }
       const isDue = isUnsent ? now - copy.usedAt > UNNAMED_MS : replica.isLoaded || hasEnded;
       const inRows = isStored || !isDue ? undefined : this.#namedInRows(replica);
+      isUndecided ||= !isUnsent && !isStored && isDue && isWhole(copy)
+        && (inRows === undefined || replica.pending().length > 0);
       if (inRows === undefined) continue;
       waiting ??= namedInUpdates(replica);
       if (!inRows.has(id) && !waiting.has(id) && kept?.has(id) !== true) copies.remove(place);
@@ -84,6 +90,7 @@ export class Cache {
         copies.change(place, { isUnsent: true, usedAt: now, csn: replica.csn });
       }
     }
+    return isUndecided;
   }
 
   /** The app has forgotten the space, or the user's right to it has ended. */

@@ -14,8 +14,10 @@ import { attempt, call, run, Shared, type Task } from './task.js';
 export interface FileSource {
   /** True if it is worth asking for the file now. */
   has(space: SpaceId, id: FileId): boolean;
-  /** The bytes need not be checked. */
-  get(space: SpaceId, id: FileId, piece: Piece): Task<Bytes>;
+  /** True if only asking tells whether the source has a file. Then a failure is no accident. */
+  readonly isGuess?: boolean;
+  /** The bytes need not be checked. Undefined: the source lacks them. `list`: given for a chunk. */
+  get(space: SpaceId, id: FileId, piece: Piece, list?: Bytes): Task<Bytes | undefined>;
 }
 
 export interface DownloadParts {
@@ -50,6 +52,8 @@ export class Downloads {
   readonly #lists = new Map<FileId, Bytes>();
   readonly #running = new Set<string>();
   readonly #pausedUntil = new Map<string, number>();
+  /** The last pause of each kept file that peers have lacked. */
+  readonly #guessPauses = new Map<string, number>();
   #wanted = new Set<string>();
   /** The kept files that are still to be fetched, the next one last. */
   #due: (readonly [SpaceId, FileId])[] = [];
@@ -84,6 +88,12 @@ export class Downloads {
     return bytes;
   }
 
+  /** Only from this device's copy in this space. */
+  *readHere({ space, id, piece }: FilePiece): Task<Bytes | undefined> {
+    const list = yield* this.#here(space, id, 'list');
+    return list && piece !== 'list' ? yield* this.#here(space, id, piece, list) : list;
+  }
+
   /** `lacking`: all files that `keep` names, and that are not here. */
   plan(lacking: readonly (readonly [SpaceId, FileId])[]): void {
     const { out, sources, wake } = this.#parts;
@@ -93,36 +103,46 @@ export class Downloads {
       if (untilMs > out.now() && this.#wanted.has(name)) wake(untilMs - out.now());
       else this.#pausedUntil.delete(name);
     }
+    for (const name of this.#guessPauses.keys()) {
+      if (!this.#wanted.has(name)) this.#guessPauses.delete(name);
+    }
     this.#due = due.reverse();
     this.#fetchKept();
   }
 
   #fetchKept(): void {
-    const { out, wake } = this.#parts;
+    const { out, sources, wake } = this.#parts;
     while (this.#running.size < KEPT_AT_ONCE) {
       const next = this.#due.pop();
       if (next === undefined) return;
       const name = fileName(...next);
       if (this.#running.has(name) || this.#pausedUntil.has(name)) continue;
       this.#running.add(name);
-      run(this.#complete(...next), (result) => {
+      // Files that no peer has must not hold up the others. But a peer may have one in a moment.
+      const isGuess = sources.find((source) => source.has(...next))?.isGuess === true;
+      run(this.#complete(...next, isGuess ? 0 : PAUSE_MS_MAX), (result) => {
         this.#running.delete(name);
-        this.#pausedUntil.set(name, out.now() + KEPT_RETRY_MS);
+        let pauseMs = KEPT_RETRY_MS;
+        if (isGuess && !result.ok) {
+          pauseMs = Math.min(pauseMs, 2 * (this.#guessPauses.get(name) ?? PAUSE_MS_MAX / 2));
+          this.#guessPauses.set(name, pauseMs);
+        }
+        this.#pausedUntil.set(name, out.now() + pauseMs);
         if (!result.ok && result.error.code === 'file-hash-wrong') out.report(result.error);
-        wake(KEPT_RETRY_MS);
+        wake(pauseMs);
         this.#fetchKept();
       });
     }
   }
 
   /** Ends early if a chunk cannot be saved. */
-  *#complete(space: SpaceId, id: FileId): Task<void> {
+  *#complete(space: SpaceId, id: FileId, timeoutMs: number): Task<void> {
     const { copies, chunkBytes } = this.#parts;
     for (let last = -1; this.#wanted.has(fileName(space, id));) {
       const copy = copies.of(space, id);
       const chunk = (copy?.bytes ?? 0) / chunkBytes;
       if (isWhole(copy) || chunk <= last) return;
-      yield* this.patiently(PAUSE_MS_MAX, () => this.read(space, id, last = chunk));
+      yield* this.patiently(timeoutMs, () => this.read(space, id, last = chunk));
     }
   }
 
@@ -142,19 +162,22 @@ export class Downloads {
     let error = absent(space, id);
     for (const source of sources) {
       if (!source.has(space, id)) continue;
-      const got = yield* attempt(source.get(space, id, piece));
-      const isRight = got.ok && got.value.length === pieceBytes(id, piece, chunkBytes)
-        && (yield* copies.isRight(id, piece, got.value, list));
+      const got = yield* attempt(source.get(space, id, piece, list));
+      if (!got.ok) ({ error } = got);
+      const bytes = got.ok ? got.value : undefined;
+      if (bytes === undefined) continue;
+      const isRight = bytes.length === pieceBytes(id, piece, chunkBytes)
+        && (yield* copies.isRight(id, piece, bytes, list));
       if (!isRight) {
-        error = got.ok ? hashWrong(id) : got.error;
+        error = hashWrong(id);
         continue;
       }
-      if (list === undefined || piece === 'list') return got.value;
+      if (list === undefined || piece === 'list') return bytes;
       // The caller gets the bytes even if the cache cannot take them.
-      const save = (): Task<void> => this.#save({ space, id }, piece, got.value, list);
+      const save = (): Task<void> => this.#save({ space, id }, piece, bytes, list);
       const saved = yield* attempt(withRoom(save));
       if (!saved.ok && saved.error.code !== 'store-lost') out.report(saved.error);
-      return got.value;
+      return bytes;
     }
     throw error;
   }

@@ -18,6 +18,7 @@ import { Copies, damaged, isWhole, type NamedCopy } from './copies.js';
 import { Downloads, type FileSource } from './downloads.js';
 import { FileServer, stateOnServer, unavailable } from './file-server.js';
 import type { Bytes, Copy, FileOutputs, FilePiece, FileWord, Progress } from './outputs.js';
+import type { NewPeerFiles, PeerFiles } from './peers/peer-files.js';
 import { attempt, call, OK, run, Slots, type Done, type Task } from './task.js';
 import { Uploads } from './uploads.js';
 
@@ -57,8 +58,6 @@ const ROOM_CHUNKS = 64;
 
 export class FileMachine implements Extension {
   readonly deadlineMs = Infinity;
-  /** Others may add theirs. */
-  readonly sources: FileSource[];
   readonly #machine: ReplicaMachine;
   readonly #out: FileOutputs;
   readonly #rules: FileRules;
@@ -68,12 +67,15 @@ export class FileMachine implements Extension {
   readonly #cache: Cache;
   readonly #uploads: Uploads;
   readonly #downloads: Downloads;
+  readonly #peers: PeerFiles | undefined;
   readonly #progress = new Map<string, Progress>();
   /** What each tab keeps in each space. */
   readonly #keeps = new Map<SpaceId, Map<number, readonly FileId[]>>();
   /** Set while the notes are read. What happens in that time waits here. */
   #afterLoad: (() => void)[] | undefined;
   #unsentIn = new Set<SpaceId>();
+  /** These stay open until it is known whether a file from a peer must be uploaded. */
+  #undecidedIn = new Set<SpaceId>();
   /** Closed spaces that were asked for in this round. */
   readonly #asked = new Set<SpaceId>();
   /** Nothing is dropped before the app has named a budget. */
@@ -92,7 +94,10 @@ export class FileMachine implements Extension {
   #roundMs = 0;
   readonly #reported = new Set<string>();
 
-  constructor(machine: ReplicaMachine, outputs: FileOutputs, rules: FileRules, wishes: FileWishes) {
+  constructor(
+    machine: ReplicaMachine, outputs: FileOutputs, rules: FileRules, wishes: FileWishes,
+    newPeerFiles?: NewPeerFiles,
+  ) {
     const out = this.#out = { ...outputs, report: (error: OxbowError) => {
       // A disk that fails does so for each chunk.
       if (this.#isStopped || this.#reported.has(error.message)) return;
@@ -105,14 +110,14 @@ export class FileMachine implements Extension {
     const { chunkBytes } = rules;
     const copies = this.#copies = new Copies(out, (word) => this.#tell(word));
     const server = this.#server = new FileServer(machine, out);
-    const sources = this.sources = [server];
+    const sources: FileSource[] = [server];
     const wake = (delayMs: number): void => this.#wake(delayMs);
     this.#cache = new Cache({ machine, out, copies, wake, kept: (space) => this.#kept(space) });
     this.#uploads = new Uploads({
       out, copies, server, chunkBytes, wake,
       progress: (place, progress) => this.#tell({ kind: 'progress', place, progress }),
     });
-    this.#downloads = new Downloads({
+    const downloads = this.#downloads = new Downloads({
       out, copies, sources, chunkBytes, wake,
       fits: (space, id) => !this.#isStopped && this.#afterLoad === undefined
         && (sizeOfFile(id) <= this.#budget || this.#kept(space)?.has(id) === true),
@@ -121,6 +126,8 @@ export class FileMachine implements Extension {
       withRoom: (write) => this.#withRoom(write),
       sleep: (delayMs) => this.#sleep(delayMs),
     });
+    this.#peers = newPeerFiles?.({ machine, out, copies, downloads, chunkBytes, wake });
+    if (this.#peers !== undefined) sources.push(this.#peers);
     this.#load(0);
     this.#tell({ kind: 'hello', seat: out.seat });
   }
@@ -148,7 +155,7 @@ export class FileMachine implements Extension {
     this.#patiently(timeoutMs, () => this.#downloads.read(space, id, piece), done);
   }
 
-  /** The address at which the server gives the whole file. Undefined if the file is here. */
+  /** The address at which the server gives the whole file. Undefined: use `read`. */
   address(
     space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>, timeoutMs: number,
     done: Done<string | undefined>,
@@ -203,6 +210,7 @@ export class FileMachine implements Extension {
     this.#whenLoaded(() => {
       if (this.#isStopped) return;
       this.#copies.hear(word);
+      this.#peers?.hear(word);
       this.#machine.onHealth();
       switch (word.kind) {
         case 'progress': {
@@ -251,6 +259,7 @@ export class FileMachine implements Extension {
     this.#uploads.plan([]);
     this.#downloads.plan([]);
     this.#server.stop();
+    this.#peers?.stop();
     this.#out.store.close?.();
   }
 
@@ -258,6 +267,7 @@ export class FileMachine implements Extension {
 
   endTurn(news: readonly SpaceId[]): void {
     this.#server.endTurn();
+    this.#peers?.endTurn();
     const isKeeper = this.#out.isKeeper();
     if (isKeeper !== this.#isKeeper) {
       this.#isKeeper = isKeeper;
@@ -269,7 +279,9 @@ export class FileMachine implements Extension {
   }
 
   isNeeded({ space }: OpenSpace): boolean {
-    return this.#isKeeper && (this.#afterLoad !== undefined || this.#unsentIn.has(space));
+    return this.#isKeeper
+      && (this.#afterLoad !== undefined || this.#unsentIn.has(space)
+        || this.#undecidedIn.has(space));
   }
 
   onOpened(): void {
@@ -331,8 +343,9 @@ export class FileMachine implements Extension {
     space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>,
   ): Task<string | undefined> {
     if (isWhole(this.#copies.of(space, what.id))) return undefined;
-    if (!this.#server.has(space, what.id)) throw this.#absent(space, what.id);
-    return yield* this.#server.url('GET', space, what);
+    if (this.#server.has(space, what.id)) return yield* this.#server.url('GET', space, what);
+    if (this.#peers?.has(space) === true) return undefined;
+    throw this.#absent(space, what.id);
   }
 
   #plan(): void {
@@ -364,10 +377,13 @@ export class FileMachine implements Extension {
         bySpace.get(space)?.push({ ...copy, id });
       }
     }
+    const undecided = new Set<SpaceId>();
     for (const open of spaces.values()) {
       const ofSpace = bySpace.get(open.space);
-      if (ofSpace !== undefined) this.#cache.judge(open, ofSpace);
+      if (ofSpace && this.#cache.judge(open, ofSpace) && this.#peers) undecided.add(open.space);
     }
+    if ([...this.#undecidedIn].some((space) => !undecided.has(space))) this.#machine.endTurnSoon();
+    this.#undecidedIn = undecided;
 
     const unsent = [...copies.all.values()].filter(isWhole).filter(({ isUnsent }) => isUnsent);
     this.#noteUnsent(new Set(unsent.map(({ space }) => space)));

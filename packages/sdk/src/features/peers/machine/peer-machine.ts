@@ -83,8 +83,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   /** What our clock said last, and when: the machine itself has no clock. */
   #clock = { wallMs: 0, atMs: 0 };
   readonly members: MemberLinks = {
-    linksIn: (space) => new Map([...this.#ends].flatMap(([link, end]) => {
-      const isShared = end.features.includes('presence') && this.#isNeeded(end, space)
+    linksIn: (space, feature) => new Map([...this.#ends].flatMap(([link, end]) => {
+      const isShared = end.features.includes(feature) && this.#isNeeded(end, space)
         && this.#talk(end, space)?.mayRead === true && end.claims(space);
       return isShared ? [[link, profileOf(end.guest.replica)] as const] : [];
     })),
@@ -101,7 +101,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       if (end !== undefined) this.#check(end, { others: [check] }, then);
     },
     send: (link, message) => {
-      const author = this.#certificates.of(message.space, message.replica);
+      const author = message.kind === 'signed-presence'
+        ? this.#certificates.of(message.space, message.replica) : undefined;
       if (author !== undefined) this.#ends.get(link)?.show(author);
       this.#ends.get(link)?.say(message);
     },
@@ -579,6 +580,9 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       }
       case 'signed-presence':
         return this.members.onPresence?.(end.guest.link, message);
+      case 'file-ask':
+      case 'file-slice':
+        return this.members.onFile?.(end.guest.link, message);
       case 'digests':
         return this.#memberTalk(end, message.space)?.onDigests(message);
       case 'rival':
@@ -690,9 +694,11 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const tagOf = (space: SpaceId): string => spaceTag(space, end.binding);
     const { areGone } = this.#servers;
     const alone = spaces.filter((space) => this.#alone.has(space)).map(tagOf);
+    const { onPresence, onFile } = this.members;
+    const features = [...onPresence ? ['presence'] : [], ...onFile ? ['files'] : []];
     end.say({
       kind: 'members', spaces: spaces.map(tagOf), isAlone: areGone || alone.length > 0,
-      alone: areGone ? undefined : alone, features: this.members.onPresence && ['presence'],
+      alone: areGone ? undefined : alone, features: features.length > 0 ? features : undefined,
     });
     for (const space of spaces) this.#maybeJoin(end, space);
   }

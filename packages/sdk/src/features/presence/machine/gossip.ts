@@ -79,7 +79,7 @@ export class Gossip {
     const { space, members, machine: { now }, changed } = this.#parts;
     this.#self = members.readerOf(space, self) && self;
     this.#tabs = tabs;
-    this.#noteLinks(members.linksIn(space));
+    this.#noteLinks(members.linksIn(space, 'presence'));
     for (const [replica, known] of this.#known) {
       if (!known.isShown) continue;
       known.isShown = now < Math.min(known.endsMs, this.#aloneMs)
@@ -93,7 +93,7 @@ export class Gossip {
   onMessage(link: LinkId, message: SignedPresence): void {
     const { space, members, machine: { app, now }, changed } = this.#parts;
     const { replica, text, signature } = message;
-    const sender = members.linksIn(space).get(link);
+    const sender = members.linksIn(space, 'presence').get(link);
     const author = members.readerOf(space, replica);
     if (sender === undefined || author === undefined || replica === this.#self) return;
     const stamped = decodeStampedTabs(text);
@@ -135,7 +135,7 @@ export class Gossip {
     });
     const [oldest] = this.#known.keys();
     if (this.#known.size > authorsMax && oldest !== undefined) this.#known.delete(oldest);
-    for (const [link, replica] of members.linksIn(message.space)) {
+    for (const [link, replica] of members.linksIn(message.space, 'presence')) {
       if (link !== from && replica !== message.replica) members.send(link, message);
     }
     changed();
@@ -177,7 +177,7 @@ export class Gossip {
     const text = JSON.stringify(this.#signed);
     members.sign(replica, signablePresence(app.name, space, text), (signature) => {
       this.#isSigning = false;
-      for (const link of members.linksIn(space).keys()) {
+      for (const link of members.linksIn(space, 'presence').keys()) {
         members.send(link, { kind: 'signed-presence', space, replica, text, signature });
       }
     });

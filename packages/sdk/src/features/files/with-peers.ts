@@ -1,0 +1,8 @@
+/** What a replica loads if it has both files and peers. */
+import { bytesOf, textOf } from './drivers/base64.js';
+import { PeerFiles, type NewPeerFiles } from './machine/peers/peer-files.js';
+
+export const newPeerFiles: NewPeerFiles = (parts) => {
+  const members = parts.machine.extensions.find((one) => one.members)?.members;
+  return members && new PeerFiles({ ...parts, members, bytesOf, textOf });
+};
