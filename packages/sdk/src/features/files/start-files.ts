@@ -9,7 +9,7 @@ import type { AppDefinition } from '../../model/index.js';
 import { fileRules } from '../../protocol/index.js';
 import { FileMachine, type FileWishes } from './machine/file-machine.js';
 import type { FileOutputs, FileWord } from './machine/outputs.js';
-import type { NewPeerFiles } from './machine/peers/peer-files.js';
+import type { NewPeerFiles } from './machine/peer-files.js';
 
 export interface FileDrivers extends Pick<FileOutputs, 'http' | 'sha256' | 'hmac'> {
   readonly store: ChunkStore;

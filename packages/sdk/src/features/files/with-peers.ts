@@ -1,6 +1,6 @@
 /** What a replica loads if it has both files and peers. */
 import { bytesOf, textOf } from './drivers/base64.js';
-import { PeerFiles, type NewPeerFiles } from './machine/peers/peer-files.js';
+import { PeerFiles, type NewPeerFiles } from './machine/peer-files.js';
 
 export const newPeerFiles: NewPeerFiles = (parts) => {
   const members = parts.machine.extensions.find((one) => one.members)?.members;

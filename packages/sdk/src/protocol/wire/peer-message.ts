@@ -162,7 +162,7 @@ export interface SignedPresence extends Signed {
   readonly replica: ReplicaId;
 }
 
-/** "Send me a slice of this piece." See features/files/machine/peers/asking.ts. */
+/** "Send me a slice of this piece." See features/files/machine/peer-asking.ts. */
 export interface FileAsk {
   readonly kind: 'file-ask';
   readonly space: SpaceId;

@@ -18,7 +18,7 @@ import { Copies, damaged, isWhole, type NamedCopy } from './copies.js';
 import { Downloads, type FileSource } from './downloads.js';
 import { FileServer, stateOnServer, unavailable } from './file-server.js';
 import type { Bytes, Copy, FileOutputs, FilePiece, FileWord, Progress } from './outputs.js';
-import type { NewPeerFiles, PeerFiles } from './peers/peer-files.js';
+import type { NewPeerFiles, PeerFiles } from './peer-files.js';
 import { attempt, call, OK, run, Slots, type Done, type Task } from './task.js';
 import { Uploads } from './uploads.js';
 

@@ -57,7 +57,7 @@ export type FileWord =
   | { readonly kind: 'budget'; readonly bytes: number }
   /** The disk is full. */
   | { readonly kind: 'full' }
-  /** From the keeper: the spaces in which it can ask peers (peers/peer-files.ts). */
+  /** From the keeper: the spaces in which it can ask peers (peer-files.ts). */
   | { readonly kind: 'near'; readonly seat: number; readonly spaces: readonly SpaceId[] }
   /** Asks the keeper for a piece that only peers may have. */
   | { readonly kind: 'fetch'; readonly ask: string; readonly what: FilePiece }

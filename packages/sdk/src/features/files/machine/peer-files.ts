@@ -7,15 +7,15 @@
  */
 import {
   OxbowError, type FileAsk, type FileId, type FileSlice, type Piece, type ReplicaId, type SpaceId,
-} from '../../../../protocol/index.js';
-import type { ReplicaMachine } from '../../../../replica/machine.js';
-import type { LinkId } from '../../../../replica/primitives/outputs.js';
-import type { Copies } from '../copies.js';
-import type { Downloads, FileSource } from '../downloads.js';
-import type { Bytes, FileOutputs, FilePiece, FileWord } from '../outputs.js';
-import { call, run, type Task } from '../task.js';
-import { Asking, type AskingParts } from './asking.js';
-import { Serving, type ServingParts } from './serving.js';
+} from '../../../protocol/index.js';
+import type { ReplicaMachine } from '../../../replica/machine.js';
+import type { LinkId } from '../../../replica/primitives/outputs.js';
+import type { Copies } from './copies.js';
+import type { Downloads, FileSource } from './downloads.js';
+import type { Bytes, FileOutputs, FilePiece, FileWord } from './outputs.js';
+import { call, run, type Task } from './task.js';
+import { Asking, type AskingParts } from './peer-asking.js';
+import { Serving, type ServingParts } from './peer-serving.js';
 
 /** What the machine for files lends. */
 export interface PeerFileParts {

@@ -2,14 +2,14 @@
  * Answers the questions of one peer for slices of files. It gives only what this device has in
  * that space, and fetches nothing: otherwise questions could run in circles.
  */
-import type { FileAsk } from '../../../../protocol/index.js';
-import { fileSliceBytes, fileSlicesMax } from '../../../../protocol/data/limits.js';
-import type { MemberLinks } from '../../../../replica/links/member-links.js';
-import type { LinkId } from '../../../../replica/primitives/outputs.js';
-import { fileName } from '../copies.js';
-import type { Downloads } from '../downloads.js';
-import type { Bytes, FileOutputs } from '../outputs.js';
-import { run } from '../task.js';
+import type { FileAsk } from '../../../protocol/index.js';
+import { fileSliceBytes, fileSlicesMax } from '../../../protocol/data/limits.js';
+import type { MemberLinks } from '../../../replica/links/member-links.js';
+import type { LinkId } from '../../../replica/primitives/outputs.js';
+import { fileName } from './copies.js';
+import type { Downloads } from './downloads.js';
+import type { Bytes, FileOutputs } from './outputs.js';
+import { run } from './task.js';
 
 export interface ServingParts {
   readonly machine: { endTurnSoon(): void };
