@@ -147,8 +147,9 @@ export class PeerFiles implements FileSource {
   }
 
   #peerOn(link: LinkId, replica: ReplicaId): Peer {
+    const parts = this.#parts;
     const peer = this.#peers.get(link)
-      ?? { replica, asking: new Asking(this.#parts, link), serving: new Serving(this.#parts, link) };
+      ?? { replica, asking: new Asking(parts, link), serving: new Serving(parts, link) };
     this.#peers.set(link, peer);
     return peer;
   }
@@ -181,5 +182,5 @@ export class PeerFiles implements FileSource {
 
 const lied = (replica: ReplicaId): OxbowError => new OxbowError(
   'file-hash-wrong',
-  `The peer '${replica}' has sent wrong bytes of a file, and is not asked again. Revoke that device.`,
+  `The peer '${replica}' has sent wrong bytes of a file. Revoke that device.`,
 );
