@@ -564,6 +564,8 @@ function plusBackends(swarm: Swarm, random: Random, scene: Scene): Swarm {
   const countEveryMs = servers.hasClocks && servers.historyMs > 0 ? money.countEveryMs : 0;
   return {
     ...swarm, backends, money: { ...money, countEveryMs },
+    // The checks of timestamps know only one log of a server.
+    restore: swarm.database && swarm.restore,
     servers: { ...servers, hasClocks: true, historyMs, driftPpm },
   };
 }

@@ -17,7 +17,7 @@ const SINGLE_EVERY_MS = 1_500;
 /** An erasure has no timestamp that the oracle knows. After this time it is surely in the past. */
 const ERASED_MS = 1_000;
 /** The time of simulated servers goes back only from a wrong date, and then by more than this. */
-const WRONG_DATE_US = 4_000_000;
+const WRONG_DATE_US = 2_000_000;
 
 interface Seen extends RoundResult {
   readonly by: string;
