@@ -18,6 +18,7 @@ const SINGLE_EVERY_MS = 1_500;
 const ERASED_MS = 1_000;
 /** The time of simulated servers goes back only from a wrong date, and then by more than this. */
 const WRONG_DATE_US = 2_000_000;
+const FRESH_MS = 1_000;
 
 interface Seen extends RoundResult {
   readonly by: string;
@@ -116,16 +117,20 @@ export class ReportsRole implements Role {
     const { atUs, values, mapped } = result;
     this.#parts.setting.world.trace(`${name} reports ${JSON.stringify([...values])} at ${atUs}, mapped ${mapped}`);
     this.#seen.push({ ...result, by: name, beganMs });
-    if (beganMs >= this.#parts.setting.world.now - ERASED_MS) this.#noteTime(atUs);
-    else this.#latestUs = Math.max(this.#latestUs, atUs);
+    this.#noteTime(atUs, beganMs >= this.#parts.setting.world.now - FRESH_MS);
   }
 
   chosen(_space: string, { timestampUs }: CommitEntry): void {
-    if (timestampUs !== undefined) this.#noteTime(timestampUs);
+    if (timestampUs !== undefined) this.#noteTime(timestampUs, true);
   }
 
-  #noteTime(us: number): void {
-    this.#hasTimeGoneBack ||= us < this.#latestUs - WRONG_DATE_US;
+  /** When the time has gone back, a timestamp no longer names one moment. */
+  #noteTime(timestampUs: number, isFresh: boolean): void {
+    const { world, swarm: { servers, database } } = this.#parts.setting;
+    // A single server takes its date when it starts. Its downtime may hide how far it went back.
+    const isAlone = servers.count === 1 && database === undefined;
+    const us = timestampUs - (isAlone ? world.now * 1_000 : 0);
+    this.#hasTimeGoneBack ||= isFresh && us < this.#latestUs - WRONG_DATE_US;
     this.#latestUs = Math.max(this.#latestUs, us);
   }
 
