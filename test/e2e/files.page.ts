@@ -1,8 +1,9 @@
-/** The page of files.browser.long.test.ts. */
+/** The page of files.browser.long.test.ts and files-peers.browser.long.test.ts. */
 import {
   destroyStorage, indexedDb, openReplica, server, tabs, warnBeforeUnload, type Replica,
 } from '@oxbow/sdk';
 import { files, type Files } from '@oxbow/sdk/files';
+import { peers } from '@oxbow/sdk/peers';
 import { album, type Album } from '../files/album-app.js';
 
 let opened: { replica: Replica<Album>; photos: Files<Album> } | undefined;
@@ -26,10 +27,10 @@ async function digestOf(content: Blob | Response): Promise<string> {
 const page = {
   reports,
   must,
-  async open(user: string, url: string, offline: boolean): Promise<void> {
+  async open(user: string, url: string, offline: boolean, hasPeers = false): Promise<void> {
     const replica = await openReplica({
       app: album, storage: indexedDb(user, { persist: false }), offline,
-      sync: [server(url, { token: `dev:${user}` }), tabs()],
+      sync: [server(url, { token: `dev:${user}` }), tabs(), ...hasPeers ? [peers()] : []],
       onReport: ({ code }) => reports.push(code),
     });
     warnBeforeUnload(replica, { while: 'unsynced' });
@@ -38,6 +39,9 @@ const page = {
   async add(size: number): Promise<{ id: string; digest: string }> {
     const blob = noise(size);
     return { id: await must().photos.add(blob), digest: await digestOf(blob) };
+  },
+  async name(photo: string): Promise<void> {
+    (await must().replica.open('team')).mutate.put({ id: photo, photo });
   },
   /** Reads the file through its URL. */
   async digest(id: string): Promise<string> {
