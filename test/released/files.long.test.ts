@@ -1,15 +1,18 @@
 /** Files beside the clients and nodes of released builds, which know none. */
+import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
 import type * as sdk from '@oxbow/sdk/node';
 import type { Effect } from '@oxbow/sdk/protocol';
-import { describe, test } from 'vitest';
+import { describe, test, vi } from 'vitest';
 import { cutFile, FileClient, ticketOf } from '../../packages/server/src/drivers/testing/file-client.js';
 import { RawClient } from '../../packages/server/src/drivers/testing/raw-client.js';
-import { Nodes } from '../cluster/nodes.js';
+import { bundledApp } from '../cluster/bundled-app.js';
+import { nameOf, Nodes } from '../cluster/nodes.js';
 import { app } from './app.js';
 import { startNode } from './servers.js';
 
@@ -90,3 +93,59 @@ describe.concurrent.each(builds)('build %s:', (build) => {
     bob.close();
   });
 });
+
+test('a cluster with one released node takes no file until it is updated, and keeps files when it goes back', async ({ expect, onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'oxbow-released-mixed-'));
+  const build = join(import.meta.dirname, '4166b556');
+  const old = { command: join(build, 'server.mjs'), app: join(folder, 'old.mjs') };
+  const updated = { command: 'packages/server/bin/oxbow.js', app: join(folder, 'new.mjs') };
+  const urlOf = (path: string): string => pathToFileURL(path).href;
+  writeFileSync(old.app, `export { app as default } from '${urlOf(join(build, 'client.mjs'))}';\n`);
+  const plain = urlOf(await bundledApp(folder, '../released/app'));
+  writeFileSync(updated.app, `import app from '${plain}';\nexport default { ...app, files: {} };\n`);
+  const nodes = await Nodes.start({ folder, ...old, readyMs: 60_000 });
+  onTestFinished(async () => {
+    await nodes.stop();
+    rmSync(folder, { recursive: true, force: true });
+  });
+  const restart = async (node: number, program: typeof old): Promise<void> => {
+    await nodes.signal(node, 'SIGTERM');
+    nodes.spawn(node, program);
+    await nodes.ready();
+  };
+  const soon = <T>(call: () => Promise<T>): Promise<T> => vi.waitFor(call, WAIT);
+  const lead = (node: number): Promise<void> => soon(async () => {
+    if (await nodes.mustLeader() === node) return;
+    await promisify(execFile)(process.execPath, [
+      updated.command, 'cluster', 'transfer-leader', nameOf(node),
+      '--url', nodes.url(0), '--cluster-secret-file', nodes.secretFile,
+    ]);
+    expect(await nodes.leader()).toBe(node);
+  });
+
+  await restart(0, updated);
+  await restart(1, updated);
+  await lead(0);
+  const bob = await soon(() => opened(nodes.url(0)));
+  const client = new FileClient(nodes.url(1), await ticketOf(bob, 'team'));
+  bob.close();
+  await expect(client.upload(photo)).rejects.toThrow('503 nodes-outdated');
+  await restart(2, updated);
+  await soon(() => client.upload(photo));
+
+  await restart(2, old);
+  const second = cutFile(randomBytes(100));
+  await soon(() => client.upload(second));
+  await lead(2);
+  await expect(client.download(photo.id)).rejects.toThrow(/^503 /);
+  await lead(0);
+  expect(await soon(() => client.download(second.id))).toEqual(second.bytes);
+
+  await restart(2, updated);
+  const chunksAt = (node: number): string[] =>
+    readdirSync(join(nodes.data(node), 'files'), { recursive: true, encoding: 'utf8' })
+      .filter((path) => basename(path) === '0');
+  await expect.poll(() => chunksAt(2), WAIT).toHaveLength(2);
+  expect(nodes.numbers.filter((node) => !nodes.isRunning(node))).toEqual([]);
+  expect(nodes.logs.join('')).not.toMatch(/file-lost|internal-error/);
+}, 170_000);
