@@ -15,6 +15,7 @@ import type { ChunkStore, Done, Store, StoreOp } from '../../../drivers/storage/
 import { failed, succeeded } from '../../../drivers/storage/store-queue.js';
 import { OxbowError } from '../../../protocol/index.js';
 import { bytesOf, textOf } from './base64.js';
+import { call, run, Slots } from '../machine/task.js';
 
 export interface StoreLender {
   /** See `ReplicaHost.beside`. */
@@ -26,9 +27,14 @@ const NOTE = '\uffffnote ';
 const PIECE = '\uffffpiece ';
 const HAS = '\uffffhas ';
 const REMOVED_AT_ONCE = 4;
+/** Thousands of files may go at once, and a store whose line is full refuses updates, too. */
+const JOBS_MAX = 64;
 
 export function recordChunks(lender: StoreLender): ChunkStore {
+  const slots = new Slots(JOBS_MAX);
   const use = <T>(job: (store: Store, done: Done<T>) => void, done: Done<T>): void =>
+    run(slots.use(call<T>((ended) => borrow(job, ended))), done);
+  const borrow = <T>(job: (store: Store, done: Done<T>) => void, done: Done<T>): void =>
     lender.beside((store, end) => {
       if (store === undefined) return done(failed(new OxbowError('store-closed', 'The store is closed.')));
       job(store, (result) => {

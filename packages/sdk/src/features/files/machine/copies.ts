@@ -24,6 +24,8 @@ export class Copies {
   readonly #tell: (word: FileWord) => void;
   /** The place of the best copy of each file. */
   readonly #best = new Map<string, string>();
+  /** The places of all copies of each file. */
+  readonly #places = new Map<string, Set<string>>();
 
   constructor(out: FileOutputs, tell: (word: FileWord) => void) {
     this.#out = out;
@@ -38,6 +40,7 @@ export class Copies {
   reset(notes: readonly string[]): void {
     this.all.clear();
     this.#best.clear();
+    this.#places.clear();
     for (const note of notes) {
       const copy = readNote(note);
       if (copy !== undefined) this.#set(copy);
@@ -48,10 +51,7 @@ export class Copies {
     if (word.kind === 'gone') {
       const gone = this.all.get(word.place);
       this.all.delete(word.place);
-      if (gone !== undefined && this.of(gone.space, gone.id) === undefined) {
-        this.#best.delete(fileName(gone.space, gone.id));
-        for (const copy of this.all.values()) if (copy.id === gone.id) this.#set(copy);
-      }
+      if (gone !== undefined) this.#forget(gone);
       // Each tab deletes the copy, because a write of its own may have crossed this word.
       this.#out.store.remove(word.place, this.#reportFailure);
     } else if (word.kind === 'made' || word.kind === 'changed') {
@@ -110,8 +110,22 @@ export class Copies {
   #set(copy: Copy): void {
     const { place, space, id } = copy;
     this.all.set(place, copy);
-    if (id !== undefined && compare(this.of(space, id) ?? copy, copy) <= 0) {
-      this.#best.set(fileName(space, id), place);
+    if (id === undefined) return;
+    const name = fileName(space, id);
+    this.#places.set(name, (this.#places.get(name) ?? new Set<string>()).add(place));
+    if (compare(this.of(space, id) ?? copy, copy) <= 0) this.#best.set(name, place);
+  }
+
+  #forget({ place, space, id }: Copy): void {
+    const name = fileName(space, id);
+    const places = this.#places.get(name) ?? new Set();
+    places.delete(place);
+    if (places.size === 0) this.#places.delete(name);
+    if (this.#best.get(name) !== place) return;
+    this.#best.delete(name);
+    for (const other of places) {
+      const copy = this.all.get(other);
+      if (copy !== undefined) this.#set(copy);
     }
   }
 

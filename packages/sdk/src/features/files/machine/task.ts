@@ -70,6 +70,7 @@ export class Shared<T> {
 export class Slots {
   width: number;
   #used = 0;
+  #isAdmitting = false;
   readonly #waiting: Done<void>[] = [];
 
   constructor(width = 1) {
@@ -89,10 +90,17 @@ export class Slots {
     }
   }
 
+  /** Thousands of tasks may fail at once. If each admitted the next, the stack would overflow. */
   #admit(): void {
-    while (this.#used < this.width && this.#waiting.length > 0) {
-      this.#used++;
-      this.#waiting.shift()?.(OK);
+    if (this.#isAdmitting) return;
+    this.#isAdmitting = true;
+    try {
+      while (this.#used < this.width && this.#waiting.length > 0) {
+        this.#used++;
+        this.#waiting.shift()?.(OK);
+      }
+    } finally {
+      this.#isAdmitting = false;
     }
   }
 }
