@@ -86,6 +86,8 @@ export interface JointSpaces {
 
 /** Sends each update only after its author's earlier updates in other spaces. */
 export interface AuthorOrder {
+  /** True while spaces with waiting updates are being opened. See `hold`. */
+  readonly isHeld: boolean;
   /** When the links must be asked to send again. */
   readonly deadlineMs: number;
   /** Lets the links look again at updates that wait. `isNews`: some space has changed. */

@@ -27,6 +27,7 @@ export const DAY_MS = 86_400_000;
 const UNNAMED_MS = 7 * DAY_MS;
 /** A search reads all rows of a space, so it is not repeated for each commit. */
 const SEARCH_MS = 5_000;
+const OPENING_MS = 200;
 
 export interface CacheParts {
   readonly machine: ReplicaMachine;
@@ -46,6 +47,8 @@ interface Search {
 export class Cache {
   readonly #parts: CacheParts;
   readonly #searches = new WeakMap<SpaceReplica, Search>();
+  /** The ids in each list of updates or conflicts. A list that changes is replaced. */
+  readonly #idsIn = new WeakMap<object, ReadonlySet<FileId>>();
 
   constructor(parts: CacheParts) {
     this.#parts = parts;
@@ -67,7 +70,6 @@ export class Cache {
     const kept = hasEnded ? new Set() : this.#parts.kept(space);
     const { deletedCsn } = replica.insides.state;
     const now = out.wallNow();
-    let waiting: ReadonlySet<FileId> | undefined;
     let isUndecided = false;
     for (const copy of ofSpace) {
       const { place, id, isUnsent = false, isKept = false } = copy;
@@ -83,8 +85,8 @@ export class Cache {
       isUndecided ||= !isUnsent && !isStored && isDue && isWhole(copy)
         && (inRows === undefined || replica.pending().length > 0);
       if (inRows === undefined) continue;
-      waiting ??= namedInUpdates(replica);
-      if (!inRows.has(id) && !waiting.has(id) && kept?.has(id) !== true) copies.remove(place);
+      const isNamed = inRows.has(id) || kept?.has(id) === true || this.#isAwaited(replica, id);
+      if (!isNamed) copies.remove(place);
       else if (isUnsent) copies.change(place, { usedAt: now });
       else if (inRows.has(id) && isWhole(copy) && right.value !== 'r') {
         copies.change(place, { isUnsent: true, usedAt: now, csn: replica.csn });
@@ -96,9 +98,9 @@ export class Cache {
   /** The app has forgotten the space, or the user's right to it has ended. */
   dropSpace({ space, replica }: OpenSpace): void {
     const { copies } = this.#parts;
-    const waiting = namedInUpdates(replica);
     for (const { place, id, space: of, isUnsent } of [...copies.all.values()]) {
-      if (of === space && id !== undefined && !isUnsent && !waiting.has(id)) copies.remove(place);
+      if (of !== space || id === undefined || isUnsent) continue;
+      if (!this.#isInUpdates(replica, id)) copies.remove(place);
     }
   }
 
@@ -120,16 +122,39 @@ export class Cache {
       const { replica } = open;
       const copy = copies.all.get(place);
       const isElsewhere = stateOnServer(replica, id) === 'stored' || !replica.isLoaded;
-      if (mayGo(copy) && (isElsewhere || !isWhole(found)) && !namedInUpdates(replica).has(id)) {
+      if (mayGo(copy) && (isElsewhere || !isWhole(found)) && !this.#isAwaited(replica, id)) {
         copies.remove(place);
       }
       if (!copies.all.has(place)) excess -= bytes;
     }
   }
 
+  /** An update that writes to several spaces waits only in the one in which it was made. */
+  #isAwaited(replica: SpaceReplica, id: FileId): boolean {
+    const { joint, spaces } = this.#parts.machine;
+    return joint === undefined ? this.#isInUpdates(replica, id)
+      : [...spaces.values()].some((open) => this.#isInUpdates(open.replica, id));
+  }
+
+  #isInUpdates(replica: SpaceReplica, id: FileId): boolean {
+    const isIn = (list: object, values: () => unknown): boolean => {
+      const ids = this.#idsIn.get(list) ?? collect(values(), new Set());
+      this.#idsIn.set(list, ids);
+      return ids.has(id);
+    };
+    const [pending, conflicts] = [replica.pending(), replica.conflicts()];
+    const parts = (): unknown => replica.insides.state.ground.log.entries
+      .flatMap(({ execution }) => [...execution.parts?.values() ?? []])
+      .map(({ effects }) => effects);
+    return isIn(pending, () => [pending.map(({ args, effects }) => [args, effects]), parts()])
+      || isIn(conflicts, () => conflicts.map(({ args, attempt: rows }) => [args, rows]));
+  }
+
   /** Undefined: ask again later. */
   #namedInRows(replica: SpaceReplica): ReadonlySet<FileId> | undefined {
-    const { out, wake } = this.#parts;
+    const { machine, out, wake } = this.#parts;
+    // An update of a space that is not open yet may write rows here.
+    if (machine.joint?.order.isHeld === true) return void wake(OPENING_MS);
     const { revision, base } = replica;
     const last = this.#searches.get(replica);
     if (last?.revision === revision) return last.ids;
@@ -144,18 +169,12 @@ export class Cache {
   }
 }
 
-function namedInUpdates(replica: SpaceReplica): ReadonlySet<FileId> {
-  const ids = new Set<FileId>();
-  for (const { args, effects } of replica.pending()) collect([args, effects], ids);
-  for (const { args, attempt: rows } of replica.conflicts()) collect([args, rows], ids);
-  return ids;
-}
-
-function collect(value: unknown, ids: Set<FileId>): void {
+function collect(value: unknown, ids: Set<FileId>): Set<FileId> {
   if (typeof value === 'string') for (const id of fileIdsIn(value)) ids.add(id);
-  if (typeof value !== 'object' || value === null) return;
+  if (typeof value !== 'object' || value === null) return ids;
   if (Symbol.iterator in value) {
     // reason: arrays, maps and sets are the only values with an iterator.
     for (const part of value as Iterable<unknown>) collect(part, ids);
   } else collect(Object.entries(value), ids);
+  return ids;
 }

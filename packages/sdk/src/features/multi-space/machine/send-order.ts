@@ -72,6 +72,10 @@ export class SendOrder implements AuthorOrder {
     });
   }
 
+  get isHeld(): boolean {
+    return [...this.#holds].some(({ what }) => what === 'all');
+  }
+
   hold(what: 'all' | 'imported'): () => void {
     const hold = { what };
     this.#holds.add(hold);
