@@ -81,7 +81,7 @@ class PhotoWorld extends World {
       report: ({ code }) => reports.push(code),
     };
     const rules = { bytesMax: Infinity, chunkBytes: CHUNK };
-    const files = new FileMachine(member.machine, out, rules, { keeps: new Map() }, newPeerFiles);
+    const files = new FileMachine(member.machine, { ...out, newPeerFiles }, rules, { keeps: new Map() });
     member.machine.extensions.push(files);
     return { member, files, reports, pieces };
   }

@@ -40,7 +40,7 @@ export function startFiles<A extends AppDefinition>(
     now: () => host.now,
     after: (delayMs, task) => clock.after(delayMs, task),
     report: (error) => onReport?.(error),
-  }, fileRules(app.files ?? {}), wishes, drivers.newPeerFiles);
+  }, fileRules(app.files ?? {}), wishes);
   drivers.store.onLost = () => files.storeLost();
   machine.extensions.push(files);
   host.files = files;

@@ -95,8 +95,9 @@ export class FileMachine implements Extension {
   readonly #reported = new Set<string>();
 
   constructor(
-    machine: ReplicaMachine, outputs: FileOutputs, rules: FileRules, wishes: FileWishes,
-    newPeerFiles?: NewPeerFiles,
+    machine: ReplicaMachine,
+    { newPeerFiles, ...outputs }: FileOutputs & { newPeerFiles?: NewPeerFiles | undefined },
+    rules: FileRules, wishes: FileWishes,
   ) {
     const out = this.#out = { ...outputs, report: (error: OxbowError) => {
       // A disk that fails does so for each chunk.
