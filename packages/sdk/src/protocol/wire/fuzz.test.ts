@@ -3,7 +3,6 @@
  * nothing outside of the message. To replay a failure: FUZZ_SEED=… npx vitest run
  * packages/sdk/src/protocol/wire/fuzz.test.ts
  */
-import { fileIdOf } from '../files/file-id.js';
 import { describe, expect, it } from 'vitest';
 import { readBundle, writeBundle } from '../exchange/bundle.js';
 import {
@@ -66,8 +65,8 @@ const peerMessages: readonly PeerMessage[] = [
   { kind: 'signal', space: S, from: replica, to: replica, text: 'o' },
   { kind: 'address', space: S, replica, text: 'here' },
   { kind: 'signed-presence', space: S, replica, text: '{}', signature: 'signed' },
-  { kind: 'file-ask', space: S, serial: 1, id: fileIdOf(5, new Uint8Array(32)), piece: 'list', from: 0 },
-  { kind: 'file-ask', space: S, serial: 2, id: fileIdOf(5e6, new Uint8Array(32)), piece: 3, from: 24_576 },
+  { kind: 'file-ask', space: S, serial: 1, id: 'oxfile:5:00', piece: 'list', from: 0 },
+  { kind: 'file-ask', space: S, serial: 2, id: 'oxfile:9:ff', piece: 3, from: 24_576 },
   { kind: 'file-slice', serial: 1, text: 'AAEC' },
   { kind: 'file-slice', serial: 2 },
 ];

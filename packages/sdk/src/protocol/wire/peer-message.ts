@@ -37,7 +37,6 @@ import {
 import { OxbowError } from '../data/error.js';
 import type { ReplicaId, SpaceId, VersionVector } from '../data/ids.js';
 import * as limits from '../data/limits.js';
-import { isFileId, type FileId, type Piece } from '../files/file-id.js';
 import { readFeatures } from './codec.js';
 import { checksum } from './page.js';
 import { parsed } from './record-codec.js';
@@ -168,8 +167,9 @@ export interface FileAsk {
   readonly space: SpaceId;
   /** The answer repeats it. */
   readonly serial: number;
-  readonly id: FileId;
-  readonly piece: Piece;
+  /** The id of the file. The receiver checks its form. */
+  readonly id: string;
+  readonly piece: 'list' | number;
   /** Where the slice begins in the piece, in bytes. */
   readonly from: number;
 }
@@ -388,11 +388,10 @@ function readPeerMessage(value: unknown): PeerMessage {
         ...readSigned(value, limits.updateCharsMax),
       };
     case 'file-ask':
-      if (!isFileId(fields.id)) throw new BadField('id', 'is not that of a file');
       return {
         kind, space: spaceId(fields.space, 'space'), serial: integer(fields.serial, 'serial'),
-        id: fields.id, piece: fields.piece === 'list' ? 'list' : integer(fields.piece, 'piece'),
-        from: integer(fields.from, 'from'),
+        id: text(fields.id, 'id', 100), from: integer(fields.from, 'from'),
+        piece: fields.piece === 'list' ? 'list' : integer(fields.piece, 'piece'),
       };
     case 'file-slice':
       return {

@@ -6,7 +6,8 @@
  * fetches pieces for them.
  */
 import {
-  OxbowError, type FileAsk, type FileId, type FileSlice, type Piece, type ReplicaId, type SpaceId,
+  isFileId, OxbowError,
+  type FileAsk, type FileId, type FileSlice, type Piece, type ReplicaId, type SpaceId,
 } from '../../../protocol/index.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
@@ -125,9 +126,10 @@ export class PeerFiles implements FileSource {
   #onMessage(link: LinkId, message: FileAsk | FileSlice): void {
     if (message.kind === 'file-slice') return this.#peers.get(link)?.asking.onSlice(message);
     const { members } = this.#parts;
-    const replica = this.#isStopped ? undefined : members.linksIn(message.space, 'files').get(link);
-    if (replica === undefined) members.send(link, { kind: 'file-slice', serial: message.serial });
-    else this.#peerOn(link, replica).serving.onAsk(message);
+    const { space, id, serial } = message;
+    const replica = this.#isStopped ? undefined : members.linksIn(space, 'files').get(link);
+    if (replica === undefined || !isFileId(id)) members.send(link, { kind: 'file-slice', serial });
+    else this.#peerOn(link, replica).serving.onAsk({ ...message, id });
   }
 
   #noteLinks(): void {

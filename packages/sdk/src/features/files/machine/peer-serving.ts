@@ -8,7 +8,7 @@ import type { MemberLinks } from '../../../replica/links/member-links.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
 import { fileName } from './copies.js';
 import type { Downloads } from './downloads.js';
-import type { Bytes, FileOutputs } from './outputs.js';
+import type { Bytes, FileOutputs, FilePiece } from './outputs.js';
 import { run } from './task.js';
 
 export interface ServingParts {
@@ -19,10 +19,12 @@ export interface ServingParts {
   textOf(bytes: Bytes): string;
 }
 
+type Ask = FileAsk & FilePiece;
+
 export class Serving {
   readonly #parts: ServingParts;
   readonly #link: LinkId;
-  readonly #asks: FileAsk[] = [];
+  readonly #asks: Ask[] = [];
   /** A piece can only be checked as a whole, so it is read once for all its slices. */
   #held: { readonly name: string; readonly bytes: Bytes | undefined } | undefined;
   #isReading = false;
@@ -32,7 +34,7 @@ export class Serving {
     this.#link = link;
   }
 
-  onAsk(ask: FileAsk): void {
+  onAsk(ask: Ask): void {
     if (this.#asks.length < fileSlicesMax) this.#asks.push(ask);
     else this.#answer(ask);
   }
@@ -57,7 +59,7 @@ export class Serving {
     for (const ask of this.#asks.splice(0)) this.#answer(ask);
   }
 
-  #read(ask: FileAsk): void {
+  #read(ask: Ask): void {
     const { machine, out, downloads } = this.#parts;
     this.#isReading = true;
     run(downloads.readHere(ask), (read) => {
@@ -68,11 +70,11 @@ export class Serving {
     });
   }
 
-  #answer({ serial }: FileAsk, slice?: Bytes): void {
+  #answer({ serial }: Ask, slice?: Bytes): void {
     const { members, textOf } = this.#parts;
     const text = slice?.length ? textOf(slice) : undefined;
     members.send(this.#link, { kind: 'file-slice', serial, text });
   }
 }
 
-const nameOf = ({ space, id, piece }: FileAsk): string => `${fileName(space, id)} ${piece}`;
+const nameOf = ({ space, id, piece }: Ask): string => `${fileName(space, id)} ${piece}`;
