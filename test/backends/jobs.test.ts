@@ -9,6 +9,7 @@ import type { app, Booking } from './rooms-app.js';
 import { gate, never, roomsServer, SOON } from './rooms-server.js';
 
 const { signIn, reports } = roomsServer();
+const small = roomsServer({ spaceFullBytes: 4_000 });
 type Jobs = Space<typeof app>;
 
 const open = async (name: string): Promise<Jobs> => (await signIn('backend')).open(name);
@@ -120,6 +121,28 @@ test('a job waits for its due time, and large arguments do not stop the worker',
   await expect.poll(() => jobsIn(space), SOON).toBe(1);
   await stop();
   expect(ran).toEqual([['soon', true]]);
+});
+
+test('many jobs that fail together with long messages are all noted', async () => {
+  const replica = await signIn('backend');
+  const space = await replica.open('outage');
+  await replica.transact(['outage'], { id: 'jobs' }, (tx) => {
+    for (let i = 0; i < 400; i++) enqueue(tx.in('outage'), 'mail');
+  });
+  const stop = start(space, { mail: () => Promise.reject(new Error('\u001b'.repeat(500))) }, { atOnce: 400, attempts: 1 });
+  await expect.poll(() => space.query(failedJobs).length, SOON).toBe(400);
+  await stop();
+});
+
+test('a full space gives up jobs without their errors, so that they do not block the others', async () => {
+  const space = await (await small.signIn('backend')).open('full');
+  await space.mutate.add({ kind: 'throws' }).until('committed');
+  const filling = Array.from({ length: 20 }, () => space.mutate.add({ kind: 'works', at: Date.now() + 3_600_000 }));
+  expect(await filling.at(-1)?.until('committed')).toMatchObject({ code: 'space-full' });
+  const stop = start(space, { throws: () => Promise.reject(new Error('no'.repeat(200))) }, { attempts: 1 });
+  await expect.poll(() => space.query(failedJobs), SOON).toMatchObject([{ kind: 'throws', error: null }]);
+  await stop();
+  expect(await retry(space, space.query(failedJobs)[0]?.key ?? '')).toBe(true);
 });
 
 test('a worker that is stopped ends its running jobs, and the next one runs the rest', async () => {

@@ -3,17 +3,19 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { memory, openReplica, server, type OxbowError, type Replica } from '@oxbow/sdk/node';
-import { createServer, silentLogger } from '@oxbow/server';
+import { createServer, silentLogger, type ServerOptions } from '@oxbow/server';
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { app } from './rooms-app.js';
 
 type Rights = Readonly<Record<string, 'r' | 'w' | 'rw' | 'ask' | 'all'>>;
 
-export function roomsServer() {
+export function roomsServer(limits: ServerOptions['limits'] = {}) {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-backends-'));
   // reason: `signIn` makes these tokens.
   const authorize = (token = '') => JSON.parse(token) as { user: string; spaces: Rights };
-  const node = createServer({ app, data, host: '127.0.0.1', port: 0, logger: silentLogger, auth: { authorize } });
+  const node = createServer({
+    app, data, host: '127.0.0.1', port: 0, logger: silentLogger, auth: { authorize }, limits,
+  });
   const replicas: Replica<typeof app>[] = [];
   const reports: OxbowError[] = [];
   let url = '';

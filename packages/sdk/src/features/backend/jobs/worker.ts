@@ -24,6 +24,8 @@ const PAUSE_MS_MAX = 3_600_000;
 const TIMEOUT_MS_MAX = 7 * 86_400_000;
 const AT_ONCE_MAX = 1_000;
 const MESSAGE_CHARS_MAX = 500;
+/** So many fit into one update, even if JSON needs six characters for each one of a message. */
+const FAILURES_AT_ONCE = 250;
 /** After the server has rejected an update, the same one is not sent again at once. */
 const REFUSED_MS = 1_000;
 
@@ -268,14 +270,26 @@ export class Worker {
   /** Successes go by themselves, because even a full space takes an update that only deletes. */
   #sendEnds(): void {
     const keys = this.#done.splice(0);
-    const jobs = this.#failures.splice(0);
-    const release = (ended: readonly string[]) => (outcome: FinalOutcome): void => {
-      for (const key of ended) this.#busy.delete(key);
-      this.#answered(outcome);
-    };
-    if (keys.length > 0) this.#space.call('oxbowEndJobs', { keys }, release(keys));
-    if (jobs.length === 0) return;
-    this.#space.call('oxbowFailJobs', { jobs }, release(jobs.map(({ key }) => key)));
+    if (keys.length > 0) {
+      this.#space.call('oxbowEndJobs', { keys }, (outcome) => this.#release(keys, outcome));
+    }
+    const failures = this.#failures;
+    while (failures.length > 0) this.#sendFailures(failures.splice(0, FAILURES_AT_ONCE));
+  }
+
+  /** A job that cannot be given up is picked for ever, so a full space gets no errors. */
+  #sendFailures(jobs: readonly Failure[]): void {
+    this.#space.call('oxbowFailJobs', { jobs }, (outcome) => {
+      const isFull = outcome.kind === 'rejected' && outcome.code === 'space-full';
+      if (isFull && !this.#isEnded && jobs.some(({ error }) => error !== undefined)) {
+        this.#sendFailures(jobs.map(({ key, attempt, dueAt }) => ({ key, attempt, dueAt })));
+      } else this.#release(jobs.map(({ key }) => key), outcome);
+    });
+  }
+
+  #release(keys: readonly string[], outcome: FinalOutcome): void {
+    for (const key of keys) this.#busy.delete(key);
+    this.#answered(outcome);
   }
 
   #answered(outcome: FinalOutcome): void {

@@ -22,10 +22,10 @@ export interface JobRow {
   readonly kind: string;
   /**
    * `ready`: due whatever the worker's clock says, and `dueAt` only orders these jobs. `planned`:
-   * due at `dueAt`. `tried`: an attempt has begun, and the next one is due at `dueAt`. `failed`:
-   * given up at `dueAt`.
+   * due at `dueAt`. `tried`: an attempt has begun, and the next one is due at `dueAt`. `spent`:
+   * given up at `dueAt`. No later state has a longer name, because a full space lets no row grow.
    */
-  readonly state: 'ready' | 'planned' | 'tried' | 'failed';
+  readonly state: 'ready' | 'planned' | 'tried' | 'spent';
   readonly dueAt: number;
   readonly attempts: number;
   readonly error: JobError | null;
@@ -61,7 +61,8 @@ export interface Attempt<Due = number> {
   readonly dueAt: Due;
 }
 export interface Failure extends Attempt<number | null> {
-  readonly error: JobError;
+  /** Undefined: the space has no room for it. */
+  readonly error?: JobError;
 }
 
 export const NOT_FAILED = 'job-not-failed';
@@ -73,7 +74,7 @@ export const jobMutations = {
     if (!holds(tx, { ticket })) return reject(LOCK_LOST);
     for (const { key, attempt, dueAt } of jobs) {
       const job = tx.oxbowJob.get(key);
-      if (job?.attempts !== attempt - 1 || job.state === 'failed') continue;
+      if (job?.attempts !== attempt - 1 || job.state === 'spent') continue;
       tx.oxbowJob.put({ ...job, state: 'tried', attempts: attempt, dueAt });
     }
     return undefined;
@@ -86,17 +87,17 @@ export const jobMutations = {
     for (const { key, attempt, dueAt, error } of jobs) {
       const job = tx.oxbowJob.get(key);
       if (job?.attempts !== attempt || job.state !== 'tried') continue;
-      const state = dueAt === null ? 'failed' : 'tried';
-      tx.oxbowJob.put({ ...job, state, dueAt: dueAt ?? serverNow, error });
+      const state = dueAt === null ? 'spent' : 'tried';
+      tx.oxbowJob.put({ ...job, state, dueAt: dueAt ?? serverNow, error: error ?? job.error });
     }
   }),
   oxbowRetryJob: define<{ key: string }>((tx, { key }, { serverNow }) => {
     const job = tx.oxbowJob.get(key);
-    if (job?.state !== 'failed') return reject(NOT_FAILED);
+    if (job?.state !== 'spent') return reject(NOT_FAILED);
     return tx.oxbowJob.put({ ...job, state: 'ready', dueAt: serverNow, attempts: 0 });
   }),
   oxbowDiscardJob: define<{ key: string }>((tx, { key }) =>
-    (tx.oxbowJob.get(key)?.state === 'failed' ? remove(tx, key) : reject(NOT_FAILED))),
+    (tx.oxbowJob.get(key)?.state === 'spent' ? remove(tx, key) : reject(NOT_FAILED))),
   /** Makes the job of the run at `until`. Without `isRun`, the schedule only begins there. */
   oxbowSchedule: define<Omit<ScheduleRow, 'lastRunAt'> & { ticket: string; isRun: boolean }>(
     (tx, { ticket, kind, rule, until, isRun }, { space, serverNow }) => {
@@ -150,7 +151,7 @@ export interface FailedJob {
   readonly attempts: number;
   /** When it was given up, in ms since 1970. */
   readonly failedAt: number;
-  /** Why the last attempt failed. */
+  /** Why the last attempt failed. If the space was full: an earlier error, or null. */
   readonly error: JobError | null;
 }
 
@@ -158,7 +159,7 @@ export interface FailedJob {
 export function failedJobs(
   tx: Pick<ReadTx<JobTables>, 'oxbowJob' | 'oxbowJobArgs'>, limit = 1_000,
 ): FailedJob[] {
-  return tx.oxbowJob.index('byDue').get('failed').limit(limit).all()
+  return tx.oxbowJob.index('byDue').get('spent').limit(limit).all()
     .map(({ key, kind, attempts, dueAt: failedAt, error }) =>
       ({ key, kind, args: tx.oxbowJobArgs.get(key)?.args, attempts, failedAt, error }));
 }
