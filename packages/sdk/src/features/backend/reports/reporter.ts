@@ -79,6 +79,8 @@ interface Attempt {
   readonly total: number;
   /** The spaces whose tasks must still be sent, as a queue. */
   readonly unsent: Set<SpaceId>;
+  /** A new iterator would have to skip all entries that were deleted. */
+  readonly next: Iterator<SpaceId, undefined>;
   /** Tasks that wait for their answers, or for another try. */
   open: number;
   readonly pauses: Timers;
@@ -177,7 +179,8 @@ export class Reporter {
       if (!this.#covers(space, csn) || this.#kept.get(space)?.isForbidden) unsent.add(space);
     }
     const total = heads.size + held.filter((space) => !heads.has(space)).length;
-    round.attempt = { atUs, total, unsent, open: 0, pauses: new Timers(this.#parts.clock) };
+    const pauses = new Timers(this.#parts.clock);
+    round.attempt = { atUs, total, unsent, next: unsent.values(), open: 0, pauses };
     this.#advance(round, round.attempt);
   }
 
@@ -196,8 +199,9 @@ export class Reporter {
       round.progress?.({ done, total });
     }
     if (done === total) return this.#finish(round, this.#reduce(round, attempt));
-    for (const space of unsent) {
-      if (attempt.open >= TASKS_AT_ONCE || round.attempt !== attempt) return;
+    while (unsent.size > 0 && attempt.open < TASKS_AT_ONCE && round.attempt === attempt) {
+      const { value: space } = attempt.next.next();
+      if (space === undefined) return;
       unsent.delete(space);
       attempt.open += 1;
       this.#send(round, attempt, space);
