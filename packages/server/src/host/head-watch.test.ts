@@ -160,3 +160,19 @@ test('a user has a bounded number of watches, and those of a silent client end',
   expect(eve.answers.at(-1)).toEqual({ code: 'watch-ended' });
   expect(ann.news()).toHaveLength(ann.answers.length);
 });
+
+test('a user who ends each watch at once cannot pile up questions at the leaders', () => {
+  const { pass, connect } = scene(namesOf(10));
+  const [eve, ann] = [connect('eve'), connect()];
+  for (let id = 1; id <= 5_000; id++) {
+    eve.ask(id);
+    eve.own.ask(id, { pattern: '*', turn: 0, ends: true });
+  }
+  ann.ask();
+  pass(10);
+  expect(ann.heads.size).toBe(10);
+  expect(eve.answers.at(-1)).toEqual({ code: 'server-busy' });
+  eve.ask(5_001);
+  pass(10);
+  expect(eve.news()).not.toEqual([]);
+});

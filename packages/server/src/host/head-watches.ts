@@ -16,11 +16,18 @@ export interface HeadWatchesParts extends HeadWatchParts {
 /** Each watch costs every leader some work for each commit. */
 const PER_USER_MAX = 64;
 const ALL_MAX = 512;
+/**
+ * A question outlives its watch: the store still reads the list, and the leader waits up to two
+ * seconds for news. A user with so many open questions for each group begins no further watch.
+ */
+const QUESTIONS_PER_USER_MAX = 512;
 
 export class HeadWatches {
   readonly #parts: HeadWatchesParts;
   /** With their users. */
   readonly #all = new Map<HeadWatch, Claims['user']>();
+  /** How many questions to leaders are open for each user. */
+  readonly #open = new Map<Claims['user'], number>();
   #begun = 0;
 
   constructor(parts: HeadWatchesParts) {
@@ -30,6 +37,7 @@ export class HeadWatches {
   /** Returns the watches of one connection. */
   of(claims: Claims, send: (id: number, answer: HeadsAnswer) => void): ClientWatches {
     const own = new Map<number, HeadWatch>();
+    const parts = { ...this.#parts, questions: this.#countedFor(claims.user) };
     let highestId = -1;
     const begin = (id: number, { turn, pattern }: HeadsQuestion): HeadWatch | undefined => {
       const isNew = turn === 0 && id > highestId;
@@ -37,7 +45,7 @@ export class HeadWatches {
       if (!isNew) return void send(id, { code: 'watch-ended' });
       if (!this.#hasRoomFor(claims.user)) return void send(id, { code: 'server-busy' });
       const { ranges, asks } = watchedRanges(claims, pattern);
-      const watch: HeadWatch = new HeadWatch(this.#parts, {
+      const watch: HeadWatch = new HeadWatch(parts, {
         claims, ranges, asks: asks && this.#parts.hasRule,
         name: `${this.#parts.name} ${++this.#begun}`,
         send: (answer) => send(id, answer),
@@ -61,7 +69,26 @@ export class HeadWatches {
     };
   }
 
+  #countedFor(user: Claims['user']): HeadWatchParts['questions'] {
+    const count = (change: number): void => {
+      const open = (this.#open.get(user) ?? 0) + change;
+      if (open === 0) this.#open.delete(user);
+      else this.#open.set(user, open);
+    };
+    return {
+      askForHeads: (node, group, ask, done) => {
+        count(1);
+        this.#parts.questions.askForHeads(node, group, ask, (found) => {
+          count(-1);
+          done(found);
+        });
+      },
+    };
+  }
+
   #hasRoomFor(user: Claims['user']): boolean {
+    const groups = Math.max(1, this.#parts.engine.servingGroups.length);
+    if ((this.#open.get(user) ?? 0) >= QUESTIONS_PER_USER_MAX * groups) return false;
     const users = [...this.#all.values()];
     return users.length < ALL_MAX && users.filter((one) => one === user).length < PER_USER_MAX;
   }
