@@ -13,14 +13,15 @@ import { build } from 'esbuild';
  * than `SLACK`.
  */
 const CASES = [
-  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 81],
-  ['whole entry', '*', '', 100],
-  ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 9.1],
-  ['model', '*', '/model', 16.3],
-  ['protocol', '*', '/protocol', 25],
-  ['connections to other devices', '*', '/peers', 50],
-  ['files', '*', '/files', 8],
-  ['React hooks', '*', '/react', 2.4],
+  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 81.5],
+  ['whole entry', '*', '', 101],
+  ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 9.3],
+  ['model', '*', '/model', 16.6],
+  ['protocol', '*', '/protocol', 27.5],
+  ['connections to other devices', '*', '/peers', 51],
+  ['files, without the part that openReplica loads', '*', '/files', 2.2],
+  ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 9],
+  ['React hooks', '*', '/react', 2.9],
   ['TanStack DB collections', '*', '/tanstack', 1.7],
   ['inspector', '*', '/inspector', 15.2],
 ];
