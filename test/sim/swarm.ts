@@ -566,7 +566,10 @@ function plusBackends(swarm: Swarm, random: Random, scene: Scene): Swarm {
     ...swarm, backends, money: { ...money, countEveryMs },
     // The checks of timestamps know only one log of a server.
     restore: swarm.database && swarm.restore,
-    servers: { ...servers, hasClocks: true, historyMs, driftPpm },
+    servers: {
+      ...servers, hasClocks: true, historyMs, driftPpm,
+      wallJumpEveryMs: servers.hasClocks ? servers.wallJumpEveryMs : 0,
+    },
   };
 }
 

@@ -173,7 +173,9 @@ export class Servers implements Part {
     this.#planFaultsOfGroups();
     turmoil.every(swarm.wallJumpEveryMs, () =>
       anyNode().process.jumpWall(this.#random.int(-5_000, 5_000)));
-    const hasWrongDates = swarm.hasClocks && this.#setting.swarm.regrouping?.hasWrongDates !== false;
+    // A single server has timestamps only for reports, whose checks need a time that goes on.
+    const hasWrongDates = swarm.hasClocks && swarm.count > 1 &&
+      this.#setting.swarm.regrouping?.hasWrongDates !== false;
     if (hasWrongDates) turmoil.every(CLOCK_JUMP_MS, () => anyNode().jumpClock());
   }
 

@@ -100,6 +100,8 @@ interface Round extends RoundOptions {
 }
 
 const TASKS_AT_ONCE = 16;
+/** A task without an answer is sent again after this time, which then doubles. */
+const REPEAT_MS = 10_000;
 /** A `map` that waits uses no processor, so to the server it always looks like a busy machine. */
 const STOPPED_MAX = 3;
 /** The results of all spaces together, as text. */
@@ -213,27 +215,41 @@ export class Reporter {
     const task: ReportTask = {
       report: this.#report, at: attempt.atUs, appVersion: app.version, args: this.#args,
     };
-    host().machine.reads.ask(space, (answer) => {
-      if (round.attempt !== attempt) return;
-      const next = answer === undefined ? { again: 'not-connected' } : this.#read(round, answer);
-      if (next instanceof OxbowError) return this.#finish(round, next);
-      if (next === 'other-moment') return this.#begin(round);
-      if ('again' in next) {
-        round.obstacle = `${next.again} for '${space}'`;
-        attempt.pauses.after(limits.barrierRetryMs, () => {
-          attempt.open -= 1;
-          attempt.unsent.add(space);
-          this.#advance(round, attempt);
-        });
-        return;
-      }
-      this.#keep(space, next);
-      if (this.#keptChars > KEPT_CHARS_MAX) return this.#finish(round, tooLarge(this.#report));
-      if (next.pairs !== undefined) round.mapped += 1;
-      round.stopped = 0;
-      attempt.open -= 1;
-      this.#advance(round, attempt);
-    }, task);
+    let isAnswered = false;
+    let cancelRepeat = NOTHING;
+    const ask = (waitMs: number): void => {
+      cancelRepeat = attempt.pauses.after(waitMs, () => ask(2 * waitMs));
+      host().machine.reads.ask(space, (answer) => {
+        if (isAnswered || round.attempt !== attempt) return;
+        isAnswered = true;
+        cancelRepeat();
+        this.#onAnswer(round, attempt, space, answer);
+      }, task);
+    };
+    ask(REPEAT_MS);
+  }
+
+  #onAnswer(
+    round: Round, attempt: Attempt, space: SpaceId, answer: BarrierAt | BarrierFailed | undefined,
+  ): void {
+    const next = answer === undefined ? { again: 'not-connected' } : this.#read(round, answer);
+    if (next instanceof OxbowError) return this.#finish(round, next);
+    if (next === 'other-moment') return this.#begin(round);
+    if ('again' in next) {
+      round.obstacle = `${next.again} for '${space}'`;
+      attempt.pauses.after(limits.barrierRetryMs, () => {
+        attempt.open -= 1;
+        attempt.unsent.add(space);
+        this.#advance(round, attempt);
+      });
+      return;
+    }
+    this.#keep(space, next);
+    if (this.#keptChars > KEPT_CHARS_MAX) return this.#finish(round, tooLarge(this.#report));
+    if (next.pairs !== undefined) round.mapped += 1;
+    round.stopped = 0;
+    attempt.open -= 1;
+    this.#advance(round, attempt);
   }
 
   #read(
