@@ -20,7 +20,7 @@ const CASES = [
   ['protocol', '*', '/protocol', 27.5],
   ['connections to other devices', '*', '/peers', 51],
   ['files, without the part that openReplica loads', '*', '/files', 2.2],
-  ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 9],
+  ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 2.4],
   ['React hooks', '*', '/react', 2.9],
   ['TanStack DB collections', '*', '/tanstack', 1.7],
   ['inspector', '*', '/inspector', 15.2],

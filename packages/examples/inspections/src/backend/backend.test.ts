@@ -36,7 +36,7 @@ async function mailServer() {
   return { mails, transport: createTransport(`smtp://127.0.0.1:${(listening.address() as AddressInfo).port}`) };
 }
 
-/** A site with 30 open inspections of one question, and two backends. Tokens are the names of users. */
+/** A site with 30 open inspections and two backends. Tokens are the names of users. */
 async function serveSite(summaryAt: string) {
   const { mails, transport } = await mailServer();
   const data = mkdtempSync(join(tmpdir(), 'oxbow-inspections-'));
@@ -67,13 +67,15 @@ async function serveSite(summaryAt: string) {
     }
   });
   const senders: string[] = [];
+  const errors: unknown[] = [];
+  onTestFinished(() => expect(errors).toEqual([]));
   const stops = new Map(['first', 'second'].map((name) => {
     const stop = new AbortController();
     const addressOf = async (user: string) => {
       senders.push(name);
       return `${user}@inspections.example`;
     };
-    const ended = runBackend({ name, url, token: async () => 'backend', post: { transport, addressOf }, summaryAt, signal: stop.signal });
+    const ended = runBackend({ name, url, token: async () => 'backend', post: { transport, addressOf }, summaryAt, signal: stop.signal, onError: (error) => errors.push(error) });
     const end = () => {
       stop.abort();
       return ended;

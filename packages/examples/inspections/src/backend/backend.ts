@@ -18,14 +18,17 @@ export interface BackendOptions {
   /** When the managers get their summary: a cron pattern, in the time zone of this machine. */
   readonly summaryAt: string;
   readonly signal: AbortSignal;
+  /** Gets errors after which the backend tries again, such as a failed job. */
+  readonly onError: (error: unknown) => void;
 }
 
 /** Runs until `signal` aborts. */
 export async function runBackend(options: BackendOptions): Promise<void> {
-  const { name: label, url, token, post, summaryAt, signal } = options;
+  const { name: label, url, token, post, summaryAt, signal, onError } = options;
   // A backend needs no disk: its jobs and locks are rows on the server.
   const replica = await openReplica({
-    app: inspections, user: 'backend', storage: memory(), dev: false, sync: [server(url, { token })],
+    app: inspections, user: 'backend', storage: memory(), dev: false,
+    sync: [server(url, { token })], onReport: onError,
   });
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   try {
@@ -33,7 +36,7 @@ export async function runBackend(options: BackendOptions): Promise<void> {
       work(await replica.open(MAIL_JOBS), mailHandlers(replica, post), {
         label, signal, schedules: { night: { cron: summaryAt, timeZone } },
       }),
-      keepCharts(replica, label, signal),
+      keepCharts(replica, label, signal, onError),
     ]);
   } finally {
     await replica.close();

@@ -14,6 +14,7 @@ const RETRY_MS = 5_000;
 
 export async function keepCharts(
   replica: Replica<Inspections>, label: string, signal: AbortSignal,
+  onError: (error: unknown) => void,
 ): Promise<void> {
   const locks = await replica.open(LOCKS);
   for (let pauseMs = 0; ; pauseMs = RETRY_MS) {
@@ -22,7 +23,7 @@ export async function keepCharts(
       await lead(locks, 'charts', { label, signal }, (lock) => follow(replica, lock));
     } catch (error) {
       if (signal.aborted) return;
-      console.warn(`${label} has stopped counting, and tries again:`, error);
+      onError(error);
     }
   }
 }

@@ -28,7 +28,8 @@ export const bySite = report<Tables>()({
       const managers = tx.member.all().filter(({ role }) => role === 'manager');
       emit(id, { managers: managers.map(({ user }) => user), tally: {} });
     }
-    const faulty = new Set(tx.answer.all().flatMap(({ isOk, inspection }) => isOk ? [] : inspection));
+    const faults = tx.answer.all().filter(({ isOk }) => !isOk);
+    const faulty = new Set(faults.map(({ inspection }) => inspection));
     for (const { id, site, due, state } of tx.inspection.all()) {
       const result = state === 'open' ? 'open' : faulty.has(id) ? 'failed' : 'passed';
       emit(site, { managers: [], tally: { [monthOf(due)]: { ...NONE, [result]: 1 } } });

@@ -80,12 +80,15 @@ if (!existsSync(generated)) {
   console.log(`Wrote ${rows} inspections and answers.`);
 }
 // In production each backend is a process on a machine of its own.
-const transport = mailTransport(flags.smtp, join(data, 'mail'));
+const transport = mailTransport(flags.smtp, join(data, 'mail'), (file) => {
+  console.log(`  New mail:    ${file}`);
+});
 for (const name of ['backend-1', 'backend-2']) {
   backends.push(runBackend({
     name, url, token: () => accounts.backendToken(), signal: stopping.signal,
     post: { transport, addressOf: (user) => accounts.addressOf(user) },
     summaryAt: flags['summary-at'],
+    onError: (error) => console.warn(`${name}:`, error),
   }));
 }
 for (const [path, content] of await buildPage(url)) page.set(path, content);

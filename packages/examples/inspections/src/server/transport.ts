@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { createTransport, type SendMailOptions } from 'nodemailer';
 import type { Post } from '../backend/mails.js';
 
-export function mailTransport(smtp: string | undefined, folder: string): Post['transport'] {
+export function mailTransport(
+  smtp: string | undefined, folder: string, onSaved: (file: string) => void,
+): Post['transport'] {
   if (smtp !== undefined) return createTransport(smtp);
   const composer = createTransport({ streamTransport: true, buffer: true });
   mkdirSync(folder, { recursive: true });
@@ -14,7 +16,7 @@ export function mailTransport(smtp: string | undefined, folder: string): Post['t
       const { messageId, message } = await composer.sendMail(mail);
       const file = join(folder, `${messageId.slice(1, messageId.indexOf('@'))}.eml`);
       await writeFile(file, message);
-      console.log(`  Mail: ${mail.subject} (${file})`);
+      onSaved(file);
     },
   };
 }
