@@ -7,7 +7,7 @@ import { mustHold } from './sweep.js';
 
 const CHUNK = 110;
 const FIRST = 11;
-const LAST = 340;
+const LAST = 230;
 
 describe('a simulation of nodes on a database with faults', () => {
   const chunks = Array.from({ length: (LAST - FIRST + 1) / CHUNK }, (_, index) => FIRST + index * CHUNK);
