@@ -15,7 +15,6 @@ import type { ChunkStore, Done, Store, StoreOp } from '../../../drivers/storage/
 import { failed, succeeded } from '../../../drivers/storage/store-queue.js';
 import { OxbowError } from '../../../protocol/index.js';
 import { bytesOf, textOf } from './base64.js';
-import { call, run, Slots } from '../machine/task.js';
 
 export interface StoreLender {
   /** See `ReplicaHost.beside`. */
@@ -31,17 +30,34 @@ const REMOVED_AT_ONCE = 4;
 const JOBS_MAX = 64;
 
 export function recordChunks(lender: StoreLender): ChunkStore {
-  const slots = new Slots(JOBS_MAX);
-  const use = <T>(job: (store: Store, done: Done<T>) => void, done: Done<T>): void =>
-    run(slots.use(call<T>((ended) => borrow(job, ended))), done);
-  const borrow = <T>(job: (store: Store, done: Done<T>) => void, done: Done<T>): void =>
-    lender.beside((store, end) => {
-      if (store === undefined) return done(failed(new OxbowError('store-closed', 'The store is closed.')));
-      job(store, (result) => {
+  const waiting: (() => void)[] = [];
+  let running = 0;
+  let isAdmitting = false;
+  const admit = (): void => {
+    if (isAdmitting) return;
+    isAdmitting = true;
+    try {
+      while (running < JOBS_MAX && waiting.length > 0) {
+        running++;
+        waiting.shift()?.();
+      }
+    } finally {
+      isAdmitting = false;
+    }
+  };
+  const use = <T>(job: (store: Store, done: Done<T>) => void, done: Done<T>): void => {
+    waiting.push(() => lender.beside((store, end) => {
+      const finish: Done<T> = (result) => {
         end();
+        running--;
+        admit();
         done(result);
-      });
-    });
+      };
+      if (store !== undefined) job(store, finish);
+      else finish(failed(new OxbowError('store-closed', 'The store is closed.')));
+    }));
+    admit();
+  };
   const write = (ops: readonly StoreOp[], done: Done<void>): void =>
     use((store, written) => store.write(ops, written), done);
   /** Reads the records whose keys lie between `from` and `from + end`. */
