@@ -57,9 +57,11 @@ export class LockChecks {
 
   elected(process: Process, lease: Lease): void {
     this.#setting.world.trace(`${process.name} holds the lock of ${this.#space} with ${lease.token}`);
+    let isSameRun = false;
+    const ask = process.bound(() => { isSameRun = true; });
     const isRunning = (): boolean => {
-      let isSameRun = false;
-      if (!process.isPaused) process.bound(() => { isSameRun = true; })();
+      isSameRun = false;
+      if (!process.isPaused) ask();
       return isSameRun;
     };
     this.#leases.set(lease.ticket, { lease, isRunning });
