@@ -11,7 +11,10 @@ export interface PlacedFile extends Folder {
 }
 
 export interface FileCopies {
-  /** The caller has checked the hash. Calls `done` when a majority has the piece on disk. */
+  /**
+   * The caller has checked the hash. Calls `done` when a majority has the piece on disk. From then
+   * on, the caller may overwrite `bytes`.
+   */
   put(file: PlacedFile, piece: Piece, bytes: Uint8Array, done: Done): void;
   /**
    * Gets a piece from wherever it is. `hash` is the SHA-256 that it must have, in hex. Undefined

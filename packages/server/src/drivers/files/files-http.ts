@@ -39,7 +39,8 @@ const SAFE_HEADERS = new Map([
 ]);
 
 /** No piece is longer. */
-const DISCARDED_BYTES_MAX = 1_048_576;
+const PIECE_BYTES_MAX = 1_048_576;
+const SPARE_BUFFERS_MAX = 8;
 const BUSY: FileRefusal = { code: 'server-busy', message: 'Too many files are under way. Try again.' };
 const FOREIGN: FileRefusal =
   { code: 'origin-refused', message: 'Pages of this origin may not use this server (--origin).' };
@@ -48,6 +49,11 @@ export class FilesHttp {
   readonly #options: FilesHttpOptions;
   /** How many requests each user has under way. */
   readonly #shares = new Map<string | null, number>();
+  /**
+   * The buffers of stored chunks are used again. A chunk lives long enough to reach V8's old
+   * generation, so new buffers would cause a full garbage collection every few chunks.
+   */
+  readonly #spare: Buffer[] = [];
   #transfers = 0;
 
   constructor(options: FilesHttpOptions) {
@@ -80,7 +86,7 @@ export class FilesHttp {
     const isRoom = (this.#shares.get(user) ?? 0) < transfersMax - this.#transfers;
     if (!isRoom) return refuseEarly(request, response, BUSY);
     this.#count(user, 1);
-    serve(routes, admitted, request, response).catch((error: unknown) => {
+    serve(routes, admitted, request, response, this.#spare).catch((error: unknown) => {
       logger.log('error', 'internal-error', { error });
       response.destroy();
     }).finally(() => this.#count(user, -1));
@@ -97,27 +103,35 @@ export class FilesHttp {
 /** Resolves when the request takes no memory any more. */
 async function serve(
   routes: FileRoutes, admitted: Admitted, request: IncomingMessage, response: ServerResponse,
+  spare: Buffer[],
 ): Promise<void> {
   const { piece, bodyBytes } = admitted;
   const closed = new Promise((resolve) => response.once('close', resolve));
+  const answer = (body?: Body): Promise<Reply> =>
+    new Promise((done) => routes.answer(admitted, body, done));
   if (piece === undefined) await sendFile(routes, admitted, request, response);
+  else if (bodyBytes === undefined) send(response, await answer());
   else {
-    const body = bodyBytes === undefined ? undefined : await readBody(request, bodyBytes);
-    if (bodyBytes !== undefined && body === undefined) response.setHeader('Connection', 'close');
-    send(response, await new Promise((done) => routes.answer(admitted, body, done)));
+    const isFull = piece !== 'list' && bodyBytes === PIECE_BYTES_MAX;
+    const buffer = (isFull ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(bodyBytes);
+    const body = await readBody(request, buffer);
+    if (body === undefined) response.setHeader('Connection', 'close');
+    const reply = await answer(body);
+    // After a failure, a store may still be writing the bytes.
+    if (isFull && reply.status === 204 && spare.length < SPARE_BUFFERS_MAX) spare.push(buffer);
+    send(response, reply);
   }
   await closed;
 }
 
 /** Undefined: the body is longer, or was cut. Hashing it in parts keeps each pause short. */
-function readBody(request: IncomingMessage, length: number): Promise<Body | undefined> {
+function readBody(request: IncomingMessage, bytes: Buffer): Promise<Body | undefined> {
   return new Promise((resolve) => {
-    const bytes = Buffer.allocUnsafeSlow(length);
     const hash = createHash('sha256');
     let received = 0;
     request.on('data', (part: Buffer) => {
       received += part.length;
-      if (received > length) return resolve(undefined);
+      if (received > bytes.length) return resolve(undefined);
       part.copy(bytes, received - part.length);
       hash.update(part);
     });
@@ -196,7 +210,7 @@ function dispositionOf(type: string, name = ''): string {
  */
 function refuseEarly(request: IncomingMessage, response: ServerResponse, why: FileRefusal): void {
   const { 'content-length': length = 0, 'transfer-encoding': encoding } = request.headers;
-  const isBounded = encoding === undefined && Number(length) <= DISCARDED_BYTES_MAX;
+  const isBounded = encoding === undefined && Number(length) <= PIECE_BYTES_MAX;
   if (!isBounded) response.setHeader('Connection', 'close');
   send(response, refused(why));
 }

@@ -160,6 +160,18 @@ test('a put through a node outside the group needs a majority, and says why it h
   expect(codeOfPut(cluster, file)).toBe('files-unavailable');
 });
 
+test('a slow disk gets the right bytes although the caller overwrites them after the put', () => {
+  const cluster = new Cluster();
+  cluster.pass(1_000);
+  const file = cluster.file('four');
+  const bytes = Buffer.from('four');
+  cluster.diskMs.a = 500;
+  cluster.answer((done) => cluster.keeper('a').put(file, 0, bytes, done));
+  bytes.fill(0);
+  cluster.pass(600);
+  expect(cluster.holders(file)).toBe('abc');
+});
+
 test('a slow disk delays no upload and gets only a few chunks, and its node fetches the rest', () => {
   const cluster = new Cluster();
   const file = cluster.file('abcd'.repeat(30));

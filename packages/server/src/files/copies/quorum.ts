@@ -44,6 +44,8 @@ export class Quorum {
     const majority = majorityOf(voters);
     const failures: Failure[] = [];
     const takeBack: (() => void)[] = [];
+    // The caller may change its bytes when a majority has them, but the others still read them.
+    const lent = majority < voters.length ? new Uint8Array(bytes) : bytes;
     let copies = 0;
     const end = (error?: OxbowError): void => {
       // A node that is far behind fetches the piece later. Until then it would fill our memory.
@@ -55,7 +57,7 @@ export class Quorum {
         if (failure === undefined) {
           if (++copies === majority) end();
         } else if (failures.push(failure) === voters.length - majority + 1) end(tooFew(failures));
-      }, bytes));
+      }, lent));
     }
   }
 
