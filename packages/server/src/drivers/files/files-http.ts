@@ -86,10 +86,34 @@ export class FilesHttp {
     const isRoom = (this.#shares.get(user) ?? 0) < transfersMax - this.#transfers;
     if (!isRoom) return refuseEarly(request, response, BUSY);
     this.#count(user, 1);
-    serve(routes, admitted, request, response, this.#spare).catch((error: unknown) => {
+    this.#serve(routes, admitted, request, response).catch((error: unknown) => {
       logger.log('error', 'internal-error', { error });
       response.destroy();
     }).finally(() => this.#count(user, -1));
+  }
+
+  /** Resolves when the request takes no memory any more. */
+  async #serve(
+    routes: FileRoutes, admitted: Admitted, request: IncomingMessage, response: ServerResponse,
+  ): Promise<void> {
+    const { piece, bodyBytes } = admitted;
+    const spare = this.#spare;
+    const closed = new Promise((resolve) => response.once('close', resolve));
+    const answer = (body?: Body): Promise<Reply> =>
+      new Promise((done) => routes.answer(admitted, body, done));
+    if (piece === undefined) await sendFile(routes, admitted, request, response);
+    else if (bodyBytes === undefined) send(response, await answer());
+    else {
+      const isFull = piece !== 'list' && bodyBytes === PIECE_BYTES_MAX;
+      const buffer = (isFull ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(bodyBytes);
+      const body = await readBody(request, buffer);
+      if (body === undefined) response.setHeader('Connection', 'close');
+      const reply = await answer(body);
+      // After a failure, a store may still be writing the bytes.
+      if (isFull && reply.status === 204 && spare.length < SPARE_BUFFERS_MAX) spare.push(buffer);
+      send(response, reply);
+    }
+    await closed;
   }
 
   #count(user: string | null, by: number): void {
@@ -98,30 +122,6 @@ export class FilesHttp {
     if (share === 0) this.#shares.delete(user);
     else this.#shares.set(user, share);
   }
-}
-
-/** Resolves when the request takes no memory any more. */
-async function serve(
-  routes: FileRoutes, admitted: Admitted, request: IncomingMessage, response: ServerResponse,
-  spare: Buffer[],
-): Promise<void> {
-  const { piece, bodyBytes } = admitted;
-  const closed = new Promise((resolve) => response.once('close', resolve));
-  const answer = (body?: Body): Promise<Reply> =>
-    new Promise((done) => routes.answer(admitted, body, done));
-  if (piece === undefined) await sendFile(routes, admitted, request, response);
-  else if (bodyBytes === undefined) send(response, await answer());
-  else {
-    const isFull = piece !== 'list' && bodyBytes === PIECE_BYTES_MAX;
-    const buffer = (isFull ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(bodyBytes);
-    const body = await readBody(request, buffer);
-    if (body === undefined) response.setHeader('Connection', 'close');
-    const reply = await answer(body);
-    // After a failure, a store may still be writing the bytes.
-    if (isFull && reply.status === 204 && spare.length < SPARE_BUFFERS_MAX) spare.push(buffer);
-    send(response, reply);
-  }
-  await closed;
 }
 
 /** Undefined: the body is longer, or was cut. Hashing it in parts keeps each pause short. */
