@@ -1,0 +1,60 @@
+/**
+ * What a group needs of the server's code. The SDK never imports the server: the app passes
+ * `@oxbow/server/in-page` to `group`, and only the primary loads it. Everything answers through
+ * callbacks, so the simulation can run it.
+ */
+import type { Done, Storage } from '../../drivers/storage/storage.js';
+import type { AppDefinition } from '../../model/index.js';
+import type { OxbowError, Revocations, SpaceId } from '../../protocol/index.js';
+
+/** The module `@oxbow/server/in-page`. */
+export interface PrimaryCode {
+  /** The Ed25519 key of a group. `secret`: 64 hex digits. */
+  keyOf(secret: string): { readonly publicKey: string; sign(text: string): string };
+  /** Errors: those of `Storage.open`, and `store-damaged`. */
+  openStore(storage: Storage, done: Done<PrimaryStore>): void;
+}
+
+/** The committed state of a group, on the disk of its primary. */
+export interface PrimaryStore {
+  /** Undefined: the store is empty. */
+  readonly history: string | undefined;
+  readonly spaces: readonly SpaceId[];
+  /** Begins a history in one atomic write, while no server runs. The data stays. */
+  begin(start: { readonly history: string }, done: Done<void>): void;
+  serve(options: ServeOptions, events: ServeEvents): PrimaryServer;
+  close(done: Done<void>): void;
+}
+
+/** Rights by the name of a space, or by a pattern such as `cal/*`, as in a token. */
+export type SpaceRights = Readonly<Record<string, 'r' | 'w' | 'rw' | 'all' | 'ask'>>;
+
+export interface ServeOptions {
+  readonly app: AppDefinition;
+  readonly dev: boolean;
+  /** See `PrimaryCode.keyOf`. */
+  readonly secret: string;
+  /** Undefined: the token is not valid. */
+  claimsOf(token: string): { readonly user: string; readonly spaces: SpaceRights } | undefined;
+  /** The present rights of a user whose updates another device brings. */
+  rightsOf(user: string): SpaceRights;
+  /** Returns the same object until the list changes. */
+  revocations(): Revocations;
+}
+
+export interface ServeEvents {
+  ready(): void;
+  /** The server cannot commit for now, and tries again by itself. Undefined: that has passed. */
+  troubled(error: OxbowError | undefined): void;
+  /** The server has stopped working. */
+  failed(error: OxbowError): void;
+}
+
+export interface PrimaryServer {
+  /** A client has connected. */
+  accept(
+    link: { send(frame: string): void; close(code: string): void },
+  ): { received(frame: string): void; closed(code: string): void };
+  /** The store stays open. */
+  stop(done: () => void): void;
+}
