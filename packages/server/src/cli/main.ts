@@ -14,11 +14,11 @@ import { engineCommand } from './engine.js';
 import { withDatabaseOptions } from './engine-flags.js';
 import { filesCommand } from './files/files.js';
 import { withS3Options } from './files/store-flags.js';
-import { serve, type ServeFlags } from './serve.js';
+import type { ServeFlags } from './serve.js';
 import { reauthorizeCommand } from './reauthorize.js';
 import { spaceCommand } from './space.js';
 import { complain, say } from './program/terminal.js';
-import { mintToken, type TokenFlags } from './token.js';
+import type { TokenFlags } from './token.js';
 
 export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
   .description('The server that Oxbow replicas sync to.')
@@ -84,7 +84,9 @@ function serveCommand(): Command {
     .option('--engine-synchronous', 'you promise that a failover of the database loses no commit');
   withS3Options(command.optionsGroup('Files in S3:')
     .option('--files <url>', 'keep the bytes of files in s3://bucket/prefix (default: in --data; --engine has no default)'));
-  return withClusterOptions(command).action((flags: ServeFlags) => serve(flags));
+  // Loading the server takes longer than most other commands run.
+  return withClusterOptions(command)
+    .action(async (flags: ServeFlags) => (await import('./serve.js')).serve(flags));
 }
 
 function devCommand(): Command {
@@ -151,7 +153,7 @@ function tokenCommand(): Command {
     .option('--expires <time>', 'how long it is valid', '1h')
     .option('--issuer <text>', 'its `iss`')
     .option('--audience <text>', 'its `aud`')
-    .action(async (flags: TokenFlags) => say(await mintToken(flags)));
+    .action(async (flags: TokenFlags) => say(await (await import('./token.js')).mintToken(flags)));
 }
 
 /** The text for a user at a terminal: the message, the code, and the underlying cause. */

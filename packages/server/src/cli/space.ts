@@ -17,8 +17,6 @@ import {
 import { printable } from '../drivers/process/printable.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { isOnDatabase, type ServerStatus } from '../cluster/status/database-status.js';
-import { setAsideIn } from '../engine/embedded/open.js';
-import { eraseOffline } from '../host/lone-node.js';
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
 import { exportPast } from './backup.js';
 import { openFolder } from './files/backup-files.js';
@@ -168,9 +166,10 @@ async function eraseStopped(data: string, order: SpaceOrder, flags: StoreFlags):
   await withStore(flags, async (s3) => {
     const hadFiles = (await filesOf(data, order.name)).rows.some(({ state }) => state === 'stored');
     complain('Erasing: the state is written anew, and the log goes on in a new file.');
-    await eraseOffline(data, order);
+    await (await import('../host/lone-node.js')).eraseOffline(data, order);
     await sweepStopped(data, order.name, s3, hadFiles);
   }, data);
+  const { setAsideIn } = await import('../engine/embedded/open.js');
   for (const folder of setAsideIn(data)) {
     process.exitCode = EXIT_CAREFUL;
     complain(`CAREFUL: '${folder}' holds a damaged state or log from before. Delete it if nobody needs it.`);
