@@ -36,6 +36,8 @@ const runs = await Promise.all([vitest('test', args.length > 0 ? args : ['--proj
 for (const { output } of runs) process.stdout.write(output);
 const passed = runs.reduce((sum, run) => sum + run.passed, 0);
 const failed = runs.reduce((sum, run) => sum + run.failed, 0);
+// Whoever reads only the end of a long log must learn what has failed.
+for (const failure of runs.flatMap((run) => run.failures).slice(0, 10)) console.log(failure);
 for (const engine of missing) {
   console.log(`*** NOT RUN: the tests in ${engine}, which is not installed on this machine. ***`);
 }
@@ -61,9 +63,19 @@ async function vitest(name, flags, { isBehind = false } = {}) {
   process.once('exit', () => child.kill());
   const [status] = await once(child, 'exit');
   const output = isBehind ? readFileSync(log, 'utf8') : '';
-  if (!existsSync(report)) return { output, passed: 0, failed: 1 };
+  if (!existsSync(report)) return { output, passed: 0, failed: 1, failures: [`FAILED: vitest wrote no ${report}`] };
   const totals = JSON.parse(readFileSync(report, 'utf8'));
   const failedFiles = totals.testResults.filter((file) => file.status === 'failed' && file.assertionResults.length === 0).length;
   // An error outside of any test makes the run fail, but vitest does not count it as a failed test.
-  return { output, passed: totals.numPassedTests, failed: totals.numFailedTests + failedFiles || Number(status !== 0) };
+  const failed = totals.numFailedTests + failedFiles || Number(status !== 0);
+  return { output, passed: totals.numPassedTests, failed, failures: totals.testResults.flatMap(failuresIn) };
+}
+
+/** For each failed test of a file in vitest's report: its name, and the start of its message. */
+function failuresIn(file) {
+  const described = (name, message) =>
+    `FAILED: ${file.name.replace(root, '')}${name}\n${message.split('\n').slice(0, 12).join('\n').slice(0, 1500)}`;
+  const tests = file.assertionResults.filter((test) => test.status === 'failed');
+  if (tests.length === 0) return file.status === 'failed' ? [described('', file.message)] : [];
+  return tests.map((test) => described(` > ${test.fullName} (${Math.round(test.duration)} ms)`, test.failureMessages.join('\n')));
 }
