@@ -23,7 +23,7 @@ const sdkFolders = [
 
 const serverFolders = [
   'paxos', 'log', 'time', 'transactions', 'snapshots', 'space', 'cluster', 'clients', 'group',
-  'files', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'cli',
+  'files', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'in-page', 'cli',
 ];
 
 module.exports = {

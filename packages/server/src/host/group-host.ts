@@ -53,6 +53,8 @@ export interface GroupHostParts {
   readonly dev: boolean;
   readonly limits?: NodeLimits;
   readonly asApp?: AsApp;
+  /** Default: that of Node's `Buffer`, which is faster than `TextEncoder`. */
+  readonly utf8?: NodeConfig['utf8'];
   /** See `NodeConfig.withinTime`. */
   readonly withinTime?: NodeConfig['withinTime'];
   /** See `NodeConfig.certifier`. */
@@ -366,7 +368,7 @@ export class GroupHost {
     const {
       app, dev, store, limits = nodeLimits, asApp, hasSpace, budgets, certifier,
     } = this.#parts;
-    const utf8 = { encode: encodeUtf8, decode: decodeUtf8 };
+    const { utf8 = { encode: encodeUtf8, decode: decodeUtf8 } } = this.#parts;
     const config = {
       app, history: cluster, appliedSlot, dev, limits, utf8, certifier,
       unreadableBy: (format: number) => this.#parts.log.unreadableBy(format),

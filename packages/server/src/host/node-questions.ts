@@ -116,7 +116,7 @@ export class NodeQuestions {
   }
 
   #tell(node: string, message: Message): boolean {
-    return this.#parts.tell(node, Buffer.from(JSON.stringify(message)));
+    return this.#parts.tell(node, new TextEncoder().encode(JSON.stringify(message)));
   }
 
   #answer(question: Question, done: (answer: Answer) => void): void {
