@@ -67,6 +67,10 @@ export class Member extends Device {
   lie: (frame: string) => string = (frame) => frame;
   /** By how much the clock is ahead with which this replica judges certificates. */
   clockAheadMs = 0;
+  /** False: the store is only in memory. */
+  hasDisk = true;
+  /** While this is true, no write is completed. */
+  isDiskSlow = false;
   readonly #sent: string[] = [];
   /** Why links between replicas ended here. */
   readonly cuts: string[] = [];
@@ -78,7 +82,13 @@ export class Member extends Device {
     this.#world = world;
     this.#keys = keys;
     const { machine } = this;
-    this.peers = new PeerMachine({ machine, out: this.#peerOutputs(keys), random: () => 0.5, address });
+    this.peers = new PeerMachine({
+      machine, out: this.#peerOutputs(keys), random: () => 0.5, address, hasDisk: () => this.hasDisk,
+    });
+  }
+
+  override step(kind: typeof STEPS[number]): boolean {
+    return !(kind === 'disk' && this.isDiskSlow) && super.step(kind);
   }
 
   /** Signs another update with its own key in place of the signed one. */

@@ -10,7 +10,10 @@ import { OxbowError } from './protocol/index.js';
 export type { KeyStore } from './features/peers/drivers/replica-keys.js';
 export type { ConnectedPeers } from './api/connected-peers.js';
 export type { Peers } from './features/peers/peers.js';
-export type { WhyWithheld } from './protocol/index.js';
+export type { UpdateRange, WhyMissing, WhyWithheld } from './protocol/index.js';
+export type {
+  DeviceNote, MissingDevice, PeerSnapshot, SnapshotOptions, SpaceNote,
+} from './replica/links/peer-snapshot.js';
 export type {
   HandOverStage, PeerStatus, VouchRequest, WhyAlone,
 } from './replica/links/peer-status.js';

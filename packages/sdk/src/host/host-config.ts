@@ -11,6 +11,8 @@ export interface ExtendedHost {
   readonly machine: ReplicaMachine;
   /** Returns the milliseconds since the replica started. */
   readonly now: () => number;
+  /** The store in use. With the kind `memory`, nothing reaches a disk. */
+  readonly storage: () => { readonly kind: string };
 }
 
 export interface HostConfig<A extends AppDefinition = AppDefinition> {

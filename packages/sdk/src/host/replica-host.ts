@@ -553,7 +553,9 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
         ({ name, addresses, preferFirst, hasToken: token !== undefined })),
       companion: this.companion(),
     });
-    this.config.extend?.({ machine: this.#machine, now: () => this.now });
+    this.config.extend?.({
+      machine: this.#machine, now: () => this.now, storage: () => this.storage,
+    });
     if (offline !== true) this.#machine.goOnline(this.#steady.now());
   }
 

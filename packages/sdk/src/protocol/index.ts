@@ -52,8 +52,9 @@ export type {
   CertificateMessage, Certify, Digest, Digests, FileAsk, FileSlice, FixedAddress, HandOver, Members,
   PeerMessage, PlainUpdate, Present, Prove, RefusedUpdates, RevocationsMessage, Rival, Signal,
   Signatures, SignedCommits, SignedPresence, SignedUpdate, SignedUpdates, Taken, Unsigned,
-  WhyWithheld, Withheld,
+  Marker, SignedNote, WhyWithheld, Withheld,
 } from './wire/peer-message.js';
+export type { UpdateRange, WhyMissing } from './wire/snapshot-note.js';
 export {
   decodeHeadsQuestion, encodeHeadsAnswer, HEADS_BEAT_MS, HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS,
   isHeadsQuestion, type HeadsAnswer, type HeadsQuestion, type MarkAnswer, type SpaceAndCsn,

@@ -50,8 +50,11 @@ export class PeerLinks {
 
   constructor(config: PeerLinksConfig) {
     this.#config = config;
-    const { host: { machine }, address } = config;
-    this.machine = new PeerMachine({ machine, out: this.#outputs(), random: Math.random, address });
+    const { host: { machine, storage }, address } = config;
+    this.machine = new PeerMachine({
+      machine, out: this.#outputs(), random: Math.random, address,
+      hasDisk: () => storage().kind !== 'memory',
+    });
   }
 
   /** The time of the machine. */

@@ -474,6 +474,10 @@ export const uncheckedCharsMax = 4 * windowChars;
  */
 export const fileSliceBytes = 24_576;
 export const fileSlicesMax = 2;
+/** What one replica tells a snapshot about one space. That is enough for 3,000 authors. */
+export const noteCharsMax = 256 * KI;
+/** The longest time that a snapshot may take. */
+export const snapshotMsMax = 30_000;
 /** How many members of a space an introducer names at once. */
 export const presentMax = 32;
 /** The description of a connection, with all addresses of a device. */

@@ -22,7 +22,9 @@
  * | `file-ask` | a peer | a peer that has named `files` in `members` |
  * | `file-slice` | a peer | the peer that has asked |
  * | `hand-over` | a replica without a certificate | a peer |
- * | `taken` | a peer | a replica without a certificate |
+ * | `taken` | a peer | the author of the updates |
+ * | `marker` | a peer | a peer that has named `snapshot` in `members` |
+ * | `note` | a peer | the peer that has sent it the marker first |
  * | `present` | a replica, or the server | the server, or a peer |
  * | `signal` | a replica, or the server | the server, or a peer |
  * | `address` | a replica, or the server | the server, or a replica |
@@ -246,11 +248,32 @@ export interface HandOver {
   readonly signature: string;
 }
 
-/** "Your updates up to these numbers are on my disk." It follows a `hand-over`. */
+/** "I have saved your updates up to these numbers." Older builds heed it only in a hand-over. */
 export interface Taken {
   readonly kind: 'taken';
   readonly space: SpaceId;
   readonly vector: VersionVector;
+  /**
+   * For each of these replicas, the time (`at`) of that update. A copy of the author may have made
+   * another update with the same number. Absent: the sender has no disk, or is an older build.
+   */
+  readonly madeAt?: Readonly<Record<ReplicaId, number>> | undefined;
+}
+
+/** "Tell me what you have in this space." See features/peers/machine/snapshot/markers.ts. */
+export interface Marker {
+  readonly kind: 'marker';
+  readonly space: SpaceId;
+  /** Chosen at random by the replica that takes the snapshot. */
+  readonly id: string;
+}
+
+/** The answer of one replica to a marker. The signature is that of `signableNote`. */
+export interface SignedNote extends Signed {
+  readonly kind: 'note';
+  readonly space: SpaceId;
+  readonly id: string;
+  readonly replica: ReplicaId;
 }
 
 /**
@@ -296,7 +319,7 @@ export const spaceTag = (space: SpaceId, { here, there }: LinkBinding): string =
 export type PeerMessage =
   | Certify | CertificateMessage | RevocationsMessage | SignedUpdates | SignedCommits | Unsigned
   | Signatures | RefusedUpdates | Prove | Members | Withheld | Digests | Rival | HandOver | Taken
-  | Present | Signal | FixedAddress | SignedPresence | FileAsk | FileSlice;
+  | Present | Signal | FixedAddress | SignedPresence | FileAsk | FileSlice | Marker | SignedNote;
 
 export const isSignedUpdate = (update: SignedUpdate | PlainUpdate): update is SignedUpdate =>
   'signature' in update;
@@ -315,7 +338,8 @@ export function encodePeerMessage(message: PeerMessage): string {
 const KINDS: ReadonlySet<string | undefined> = new Set<PeerMessage['kind']>([
   'certify', 'certificate', 'revocations', 'signed-updates', 'signed-commits', 'refused',
   'unsigned', 'signatures', 'prove', 'members', 'withheld', 'digests', 'rival', 'hand-over',
-  'taken', 'present', 'signal', 'address', 'signed-presence', 'file-ask', 'file-slice',
+  'taken', 'present', 'signal', 'address', 'signed-presence', 'file-ask', 'file-slice', 'marker',
+  'note',
 ]);
 
 /** Reads only the beginning, because `encodePeerMessage` writes the kind first. */
@@ -421,7 +445,17 @@ function readPeerMessage(value: unknown): PeerMessage {
         user: text(fields.user, 'user', limits.userCharsMax), signature: readSignature(fields),
       };
     case 'taken':
-      return { kind, space: spaceId(fields.space, 'space'), vector: vector(fields.vector, 'vector') };
+      return {
+        kind, space: spaceId(fields.space, 'space'), vector: vector(fields.vector, 'vector'),
+        ...(fields.madeAt !== undefined && { madeAt: vector(fields.madeAt, 'madeAt') }),
+      };
+    case 'marker':
+      return { kind, space: spaceId(fields.space, 'space'), id: text(fields.id, 'id', 64) };
+    case 'note':
+      return {
+        kind, space: spaceId(fields.space, 'space'), id: text(fields.id, 'id', 64),
+        replica: replicaId(fields.replica, 'replica'), ...readSigned(value, limits.noteCharsMax),
+      };
     case 'present':
       return {
         kind,

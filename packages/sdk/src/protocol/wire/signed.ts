@@ -12,6 +12,7 @@
  * | `revocations` | the server | older certificates of these users and replicas are void |
  * | `key` | a replica | its key belongs to the user of the link, and to nobody else |
  * | `presence` | a replica | its tabs show these values in this space |
+ * | `note` | a replica | it has these updates in this space, for this snapshot |
  * | `link` | both ends of a link between peers | nobody sits in between |
  *
  * A *voucher* is a certified replica that vouches for one that has never reached the server.
@@ -69,6 +70,9 @@ export const signableCommit = (
 
 export const signablePresence = (app: string, space: SpaceId, content: string): string =>
   signable('presence', [app, space], content);
+
+export const signableNote = (app: string, space: SpaceId, id: string, content: string): string =>
+  signable('note', [app, space, id], content);
 
 export const signableCertificate = (content: string): string =>
   signable('certificate', [], content);

@@ -10,7 +10,7 @@
  * gives: it does not know the server's keys, so it could not tell true commits from forged ones.
  */
 import {
-  byReplica, encodeVouched, mayVouchFor, OxbowError, profileOf, seatId,
+  byReplica, encodeVouched, mayVouchFor, OxbowError, profileOf,
   signableCertificate, signableConsent,
   type HandOver, type ReplicaId, type SpaceId, type Taken,
 } from '../../../protocol/index.js';
@@ -146,16 +146,5 @@ export class HandingOver {
         this.#end.say({ kind: 'certificate', text, signature });
       });
     }
-  }
-
-  /** Tells a device for which we have vouched which of its updates are on our disk. */
-  confirm({ open, state }: SignedSpace): void {
-    const { space } = open;
-    const { replica, vouched } = this.#end.memberOf(space) ?? {};
-    if (replica === undefined || vouched === undefined) return;
-    const seats = Array.from({ length: limits.seatsMax }, (_, seat) => seatId(replica, seat));
-    const vector = Object.fromEntries(
-      seats.filter((id) => state.knownSeq(id) > 0).map((id) => [id, state.knownSeq(id)]));
-    open.save({ ops: [], saved: () => this.#end.say({ kind: 'taken', space, vector }) });
   }
 }

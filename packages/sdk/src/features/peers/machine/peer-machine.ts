@@ -58,6 +58,8 @@ export interface PeerMachineConfig<A extends AppDefinition> {
   readonly random: () => number;
   /** Where others reach this replica without an introduction (fixed-address.ts). */
   readonly address?: string | undefined;
+  /** False while the store is only in memory. Default: it never is. */
+  readonly hasDisk?: (() => boolean) | undefined;
 }
 
 export class PeerMachine<A extends AppDefinition = AppDefinition> implements Extension {
@@ -108,7 +110,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     },
   };
 
-  constructor({ machine, out, random, address }: PeerMachineConfig<A>) {
+  constructor({ machine, out, random, address, hasDisk = () => true }: PeerMachineConfig<A>) {
     this.#machine = machine;
     this.#out = out;
     const nextNumber = (): Token => machine.nextNumber();
@@ -119,7 +121,12 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     this.#signatures = new Signatures({ out, nextNumber, serverKeys });
     this.#intake = new Intake({ app, certificates, random, now });
     this.#talkParts = {
-      app, certificates, now, intake: this.#intake,
+      app, certificates, now, hasDisk, intake: this.#intake,
+      whenSaved: ({ open }, saved) => {
+        // Changes that wait are written soon anyway.
+        if (!open.hasChanges) machine.endTurnSoon();
+        open.save({ ops: [], saved });
+      },
       wallMs: () => this.#clock.wallMs + machine.now - this.#clock.atMs,
       check: (end, proof, then) => this.#check(end, proof, then),
       pass: (end, message, chars) => machine.toPeer(end.peer, message, chars),
@@ -566,6 +573,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         return this.#machine.onHealth();
       case 'taken':
         this.#handOverOf(end).onTaken(message);
+        this.#memberTalk(end, message.space)?.onTaken(message);
         return this.#machine.onHealth();
       case 'signed-updates':
       case 'signed-commits': {
@@ -576,13 +584,16 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
           return this.#machine.toPeer(end.peer, { kind: 'updates', space, updates: [] }, chars);
         }
         if (message.kind === 'signed-commits') return talk.onCommits(message, chars);
-        return talk.onUpdates(message, chars, () => this.#confirm(end, space));
+        return talk.onUpdates(message, chars);
       }
       case 'signed-presence':
         return this.members.onPresence?.(end.guest.link, message);
       case 'file-ask':
       case 'file-slice':
         return this.members.onFile?.(end.guest.link, message);
+      case 'marker':
+      case 'note':
+        return;
       case 'digests':
         return this.#memberTalk(end, message.space)?.onDigests(message);
       case 'rival':
@@ -682,12 +693,6 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     return talk;
   }
 
-  /** A device for which we have vouched wants to know which of its updates we have. */
-  #confirm(end: PeerEnd, space: SpaceId): void {
-    const signed = this.#spaces.get(space);
-    if (signed !== undefined) this.#handOverOf(end).confirm(signed);
-  }
-
   #sayMembers(end: PeerEnd): void {
     if (!end.isProved) return;
     const spaces = [...this.#spaces.keys()].filter((space) => this.#ownCertificate(space, end));
@@ -754,7 +759,6 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     this.#meetings.met(profileOf(end.guest.replica));
     this.#machine.onHealth();
     this.#maybeJoin(end, certificate.space);
-    this.#confirm(end, certificate.space);
   }
 
   /**

@@ -1,14 +1,17 @@
 /**
  * One space on one link between two replicas. The usual exchange decides which updates and commits
  * travel. This class adds their signatures, has those checked that arrive, and says what the
- * exchange does not: which rivals are known (space/rivals.ts), and why we withhold data.
+ * exchange does not: which rivals are known (space/rivals.ts), why we withhold data, and which
+ * updates of the other side are on our disk.
  */
 import {
-  decodeEntry, encodePeerMessage, isForeign, signableCommit, updateKey,
+  byReplica, decodeEntry, encodePeerMessage, isForeign, profileOf, seatId, signableCommit,
+  updateKey,
   type Commits, type Digests, type Holder, type ReplicaId, type Rival, type SignedCommits,
   type SignedUpdate, type SignedUpdates, type SpaceId, type SpaceMessage, type Summary,
-  type Updates, type WhyWithheld,
+  type Taken, type Updates, type WhyWithheld,
 } from '../../../protocol/index.js';
+import * as limits from '../../../protocol/data/limits.js';
 import type { Certificates } from './space/certificates.js';
 import type { Intake } from './intake.js';
 import type { PeerEnd } from './peer-end.js';
@@ -22,6 +25,10 @@ export interface TalkParts {
   readonly now: () => number;
   /** The time by our clock, ms since 1970. */
   readonly wallMs: () => number;
+  /** False if the store is only in memory. */
+  readonly hasDisk: () => boolean;
+  /** Calls `then` when everything that the space has now is saved. Never, if the store is lost. */
+  readonly whenSaved: (space: SignedSpace, then: () => void) => void;
   /** Ends the link if a signature is not valid. Later frames of the link wait. */
   readonly check: (end: PeerEnd, proof: Proof, then: () => void) => void;
   /** Gives a checked message to the exchange. `chars`: the length of its frame. */
@@ -48,6 +55,10 @@ export class Talk {
   readonly passedOver = new Set<ReplicaId>();
   /** The ids in our last `present` message, joined by spaces. */
   introduced = '';
+  /** The ids of the other side's tabs. */
+  #seats: readonly ReplicaId[] | undefined;
+  /** The space as `#confirm` saw it last, and what it confirmed. */
+  #confirmed: { readonly summary?: Summary; readonly stores?: number; readonly text?: string } = {};
 
   constructor(parts: TalkParts, end: PeerEnd, signed: SignedSpace) {
     this.#parts = parts;
@@ -122,6 +133,7 @@ export class Talk {
   /** Call it after the exchange has sent what it can. Returns true if `why` has changed. */
   tellMore(): boolean {
     const space = this.#space;
+    this.#confirm();
     const pairs = this.#mayCompare ? this.#signed.rivals.pairs : [];
     for (const { id: { replica, seq }, updates } of pairs) {
       if (this.#rivalsSent.get(replica) === seq) continue;
@@ -134,6 +146,31 @@ export class Talk {
     this.#weWithhold = why;
     this.#end.say({ kind: 'withheld', space, why });
     return true;
+  }
+
+  /** Tells the other side which of its updates we have, as soon as they are saved. */
+  #confirm(): void {
+    const { state, open: { stores } } = this.#signed;
+    const { summary } = state;
+    if (summary === this.#confirmed.summary && stores === this.#confirmed.stores) return;
+    this.#seats ??= Array.from({ length: limits.seatsMax }, (_, seat) =>
+      seatId(profileOf(this.#end.guest.replica), seat));
+    const vector: Record<ReplicaId, number> = {};
+    const madeAt: Record<ReplicaId, number> = {};
+    for (const replica of this.#seats) {
+      const seq = state.knownSeq(replica);
+      if (seq === 0) continue;
+      vector[replica] = seq;
+      const at = state.held({ replica, seq })?.update.at ?? state.settledMark(replica)?.madeAt ?? 0;
+      if (at > 0) madeAt[replica] = at;
+    }
+    const text = JSON.stringify([stores, vector, madeAt]);
+    const isNews = text !== this.#confirmed.text && byReplica(vector).length > 0;
+    this.#confirmed = { summary, stores, text };
+    if (!isNews) return;
+    this.#parts.whenSaved(this.#signed, () => this.#end.say({
+      kind: 'taken', space: this.#space, vector, madeAt: this.#parts.hasDisk() ? madeAt : undefined,
+    }));
   }
 
   get #whyWithheld(): WhyWithheld | undefined {
@@ -154,13 +191,23 @@ export class Talk {
   // ---- receiving
 
   /** Errors: `bad-message`, `unsigned`. */
-  onUpdates({ space, updates: given }: SignedUpdates, chars: number, taken: () => void): void {
+  onUpdates({ space, updates: given }: SignedUpdates, chars: number): void {
     const { intake, check, pass } = this.#parts;
     const { updates, checks } = intake.read(this.#signed, given, this.passedOver);
     check(this.#end, { others: checks }, () => {
       pass(this.#end, { kind: 'updates', space, updates }, chars);
-      taken();
     });
+  }
+
+  /** Own updates become `shared`, unless the other side has other ones under their numbers. */
+  onTaken({ vector, madeAt = {} }: Taken): void {
+    const { state, open: { replica: { stages } } } = this.#signed;
+    for (const [replica, seq] of byReplica(vector)) {
+      const held = state.held({ replica, seq });
+      if (held?.own === true && held.update.at === madeAt[replica]) {
+        stages.raise('shared', { [replica]: seq });
+      }
+    }
   }
 
   /** Errors: `bad-message`. */
