@@ -570,6 +570,10 @@ export const errors: readonly CodeGroup[] = [
         'Another app wrote the file.',
         'Import it in that app.',
       ],
+      'updates-left-out': [
+        'Reported: a colleague has carried updates of this user that a newer version of the app wrote. The rest of the file is imported.',
+        'Update the app, and import the file again.',
+      ],
     },
   },
   {

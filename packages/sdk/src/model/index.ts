@@ -14,6 +14,7 @@ export {
   FIRST_FORM, FORM_TABLE, formAt, formEffect, formIn, formOf, formRowOf, hasSteps, liftRow,
 } from './define/form.js';
 export type { Form } from './define/form.js';
+export { isNewer } from './define/is-newer.js';
 export { withServerRules } from './define/server-rules.js';
 export { droppedStep, stepsRunAfter } from './define/steps-run.js';
 export { FILE_TABLE, fileKey, fileOfRow } from './rows/file-row.js';

@@ -4,7 +4,7 @@
  * majority of the servers has it on disk ("chosen"). (Terry et al., SOSP'95 §4.1 describes such a
  * primary server. Here a commit must also be on disk first.)
  */
-import { Refusals, Tables, execute, formIn, refusalByNeeds } from '@oxbow/sdk/model';
+import { Refusals, Tables, execute, formIn, isNewer, refusalByNeeds } from '@oxbow/sdk/model';
 import type { AppDefinition, Execution, Guard, Reader, ReadSet, Standing } from '@oxbow/sdk/model';
 import {
   ALREADY_RUN, hasRun, OtherSpaces, remembering, TRANSACT, transactApp, workIdOf,
@@ -1192,15 +1192,6 @@ const withoutArgs = (
   const body = { context, name, version, at: madeAt, args: null };
   return { csn, at, timestampUs, id, lamport, user, outcome, effects, body };
 };
-
-/**
- * Returns true if the update was made with a newer version of the app. It must then wait for a
- * server with that version, because a rejection would be final.
- */
-function isNewer({ name, version, app = 1 }: Update, ours: AppDefinition): boolean {
-  const known = ours.definitions.get(name);
-  return app > ours.version || (known !== undefined && version > (known.version ?? 1));
-}
 
 const ahead = (space: SpaceId, version: number): OxbowError =>
   new OxbowError(

@@ -2,12 +2,12 @@ import { describe, expect, test, vi } from 'vitest';
 import {
   defineApp, mutation, reject, table, unchecked, type AppDefinition,
 } from '../../model/index.js';
-import type { SpaceId, Update } from '../../protocol/index.js';
+import { encodeUpdate, type SpaceId, type Update } from '../../protocol/index.js';
 import { ownPendingMax } from '../../protocol/data/limits.js';
 import { foreign, OneSpace } from '../../replica/testing/one-space.js';
 import { Primary } from '../../replica/testing/primary.js';
 import { shelfApp } from '../../replica/testing/shelf-app.js';
-import { takeUnsynced, unsyncedIn } from './rescued-space.js';
+import { takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
 
 // reason: test data may use any text as an id.
 const ROOM = 'room' as SpaceId;
@@ -29,6 +29,18 @@ test('the files of two copies of a store that have used the same ids can both be
   const reader = new OneSpace(shelfApp);
   for (const each of [one, copy]) takeUnsynced(fileOf(each), reader.space);
   expect(reader.space.query((tx) => tx.item.all().map(({ id }) => id))).toEqual(['1', '2', '3']);
+});
+
+test('a carried update of a newer version of the app does not become an own one, where it would block all later ones', () => {
+  const reader = new OneSpace(shelfApp);
+  const toAdopt = [
+    { ...foreign(['r', 1, 1], ['put', item('1')]), version: 99 },
+    { ...foreign(['r', 2, 2], ['put', item('2')]), app: 2 },
+    foreign(['r', 3, 3], ['put', item('3')]),
+  ].map(encodeUpdate);
+  expect(takeSigned({ taken: [], toAdopt }, reader.space)).toHaveLength(1);
+  expect(reader.space.tentative.map(({ args }) => args)).toEqual([item('3')]);
+  expect(reader.errors.map(({ code }) => code)).toEqual(['updates-left-out']);
 });
 
 describe('a file is sent completely', () => {

@@ -2,7 +2,7 @@
  * Exports and imports the unsynced updates of one space (rescue.ts). The functions are synchronous,
  * so that the simulation can use them, too.
  */
-import type { AppDefinition } from '../../model/index.js';
+import { isNewer, type AppDefinition } from '../../model/index.js';
 import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { readBundle, updatesIn, writeBundle } from '../../protocol/exchange/bundle.js';
 import {
@@ -30,13 +30,20 @@ export function unsyncedIn<A extends AppDefinition>(
 /**
  * Call it after the signed part of a file was read. Sends the updates of this user again that the
  * server could not settle under their ids. Returns all updates of this user in that part. Errors:
- * `too-many-pending`.
+ * `too-many-pending`. Reports `updates-left-out`.
  */
 export function takeSigned<A extends AppDefinition>(
   { taken, toAdopt }: OwnInFile, replica: SpaceReplica<A>,
 ): readonly Update[] {
-  const former = toAdopt.map(decodeUpdate).sort((a, b) => a.lamport - b.lamport);
+  const { state, owner } = replica.insides;
+  const all = toAdopt.map(decodeUpdate).sort((a, b) => a.lamport - b.lamport);
+  // The server may have refused such an update because no version of the app has its mutation. As
+  // our own update it would wait for ever, and so would all that we write after it.
+  const former = all.filter((update) => !isNewer(update, state.runner.app));
   adoptUnknown(former, replica);
+  if (former.length < all.length) {
+    owner.report(new OxbowError('updates-left-out', `A newer version of the app wrote ${all.length - former.length} updates of '${state.space}' in the file. Update the app, and import the file again.`));
+  }
   return [...former, ...taken.map(decodeUpdate)];
 }
 
