@@ -1,3 +1,4 @@
+import type { PeerSnapshot, SnapshotOptions } from '../replica/links/peer-snapshot.js';
 import type { PeerStatus, WhyAlone } from '../replica/links/peer-status.js';
 
 /** The replicas that are connected with this one, without a server in between. */
@@ -20,6 +21,16 @@ export interface ConnectedPeers {
    * The browser may ask the user for a permission. Errors: those of `invite`.
    */
   prepare(): Promise<void>;
+  /**
+   * Asks all devices that are connected with this one, also through others, what they have. Only
+   * copies on a disk count. Errors: `bad-argument`, `part-unavailable`, `peer-failed`,
+   * `replica-closed`.
+   *
+   * @example
+   * const { devices: [here] } = await replica.peers.snapshot();
+   * if (here.onlyCount > 0) alert(`${here.onlyCount} changes exist only on this device.`);
+   */
+  snapshot(options?: SnapshotOptions): Promise<PeerSnapshot>;
   /** Ends all connections to other replicas. None is made until you ask for one again. */
   leave(): void;
   /**

@@ -1,9 +1,9 @@
 /** The parts that a host needs: the app, the platform, and the options of `openReplica`. */
 import type { Clock, Entropy } from '../drivers/clock.js';
-import type { Storage } from '../drivers/storage/storage.js';
+import type { Done, Storage } from '../drivers/storage/storage.js';
 import type { Transport } from '../drivers/transport/transport.js';
 import type { AppDefinition, NewGuard } from '../model/index.js';
-import type { OxbowError } from '../protocol/index.js';
+import type { OxbowError, SpaceId } from '../protocol/index.js';
 import type { JoinSpaces, MachineConfig, ReplicaMachine } from '../replica/machine.js';
 
 /** What an extension of the replica's machine needs of its host. */
@@ -11,8 +11,14 @@ export interface ExtendedHost {
   readonly machine: ReplicaMachine;
   /** Returns the milliseconds since the replica started. */
   readonly now: () => number;
-  /** The store in use. With the kind `memory`, nothing reaches a disk. */
-  readonly storage: () => { readonly kind: string };
+  /** The host itself. See `ReplicaHost`. */
+  readonly owner: {
+    readonly storage: { readonly kind: string };
+    readonly isKeeper: boolean;
+    readonly unshared: ReplicaMachine['unshared'];
+    spacesWithUpdates(done: (spaces: readonly SpaceId[]) => void): void;
+    want(space: SpaceId, done: Done<unknown>): void;
+  };
 }
 
 export interface HostConfig<A extends AppDefinition = AppDefinition> {

@@ -553,9 +553,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
         ({ name, addresses, preferFirst, hasToken: token !== undefined })),
       companion: this.companion(),
     });
-    this.config.extend?.({
-      machine: this.#machine, now: () => this.now, storage: () => this.storage,
-    });
+    this.config.extend?.({ machine: this.#machine, now: () => this.now, owner: this });
     if (offline !== true) this.#machine.goOnline(this.#steady.now());
   }
 

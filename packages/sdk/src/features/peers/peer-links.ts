@@ -14,6 +14,7 @@ import type { PeerOutputs } from './machine/outputs.js';
 import { PeerMachine } from './machine/peer-machine.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { LinkId, Token } from '../../replica/primitives/outputs.js';
+import { replicaClosed } from '../../host/closing.js';
 import type { ExtendedHost } from '../../host/host-config.js';
 
 export interface PeerLinksConfig {
@@ -50,11 +51,15 @@ export class PeerLinks {
 
   constructor(config: PeerLinksConfig) {
     this.#config = config;
-    const { host: { machine, storage }, address } = config;
+    const { host: { machine, owner }, address } = config;
     this.machine = new PeerMachine({
       machine, out: this.#outputs(), random: Math.random, address,
-      hasDisk: () => storage().kind !== 'memory',
+      hasDisk: () => owner.storage.kind !== 'memory',
     });
+  }
+
+  get host(): ExtendedHost {
+    return this.#config.host;
   }
 
   /** The time of the machine. */
@@ -151,6 +156,7 @@ export class PeerLinks {
         this.#waiting.delete(fail);
         then(result);
       };
+      if (this.#isClosed) return fail(replicaClosed());
       this.#waiting.add(fail);
       task(end(done), end(fail));
     });
@@ -158,6 +164,7 @@ export class PeerLinks {
 
   close(): void {
     this.#isClosed = true;
+    for (const fail of this.#waiting) fail(replicaClosed());
     this.#endInvitations();
     for (const link of this.#links.values()) link.close();
     for (const end of this.#meetings.values()) end.close();

@@ -9,6 +9,7 @@ function tab(name: string, state?: SharedPeers) {
   const told: SharedPeers[] = [];
   const tabs = new PeerTabs(name, {
     state,
+    hasStore: () => state !== undefined,
     told: (next) => told.push(next),
     run: (command: PeerCommand, text) => (command === 'invite'
       ? Promise.resolve(`an invitation${text}`)

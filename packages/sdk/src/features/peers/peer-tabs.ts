@@ -18,11 +18,13 @@ export interface SharedPeers {
 
 export type PeerCommand =
   | 'prepare' | 'leave' | 'invite' | 'answer' | 'connect' | 'hand-over' | 'vouch'
-  | 'write-file' | 'read-file';
+  | 'write-file' | 'read-file' | 'snapshot';
 
 export interface PeerTabsOwner {
   /** Undefined: another tab has the connections. */
   readonly state: SharedPeers | undefined;
+  /** True in the leader tab, also while it has no space open. */
+  hasStore(): boolean;
   told(state: SharedPeers): void;
   /** `text`: the argument of the command, such as what the other device has shown. */
   run(command: PeerCommand, text: string): Promise<string>;
@@ -90,7 +92,9 @@ export class PeerTabs {
       case 'state':
         return this.#owner.told(said.state);
       case 'ask':
-        if (state !== undefined) void this.#answer(said.id, said.command, said.text);
+        if (state !== undefined || (said.command === 'snapshot' && this.#owner.hasStore())) {
+          void this.#answer(said.id, said.command, said.text);
+        }
         return;
       case 'done':
       case 'failed':

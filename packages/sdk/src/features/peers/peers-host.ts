@@ -9,8 +9,10 @@ import { addressText, offerOf, partsOf, type Call } from './machine/fixed-addres
 import type { OwnInFile, SignedPart } from './machine/signed-file.js';
 import { invariant, OxbowError, type ReplicaId, type SpaceId } from '../../protocol/index.js';
 import type { PeerStatus, WhyAlone } from '../../replica/links/peer-status.js';
+import type { PeerSnapshot, SnapshotOptions } from '../../replica/links/peer-snapshot.js';
 import { newListeners } from '../../replica/primitives/listeners.js';
 import type { ExtendedHost } from '../../host/host-config.js';
+import { loaded } from '../../host/on-demand.js';
 import type { ConnectedPeers } from '../../api/connected-peers.js';
 import { PeerLinks } from './peer-links.js';
 import { PeerTabs, type PeerCommand, type SharedPeers } from './peer-tabs.js';
@@ -26,6 +28,8 @@ export interface PeersHostConfig {
   readonly port?: FixedPort | undefined;
 }
 
+const loadTaking = () => loaded('the snapshot', import('./take-snapshot.js'));
+
 export class PeersHost implements ConnectedPeers {
   readonly #config: PeersHostConfig;
   readonly #tabs: PeerTabs | undefined;
@@ -39,6 +43,8 @@ export class PeersHost implements ConnectedPeers {
   constructor(config: PeersHostConfig) {
     this.#config = config;
     const { sharedName, port } = config;
+    // It is needed when the network may be down. If this fails, `snapshot` reports the error.
+    void Promise.allSettled([loadTaking()]);
     // Others could not use the port if this replica did not want connections.
     if (port !== undefined) this.#state = { ...this.#state, isPrepared: true };
     if (sharedName === undefined || typeof BroadcastChannel === 'undefined') return;
@@ -46,6 +52,7 @@ export class PeersHost implements ConnectedPeers {
       (this.#isKeeper === true ? this.#state : undefined);
     this.#tabs = new PeerTabs(sharedName, {
       get state() { return state(); },
+      hasStore: () => this.#host?.owner.isKeeper === true,
       told: (told) => {
         this.#told = told;
         this.#changed();
@@ -144,6 +151,16 @@ export class PeersHost implements ConnectedPeers {
     await this.#do('vouch', JSON.stringify([replica, user]));
   }
 
+  /** Errors: `bad-argument`, `part-unavailable`, `peer-failed`, `replica-closed`. */
+  async snapshot(options: SnapshotOptions = {}): Promise<PeerSnapshot> {
+    const { checked, withLateUpdates } = await loadTaking();
+    const { machine, owner } = this.#links.host;
+    // The leader tab knows of waiting updates even if this tab has no space open.
+    const text = await this.#do('snapshot', JSON.stringify(checked(options)), owner.isKeeper);
+    // reason: `#run` has made the text from a snapshot.
+    return withLateUpdates(JSON.parse(text) as PeerSnapshot, machine.spaces);
+  }
+
   /** The tab that writes to the disk has the signatures, so these calls go there, too. */
   get files(): SignedFiles {
     const isCertified = (): boolean => this.isCertified;
@@ -165,8 +182,8 @@ export class PeersHost implements ConnectedPeers {
     return open?.replica.isKeeper;
   }
 
-  #do(command: PeerCommand, text = ''): Promise<string> {
-    return this.#tabs === undefined || this.#isKeeper !== false
+  #do(command: PeerCommand, text = '', isKeeper = this.#isKeeper): Promise<string> {
+    return this.#tabs === undefined || isKeeper !== false
       ? this.#run(command, text) : this.#tabs.ask(command, text);
   }
 
@@ -198,6 +215,9 @@ export class PeersHost implements ConnectedPeers {
         this.#links.machine.vouch(replica, user, this.#links.now);
         return '';
       }
+      case 'snapshot':
+        // reason: `snapshot` has made the text from its options.
+        return (await loadTaking()).snapshotText(this.#links, JSON.parse(text) as SnapshotOptions);
       case 'write-file':
         return this.#links.signing((done) => {
           // reason: `files.write` has passed the id of a space.

@@ -25,6 +25,7 @@ import {
 import {
   decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion,
 } from './listing.js';
+import { decodeNote } from './snapshot-note.js';
 
 const seed = Number(process.env.FUZZ_SEED ?? 20_260_101);
 
@@ -118,6 +119,14 @@ const targets: readonly Target[] = [
   {
     name: 'decodeStampedTabs', seeds: [JSON.stringify({ stamp: 5, tabs: [[0, '"a"']] })],
     again: (text) => JSON.stringify(decodeStampedTabs(text)),
+  },
+  {
+    name: 'decodeNote',
+    seeds: [JSON.stringify({
+      history: 'h1', csn: 3, hasServer: false, isSaved: true, doubted: { [replica]: 2 },
+      tentative: [{ replica, from: 1, to: 4 }], links: [{ replica, user: 'ann', why: 'outdated' }],
+    })],
+    again: (text) => JSON.stringify(decodeNote(text)),
   },
   {
     name: 'decodePeerMessage', seeds: peerMessages.map(encodePeerMessage),

@@ -48,6 +48,7 @@ import { Signatures, type Proof } from './signatures.js';
 import {
   readSigned, writeSigned, type FileParts, type OwnInFile, type SignedPart,
 } from './signed-file.js';
+import { Markers } from './snapshot/markers.js';
 import { SignedSpace, type SpaceNotes } from './space/signed-space.js';
 import { Talk, type TalkParts } from './talk.js';
 
@@ -84,6 +85,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   readonly #signingIn = new Set<SpaceId>();
   /** What our clock said last, and when: the machine itself has no clock. */
   #clock = { wallMs: 0, atMs: 0 };
+  readonly markers: Markers;
   readonly members: MemberLinks = {
     linksIn: (space, feature) => new Map([...this.#ends].flatMap(([link, end]) => {
       const isShared = end.features.includes(feature) && this.#isNeeded(end, space)
@@ -131,6 +133,10 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       check: (end, proof, then) => this.#check(end, proof, then),
       pass: (end, message, chars) => machine.toPeer(end.peer, message, chars),
     };
+    this.markers = new Markers({
+      ...this.#talkParts, machine, random, spaces: this.#spaces, ends: this.#ends,
+      signatures: this.#signatures, alone: this.#alone, readerOf: this.members.readerOf,
+    });
     this.#meetings = new Meetings({
       out, random, nextNumber, self: () => machine.replica,
       linked: () => new Set([...this.#ends.values()].flatMap((end) =>
@@ -387,6 +393,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   get deadlineMs(): number {
     let next = Math.min(this.#meetings.deadlineMs, this.#servers.deadlineMs);
+    for (const { deadlineMs } of this.markers.takings) next = Math.min(next, deadlineMs);
     for (const { guest, peer, pingAtMs } of this.#ends.values()) {
       next = Math.min(next, guest.deadlineMs, pingAtMs, peer?.deadlineMs ?? Infinity);
     }
@@ -496,6 +503,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const { now } = this.#machine;
     this.#meetings.tick(now);
     this.#servers.tick();
+    for (const taking of this.markers.takings) taking.tick();
     for (const end of [...this.#ends.values()]) {
       end.guest.tick(now);
       if (end.peer !== undefined && now >= end.peer.deadlineMs) end.peer.tick(now);
@@ -592,8 +600,9 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       case 'file-slice':
         return this.members.onFile?.(end.guest.link, message);
       case 'marker':
+        return this.markers.onMarker(end, message);
       case 'note':
-        return;
+        return this.markers.onNote(end, message);
       case 'digests':
         return this.#memberTalk(end, message.space)?.onDigests(message);
       case 'rival':
@@ -700,10 +709,10 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const { areGone } = this.#servers;
     const alone = spaces.filter((space) => this.#alone.has(space)).map(tagOf);
     const { onPresence, onFile } = this.members;
-    const features = [...onPresence ? ['presence'] : [], ...onFile ? ['files'] : []];
+    const features = ['snapshot', ...onPresence ? ['presence'] : [], ...onFile ? ['files'] : []];
     end.say({
       kind: 'members', spaces: spaces.map(tagOf), isAlone: areGone || alone.length > 0,
-      alone: areGone ? undefined : alone, features: features.length > 0 ? features : undefined,
+      alone: areGone ? undefined : alone, features,
     });
     for (const space of spaces) this.#maybeJoin(end, space);
   }

@@ -168,9 +168,14 @@ export class Talk {
     const isNews = text !== this.#confirmed.text && byReplica(vector).length > 0;
     this.#confirmed = { summary, stores, text };
     if (!isNews) return;
-    this.#parts.whenSaved(this.#signed, () => this.#end.say({
-      kind: 'taken', space: this.#space, vector, madeAt: this.#parts.hasDisk() ? madeAt : undefined,
-    }));
+    const { whenSaved, hasDisk } = this.#parts;
+    whenSaved(this.#signed, () => {
+      // An update that leaves the log before the write begins never reaches the disk.
+      if (byReplica(vector).some(([replica, seq]) => state.knownSeq(replica) < seq)) return;
+      this.#end.say({
+        kind: 'taken', space: this.#space, vector, madeAt: hasDisk() ? madeAt : undefined,
+      });
+    });
   }
 
   get #whyWithheld(): WhyWithheld | undefined {
