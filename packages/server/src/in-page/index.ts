@@ -1,0 +1,17 @@
+/**
+ * The server for a group without a server. It runs in the page of the group's primary, and needs
+ * no module of Node. Apps call nothing here: they pass the module to `group` of `@oxbow/sdk/group`.
+ *
+ * @example
+ * const trip = group('trip', { primary: () => import('@oxbow/server/in-page') });
+ */
+import type { PrimaryCode } from '@oxbow/sdk/group';
+import { primaryCode } from './primary-code.js';
+
+const code = primaryCode();
+
+/** See `PrimaryCode.keyOf`. */
+export const keyOf: PrimaryCode['keyOf'] = (secret) => code.keyOf(secret);
+
+/** See `PrimaryCode.openStore`. */
+export const openStore: PrimaryCode['openStore'] = (storage, done) => code.openStore(storage, done);

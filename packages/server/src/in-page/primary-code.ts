@@ -1,0 +1,52 @@
+/**
+ * Gives the server's code the form in which `group()` of the SDK uses it. The group checks its own
+ * members, and keeps its key.
+ */
+import { hexToBytes } from '@noble/hashes/utils.js';
+import type { PrimaryCode, PrimaryStore, ServeOptions } from '@oxbow/sdk/group';
+import type { Refusal } from '../clients/outputs.js';
+import { rightTo } from '../clients/rights.js';
+import type { HostClock } from '../drivers/process/host-clock.js';
+import type { Verifier } from '../drivers/tokens/auth.js';
+import { groupCertifier, GroupKey } from './engine/group-key.js';
+import { pageClock } from './engine/page-clock.js';
+import { servePage, type PageServerParts } from './engine/page-server.js';
+import { PageStore } from './engine/page-store.js';
+
+/** What the simulation and tests replace. */
+export type Surroundings = Pick<PageServerParts, 'clock' | 'logger' | 'limits' | 'committed'>;
+
+const keyOf = (secret: string): GroupKey => new GroupKey(hexToBytes(secret));
+
+export const primaryCode = (around: Surroundings = {}): PrimaryCode => ({
+  keyOf,
+  openStore: (storage, done) => PageStore.open(storage, (opened) => {
+    done(opened.ok ? { ok: true, value: primaryStore(opened.value, around) } : opened);
+  }, around.limits),
+});
+
+const primaryStore = (store: PageStore, around: Surroundings): PrimaryStore => ({
+  get history() { return store.history; },
+  get spaces() { return store.spaces; },
+  begin: (start, done) => store.begin(start, done),
+  serve(options, events) {
+    const { app, dev, secret } = options;
+    const certifier = groupCertifier(keyOf(secret), {
+      rightOf: (user, space) => rightTo(space, { user, spaces: options.rightsOf(user) }),
+      revocations: () => options.revocations(),
+    });
+    const verifier = verifierOf(options, around.clock ?? pageClock);
+    return servePage({ ...around, app, dev, store, certifier, verifier }, events);
+  },
+  close: (done) => store.close(() => done({ ok: true, value: undefined })),
+});
+
+const NO_MEMBER: Refusal = {
+  code: 'token-invalid', message: 'This device is not a member of the group. Ask the primary for an invitation.',
+};
+
+const verifierOf = (options: ServeOptions, clock: HostClock): Verifier => ({
+  warnings: [],
+  verify: (token, _replica, done) =>
+    clock.soon(() => done((token === undefined ? undefined : options.claimsOf(token)) ?? NO_MEMBER)),
+});
