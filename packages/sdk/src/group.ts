@@ -1,4 +1,26 @@
 /** Lets devices share spaces without any server: `@oxbow/sdk/group`. */
+import { Group, type GroupOptions } from './features/group/group.js';
+
+export type { InviteOptions } from './features/group/admission.js';
+export type { Group, GroupOptions } from './features/group/group.js';
+export type { GroupState } from './features/group/group-state.js';
 export type {
   PrimaryCode, PrimaryServer, PrimaryStore, ServeEvents, ServeOptions, SpaceRights,
 } from './features/group/primary-code.js';
+export type { GroupMember } from './features/group/roster.js';
+
+/**
+ * Lets devices share spaces without any server. One device is the *primary*: it runs the server's
+ * code, and makes updates final. Put the result into `sync`, with `peers()` and without `server()`.
+ * `name` is shown in `health.links`. Errors of `openReplica`: `peers-missing`, `bad-argument`.
+ *
+ * @example
+ * const trip = group('trip', { primary: () => import('@oxbow/server/in-page') });
+ * const replica = await openReplica({
+ *   app, storage: indexedDb('trip'), sync: [trip, tabs(), peers()],
+ * });
+ * await trip.found({ user: 'ann' });
+ */
+export function group(name: string, options: GroupOptions): Group {
+  return new Group(name, options);
+}

@@ -1,0 +1,448 @@
+/**
+ * Runs the group of one replica: its record on disk, its links, and the server if this device is
+ * the primary. Like `ReplicaHost`, it uses no globals and no promises, so the simulation runs this
+ * very file.
+ *
+ * Whatever has happened, `#keepUp` brings everything in line with the record. So a command only
+ * changes the record, and a reload is no special case. With tabs, only the keeper acts.
+ */
+import type { Done, Storage } from '../../drivers/storage/storage.js';
+import { failed, succeeded } from '../../drivers/storage/store-queue.js';
+import { storeSilent } from '../../host/patience.js';
+import type { ReplicaHost } from '../../host/replica-host.js';
+import { caught } from '../../host/stored-profile.js';
+import { invariant, OxbowError } from '../../protocol/index.js';
+import type { LinkId } from '../../replica/primitives/outputs.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+import type { PeerMachine } from '../peers/machine/peer-machine.js';
+import { Admission, connectTo, type InviteOptions } from './admission.js';
+import { NO_GROUP, type GroupState } from './group-state.js';
+import type { GroupTransport, WayToPrimary } from './group-transport.js';
+import { isGroupFrame, type Serving } from './machine/frames.js';
+import { GroupLink, type GroupLinkOwner, type TunnelEnd } from './machine/group-link.js';
+import { isUser, type Ticket } from './machine/invitation.js';
+import { readRecord, RECORD_KEY, recordText, type GroupRecord } from './machine/record.js';
+import { deviceOf } from './machine/secrets.js';
+import type { PrimaryCode, ServeOptions } from './primary-code.js';
+import { PrimaryRole, type RunningPrimary } from './primary-role.js';
+import { GROUP_SPACE, memberWith, NOBODY, readRoster, type Roster } from './roster.js';
+
+export interface GroupHostConfig {
+  /** It has started, with `withRoster(app)` as its app and `transport` as its transport. */
+  readonly host: ReplicaHost;
+  readonly peers: PeerMachine;
+  readonly transport: GroupTransport;
+  /** 64 random hex digits. */
+  readonly secret: () => string;
+  readonly loadPrimary: (done: Done<PrimaryCode>) => void;
+  /** Where this device keeps the commits of the group while it is the primary. */
+  readonly storage: Storage;
+  /** `state` may have changed. */
+  readonly changed: () => void;
+}
+
+/** How long a command waits for the server to start, or for a device to join. */
+const PATIENCE_MS = 30_000;
+
+export class GroupHost implements GroupLinkOwner, WayToPrimary {
+  readonly role: PrimaryRole;
+  /** The peer links to devices that use `group()`, also to those of other groups. */
+  readonly links = new Map<LinkId, GroupLink>();
+  /** As it is on disk. Undefined: this device is in no group. */
+  record: GroupRecord | undefined;
+  /** Set while this device is the primary, and its replica has the server's rows of `.group`. */
+  door: Admission | undefined;
+  readonly #config: GroupHostConfig;
+  #space: SpaceReplica | undefined;
+  #roster = { revision: -1, value: NOBODY };
+  #isKeeper = false;
+  /** This tab is the keeper, and has read the record since it became that. */
+  #isActive = false;
+  #isStopped = false;
+  #isPrepared = false;
+  #running: RunningPrimary | undefined;
+  #error: OxbowError | undefined;
+  #reported: string | undefined;
+  /** The loss of the store after which the record was written last. */
+  #evicted: object | undefined;
+  readonly #changes: (() => void)[] = [];
+  /** Commands that wait. Each is called after every change. */
+  readonly #waits = new Set<() => void>();
+  readonly #stops: (() => void)[] = [];
+  #stopRead: (() => void) | undefined;
+
+  constructor(config: GroupHostConfig) {
+    this.#config = config;
+    const { host: { config: { app, dev, clock } }, storage, loadPrimary: load } = config;
+    this.role = new PrimaryRole({
+      clock, storage, load,
+      wanted: () => {
+        const { isPrimary, history, groupSecret: secret } = this.record ?? {};
+        return this.#isActive && isPrimary && history && secret ? { history, secret } : undefined;
+      },
+      options: {
+        app, dev,
+        claimsOf: (token) => this.#claimsOf(token),
+        rightsOf: (user) => this.roster.members.find((one) => one.user === user)?.spaces ?? {},
+        revocations: () => this.roster.revocations,
+      },
+      changed: () => this.#keepUp(),
+    });
+  }
+
+  /** `done` is called when `state` shows what is on disk. It shows a failure as `error`. */
+  start(done: () => void): void {
+    const { host, peers, transport } = this.#config;
+    transport.way = this;
+    peers.group = {
+      met: (link, binding, send) => {
+        if (this.links.has(link) || this.#isStopped) return;
+        this.links.set(link, new GroupLink(this, binding, {
+          send, check: (signed, then) => peers.members.check(link, signed, then),
+        }));
+        this.#keepUp();
+      },
+      frame: (link, text) => {
+        if (!isGroupFrame(text)) return false;
+        this.links.get(link)?.frame(text);
+        return true;
+      },
+      gone: (link) => {
+        this.links.get(link)?.gone();
+        this.links.delete(link);
+      },
+    };
+    host.open(GROUP_SPACE, (opened) => {
+      if (this.#isStopped) return done();
+      if (!opened.ok) {
+        this.#fail(opened.error);
+        return done();
+      }
+      this.#space = opened.value;
+      const keepUp = (): void => this.#keepUp();
+      this.#stops.push(opened.value.subscribe(keepUp), host.machine.onHealthChange(keepUp));
+      this.#isKeeper = host.isKeeper;
+      this.#read(done);
+    }, 'call');
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const stop of this.#stops.splice(0)) stop();
+    this.#keepUp();
+  }
+
+  /** True if this tab acts for the device. */
+  get isKeeper(): boolean {
+    return this.#isActive;
+  }
+
+  get roster(): Roster {
+    const space = this.#space;
+    if (space !== undefined && space.revision !== this.#roster.revision) {
+      this.#roster = { revision: space.revision, value: readRoster(space) };
+    }
+    return this.#roster.value;
+  }
+
+  get state(): GroupState {
+    const { record } = this;
+    const problem = this.role.error ?? this.#error;
+    const error = problem && { code: problem.code, message: problem.message };
+    if (record === undefined) return { ...NO_GROUP, error };
+    const { user, primary, isMember, isPrimary } = record;
+    return {
+      ...NO_GROUP, user, primary, error,
+      role: isPrimary === true ? 'primary' : isMember ? 'member' : 'joining',
+      members: this.roster.members,
+      isReached: this.#config.host.machine.links.some(({ state }) => state === 'live'),
+    };
+  }
+
+  // ---- commands
+
+  /** See `Group.found`. */
+  found(user: string, done: Done<void>): void {
+    if (!isUser(user)) return done(failed(new OxbowError('bad-argument', "Write found({ user: 'ann' }).")));
+    const refusal = this.#whyNot(user, undefined);
+    if (refusal !== undefined) return done(failed(refusal));
+    const { secret } = this.#config;
+    this.role.lend(({ code, store }, end) => {
+      const ended: Done<void> = (result) => {
+        end();
+        if (!result.ok) done(result);
+        else this.asPrimary(done, (door) => door.enrol(done));
+      };
+      // Another call may have come first.
+      const late = this.#whyNot(user, undefined) ?? (store.spaces.length > 0 ? leftOver() : undefined);
+      if (late !== undefined) return ended(failed(late));
+      const [groupSecret, history] = [secret(), secret().slice(0, 32)];
+      const record: GroupRecord = {
+        key: code.keyOf(groupSecret).publicKey, user, secret: secret(), isMember: true,
+        history, primary: user, groupSecret, isPrimary: true,
+      };
+      store.begin({ history }, (begun) => (begun.ok ? this.change(() => record, ended) : ended(begun)));
+    }, (error) => done(failed(error)));
+  }
+
+  /** See `Group.invite`. */
+  invite(options: InviteOptions, done: Done<Ticket>): void {
+    this.asPrimary(done, (door) => door.invite(options, this.#config.secret().slice(0, 32), done));
+  }
+
+  /** Saves the ticket. It is shown to the primary as soon as there is a link. */
+  join({ key, user, secret: invitation }: Ticket, done: Done<void>): void {
+    const refusal = this.#whyNot(user, key);
+    if (refusal !== undefined) return done(failed(refusal));
+    this.#error = undefined;
+    this.change((record) => (record?.key === key
+      ? { ...record, user, invitation }
+      : { key, user, invitation, secret: this.#config.secret(), isMember: false }), done);
+  }
+
+  /** Fails unless a device can join with the ticket that has this id. */
+  checkTicket(id: string, done: Done<void>): void {
+    this.asPrimary(done, (door) => {
+      const refusal = door.refusalOf(id);
+      done(refusal === undefined ? succeeded(undefined) : failed(refusal));
+    });
+  }
+
+  /** Waits until a device has joined with the ticket that has this id. */
+  awaitJoin(id: string, done: Done<void>): void {
+    const late = (): OxbowError => this.door?.refusalOf(id)
+      ?? new OxbowError('peer-failed', 'The other device is connected, but has not joined. Make a new invitation.');
+    this.#when(() => this.door?.usedBy(id), late, (joined) =>
+      done(joined.ok ? succeeded(undefined) : joined));
+  }
+
+  /** See `Group.remove`. */
+  remove(user: string, done: Done<void>): void {
+    this.asPrimary(done, (door) => door.remove(user, done));
+  }
+
+  /** Runs `task` as soon as the server is ready. Otherwise `done` gets the reason. */
+  asPrimary<T>(done: Done<T>, task: (door: Admission) => void): void {
+    if (this.record?.isPrimary !== true) return done(failed(notPrimary()));
+    // A tab that was the keeper before releases the store in a moment.
+    const lasting = (): OxbowError | undefined =>
+      (this.role.error?.code === 'store-in-use' ? undefined : this.role.error);
+    this.#when(() => lasting() ?? this.door, () => this.role.error ?? notPrimary(), (ready) => {
+      if (!ready.ok) done(ready);
+      else if (ready.value instanceof OxbowError) done(failed(ready.value));
+      else task(ready.value);
+    });
+  }
+
+  /**
+   * Changes the record, and acts on it when it is on disk. Changes run one after the other, so that
+   * none is made from an outdated record.
+   */
+  change(
+    next: (record: GroupRecord | undefined) => GroupRecord | undefined, done: Done<void>,
+  ): void {
+    const end: Done<void> = (result) => {
+      this.#changes.shift();
+      this.#changes[0]?.();
+      this.#keepUp();
+      done(result);
+    };
+    this.#changes.push(() => this.#config.host.beside((store, release) => {
+      if (store === undefined || !this.#isActive) {
+        release();
+        return end(failed(storeSilent('store-unavailable')));
+      }
+      const record = next(this.record);
+      const place = { collection: 'meta', key: RECORD_KEY } as const;
+      const op = record === undefined
+        ? { kind: 'delete', ...place } as const
+        : { kind: 'put', ...place, value: recordText(record) } as const;
+      store.write([op], (written) => {
+        release();
+        if (written.ok) this.record = record;
+        end(written);
+      });
+    }));
+    if (this.#changes.length === 1) this.#changes[0]?.();
+  }
+
+  /** Why this replica cannot found a group, or join the one with that key. */
+  #whyNot(user: string, key: string | undefined): OxbowError | undefined {
+    const { record } = this;
+    const { identity } = this.#config.host.machine;
+    const isTaken = record?.isMember === true || identity.profile.isVerified;
+    if (record?.isPrimary === true || (isTaken && (key === undefined || key !== record?.key))) {
+      return new OxbowError('group-other', 'This replica belongs to a group or a server already. Open another store for another group.');
+    }
+    return identity.refusalOf(user);
+  }
+
+  // ---- what the links and the transport ask
+
+  answered({ history, user: primary }: Serving, refusal: OxbowError | undefined): void {
+    const { record } = this;
+    const reportFailure: Done<void> = (saved) => { if (!saved.ok) this.#fail(saved.error); };
+    if (refusal === undefined) {
+      if (this.#error?.code === 'group-removed') this.#error = undefined;
+      // The session pauses longer after each attempt in vain.
+      this.#hurry();
+      if (record?.isMember === true && record.invitation === undefined) return this.#keepUp();
+      return this.change((known) =>
+        known && { ...known, isMember: true, invitation: undefined, history, primary },
+      reportFailure);
+    }
+    this.#fail(refusal);
+    if (!refusal.code.startsWith('invitation-')) return;
+    this.change((known) =>
+      (known?.isMember === true ? { ...known, invitation: undefined } : undefined), reportFailure);
+  }
+
+  get token(): string | undefined {
+    return this.record?.secret;
+  }
+
+  connect(client: TunnelEnd): TunnelEnd | undefined {
+    if (!this.#isActive) return undefined;
+    if (this.#running !== undefined) return connectTo(this.#running.server, client);
+    // Of two links to the primary, the older one may be dead.
+    return [...this.links.values()].filter(({ isToPrimary }) => isToPrimary).pop()?.open(client);
+  }
+
+  /** The primary's device has all rows anyway, so its own replica may use all spaces. */
+  #claimsOf(token: string): ReturnType<ServeOptions['claimsOf']> {
+    const { record } = this;
+    if (token === record?.secret) return { user: record.user, spaces: { '*': 'rw', [GROUP_SPACE]: 'all' } };
+    const member = memberWith(this.roster, deviceOf(token));
+    return member && { user: member.user, spaces: { ...member.spaces, [GROUP_SPACE]: 'r' } };
+  }
+
+  // ---- keeping up
+
+  #read(done?: () => void): void {
+    const { host } = this.#config;
+    const wasKeeper = this.#isKeeper;
+    host.beside((store, release) => {
+      const end: Done<GroupRecord | undefined> = (read) => {
+        release();
+        if (read.ok) this.record = read.value;
+        else this.#fail(read.error);
+        this.#isActive = read.ok && wasKeeper;
+        this.#evicted = host.storage.evicted;
+        this.#keepUp();
+        this.#hurry();
+        done?.();
+      };
+      if (store === undefined) return end(failed(storeSilent('store-unavailable')));
+      store.read('meta', { from: RECORD_KEY, to: `${RECORD_KEY}\u0000` }, host.inTime((read) =>
+        end(read.ok ? caught(() => readRecord(read.value[0]?.[1])) : read)));
+    });
+  }
+
+  #keepUp(): void {
+    const { host, peers, changed } = this.#config;
+    const isKeeper = host.isKeeper && !host.isClosed && !this.#isStopped;
+    const isNewKeeper = isKeeper && !this.#isKeeper && this.#space !== undefined;
+    this.#isKeeper = isKeeper;
+    if (!isKeeper) this.#isActive = false;
+    // The keeper before may have changed the record.
+    if (isNewKeeper) this.#read();
+
+    this.role.keepUp();
+    if (this.role.running !== this.#running) this.#onServer(this.role.running);
+    if (this.role.error !== undefined) this.door?.giveUp(this.role.error);
+    if (this.#isActive) {
+      for (const link of this.links.values()) link.keepUp();
+      if (this.record?.isMember === true) this.#prepare(peers);
+      if (this.#evicted !== host.storage.evicted) this.#saveAgain();
+    }
+    for (const look of [...this.#waits]) look();
+    this.#report(this.role.error ?? this.#error);
+    changed();
+  }
+
+  /** Members that do not reach the primary are served by peers, so links must be ready. */
+  #prepare(peers: PeerMachine): void {
+    if (this.#isPrepared) return;
+    this.#isPrepared = true;
+    const { host } = this.#config;
+    host.config.clock.soon(() => { if (this.#isActive) peers.prepare(host.now); });
+  }
+
+  /** The browser has deleted the store, and the replica has made it again from memory. */
+  #saveAgain(): void {
+    this.#evicted = this.#config.host.storage.evicted;
+    this.change((record) => record, (saved) => { if (!saved.ok) this.#fail(saved.error); });
+  }
+
+  /**
+   * After a crash, our replica may lack the last commits of `.group`, such as a removal. So nobody
+   * is admitted before a linearizable read of that space has returned.
+   */
+  #onServer(running: RunningPrimary | undefined): void {
+    const { host: { machine, config: { clock } } } = this.#config;
+    const { door: former, record } = this;
+    this.#running = running;
+    this.door = undefined;
+    this.#stopRead?.();
+    this.#stopRead = undefined;
+    former?.giveUp(this.role.error ?? notPrimary());
+    const [open, space] = [machine.spaces.get(GROUP_SPACE), this.#space];
+    if (running === undefined) return;
+    invariant(open && space && record, 'the server starts when `.group` and the record are read');
+    this.#stopRead = machine.reads.add(open, () => clock.soon(() => {
+      if (this.#running !== running) return;
+      const door = new Admission({
+        clock, running, record, space: () => space, roster: () => this.roster,
+      });
+      // If this fails, the next start tries again.
+      door.enrol(() => undefined);
+      this.door = door;
+      this.#keepUp();
+    }));
+    this.#hurry();
+  }
+
+  /** Later, so that an attempt that has just failed is over. */
+  #hurry(): void {
+    const { host } = this.#config;
+    host.config.clock.soon(() => host.hurry());
+  }
+
+  /** Answers as soon as `look` finds something. `late`: the error if it does not. */
+  #when<T>(look: () => T | undefined, late: () => OxbowError, done: Done<T>): void {
+    const end: Done<T> = (result) => {
+      cancel();
+      this.#waits.delete(wait);
+      done(result);
+    };
+    const wait = (): void => {
+      if (!this.#waits.has(wait)) return;
+      const found = look();
+      if (found !== undefined) end(succeeded(found));
+      else if (!this.#isActive) end(failed(notPrimary()));
+    };
+    const cancel = this.#config.host.config.clock.after(PATIENCE_MS, () => end(failed(late())));
+    this.#waits.add(wait);
+    wait();
+  }
+
+  #fail(error: OxbowError): void {
+    this.#error = error;
+    this.#report(error);
+    this.#config.changed();
+  }
+
+  #report(error: OxbowError | undefined): void {
+    if (error?.code === this.#reported) return;
+    this.#reported = error?.code;
+    if (error !== undefined) this.#config.host.machine.report(error);
+  }
+}
+
+const notPrimary = (): OxbowError =>
+  new OxbowError('group-not-primary', 'This device is not the primary of a group. Do this on the primary.');
+
+const leftOver = (): OxbowError => new OxbowError(
+  'group-other',
+  "The primary's storage has the data of an earlier group. Delete it, or give group() another storage.",
+);

@@ -1,0 +1,26 @@
+import type { GroupMember } from './roster.js';
+
+/** What a device knows of its group. It can be read offline, and is the same in all tabs. */
+export interface GroupState {
+  /** `joining`: this device has an invitation, and the primary has not admitted it yet. */
+  readonly role: 'none' | 'joining' | 'member' | 'deputy' | 'primary';
+  /** The user of this device. */
+  readonly user: string | undefined;
+  /** The user whose device commits. */
+  readonly primary: string | undefined;
+  /** The user whose device can take over. */
+  readonly deputy: string | undefined;
+  readonly members: readonly GroupMember[];
+  /**
+   * True while this device is connected with the primary, or is the primary. Otherwise its updates
+   * may still get there through peers.
+   */
+  readonly isReached: boolean;
+  /** Why the primary has refused this device, or why this device cannot commit as the primary. */
+  readonly error: { readonly code: string; readonly message: string } | undefined;
+}
+
+export const NO_GROUP: GroupState = {
+  role: 'none', user: undefined, primary: undefined, deputy: undefined, members: [],
+  isReached: false, error: undefined,
+};

@@ -1,0 +1,262 @@
+/**
+ * What an app does with `group()`. The keeper's `GroupHost` does the work: other tabs show its
+ * state, and pass their commands to it. This file adds the links by hand to invitations.
+ */
+import type { ConnectedPeers } from '../../api/connected-peers.js';
+import { mustBeOptions } from '../../api/arguments.js';
+import type { Done, Storage } from '../../drivers/storage/storage.js';
+import { indexedDb, primaryDatabaseOf } from '../../drivers/storage/storage-indexeddb.js';
+import { failed, succeeded } from '../../drivers/storage/store-queue.js';
+import { systemClock } from '../../drivers/system-clock.js';
+import type { Transport } from '../../drivers/transport/transport.js';
+import { replicaClosed } from '../../host/closing.js';
+import { loaded } from '../../host/on-demand.js';
+import type { Page } from '../../host/page.js';
+import { promised } from '../../host/promised.js';
+import type { AppDefinition } from '../../model/index.js';
+import { OxbowError } from '../../protocol/index.js';
+import { newListeners } from '../../replica/primitives/listeners.js';
+import { descriptionOf } from '../peers/machine/invitation.js';
+import { PeerMachine } from '../peers/machine/peer-machine.js';
+import { PeerTabs } from '../peers/peer-tabs.js';
+import type { OpenedPeers } from '../peers/peers.js';
+import type { InviteOptions } from './admission.js';
+import { GroupHost } from './group-host.js';
+import { NO_GROUP, type GroupState } from './group-state.js';
+import { GroupTransport } from './group-transport.js';
+import {
+  answerText, invitationText, readAnswer, readInvitation, type Ticket,
+} from './machine/invitation.js';
+import type { PrimaryCode } from './primary-code.js';
+import { withRoster } from './roster.js';
+
+export interface GroupOptions {
+  /**
+   * Loads the server's code: `() => import('@oxbow/server/in-page')`. It is called only on the
+   * primary.
+   */
+  readonly primary: () => Promise<PrimaryCode>;
+  /**
+   * Where the primary keeps the commits, apart from its replica. In Node, use `file(path)`.
+   * Default: an IndexedDB database beside that of the replica.
+   */
+  readonly storage?: Storage;
+}
+
+/** The commands that run in the keeper. Arguments and results must survive JSON. */
+const COMMANDS = {
+  found: (host: GroupHost, user: string, done: Done<void>) => host.found(user, done),
+  invite: (host: GroupHost, to: InviteOptions, done: Done<Ticket>) => host.invite(to, done),
+  join: (host: GroupHost, ticket: Ticket, done: Done<void>) => host.join(ticket, done),
+  checkTicket: (host: GroupHost, id: string, done: Done<void>) => host.checkTicket(id, done),
+  awaitJoin: (host: GroupHost, id: string, done: Done<void>) => host.awaitJoin(id, done),
+  remove: (host: GroupHost, user: string, done: Done<void>) => host.remove(user, done),
+};
+
+type Command = keyof typeof COMMANDS;
+type ArgumentOf<C extends Command> = Parameters<(typeof COMMANDS)[C]>[1];
+type ResultOf<C extends Command> =
+  Parameters<(typeof COMMANDS)[C]>[2] extends Done<infer T> ? T : never;
+
+/** An entry of `sync` that takes the place of a server. See `group`. */
+export class Group {
+  readonly kind = 'group';
+  /** @internal */
+  readonly transport: GroupTransport;
+  readonly #options: GroupOptions;
+  readonly #listeners = newListeners();
+  #state = NO_GROUP;
+  /** What the keeper has said last. */
+  #told: GroupState | undefined;
+  #open: {
+    readonly host: GroupHost;
+    readonly peers: ConnectedPeers;
+    readonly tabs: PeerTabs<GroupState, Command> | undefined;
+    readonly report: (error: OxbowError) => void;
+  } | undefined;
+
+  /** @internal */
+  constructor(name: string, options: GroupOptions) {
+    mustBeOptions(options, USAGE);
+    if (typeof options.primary !== 'function') throw new OxbowError('bad-argument', `Write ${USAGE}.`);
+    this.#options = options;
+    this.transport = new GroupTransport(name, systemClock);
+  }
+
+  /** The same object until something changes. */
+  get state(): GroupState {
+    return this.#state;
+  }
+
+  /** Calls `fn` each time that `state` has changed, until the returned function is called. */
+  subscribe(fn: () => void): () => void {
+    return this.#listeners.add(fn);
+  }
+
+  /**
+   * Begins a new group, with this device as its primary. Updates that were made before are
+   * committed now. Errors: `group-other`, `store-other-user`, `part-unavailable`, `bad-argument`,
+   * and those of a store.
+   */
+  async found(options: { readonly user: string }): Promise<void> {
+    mustBeOptions(options, "found({ user: 'ann' })");
+    await this.#do('found', options.user);
+  }
+
+  /**
+   * On the primary: makes a text for one new device, such as a QR code. The former invitation ends.
+   * Errors: `group-not-primary`, `primary-full`, `bad-argument`, and those of `peers.invite`.
+   */
+  async invite(options: InviteOptions): Promise<string> {
+    mustBeOptions(options, "invite({ user: 'bob', spaces: { '*': 'rw' } })");
+    const ticket = await this.#do('invite', options);
+    return invitationText(ticket, await this.#opened.peers.invite());
+  }
+
+  /**
+   * On the new device: answers an invitation with a text for the primary. `state.role` is `joining`
+   * until the primary has got that text. Errors: `invitation-invalid`, `group-other`,
+   * `store-other-user`, and those of `peers.answer`.
+   */
+  async join(invitation: string): Promise<string> {
+    const { ticket, offer } = readInvitation(invitation);
+    // Nothing is saved for a text that was cut off.
+    descriptionOf(offer, 'offer');
+    await this.#do('join', ticket);
+    return answerText(ticket, await this.#opened.peers.answer(offer));
+  }
+
+  /**
+   * On the primary: takes the answer to its invitation, and resolves when the other device is a
+   * member. Errors: `invitation-invalid`, `invitation-used`, `invitation-ended`,
+   * `group-not-primary`, `primary-full`, and those of `peers.connect`.
+   */
+  async admit(answer: string): Promise<void> {
+    const { id, answer: description } = readAnswer(answer);
+    await this.#do('checkTicket', id);
+    await this.#opened.peers.connect(description);
+    await this.#do('awaitJoin', id);
+  }
+
+  /**
+   * On the primary: ends the membership of a user with all devices, and revokes their certificates.
+   * The devices keep the rows that they have. Errors: `group-not-primary`, `primary-full`,
+   * `bad-argument`.
+   */
+  async remove(user: string): Promise<void> {
+    await this.#do('remove', user);
+  }
+
+  /**
+   * Returns the app that the replica runs. `transports`: those in `sync`.
+   * Errors: `bad-argument`, `peers-missing`.
+   * @internal
+   */
+  prepare<A extends AppDefinition>(
+    app: A, transports: readonly Transport[], peers: OpenedPeers | undefined,
+  ): A {
+    if (peers === undefined) throw new OxbowError('peers-missing', 'A group needs peers() in `sync`. Add it from @oxbow/sdk/peers.');
+    if (transports.length > 1 || this.#open !== undefined) {
+      throw new OxbowError('bad-argument', 'A replica belongs to one group or one server, and a group() to one replica. Leave the other one out of `sync`.');
+    }
+    return withRoster(app);
+  }
+
+  /**
+   * Resolves when `state` shows what is on disk. The returned function ends everything.
+   * @internal
+   */
+  async start(page: Page<AppDefinition>, peers: OpenedPeers): Promise<() => void> {
+    const { storage: { sharedName }, onReport } = page.present.config;
+    // `openPeers` has reported why peers cannot work here. The replica works without its group.
+    if (peers.extend === undefined) return () => undefined;
+    const stateToTell = (): GroupState | undefined =>
+      (this.#open?.host.isKeeper === true ? this.#state : undefined);
+    const tabs = sharedName === undefined || typeof BroadcastChannel === 'undefined'
+      ? undefined : new PeerTabs<GroupState, Command>(`${sharedName} group`, {
+        get state() { return stateToTell(); },
+        told: (told) => {
+          this.#told = told;
+          this.#changed();
+        },
+        run: (command, text) => this.#run(command, text),
+      });
+    const storage = this.#options.storage ?? storageBeside(sharedName);
+    let stop = (): void => undefined;
+    await new Promise<void>((started) => {
+      stop = page.ask((replica) => {
+        const machine = replica.machine.extensions.find((one) => one instanceof PeerMachine);
+        if (machine === undefined) return () => undefined;
+        const host = new GroupHost({
+          host: replica, peers: machine, transport: this.transport, storage, secret: newSecret,
+          loadPrimary: (done) => {
+            loaded("the primary's code", (async () => this.#options.primary())()).then(
+              (code) => done(succeeded(code)), (error: OxbowError) => done(failed(error)));
+          },
+          changed: () => this.#changed(),
+        });
+        this.#open = { host, tabs, peers: peers.connected, report: (error) => onReport?.(error) };
+        host.start(started);
+        return () => host.stop();
+      });
+    });
+    return () => {
+      this.#open = undefined;
+      stop();
+      tabs?.close();
+      this.#state = { ...this.#state, isReached: false };
+    };
+  }
+
+  get #opened(): { readonly host: GroupHost; readonly peers: ConnectedPeers } {
+    if (this.#open === undefined) throw replicaClosed();
+    return this.#open;
+  }
+
+  async #do<C extends Command>(command: C, argument: ArgumentOf<C>): Promise<ResultOf<C>> {
+    const text = JSON.stringify([argument]);
+    const tabs = this.#opened.host.isKeeper ? undefined : this.#open?.tabs;
+    const answer = await (tabs?.ask(command, text) ?? this.#run(command, text));
+    // reason: `#run` has made this text from the result of the command.
+    return (JSON.parse(answer) as [ResultOf<C>])[0];
+  }
+
+  async #run(command: Command, text: string): Promise<string> {
+    // reason: `#do` has made the text from the argument of this command.
+    const [argument] = JSON.parse(text) as [never];
+    const { host } = this.#opened;
+    return JSON.stringify([await promised<unknown>((done) =>
+      COMMANDS[command](host, argument, done))]);
+  }
+
+  #changed(): void {
+    if (this.#open === undefined) return;
+    const { host, tabs, report } = this.#open;
+    if (host.isKeeper) this.#told = undefined;
+    const next = this.#told ?? host.state;
+    if (JSON.stringify(next) === JSON.stringify(this.#state)) return;
+    this.#state = next;
+    if (host.isKeeper) tabs?.tell(next);
+    // A listener may call the replica, which may be in the middle of a turn now.
+    queueMicrotask(() => this.#listeners.call(report));
+  }
+}
+
+const USAGE = "group('trip', { primary: () => import('@oxbow/server/in-page') })";
+
+function newSecret(): string {
+  const bytes = crypto.getRandomValues(new Uint8Array(32));
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+}
+
+/** A commit is final when it is saved, so it must survive a power failure. */
+function storageBeside(sharedName: string | undefined): Storage {
+  if (sharedName?.startsWith(PREFIX) === true) {
+    return indexedDb(primaryDatabaseOf(sharedName).slice(PREFIX.length), { durability: 'strict' });
+  }
+  const error = new OxbowError('storage-missing', "The primary needs a storage of its own. Pass one to group(), such as { storage: file('primary-data') }.");
+  return { open: (done) => queueMicrotask(() => done(failed(error))) };
+}
+
+/** `indexedDb` puts it before the name. */
+const PREFIX = 'oxbow/';

@@ -1,0 +1,152 @@
+/**
+ * The members of a group, their devices and the invitations. They are rows of the space `.group`,
+ * which every member keeps. So each device can show them offline, and any replica has what a new
+ * primary needs. Only the primary's own replica may write there, and only the server runs these
+ * mutations, so no row is ever tentative.
+ */
+import {
+  defineApp, reject, table, type AppDefinition, type ReadTx,
+} from '../../model/index.js';
+import { txClass } from '../../model/rows/tx.js';
+import { OxbowError, type Revocations, type SpaceId } from '../../protocol/index.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+import { backendMutation } from '../backend/rows/backend-mutation.js';
+import type { SpaceRights } from './primary-code.js';
+
+// reason: a valid name of a space.
+export const GROUP_SPACE = '.group' as SpaceId;
+
+interface MemberRow {
+  /** The user. */
+  readonly id: string;
+  /** Null: the user was removed. */
+  readonly spaces: SpaceRights | null;
+  /** Certificates from before this time no longer count. 0: the user was never removed. */
+  readonly revokedAt: number;
+}
+
+export interface InvitationRow {
+  /** See `idOf`. */
+  readonly id: string;
+  readonly user: string;
+  readonly spaces: SpaceRights;
+  /** By the primary's clock. */
+  readonly endsAt: number;
+  /** The device that has joined with it. */
+  readonly usedBy: string | null;
+}
+
+const tables = {
+  oxbowMember: table<MemberRow>()({ key: 'id' }),
+  oxbowDevice: table<{ readonly id: string; readonly user: string }>()({ key: 'id' }),
+  oxbowInvitation: table<InvitationRow>()({ key: 'id' }),
+};
+
+const change = backendMutation<typeof tables>();
+
+const rosterApp = defineApp({
+  name: 'group', version: 1, tables,
+  mutations: {
+    /** The primary's own device needs no invitation. */
+    oxbowEnrol: change<{ user: string; device: string }>((tx, { user, device }) => {
+      const { spaces, revokedAt = 0 } = tx.oxbowMember.get(user) ?? {};
+      tx.oxbowMember.put({ id: user, spaces: spaces ?? { '*': 'rw' }, revokedAt });
+      tx.oxbowDevice.put({ id: device, user });
+    }),
+    /** The link of an invitation ends with the next one, and so does its ticket. */
+    oxbowInvite: change<{ id: string; user: string; spaces: SpaceRights; validMs: number }>(
+      (tx, { validMs, ...invitation }, { serverNow }) => {
+        for (const former of tx.oxbowInvitation.all()) {
+          if (former.endsAt > 0) tx.oxbowInvitation.put({ ...former, endsAt: 0 });
+        }
+        tx.oxbowInvitation.put({ ...invitation, endsAt: serverNow + validMs, usedBy: null });
+      }),
+    oxbowJoin: change<{ id: string; device: string }>((tx, { id, device }, { serverNow }) => {
+      const invitation = tx.oxbowInvitation.get(id);
+      const code = whyUnusable(invitation, serverNow);
+      if (invitation === undefined || code !== undefined) return reject(code ?? UNKNOWN);
+      const { user, spaces } = invitation;
+      tx.oxbowInvitation.put({ ...invitation, usedBy: device });
+      tx.oxbowMember.put({ id: user, spaces, revokedAt: tx.oxbowMember.get(user)?.revokedAt ?? 0 });
+      tx.oxbowDevice.put({ id: device, user });
+      return undefined;
+    }),
+    oxbowRemove: change<{ user: string }>((tx, { user }, { serverNow }) => {
+      // The newest list of revocations counts, so each one needs a later time.
+      const revokedAt = Math.max(serverNow, newestRevocation(tx.oxbowMember.all())) + 1;
+      tx.oxbowMember.put({ id: user, spaces: null, revokedAt });
+      for (const device of tx.oxbowDevice.all()) {
+        if (device.user === user) tx.oxbowDevice.delete(device.id);
+      }
+      for (const invitation of tx.oxbowInvitation.all()) {
+        if (invitation.user === user) tx.oxbowInvitation.put({ ...invitation, endsAt: 0 });
+      }
+    }),
+  },
+});
+
+/** The app with the tables and mutations of the group. Replica and primary both run this one. */
+export function withRoster<A extends AppDefinition>(app: A): A {
+  const shapes = new Map([...app.shapes, ...rosterApp.shapes]);
+  const definitions = new Map([...app.definitions, ...rosterApp.definitions]);
+  return { ...app, shapes, definitions, Tx: txClass(shapes.values()) };
+}
+
+/** A user of a group. */
+export interface GroupMember {
+  readonly user: string;
+  readonly spaces: SpaceRights;
+  /** The ids of the devices with which the user has joined. */
+  readonly devices: readonly string[];
+}
+
+/** The committed rows of `.group` at one moment. */
+export interface Roster {
+  readonly members: readonly GroupMember[];
+  readonly invitations: readonly InvitationRow[];
+  readonly revocations: Revocations;
+}
+
+export const NOBODY: Roster = {
+  members: [], invitations: [], revocations: { madeAt: 0, revoked: [] },
+};
+
+export function readRoster(space: SpaceReplica): Roster {
+  // reason: `withRoster` has given the app these tables.
+  const typed = space as unknown as SpaceReplica<typeof rosterApp>;
+  return typed.query((tx: ReadTx<typeof rosterApp>) => {
+    const [members, devices] = [tx.oxbowMember.all(), tx.oxbowDevice.all()];
+    const revoked = members.filter(({ revokedAt }) => revokedAt > 0)
+      .map(({ id: user, revokedAt: before }) => ({ user, before }));
+    return {
+      members: members.flatMap(({ id: user, spaces }) => (spaces === null ? [] : {
+        user, spaces, devices: devices.filter((one) => one.user === user).map(({ id }) => id),
+      })),
+      invitations: tx.oxbowInvitation.all(),
+      revocations: { madeAt: newestRevocation(members), revoked },
+    };
+  }, { view: 'committed' });
+}
+
+export const memberWith = ({ members }: Roster, device: string): GroupMember | undefined =>
+  members.find(({ devices }) => devices.includes(device));
+
+const newestRevocation = (members: readonly MemberRow[]): number =>
+  members.reduce((newest, { revokedAt }) => Math.max(newest, revokedAt), 0);
+
+const UNKNOWN = 'invitation-invalid';
+
+/** The code with which the primary refuses the invitation. Undefined: a device may use it. */
+export function whyUnusable(invitation: InvitationRow | undefined, now: number): string | undefined {
+  if (invitation === undefined) return UNKNOWN;
+  if (invitation.usedBy !== null) return 'invitation-used';
+  return now < invitation.endsAt ? undefined : 'invitation-ended';
+}
+
+/** The error for a code of `whyUnusable`, or for any other rejection of these mutations. */
+export function rosterError(code: string): OxbowError {
+  if (code === UNKNOWN) return new OxbowError('invitation-invalid', 'The primary does not know this invitation. Ask it for a new one.');
+  if (code === 'invitation-used') return new OxbowError('invitation-used', 'A device has joined with this invitation already. Ask the primary for a new one.');
+  if (code === 'invitation-ended') return new OxbowError('invitation-ended', 'This invitation is too old, or a newer one has replaced it. Ask the primary for a new one.');
+  return new OxbowError('group-not-primary', `The members were not changed (${code}). Try again on the primary.`);
+}
