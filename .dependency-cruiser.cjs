@@ -54,7 +54,7 @@ module.exports = {
     {
       name: 'feature-machines-extend-the-replica', severity: 'error',
       from: { path: '^packages/sdk/src/features/([^/]+)/machine/', pathNot: test },
-      to: { path: '^packages/', pathNot: '^packages/sdk/src/(features/$1/machine|replica|model|protocol)/' },
+      to: { path: '^packages/', pathNot: '^packages/sdk/src/((features/$1/machine|replica|model|protocol)/|features/peers/machine/space/sha256\\.ts)' },
     },
     {
       name: 'drivers-decide-nothing', severity: 'error',

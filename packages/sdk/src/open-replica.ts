@@ -21,6 +21,7 @@ import { mustBeList, mustBeOptions } from './api/arguments.js';
 import type { Features } from './api/features.js';
 import type { NewPresence } from './api/presence.js';
 import { Replica } from './api/replica.js';
+import type { Group } from './features/group/group.js';
 import type { HostConfig } from './host/host-config.js';
 import type { OpenedPeers, Peers } from './features/peers/peers.js';
 import { ReplicaHost } from './host/replica-host.js';
@@ -38,7 +39,7 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
    * The connections to servers and other tabs, such as `[server(url, { token }), tabs()]`. Default:
    * none, so nothing is synced.
    */
-  readonly sync?: readonly (Transport | Tabs | Peers)[];
+  readonly sync?: readonly (Transport | Tabs | Peers | Group)[];
   /**
    * The user's name as the server will verify it. Mutations then see it in `tx.user` even before
    * the server has answered.
@@ -99,9 +100,11 @@ export async function openReplica<A extends AppDefinition>(
   const near = sync.find(isPeers);
   const peers = near && await near.open(storage, onReport, systemEntropy);
   const presence = await loadingPresence;
+  const transports = sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way));
+  const group = sync.find(isGroup);
   const config: HostConfig<A> = {
-    app, storage, user, offline, fallbackToMemory,
-    transports: sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way)),
+    app: group?.prepare(app, transports, peers) ?? app,
+    storage, user, offline, fallbackToMemory, transports,
     clock: systemClock,
     entropy: peers?.entropy ?? systemEntropy,
     extend: (host) => {
@@ -144,10 +147,12 @@ export async function openReplica<A extends AppDefinition>(
     && loaded('the check of closed spaces', import('./features/stored-spaces/closed-check.js'))
       .then(({ checkClosedSpaces }) => page.ask(checkClosedSpaces), onReport);
   const stopFiles = files?.openFiles(page, passing?.newPeerFiles);
+  const stopGroup = group && await group.start(page);
   const stopHints = onNetworkHint(() => page.present.hurry());
   const onClose = (): void => {
     stopHints();
     stopFiles?.();
+    stopGroup?.();
     void stopChecks?.then((stop) => stop?.());
     peers?.close();
   };
@@ -178,9 +183,10 @@ function outdatedOnce(report: (error: OxbowError) => void): typeof report {
   };
 }
 
-type Way = Transport | Tabs | Peers;
+type Way = Transport | Tabs | Peers | Group;
 const isTabs = (way: Way): way is Tabs => 'kind' in way && way.kind === 'tabs';
 const isPeers = (way: Way): way is Peers => 'kind' in way && way.kind === 'peers';
+const isGroup = (way: Way): way is Group => 'kind' in way && way.kind === 'group';
 
 /**
  * Loads the guard, which reports mistakes in mutations during development (model/run/guard.ts). If

@@ -116,9 +116,10 @@ class IndexedDbStorage implements Storage {
 
   /** An async function, so that it also rejects if there is no IndexedDB at all. */
   async #delete(): Promise<void> {
-    await deleteDB(this.#name);
-    await deleteDB(keysDatabaseOf(this.#name));
-    await deleteDB(this.chunks);
+    const name = this.#name;
+    for (const one of [name, keysDatabaseOf(name), this.chunks, primaryDatabaseOf(name)]) {
+      await deleteDB(one);
+    }
   }
 
   #hold<T>(
@@ -131,6 +132,9 @@ class IndexedDbStorage implements Storage {
 
 /** The database with the keys of a replica that uses `peers()`. `name`: that of its store. */
 export const keysDatabaseOf = (name: string): string => `${name} keys`;
+
+/** The database with the commits of a group, if this replica is its primary. */
+export const primaryDatabaseOf = (name: string): string => `${name} primary`;
 
 class IndexedDbStore extends QueuedStore {
   readonly kind = 'indexeddb';

@@ -18,7 +18,10 @@ export class GroupTransport implements Transport {
   readonly name: string;
   readonly #clock: Pick<Clock, 'soon'>;
   readonly #inner: Transport;
-  /** `GroupHost` sets it. A replica gets its transports before it has a host. */
+  /**
+   * `GroupHost` sets it. A replica gets its transports before it has a host.
+   * @internal
+   */
   way: WayToPrimary | undefined;
 
   constructor(name: string, clock: Pick<Clock, 'soon'>) {

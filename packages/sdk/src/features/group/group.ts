@@ -59,28 +59,26 @@ type ResultOf<C extends Command> =
   Parameters<(typeof COMMANDS)[C]>[2] extends Done<infer T> ? T : never;
 
 /** An entry of `sync` that takes the place of a server. See `group`. */
-export class Group {
+export class Group extends GroupTransport {
   readonly kind = 'group';
-  /** @internal */
-  readonly transport: GroupTransport;
   readonly #options: GroupOptions;
   readonly #listeners = newListeners();
   #state = NO_GROUP;
+  #peers: OpenedPeers | undefined;
   /** What the keeper has said last. */
   #told: GroupState | undefined;
   #open: {
     readonly host: GroupHost;
-    readonly peers: ConnectedPeers;
     readonly tabs: PeerTabs<GroupState, Command> | undefined;
     readonly report: (error: OxbowError) => void;
   } | undefined;
 
   /** @internal */
   constructor(name: string, options: GroupOptions) {
+    super(name, systemClock);
     mustBeOptions(options, USAGE);
     if (typeof options.primary !== 'function') throw new OxbowError('bad-argument', `Write ${USAGE}.`);
     this.#options = options;
-    this.transport = new GroupTransport(name, systemClock);
   }
 
   /** The same object until something changes. */
@@ -159,6 +157,7 @@ export class Group {
     if (transports.length > 1 || this.#open !== undefined) {
       throw new OxbowError('bad-argument', 'A replica belongs to one group or one server, and a group() to one replica. Leave the other one out of `sync`.');
     }
+    this.#peers = peers;
     return withRoster(app);
   }
 
@@ -166,15 +165,18 @@ export class Group {
    * Resolves when `state` shows what is on disk. The returned function ends everything.
    * @internal
    */
-  async start(page: Page<AppDefinition>, peers: OpenedPeers): Promise<() => void> {
+  async start<A extends AppDefinition>(ofApp: Page<A>): Promise<() => void> {
+    // reason: a group uses none of the app's own tables and mutations.
+    const page = ofApp as unknown as Page<AppDefinition>;
     const { storage: { sharedName }, onReport } = page.present.config;
     // `openPeers` has reported why peers cannot work here. The replica works without its group.
-    if (peers.extend === undefined) return () => undefined;
+    if (this.#peers?.extend === undefined) return () => undefined;
     const stateToTell = (): GroupState | undefined =>
       (this.#open?.host.isKeeper === true ? this.#state : undefined);
     const tabs = sharedName === undefined || typeof BroadcastChannel === 'undefined'
       ? undefined : new PeerTabs<GroupState, Command>(`${sharedName} group`, {
         get state() { return stateToTell(); },
+        hasStore: () => stateToTell() !== undefined,
         told: (told) => {
           this.#told = told;
           this.#changed();
@@ -188,14 +190,14 @@ export class Group {
         const machine = replica.machine.extensions.find((one) => one instanceof PeerMachine);
         if (machine === undefined) return () => undefined;
         const host = new GroupHost({
-          host: replica, peers: machine, transport: this.transport, storage, secret: newSecret,
+          host: replica, peers: machine, transport: this, storage, secret: newSecret,
           loadPrimary: (done) => {
             loaded("the primary's code", (async () => this.#options.primary())()).then(
               (code) => done(succeeded(code)), (error: OxbowError) => done(failed(error)));
           },
           changed: () => this.#changed(),
         });
-        this.#open = { host, tabs, peers: peers.connected, report: (error) => onReport?.(error) };
+        this.#open = { host, tabs, report: (error) => onReport?.(error) };
         host.start(started);
         return () => host.stop();
       });
@@ -209,8 +211,10 @@ export class Group {
   }
 
   get #opened(): { readonly host: GroupHost; readonly peers: ConnectedPeers } {
-    if (this.#open === undefined) throw replicaClosed();
-    return this.#open;
+    // This throws the reason if peers cannot work here.
+    const peers = this.#peers?.connected;
+    if (this.#open === undefined || peers === undefined) throw replicaClosed();
+    return { host: this.#open.host, peers };
   }
 
   async #do<C extends Command>(command: C, argument: ArgumentOf<C>): Promise<ResultOf<C>> {

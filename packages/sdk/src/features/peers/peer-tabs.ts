@@ -20,52 +20,52 @@ export type PeerCommand =
   | 'prepare' | 'leave' | 'invite' | 'answer' | 'connect' | 'hand-over' | 'vouch'
   | 'write-file' | 'read-file' | 'snapshot';
 
-export interface PeerTabsOwner {
+export interface PeerTabsOwner<State, Command> {
   /** Undefined: another tab has the connections. */
-  readonly state: SharedPeers | undefined;
+  readonly state: State | undefined;
   /** True in the leader tab, also while it has no space open. */
   hasStore(): boolean;
-  told(state: SharedPeers): void;
+  told(state: State): void;
   /** `text`: the argument of the command, such as what the other device has shown. */
-  run(command: PeerCommand, text: string): Promise<string>;
+  run(command: Command, text: string): Promise<string>;
 }
 
-type Said =
+type Said<State, Command> =
   | { readonly kind: 'new' }
-  | { readonly kind: 'state'; readonly state: SharedPeers }
-  | { readonly kind: 'ask'; readonly id: string; readonly command: PeerCommand; readonly text: string }
+  | { readonly kind: 'state'; readonly state: State }
+  | { readonly kind: 'ask'; readonly id: string; readonly command: Command; readonly text: string }
   | { readonly kind: 'done'; readonly id: string; readonly text: string }
   | { readonly kind: 'failed'; readonly id: string; readonly code: string; readonly message: string };
 
 /** The user may have to allow the connection first. */
 const PATIENCE_MS = 60_000;
 
-export class PeerTabs {
+export class PeerTabs<State = SharedPeers, Command = PeerCommand> {
   readonly #channel: BroadcastChannel;
-  readonly #owner: PeerTabsOwner;
-  readonly #asked = new Map<string, (said: Said) => void>();
+  readonly #owner: PeerTabsOwner<State, Command>;
+  readonly #asked = new Map<string, (said: Said<State, Command>) => void>();
   #isClosed = false;
 
   /** `name`: that of the store, which all tabs share. */
-  constructor(name: string, owner: PeerTabsOwner) {
+  constructor(name: string, owner: PeerTabsOwner<State, Command>) {
     this.#owner = owner;
     this.#channel = new BroadcastChannel(`oxbow peers ${name}`);
     // reason: only this class uses the channel.
-    this.#channel.onmessage = ({ data }) => this.#heard(data as Said);
+    this.#channel.onmessage = ({ data }) => this.#heard(data as Said<State, Command>);
     // In Node, an open channel would keep the program running.
     if ('unref' in this.#channel && typeof this.#channel.unref === 'function') this.#channel.unref();
     this.#say({ kind: 'new' });
   }
 
-  tell(state: SharedPeers): void {
+  tell(state: State): void {
     this.#say({ kind: 'state', state });
   }
 
   /** Errors: those of the command, and `peer-failed` if no tab answers. */
-  ask(command: PeerCommand, text: string): Promise<string> {
+  ask(command: Command, text: string): Promise<string> {
     const id = crypto.randomUUID();
     return new Promise((done, fail) => {
-      const end = (said: Said): void => {
+      const end = (said: Said<State, Command>): void => {
         clearTimeout(timer);
         this.#asked.delete(id);
         if (said.kind === 'done') done(said.text);
@@ -83,7 +83,7 @@ export class PeerTabs {
     this.#channel.close();
   }
 
-  #heard(said: Said): void {
+  #heard(said: Said<State, Command>): void {
     const { state } = this.#owner;
     switch (said.kind) {
       case 'new':
@@ -102,7 +102,7 @@ export class PeerTabs {
     }
   }
 
-  async #answer(id: string, command: PeerCommand, given: string): Promise<void> {
+  async #answer(id: string, command: Command, given: string): Promise<void> {
     try {
       this.#say({ kind: 'done', id, text: await this.#owner.run(command, given) });
     } catch (error) {
@@ -112,7 +112,7 @@ export class PeerTabs {
     }
   }
 
-  #say(said: Said): void {
+  #say(said: Said<State, Command>): void {
     if (!this.#isClosed) this.#channel.postMessage(said);
   }
 }

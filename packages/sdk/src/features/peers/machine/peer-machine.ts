@@ -63,6 +63,15 @@ export interface PeerMachineConfig<A extends AppDefinition> {
   readonly hasDisk?: (() => boolean) | undefined;
 }
 
+/** A group without a server (features/group/) has frames of its own on the links between peers. */
+export interface GroupFrames {
+  /** Both ends have announced the feature. May be called again for the same link. */
+  met(link: LinkId, binding: LinkBinding, send: (frame: string) => void): void;
+  /** Returns true if the frame is one of the group. An `OxbowError` that it throws ends the link. */
+  frame(link: LinkId, text: string): boolean;
+  gone(link: LinkId): void;
+}
+
 export class PeerMachine<A extends AppDefinition = AppDefinition> implements Extension {
   readonly #machine: ReplicaMachine<A>;
   readonly #out: PeerOutputs;
@@ -79,6 +88,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   readonly #handOvers = new WeakMap<PeerEnd, HandingOver>();
   /** The app wants connections to be ready when the server is lost. */
   isReady = false;
+  group: GroupFrames | undefined;
   /** The spaces that no server serves now. They are exchanged with other replicas. */
   readonly #alone = new Set<SpaceId>();
   /** Spaces of which own updates are being signed. */
@@ -371,6 +381,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   #onGone(link: LinkId): void {
     const end = this.#ends.get(link);
     this.#ends.delete(link);
+    this.group?.gone(link);
     this.#meetings.introducerGone(link);
     if (end?.isMember === true) {
       const { now } = this.#machine;
@@ -528,6 +539,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       const text = end.take();
       if (text === undefined) return;
       try {
+        if (this.group?.frame(end.guest.link, text) === true) continue;
         if (isPeerFrame(text)) this.#onPeersMessage(end, decodePeerMessage(text), text.length);
         else this.#onUsualFrame(end, text);
       } catch (error) {
@@ -559,6 +571,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         return this.#onProve(end, message);
       case 'members':
         end.noteMembers(message);
+        this.#meetGroup(end);
         this.#machine.onHealth();
         for (const space of this.#spaces.keys()) this.#maybeJoin(end, space);
         return;
@@ -710,11 +723,18 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const alone = spaces.filter((space) => this.#alone.has(space)).map(tagOf);
     const { onPresence, onFile } = this.members;
     const features = ['snapshot', ...onPresence ? ['presence'] : [], ...onFile ? ['files'] : []];
+    if (this.group !== undefined) features.push('group');
     end.say({
       kind: 'members', spaces: spaces.map(tagOf), isAlone: areGone || alone.length > 0,
       alone: areGone ? undefined : alone, features,
     });
     for (const space of spaces) this.#maybeJoin(end, space);
+    this.#meetGroup(end);
+  }
+
+  #meetGroup({ isProved, features, binding, guest: { link } }: PeerEnd): void {
+    if (!isProved || !features.includes('group')) return;
+    this.group?.met(link, binding, (frame) => this.#out.send(link, frame));
   }
 
   /** A space is exchanged only while one side has no server for it. */
@@ -730,6 +750,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const open = this.#machine.spaces.get(space);
     const own = this.#ownCertificate(space, end);
     if (open === undefined || own === undefined || !end.isProved || !end.claims(space)) return;
+    // A removed member needs this link to join its group again, and the other side would cut it.
+    if (this.group !== undefined && this.#certificates.isRevoked(own.certificate)) return;
     end.show(own);
     if (!this.#isNeeded(end, space)) end.peer?.leave(space);
     else if (end.memberOf(space) !== undefined) end.peer?.join(open, this.#machine.now);
