@@ -18,6 +18,8 @@ export interface Clock {
 export interface Entropy {
   /** A new id (the text of a UUID). */
   id(): string;
+  /** With peers: an id that is made from a key. Undefined: no key is ready, so `id` is used. */
+  replicaId?(): string | undefined;
   /** A 32-bit seed for the random numbers that a state machine uses. */
   seed(): number;
 }

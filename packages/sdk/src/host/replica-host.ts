@@ -548,7 +548,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
       isAsked: (space) => this.isAsked(space) || this.waiting.has(space),
       onDropped: this.config.onDropped,
       seed: entropy.seed(),
-      newId: () => entropy.id(),
+      newId: () => entropy.replicaId?.() ?? entropy.id(),
       transports: transports.map(({ name, token, addresses = [], preferFirst }) =>
         ({ name, addresses, preferFirst, hasToken: token !== undefined })),
       companion: this.companion(),

@@ -11,7 +11,7 @@ import { failed, succeeded } from '../../drivers/storage/store-queue.js';
 import { storeSilent } from '../../host/patience.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import { caught } from '../../host/stored-profile.js';
-import { invariant, OxbowError } from '../../protocol/index.js';
+import { invariant, isOfKey, OxbowError } from '../../protocol/index.js';
 import type { LinkId } from '../../replica/primitives/outputs.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { PeerMachine } from '../peers/machine/peer-machine.js';
@@ -195,9 +195,21 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     const refusal = this.#whyNot(user, key);
     if (refusal !== undefined) return done(failed(refusal));
     this.#error = undefined;
+    this.#takeKey();
     this.change((record) => (record?.key === key
       ? { ...record, user, invitation }
       : { key, user, invitation, secret: this.#config.secret(), isMember: false }), done);
+  }
+
+  /**
+   * Peers link only with an id that is made from a key. A store from before the app used peers has
+   * none. No server has seen its updates, so they can take a new id.
+   */
+  #takeKey(): void {
+    const { machine, now } = this.#config.host;
+    const session = machine.sessions.all.find(({ replica }) => replica === machine.replica);
+    if (session === undefined || isOfKey(machine.replica) || this.record?.isMember === true) return;
+    machine.turn(now, () => machine.onReplicaRefused(session));
   }
 
   /** Fails unless a device can join with the ticket that has this id. */

@@ -22,7 +22,7 @@ export async function openPeers(
 const opened = (host: PeersHost, entropy: Entropy): OpenedPeers => ({
   connected: host,
   files: host.files,
-  entropy: { ...entropy, id: () => host.newId() ?? entropy.id() },
+  entropy: { ...entropy, replicaId: () => host.newId() },
   extend: (replica) => host.extend(replica),
   close: () => host.close(),
 });
