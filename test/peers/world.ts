@@ -71,6 +71,10 @@ export class Member extends Device {
   hasDisk = true;
   /** While this is true, no write is completed. */
   isDiskSlow = false;
+  /** True while frames to and from the server wait. The connection stays open. */
+  isServerSilent = false;
+  /** True while the page runs no code at all. */
+  isFrozen = false;
   readonly #sent: string[] = [];
   /** Why links between replicas ended here. */
   readonly cuts: string[] = [];
@@ -116,6 +120,11 @@ export class Member extends Device {
     this.cut();
   }
 
+  override step(kind: typeof STEPS[number]): boolean {
+    const isHeld = this.isServerSilent && (kind === 'send' || kind === 'receive');
+    return !isHeld && !this.isFrozen && super.step(kind);
+  }
+
   get linkCount(): number {
     return this.#ends.size;
   }
@@ -125,13 +134,17 @@ export class Member extends Device {
     return [...this.#ends.keys()];
   }
 
+  endsTo(other: Member): readonly End[] {
+    return [...this.#ends.values()].filter(({ far }) => far === other);
+  }
+
   link(link: LinkId, end: End): void {
     this.#ends.set(link, end);
   }
 
   /** Does one thing that waits for the peers. */
   stepPeers(): boolean {
-    const task = this.#tasks.shift();
+    const task = this.isFrozen ? undefined : this.#tasks.shift();
     task?.();
     return task !== undefined;
   }
@@ -197,13 +210,15 @@ export class Member extends Device {
       send: (link, frame) => {
         const end = this.#ends.get(link);
         this.#sent.push(frame);
-        end?.far.arrive(end.farLink, this.lie(frame));
+        if (end === undefined) return;
+        const told = this.lie(frame);
+        this.#world.carry(this, end, () => end.far.arrive(end.farLink, told));
       },
       cut: (link, reason) => {
         this.cuts.push(reason);
         const end = this.#ends.get(link);
         this.#ends.delete(link);
-        end?.far.unlink(end.farLink);
+        if (end !== undefined) this.#world.carry(this, end, () => end.far.unlink(end.farLink));
       },
     };
   }
@@ -213,6 +228,10 @@ export class World {
   readonly server: TestServer;
   readonly members: Member[] = [];
   #links = 0;
+  /** Between these members the network loses all packets. */
+  #areApart: (a: Member, b: Member) => boolean = () => false;
+  readonly #silent = new Set<End>();
+  readonly #held: (() => void)[] = [];
 
   constructor(more?: Partial<Certifier>, app?: AppDefinition) {
     this.server = new TestServer({ app, certifier: testCertifier(more) }).start();
@@ -280,6 +299,28 @@ export class World {
     if (to !== undefined) this.#open(from, to);
   }
 
+  /** From now on the links between such members are silent, and no new ones open. */
+  part(areApart: (a: Member, b: Member) => boolean): void {
+    this.#areApart = (a, b) => areApart(a, b) || areApart(b, a);
+  }
+
+  /** The present links between the two fall silent, as after a change of address. New ones work. */
+  silence(a: Member, b: Member): void {
+    for (const end of [...a.endsTo(b), ...b.endsTo(a)]) this.#silent.add(end);
+  }
+
+  /** The silent links recover, and deliver what was sent meanwhile. */
+  mend(): void {
+    this.part(() => false);
+    this.#silent.clear();
+    for (const arrive of this.#held.splice(0)) arrive();
+  }
+
+  carry(from: Member, end: End, arrive: () => void): void {
+    if (this.#areApart(from, end.far) || this.#silent.has(end)) this.#held.push(arrive);
+    else arrive();
+  }
+
   /** Connects two replicas, and lets them exchange everything. */
   connect(a: Member, b: Member, isRelayed = false): void {
     if (a === b) return;
@@ -289,6 +330,7 @@ export class World {
 
   /** `isRelayed`: somebody sits in between, so each side sees the fingerprint of that one. */
   #open(a: Member, b: Member, isRelayed = false): void {
+    if (this.#areApart(a, b)) return;
     const [here, there] = [`link ${++this.#links}`, `link ${++this.#links}`];
     const { now } = this.server;
     const [aLink, bLink] = [a.machine.nextNumber(), b.machine.nextNumber()];

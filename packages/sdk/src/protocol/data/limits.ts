@@ -488,20 +488,28 @@ export const signalsPerMinuteMax = 120;
 export const addressCharsMax = KI;
 /** How many replicas with a fixed address a space can have. */
 export const fixedAddressesMax = 4;
-/** Connections of one replica to others. */
-export const peerLinksMax = 8;
+/** Connections of one replica to others. As many silent ones are kept beside them. */
+export const peerLinksMax = 12;
 /** The same for a replica with a fixed address. All members may need it at the same time. */
 export const fixedLinksMax = 256;
 /**
- * A connection to another replica ends after this silence. Otherwise a replica that has crashed and
- * started again would not be called.
+ * An idle connection to another replica gets a ping after the first time. It is silent if no answer
+ * comes within the second one.
  */
-export const peerSilentMs = 3 * pingIntervalMs;
+export const peerIdleMs = 5_000;
+export const peerAnswerMs = 5_000;
+/**
+ * A replica that could go on with peers sends its server a ping after this silence. Peers begin if
+ * no answer comes within `resumeMs`.
+ */
+export const serverIdleMs = 2_000;
+/** An answer that took longer tells of an outage, not of a slow link. */
+export const pulseSlowMsMax = 8_000;
 /**
  * With how many replicas each one connects while a server is there, and without one. More
  * connections spread updates faster, and the group does not fall apart if some devices leave.
  */
-export const peerLinksReady = 2;
+export const peerLinksReady = 3;
 export const peerLinksAlone = 4;
 /** How long two replicas may take to open a connection after they were introduced. */
 export const meetingMs = 15_000;

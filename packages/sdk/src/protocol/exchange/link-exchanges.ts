@@ -191,6 +191,11 @@ export class LinkExchanges {
     return this.#flow.stalledSince(nowMs) === undefined ? 'ok' : 'stalled';
   }
 
+  /** See `LinkFlow.resume`. */
+  resume(nowMs: number): void {
+    this.#flow.resume(nowMs);
+  }
+
   /** When `tick` must be called next; undefined if it need not be called. */
   get wakeAtMs(): number | undefined {
     return this.#flow.wakeAtMs;

@@ -60,6 +60,11 @@ export class LinkFlow {
     this.#progressMs = nowMs;
   }
 
+  /** The link was silent, and is back. The other side gets its full time for an ack again. */
+  resume(nowMs: number): void {
+    this.#progressMs = nowMs;
+  }
+
   /** Counts a received frame. Returns an ack if enough chars have accumulated. */
   onReceived(chars: number, nowMs: number): Ack | undefined {
     if (this.#received === this.#reported) this.#receivedMs = nowMs;

@@ -284,6 +284,11 @@ export interface Present {
   readonly kind: 'present';
   readonly space: SpaceId;
   readonly replicas: readonly ReplicaId[];
+  /**
+   * Only from a server: the members after a half, a quarter, an eighth … of the ring (Chord). Older
+   * builds neither send nor read them.
+   */
+  readonly fingers?: readonly ReplicaId[] | undefined;
 }
 
 /**
@@ -354,6 +359,9 @@ export const decodePeerMessage = (frame: string): PeerMessage =>
 
 const readTags = (value: unknown, path: string): string[] =>
   list(value, path, limits.spacesPerLinkMax, (tag) => text(tag, '', limits.hashCharsMax));
+
+const readPresent = (value: unknown, path: string): ReplicaId[] =>
+  list(value, path, limits.presentMax, (one) => replicaId(one, ''));
 
 function readPeerMessage(value: unknown): PeerMessage {
   const fields = fieldsOf(value, 'frame');
@@ -460,7 +468,8 @@ function readPeerMessage(value: unknown): PeerMessage {
       return {
         kind,
         space: spaceId(fields.space, 'space'),
-        replicas: list(fields.replicas, 'replicas', limits.presentMax, (one) => replicaId(one, '')),
+        replicas: readPresent(fields.replicas, 'replicas'),
+        ...(fields.fingers !== undefined && { fingers: readPresent(fields.fingers, 'fingers') }),
       };
     case 'signal':
       return {

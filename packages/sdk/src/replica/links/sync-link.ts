@@ -263,6 +263,11 @@ export class SyncLink {
     this.#exchanges.pump(now);
   }
 
+  /** The connection was silent, and is back. That time does not count as a stall. */
+  resume(now: number): void {
+    this.#exchanges.resume(now);
+  }
+
   tick(now: number): void {
     this.#nowMs = now;
     if (this.#exchanges.tick(now) === 'stalled') {

@@ -23,7 +23,8 @@ export class Introductions {
     const ring = this.#spaces.get(space) ?? new Ring();
     this.#spaces.set(space, ring);
     ring.add(guest);
-    guest.send({ kind: 'present', space, replicas: ring.around(guest.replica) });
+    const [replicas, fingers] = [ring.around(guest.replica), ring.fingersOf(guest.replica)];
+    guest.send({ kind: 'present', space, replicas, ...(fingers.length > 0 && { fingers }) });
   }
 
   /** Does nothing if the receiver is no longer present. The sender tries another replica then. */
@@ -58,7 +59,8 @@ export class Introductions {
 
 /**
  * The replicas that are present in one space, in the order of their ids. Each one connects with the
- * replicas before and after it, so all of them are connected.
+ * replicas before and after it, so all of them are connected. A third link, to a finger, keeps the
+ * ring in one piece when members vanish together with the server.
  */
 class Ring {
   readonly #guests = new Map<ReplicaId, Present>();
@@ -111,6 +113,16 @@ class Ring {
     const near = Array.from({ length: count + 1 }, (_, i) =>
       this.#order.at((from + i) % this.size) ?? replica);
     return near.filter((one) => one !== replica);
+  }
+
+  /** The members after a half, a quarter, an eighth … of the ring, but not the next one. */
+  fingersOf(replica: ReplicaId): readonly ReplicaId[] {
+    const place = this.#placeOf(replica);
+    const fingers: ReplicaId[] = [];
+    for (let step = this.size >> 1; step > 1; step >>= 1) {
+      fingers.push(this.#order[(place + step) % this.size] ?? replica);
+    }
+    return fingers;
   }
 
   /** Where the replica is, or where it belongs. */

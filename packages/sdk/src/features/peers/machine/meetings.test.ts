@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import * as limits from '../../../protocol/data/limits.js';
 import type { ReplicaId, Signal, SpaceId } from '../../../protocol/index.js';
-import { Meetings } from './meetings.js';
+import { Meetings, nearestTo } from './meetings.js';
 
 // reason: tests name their own spaces and replicas.
 const TEAM = 'team' as SpaceId;
@@ -11,6 +11,9 @@ const SERVER = 1;
 /** The meetings of the replica `self`, and what they ask for. */
 function meetingsOf(self: string) {
   const linked = new Set<ReplicaId>();
+  const silent = new Set<ReplicaId>();
+  const silentLinks = new Set<number>();
+  const through: number[] = [];
   const described: { readonly meeting: number; readonly offer: string | undefined }[] = [];
   const abandoned: number[] = [];
   const said: Signal[] = [];
@@ -18,9 +21,13 @@ function meetingsOf(self: string) {
   const dialed: string[] = [];
   let number = 0;
   const meetings = new Meetings({
-    self: () => id(self), linked: () => linked, say: (_introducer, signal) => said.push(signal),
+    self: () => id(self), linked: () => linked,
+    say: (introducer, signal) => {
+      through.push(introducer);
+      said.push(signal);
+    },
     nextNumber: () => ++number, random: () => 0, isMember: () => true, linksMax: 8,
-    addresses: () => addresses,
+    addresses: () => addresses, silent: () => silent, isSilent: (link) => silentLinks.has(link),
     out: {
       describe: (meeting, offer) => described.push({ meeting, offer }),
       accept: () => undefined, dial: (_meeting, address) => dialed.push(address),
@@ -36,26 +43,75 @@ function meetingsOf(self: string) {
     for (const { meeting } of described.splice(0)) meetings.described(meeting, 'o text', now);
     return said.splice(0).map(({ to }) => to).sort();
   };
-  return { meetings, linked, abandoned, named, signal, asked, described, addresses, dialed };
+  const namedBy = (link: number, ...names: readonly string[]): void =>
+    meetings.named(link, { kind: 'present', space: TEAM, replicas: names.map(id) });
+  return {
+    meetings, linked, abandoned, named, signal, asked, described, addresses, dialed, silent,
+    silentLinks, through, namedBy,
+  };
 }
 
 describe('the meetings of a replica', () => {
-  it('are with its neighbours in the ring of ids, and with others only when no server is there', () => {
+  it('are with its neighbours in the ring of ids, with a third member, and with a fourth without a server', () => {
     const { meetings, named, asked } = meetingsOf('d');
     named('a', 'b', 'c', 'e', 'f');
     meetings.seek(TEAM, false, 0);
-    expect(asked()).toEqual(['c', 'e']);
+    expect(asked()).toEqual(['a', 'c', 'e']);
     meetings.seek(TEAM, false, 0);
     expect(asked()).toEqual([]);
     meetings.seek(TEAM, true, 0);
-    expect(asked()).toEqual(['a', 'b']);
+    expect(asked()).toEqual(['b']);
+  });
+
+  it('take a finger as the third member if the server names some', () => {
+    const { meetings, asked } = meetingsOf('d');
+    const [replicas, fingers] = [['a', 'b', 'c', 'e', 'f'].map(id), ['x', 'm'].map(id)];
+    meetings.named(SERVER, { kind: 'present', space: TEAM, replicas, fingers });
+    meetings.seek(TEAM, false, 0);
+    expect(asked()).toEqual(['c', 'e', 'm']);
+  });
+
+  it('call a replica whose link is silent, each time through another introducer that answers', () => {
+    const { meetings, linked, silent, silentLinks, namedBy, asked, through } = meetingsOf('d');
+    for (const name of ['b', 'c', 'e', 'f']) linked.add(id(name));
+    silent.add(id('x'));
+    for (const link of [2, 3, 4]) namedBy(link, 'c', 'e', 'w', 'x');
+    silentLinks.add(4);
+    for (let now = 0; now < 40_000; now += 500) {
+      meetings.tick(now);
+      meetings.seek(TEAM, true, now);
+      expect([[], ['x']]).toContainEqual(asked(now));
+    }
+    expect(through).toEqual([3, 2, 3]);
+  });
+
+  it('look up the own id from a link by hand, until no member is nearer', () => {
+    const { meetings, linked, namedBy, asked } = meetingsOf('d');
+    for (const name of ['b', 'c', 'e', 'f']) linked.add(id(name));
+    namedBy(2, 'c', 'e');
+    const meets = (name: string, link: number, ...names: readonly string[]): readonly string[] => {
+      linked.add(id(name));
+      meetings.met(id(name), link);
+      namedBy(link, ...names);
+      meetings.seek(TEAM, true, 0);
+      return asked();
+    };
+    expect(meets('x', 3, 'a', 'p', 'w', 'y')).toEqual(['p']);
+    expect(meets('p', 4, 'h', 'k', 'x')).toEqual(['h']);
+    expect(meets('h', 5, 'a', 'k')).toEqual([]);
+  });
+
+  it('name no more members than fit into a message, the nearest ones in the ring', () => {
+    const all = Array.from({ length: 90 }, (_, i) => id(String(10 + i)));
+    expect(nearestTo(id('14x'), all)).toEqual([...all.slice(5, 21), ...all.slice(79), ...all.slice(0, 5)]);
   });
 
   it('go round the end of the ring', () => {
-    const { meetings, named, asked } = meetingsOf('f');
-    named('a', 'b', 'c');
+    const { meetings, linked, named, asked } = meetingsOf('f');
+    named('a', 'b', 'c', 'd');
+    linked.add(id('x'));
     meetings.seek(TEAM, false, 0);
-    expect(asked()).toEqual(['a', 'c']);
+    expect(asked()).toEqual(['a', 'd']);
   });
 
   it('are tried again soon, and then ever more rarely', () => {

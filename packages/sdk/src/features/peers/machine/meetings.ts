@@ -4,8 +4,16 @@
  *
  * The replicas of a space stand in a ring, in the order of their ids. Each one connects with the
  * replicas before and after it. So all of them are connected, directly or through others, as soon
- * as they know the same ones. Without a server each replica adds some at random, so that updates
- * spread faster and the group does not fall apart when some devices leave.
+ * as they know the same ones. A third link goes to a *finger*, a member far away on the ring
+ * (Chord). Without a server each replica adds some at random. So updates spread faster, and the
+ * group does not fall apart when some devices leave.
+ *
+ * A silent link does not count. Its replica is called again through any introducer that still
+ * hears it. This restarts ICE on a new connection, which also works after a reload and in Node.
+ *
+ * A link by hand may be the only one between two parts of a group, each with a ring of its own. Its
+ * ends then look up their own ids in the other ring, link by link (`#stepsIn`). There the members of
+ * both parts find nearer neighbours, until the two rings are one.
  *
  * A replica with a fixed address needs no introducer. When the server is lost, all others connect
  * with it. Then it introduces them to each other, also those that have just started.
@@ -32,8 +40,11 @@ export interface MeetingsConfig {
   readonly out: MeetingOutputs;
   /** Our own replica id. */
   readonly self: () => ReplicaId;
-  /** The replica ids to which a connection is open. */
+  /** The replica ids to which a connection is open, and not silent. */
   readonly linked: () => ReadonlySet<ReplicaId>;
+  /** The replica ids to which a connection is silent. */
+  readonly silent: () => ReadonlySet<ReplicaId>;
+  readonly isSilent: (introducer: LinkId) => boolean;
   /** Whether the replica is still a member of the space, as far as we know. */
   readonly isMember: (space: SpaceId, replica: ReplicaId) => boolean;
   readonly say: (introducer: LinkId, message: Signal) => void;
@@ -54,7 +65,18 @@ interface Meeting {
   readonly introducer: LinkId | undefined;
   /** We have described the connection first. */
   readonly isOurs: boolean;
+  /** The replica is the next guide of a lookup. */
+  readonly isStep?: boolean;
+  /** Both sides have the descriptions, so the introducer is no longer needed. */
+  isAnswered?: boolean;
   readonly endsMs: number;
+}
+
+/** A linked replica that may know members of another ring. */
+interface Guide {
+  readonly replica: ReplicaId;
+  /** The spaces in which the lookup has gone on, or has ended. */
+  readonly asked: Set<SpaceId>;
 }
 
 interface Missed {
@@ -66,7 +88,8 @@ interface Missed {
 export class Meetings {
   readonly #config: MeetingsConfig;
   /** The replicas that each introducer has named. */
-  readonly #named = new Map<LinkId, Map<SpaceId, readonly ReplicaId[]>>();
+  readonly #named = new Map<LinkId, Map<SpaceId, Present>>();
+  readonly #guides = new Map<LinkId, Guide>();
   readonly #meetings = new Map<ReplicaId, Meeting>();
   /** Something has changed since the last look for missing connections. */
   #isNews = false;
@@ -84,15 +107,23 @@ export class Meetings {
     return next;
   }
 
-  named(introducer: LinkId, { space, replicas }: Present): void {
-    const named = this.#named.get(introducer) ?? new Map<SpaceId, readonly ReplicaId[]>();
-    this.#named.set(introducer, named);
-    named.set(space, replicas);
+  named(introducer: LinkId, present: Present): void {
+    const named = this.#named.get(introducer) ?? new Map<SpaceId, Present>();
+    this.#named.set(introducer, named.set(present.space, present));
     this.#isNews = true;
+    if (this.#guides.get(introducer)?.asked.has(present.space) !== false) return;
+    // Earlier attempts may have failed only because the group was split.
+    for (const replica of present.replicas) this.#missed.delete(replica);
   }
 
   introducerGone(introducer: LinkId): void {
     this.#named.delete(introducer);
+    this.#guides.delete(introducer);
+    this.#isNews = true;
+  }
+
+  /** A link has fallen silent, or is back. */
+  lookAgain(): void {
     this.#isNews = true;
   }
 
@@ -117,17 +148,15 @@ export class Meetings {
 
   /** Begins the connections that are missing in this space. */
   seek(space: SpaceId, isAlone: boolean, now: number): void {
-    if (isAlone) this.#dial(space, now);
-    const { isMember } = this.#config;
-    const self = this.#config.self();
-    const introducers = new Map<ReplicaId, LinkId>();
-    for (const [introducer, named] of this.#named) {
-      for (const replica of named.get(space) ?? []) {
-        if (replica === self || this.#mustWait(replica) || !isMember(space, replica)) continue;
-        introducers.set(replica, introducer);
-      }
+    for (const meeting of this.#meetings.values()) {
+      const { introducer, isOurs, isAnswered } = meeting;
+      if (introducer === undefined || !isOurs || isAnswered === true) continue;
+      if (!this.#named.has(introducer) || this.#config.isSilent(introducer)) this.#abandon(meeting);
     }
-    const linked = this.#config.linked();
+    if (isAlone) this.#dial(space, now);
+    const self = this.#config.self();
+    const introducers = this.#introducersIn(space);
+    const [linked, silent] = [this.#config.linked(), this.#config.silent()];
     const isMet = (replica: ReplicaId): boolean =>
       linked.has(replica) || this.#meetings.has(replica);
     const others = [...introducers.keys()].sort();
@@ -135,18 +164,58 @@ export class Meetings {
     const next = others[Math.max(0, after)];
     const previous = others.at(after < 0 ? -1 : after - 1);
     const near = [next, previous].filter((one) => one !== undefined);
-    const wanted = new Set(near.filter((replica) => !isMet(replica)));
-    const strangers = others.filter((replica) => !isMet(replica) && !wanted.has(replica));
+    const steps = isAlone ? this.#stepsIn(space, others) : [];
+    const lost = others.filter((replica) => silent.has(replica));
+    const wanted = new Set([...steps, ...near, ...lost].filter((replica) => !isMet(replica)));
+    const fingers = new Set([...this.#named.values()].flatMap((of) => of.get(space)?.fingers ?? []));
     const count = isAlone ? limits.peerLinksAlone : limits.peerLinksReady;
     for (let met = linked.size + this.#meetings.size + wanted.size; met < count; met++) {
-      const [drawn] = strangers.splice(Math.floor(this.#config.random() * strangers.length), 1);
+      const strangers = others.filter((replica) => !isMet(replica) && !wanted.has(replica));
+      // An older server names no fingers.
+      const far = strangers.filter((replica) => fingers.has(replica));
+      const among = far.length > 0 ? far : strangers;
+      const drawn = among[Math.floor(this.#config.random() * among.length)];
       if (drawn !== undefined) wanted.add(drawn);
     }
     for (const replica of wanted) {
-      const introducer = introducers.get(replica);
+      const ways = introducers.get(replica) ?? [];
+      // Each attempt takes another introducer, because the last one may have passed nothing on.
+      const introducer = ways[(this.#missed.get(replica)?.times ?? 0) % ways.length];
       if (introducer === undefined || !this.#hasRoom) continue;
-      this.#begin({ with: replica, space, introducer, isOurs: true }, undefined, now);
+      const isStep = steps.includes(replica);
+      this.#begin({ with: replica, space, introducer, isOurs: true, isStep }, undefined, now);
     }
+  }
+
+  /** The members that can be called now, each with its introducers, the newest one first. */
+  #introducersIn(space: SpaceId): ReadonlyMap<ReplicaId, readonly LinkId[]> {
+    const { isMember, isSilent } = this.#config;
+    const self = this.#config.self();
+    const introducers = new Map<ReplicaId, readonly LinkId[]>();
+    for (const [introducer, named] of this.#named) {
+      const present = named.get(space);
+      if (present === undefined || isSilent(introducer)) continue;
+      for (const replica of new Set([...present.replicas, ...present.fingers ?? []])) {
+        if (replica === self || this.#mustWait(replica) || !isMember(space, replica)) continue;
+        introducers.set(replica, [introducer, ...introducers.get(replica) ?? []]);
+      }
+    }
+    return introducers;
+  }
+
+  /**
+   * The next guides: of the members that a guide names between its id and ours, the nearest one to
+   * us. Without such a member the guide is our neighbour in its ring. `others`: in their order.
+   */
+  #stepsIn(space: SpaceId, others: readonly ReplicaId[]): readonly ReplicaId[] {
+    const self = this.#config.self();
+    return [...this.#guides].flatMap(([link, { replica: guide, asked }]) => {
+      const named = this.#named.get(link)?.get(space)?.replicas;
+      if (named === undefined || asked.has(space)) return [];
+      asked.add(space);
+      const between = others.filter((one) => named.includes(one) && (one > self) === (one < guide));
+      return between.at(guide > self ? 0 : -1) ?? [];
+    });
   }
 
   /** Connects with the replicas at fixed addresses. */
@@ -174,8 +243,9 @@ export class Meetings {
     if (!this.#config.isMember(space, from)) return;
     const known = this.#meetings.get(from);
     if (text.startsWith(ANSWER)) {
-      if (known?.isOurs === true) this.#config.out.accept(known.number, text);
-      return;
+      if (known?.isOurs !== true) return;
+      known.isAnswered = true;
+      return this.#config.out.accept(known.number, text);
     }
     // If both sides have begun, the lower id goes on with its own description.
     if (known?.isOurs === true && to < from) return;
@@ -194,9 +264,12 @@ export class Meetings {
     this.#config.say(introducer, { kind: 'signal', space, from: this.#config.self(), to, text });
   }
 
-  /** The connection with that replica is open. */
-  met(replica: ReplicaId): void {
+  /** The replica has shown a certificate. `link`: set if that is its first one on this link. */
+  met(replica: ReplicaId, link?: LinkId): void {
     this.#isNews = true;
+    const meeting = this.#meetings.get(replica);
+    const isGuide = meeting === undefined || meeting.isStep === true;
+    if (isGuide && link !== undefined) this.#guides.set(link, { replica, asked: new Set() });
     this.#meetings.delete(replica);
   }
 
@@ -242,6 +315,14 @@ export class Meetings {
     this.#meetings.delete(meeting.with);
     this.#config.out.abandon(meeting.number);
   }
+}
+
+/** Whom an introducer names to `replica`: as many of the others as fit, the nearest in the ring. */
+export function nearestTo(replica: ReplicaId, others: readonly ReplicaId[]): readonly ReplicaId[] {
+  if (others.length <= limits.presentMax) return others;
+  const sorted = [...others].sort();
+  const ring = [...sorted.filter((one) => one > replica), ...sorted.filter((one) => one <= replica)];
+  return [...ring.slice(0, limits.presentMax / 2), ...ring.slice(-limits.presentMax / 2)];
 }
 
 const MISSED_MAX = 256;

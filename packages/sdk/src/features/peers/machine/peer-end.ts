@@ -10,7 +10,10 @@ import * as limits from '../../../protocol/data/limits.js';
 import type { Guest } from '../../../replica/links/guest.js';
 import type { SyncLink } from '../../../replica/links/sync-link.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
+import { Pulse } from './pulse.js';
 import { rankOf, type Certified } from './space/certificates.js';
+
+const TIMES = { idleMs: limits.peerIdleMs, answerMs: limits.peerAnswerMs };
 
 export class PeerEnd {
   readonly guest: Guest;
@@ -22,11 +25,8 @@ export class PeerEnd {
   hasProved = false;
   /** True while a signature is being checked. Later frames wait. */
   isChecking = false;
-  /** When to send the next ping. */
-  pingAtMs: number;
   readonly openedMs: number;
-  /** When the last frame arrived. */
-  heardMs: number;
+  readonly pulse: Pulse;
   /**
    * Newer links to the same replica. They are not needed if this one is still alive, so they end
    * when the next frame arrives here.
@@ -54,10 +54,55 @@ export class PeerEnd {
   ) {
     this.guest = guest;
     this.binding = binding;
-    this.pingAtMs = now + limits.pingIntervalMs;
     this.openedMs = now;
-    this.heardMs = now;
+    this.pulse = new Pulse(TIMES, now);
     this.#send = send;
+  }
+
+  /**
+   * The other side does not answer. The link stays for as long as its driver keeps it, because it
+   * may be the only way back to the group. Meanwhile nothing may wait for it.
+   */
+  get isSilent(): boolean {
+    return this.pulse.isSilent;
+  }
+
+  /** The exchange stands still while a ping is unanswered, because it would end a stalled link. */
+  get #exchangeAtMs(): number {
+    return this.pulse.askedMs === undefined ? this.peer?.deadlineMs ?? Infinity : Infinity;
+  }
+
+  get deadlineMs(): number {
+    if (!this.guest.isLive) return this.guest.deadlineMs;
+    return Math.min(this.pulse.deadlineMs, this.#exchangeAtMs);
+  }
+
+  /**
+   * The link is silent, and a newer one has long done its work. It must not end sooner: if it were
+   * just recovering, the other side would end the newer one.
+   */
+  isReplaced(now: number): boolean {
+    return this.isSilent && [...this.spares].some(({ guest, isSilent, openedMs }) =>
+      guest.isLive && !isSilent && now >= openedMs + limits.meetingMs);
+  }
+
+  /** Returns true if the link has just fallen silent. */
+  tick(now: number): boolean {
+    if (!this.guest.isLive) {
+      this.guest.tick(now);
+      return false;
+    }
+    const due = this.pulse.tick(now);
+    if (due === 'ping') this.guest.send({ kind: 'ping' });
+    if (now >= this.#exchangeAtMs) this.peer?.tick(now);
+    return due === 'silent';
+  }
+
+  /** Call it for each frame. Returns true if the link was silent. */
+  heard(now: number): boolean {
+    // The gap counts, not `isSilent`: a page that was frozen itself has sent no ping.
+    if (now - this.pulse.heardMs > TIMES.idleMs + TIMES.answerMs) this.peer?.resume(now);
+    return this.pulse.heard(now);
   }
 
   /** Both sides know who the other one is. */

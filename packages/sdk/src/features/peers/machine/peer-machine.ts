@@ -40,7 +40,7 @@ import { Addresses } from './addresses.js';
 import { Certificates, mayWrite, type Certified } from './space/certificates.js';
 import { HandingOver } from './hand-over.js';
 import { Intake, unsigned } from './intake.js';
-import { Meetings } from './meetings.js';
+import { Meetings, nearestTo } from './meetings.js';
 import type { PeerOutputs } from './outputs.js';
 import { PeerEnd } from './peer-end.js';
 import { ServerLinks } from './server-links.js';
@@ -86,6 +86,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   readonly #talkParts: TalkParts;
   readonly #talks = new WeakMap<SignedSpace, WeakMap<PeerEnd, Talk>>();
   readonly #handOvers = new WeakMap<PeerEnd, HandingOver>();
+  readonly #linksMax: number;
   /** The app wants connections to be ready when the server is lost. */
   isReady = false;
   group: GroupFrames | undefined;
@@ -99,7 +100,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   readonly members: MemberLinks = {
     linksIn: (space, feature) => new Map([...this.#ends].flatMap(([link, end]) => {
       const isShared = end.features.includes(feature) && this.#isNeeded(end, space)
-        && this.#talk(end, space)?.mayRead === true && end.claims(space);
+        && this.#talk(end, space)?.mayRead === true && end.claims(space) && !end.isSilent;
       return isShared ? [[link, profileOf(end.guest.replica)] as const] : [];
     })),
     readerOf: (space, replica) => {
@@ -147,10 +148,14 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       ...this.#talkParts, machine, random, spaces: this.#spaces, ends: this.#ends,
       signatures: this.#signatures, alone: this.#alone, readerOf: this.members.readerOf,
     });
+    this.#linksMax = address === undefined ? limits.peerLinksMax : limits.fixedLinksMax;
+    const members = (isSilent: boolean) => (): ReadonlySet<ReplicaId> =>
+      new Set([...this.#ends.values()].flatMap((end) =>
+        (end.isMember && end.isSilent === isSilent ? [profileOf(end.guest.replica)] : [])));
     this.#meetings = new Meetings({
       out, random, nextNumber, self: () => machine.replica,
-      linked: () => new Set([...this.#ends.values()].flatMap((end) =>
-        (end.isMember ? [profileOf(end.guest.replica)] : []))),
+      linked: members(false), silent: members(true),
+      isSilent: (link) => this.#ends.get(link)?.isSilent ?? this.#servers.isSilent(link),
       isMember: (space, replica) => {
         if (this.#isForbidden(space)) return false;
         const { certificate } = this.#certificates.of(space, replica) ?? {};
@@ -161,11 +166,12 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         this.#ends.get(introducer)?.say(signal);
       },
       addresses: (space) => this.#addresses.of(space),
-      linksMax: address === undefined ? limits.peerLinksMax : limits.fixedLinksMax,
+      linksMax: this.#linksMax,
     });
     this.#servers = new ServerLinks({
       machine, out, address, addresses: this.#addresses, spaces: this.#spaces,
       certificates, signatures: this.#signatures, meetings: this.#meetings,
+      hasPeers: () => this.#ends.size > 0 || (this.isReady && this.canDial),
       certified: () => {
         for (const end of this.#ends.values()) this.#sayMembers(end);
         machine.onHealth();
@@ -182,8 +188,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   }
 
   get list(): readonly PeerStatus[] {
-    const isListed = ({ isProved, spares }: PeerEnd): boolean =>
-      isProved && ![...spares].some(({ guest }) => this.#ends.has(guest.link));
+    const isListed = ({ isProved, isSilent, spares }: PeerEnd): boolean =>
+      isProved && !isSilent && ![...spares].some(({ guest }) => this.#ends.has(guest.link));
     return [...this.#ends.values()].filter(isListed).map((end) => {
       const members = [...this.#spaces.keys()].flatMap((space) => end.memberOf(space) ?? []);
       const { request: asks, stage: handOver } = this.#handOverOf(end);
@@ -214,7 +220,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   /** Undefined: other replicas are connected, or there is no need. */
   get whyAlone(): WhyAlone | undefined {
     const isWanted = this.isReady && this.#alone.size > 0 && this.#machine.isOnline;
-    if (!isWanted || [...this.#ends.values()].some(({ isMember }) => isMember)) return undefined;
+    if (!isWanted || this.#answering.some(({ isMember }) => isMember)) return undefined;
     const own = [...this.#spaces.keys()].flatMap((space) => this.#ownCertificate(space) ?? []);
     if (own.some(({ certificate }) => this.#certificates.isRevoked(certificate))) return 'revoked';
     const isRefused = [...this.#spaces.values()].some(({ isForbidden }) => isForbidden);
@@ -232,6 +238,11 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   /** False if another tab writes to the disk. That may also be so after this tab was frozen. */
   get isKeeper(): boolean {
     return [...this.#machine.spaces.values()].every(({ replica }) => replica.isKeeper);
+  }
+
+  /** The links that are not silent. */
+  get #answering(): readonly PeerEnd[] {
+    return [...this.#ends.values()].filter(({ isSilent }) => !isSilent);
   }
 
   get #fixed(): readonly ReplicaId[] {
@@ -276,7 +287,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   /** Two devices may have several connections until they have seen each other's certificates. */
   #handOversWith(replica: string): readonly HandingOver[] {
-    const ends = [...this.#ends.values()]
+    const ends = this.#answering
       .filter(({ isProved, guest }) => isProved && guest.replica === replica);
     if (ends.length > 0) return ends.map((end) => this.#handOverOf(end));
     throw new OxbowError('peer-failed', `Replica '${replica}' is not connected. Connect the two devices again.`);
@@ -405,9 +416,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   get deadlineMs(): number {
     let next = Math.min(this.#meetings.deadlineMs, this.#servers.deadlineMs);
     for (const { deadlineMs } of this.markers.takings) next = Math.min(next, deadlineMs);
-    for (const { guest, peer, pingAtMs } of this.#ends.values()) {
-      next = Math.min(next, guest.deadlineMs, pingAtMs, peer?.deadlineMs ?? Infinity);
-    }
+    for (const end of this.#ends.values()) next = Math.min(next, end.deadlineMs);
     return next;
   }
 
@@ -467,7 +476,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   frame(link: LinkId, text: string): boolean | Message {
     const end = this.#ends.get(link);
     if (end !== undefined) {
-      end.heardMs = this.#machine.now;
+      if (end.heard(this.#machine.now)) this.#meetings.lookAgain();
       this.#cutSpares(end);
       if (end.arrived(text)) this.#read(end);
       else end.guest.cut('too much was sent at once');
@@ -516,13 +525,17 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     this.#servers.tick();
     for (const taking of this.markers.takings) taking.tick();
     for (const end of [...this.#ends.values()]) {
-      end.guest.tick(now);
-      if (end.peer !== undefined && now >= end.peer.deadlineMs) end.peer.tick(now);
-      if (now < end.pingAtMs) continue;
-      end.pingAtMs = now + limits.pingIntervalMs;
-      if (now < end.heardMs + limits.peerSilentMs) end.guest.send({ kind: 'ping' });
-      else end.guest.cut('nothing was heard for long');
+      if (end.isReplaced(now)) end.guest.cut(SECOND_LINK);
+      else if (end.tick(now)) this.#onSilent();
     }
+  }
+
+  /** Others are called in place of a silent link. Of too many, the longest silent one ends. */
+  #onSilent(): void {
+    this.#meetings.lookAgain();
+    const silent = [...this.#ends.values()].filter(({ isSilent }) => isSilent)
+      .sort((a, b) => b.pulse.heardMs - a.pulse.heardMs);
+    for (const { guest } of silent.slice(this.#linksMax)) guest.cut('nothing was heard for long');
   }
 
   onWelcome(
@@ -784,10 +797,11 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   /** Does nothing unless the certificate is that of the other side itself. */
   #onMember(end: PeerEnd, certificate: Certificate): void {
+    const newLink = end.isMember ? undefined : end.guest.link;
     if (!end.noteCertificate(certificate)) return;
     if (this.#certificates.isRevoked(certificate)) return end.guest.cut(REVOKED);
     this.#keepOne(end);
-    this.#meetings.met(profileOf(end.guest.replica));
+    this.#meetings.met(profileOf(end.guest.replica), newLink);
     this.#machine.onHealth();
     this.#maybeJoin(end, certificate.space);
   }
@@ -853,10 +867,11 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     for (const space of this.#spaces.keys()) {
       const isAlone = this.#alone.has(space);
       if (this.isReady && isOnline && this.isKeeper) this.#meetings.seek(space, isAlone, now);
-      const members = [...this.#ends.values()].filter((end) => this.#talk(end, space)?.mayRead);
+      const members = this.#answering.filter((end) => this.#talk(end, space)?.mayRead);
       for (const end of members) {
         const others = members.filter((one) => one !== end);
-        const replicas = others.map(({ guest }) => profileOf(guest.replica));
+        const ids = others.map(({ guest }) => profileOf(guest.replica));
+        const replicas = nearestTo(profileOf(end.guest.replica), ids);
         const text = replicas.join(' ');
         const talk = this.#openTalk(end, space);
         if (talk.introduced === text) continue;
@@ -873,7 +888,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (end.memberOf(space) === undefined) return;
     if (to === replica) return this.#meetings.onSignal(end.guest.link, signal, now);
     if (!end.signals.take(now)) return;
-    const far = [...this.#ends.values()].find((one) => one.isLiveAs(to) && one.memberOf(space));
+    const far = this.#answering.find((one) => one.isLiveAs(to) && one.memberOf(space));
     far?.say({ ...signal, from: profileOf(end.guest.replica) });
   }
 

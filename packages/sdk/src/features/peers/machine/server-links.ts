@@ -2,6 +2,9 @@
  * The connections to servers that certify replicas. From such a server we get certificates and
  * signed commits, to pass them on when it is away. We bring it the updates of others, too, and it
  * introduces us to other members of our spaces.
+ *
+ * A session needs half a minute to give up a server that has fallen silent. Peers begin long before
+ * that (pulse.ts), and the connection stays, because it may only be slow.
  */
 import type { AppDefinition } from '../../../model/index.js';
 import {
@@ -21,6 +24,7 @@ import type { Addresses } from './addresses.js';
 import type { Certificates } from './space/certificates.js';
 import type { Meetings } from './meetings.js';
 import type { PeerOutputs } from './outputs.js';
+import { Pulse } from './pulse.js';
 import type { Signatures } from './signatures.js';
 import type { SignedSpace } from './space/signed-space.js';
 import { carrierView } from './carrier-view.js';
@@ -35,6 +39,8 @@ export interface ServerLinksConfig<A extends AppDefinition> {
   readonly certificates: Certificates;
   readonly signatures: Signatures;
   readonly meetings: Meetings;
+  /** True if this replica could go on with peers. Otherwise pings would only cost battery. */
+  readonly hasPeers: () => boolean;
   /** The server has certified us in that space. */
   readonly certified: () => void;
   /** The server has said that our user may not read that space. */
@@ -54,6 +60,7 @@ interface Server {
   toProve: number;
   /** The keys in the proofs from imported files that the server has got. */
   readonly proved: Set<string>;
+  readonly pulse: Pulse;
 }
 
 export class ServerLinks<A extends AppDefinition> {
@@ -71,9 +78,14 @@ export class ServerLinks<A extends AppDefinition> {
     this.#config = config;
   }
 
-  /** True if no server has been there for a while. A short loss does not count. */
+  /** True if no server has been there, or has answered, for a while. A short loss does not count. */
   get areGone(): boolean {
-    return this.#servers.size === 0 && this.#config.machine.now >= this.#lostMs + limits.resumeMs;
+    if (this.#servers.size > 0) return [...this.#servers.keys()].every((link) => this.isSilent(link));
+    return this.#config.machine.now >= this.#lostMs + limits.resumeMs;
+  }
+
+  isSilent(link: LinkId): boolean {
+    return this.#servers.get(link)?.pulse.isSilent === true;
   }
 
   /** True if the servers are gone, or if none of them reaches the leader of the space. */
@@ -89,11 +101,15 @@ export class ServerLinks<A extends AppDefinition> {
   get deadlineMs(): number {
     const { machine: { now }, spaces } = this.#config;
     if (this.#servers.size === 0) return this.areGone ? Infinity : this.#lostMs + limits.resumeMs;
-    let next = Infinity;
+    let next = Math.min(...this.#watched.map(({ pulse }) => pulse.deadlineMs));
     for (const { updates: { carryAtMs } } of spaces.values()) {
       if (carryAtMs > now) next = Math.min(next, carryAtMs);
     }
     return next;
+  }
+
+  get #watched(): readonly Server[] {
+    return this.#config.hasPeers() ? [...this.#servers.values()] : [];
   }
 
   has(link: LinkId): boolean {
@@ -112,7 +128,10 @@ export class ServerLinks<A extends AppDefinition> {
     if (keys === undefined) return undefined;
     certificates.serverKeys = keys;
     const { replica } = session;
-    const server: Server = { link, replica, shown: new Map(), toProve: 0, proved: new Set() };
+    const server: Server = {
+      link, replica, shown: new Map(), toProve: 0, proved: new Set(),
+      pulse: new Pulse(TIMES, machine.now, session.roundTripMs),
+    };
     this.#servers.set(link, server);
     const key = out.publicKeyOf(replica);
     this.#needsKey = key === undefined && user !== null ? session : undefined;
@@ -144,8 +163,11 @@ export class ServerLinks<A extends AppDefinition> {
 
   /** Undefined: the message concerns only the usual exchange, and is a usual one. */
   frame(link: LinkId, text: string): true | Message | undefined {
-    if (!this.#servers.has(link)) return undefined;
+    const server = this.#servers.get(link);
+    if (server === undefined) return undefined;
     const { machine, spaces } = this.#config;
+    // An ack ends no turn by itself.
+    if (server.pulse.heard(machine.now)) machine.endTurnSoon();
     try {
       if (isPeerFrame(text)) return this.#onMessage(link, decodePeerMessage(text));
       const message = text.startsWith('{"kind":"fail"') ? decodeMessage(text) : undefined;
@@ -172,9 +194,12 @@ export class ServerLinks<A extends AppDefinition> {
     this.#maybeTakeKey();
   }
 
-  /** Updates of others that had to wait may go to the servers now. */
   tick(): void {
-    const { machine: { now, peers }, spaces } = this.#config;
+    const { machine: { now, peers, sessions }, spaces } = this.#config;
+    for (const { link, pulse } of this.#watched) {
+      if (pulse.tick(now) === 'ping') sessions.byLink(link)?.send({ kind: 'ping' });
+    }
+    // Updates of others that had to wait may go to the servers now.
     for (const [space, { updates: { carryAtMs } }] of spaces) {
       if (carryAtMs <= this.#tickedMs || carryAtMs > now) continue;
       for (const link of this.#servers.keys()) peers.get(link)?.changed(space);
@@ -184,11 +209,12 @@ export class ServerLinks<A extends AppDefinition> {
 
   #forgetLost(): void {
     const { machine: { now, peers }, meetings } = this.#config;
-    for (const link of this.#servers.keys()) {
+    for (const { link, pulse } of this.#servers.values()) {
       if (peers.has(link)) continue;
       this.#servers.delete(link);
       meetings.introducerGone(link);
-      if (this.#servers.size === 0) this.#lostMs = now;
+      // Peers that have begun because of the silence must not pause now.
+      if (this.#servers.size === 0) this.#lostMs = pulse.askedMs ?? now;
     }
   }
 
@@ -320,5 +346,6 @@ export class ServerLinks<A extends AppDefinition> {
   }
 }
 
+const TIMES = { idleMs: limits.serverIdleMs, answerMs: limits.resumeMs };
 /** A replica rarely takes another id, and only its waiting updates name the earlier ones. */
 const FORMER_IDS_MAX = 16;

@@ -160,7 +160,7 @@ export class Markers {
     const { space, replica: { profile } } = open;
     const links = new Map<PeerEnd, NotedLink>();
     for (const end of isForbidden ? [] : this.parts.ends.values()) {
-      if (!end.isProved || !end.claims(space)) continue;
+      if (!end.isProved || end.isSilent || !end.claims(space)) continue;
       const member = end.memberOf(space);
       const isCertified = this.parts.readerOf(space, profile) !== undefined
         && (member === undefined || this.#mayRead(end, space));
