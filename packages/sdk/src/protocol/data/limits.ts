@@ -493,11 +493,10 @@ export const peerLinksMax = 12;
 /** The same for a replica with a fixed address. All members may need it at the same time. */
 export const fixedLinksMax = 256;
 /**
- * An idle connection to another replica gets a ping after the first time. It is silent if no answer
- * comes within the second one.
+ * A connection to another replica counts as silent after this time without a frame. It gets a ping
+ * after half of it.
  */
-export const peerIdleMs = 5_000;
-export const peerAnswerMs = 5_000;
+export const peerSilentMs = 10_000;
 /**
  * A replica that could go on with peers sends its server a ping after this silence. Peers begin if
  * no answer comes within `resumeMs`.

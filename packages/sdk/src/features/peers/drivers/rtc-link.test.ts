@@ -28,6 +28,7 @@ class Connection extends Target implements RtcConnection {
   readonly localDescription = { type: 'offer', sdp: 'ours' };
   remoteDescription: { readonly sdp: string } | null = null;
   readonly channel = new Channel();
+  readonly candidates: string[] = [];
   accepted: () => void = () => undefined;
 
   become(state: string): void {
@@ -37,6 +38,11 @@ class Connection extends Target implements RtcConnection {
 
   createDataChannel(): RtcChannel {
     return this.channel;
+  }
+
+  addIceCandidate({ candidate }: { readonly candidate: string }): Promise<void> {
+    this.candidates.push(candidate);
+    return Promise.resolve();
   }
 
   setLocalDescription(): Promise<void> {
@@ -83,24 +89,56 @@ async function endAfter(type: 'offer' | 'answer') {
     opened: () => undefined, received: () => undefined, closed: (reason) => closed.push(reason),
   });
   if (type === 'answer') await end.offer();
-  const theirs = { type, sdp: 'theirs' };
+  const theirs = { type, sdp: 'a=candidate:1 1 udp 7 192.0.2.7 4100 typ host' };
   const taken = type === 'offer' ? end.answer(theirs, 300_000) : end.accept(theirs);
   connection.accepted();
   await taken;
   return { connection, closed };
 }
 
-it('a connection that has failed ends only if it does not recover soon', async () => {
+it('a connection that fails before it opens ends only if it does not recover soon', async () => {
   const { connection, closed } = await endAfter('answer');
   connection.become('failed');
   await vi.advanceTimersByTimeAsync(200);
-  connection.become('connected');
-  connection.channel.happen({ type: 'open' });
-  await vi.advanceTimersByTimeAsync(600_000);
+  connection.become('connecting');
+  await vi.advanceTimersByTimeAsync(6_000);
   expect(closed).toEqual([]);
   connection.become('failed');
-  await vi.advanceTimersByTimeAsync(10_000);
+  await vi.advanceTimersByTimeAsync(6_000);
   expect(closed).toEqual(['the other device cannot be reached']);
+});
+
+it('an open connection that fails gets new candidates until it recovers, for half an hour', async () => {
+  const { connection, closed } = await endAfter('answer');
+  connection.channel.happen({ type: 'open' });
+  const after = async (state: string, ms: number): Promise<void> => {
+    connection.become(state);
+    await vi.advanceTimersByTimeAsync(ms);
+  };
+  await after('connected', 1);
+  await after('failed', 7_000);
+  await after('disconnected', 15_000);
+  await after('connected', 3_600_000);
+  expect([closed, connection.candidates]).toEqual([[], [100, 101].map((foundation) =>
+    `candidate:${foundation} 1 udp 1 192.0.2.7 4100 typ host`)]);
+  await after('failed', 1_000_000);
+  await after('disconnected', 15_000);
+  await after('failed', 780_000);
+  expect(closed).toEqual([]);
+  await after('failed', 10_000);
+  expect(closed).toEqual(['the other device cannot be reached']);
+});
+
+it('a connection that fails again and again ends before it has more than 1,000 candidates', async () => {
+  const { connection, closed } = await endAfter('answer');
+  connection.channel.happen({ type: 'open' });
+  for (let round = 0; round < 4; round++) {
+    connection.become('connected');
+    await vi.advanceTimersByTimeAsync(1);
+    connection.become('failed');
+    await vi.advanceTimersByTimeAsync(900_000);
+  }
+  expect([closed.length, connection.candidates.length]).toEqual([1, 1_000]);
 });
 
 it('an answer that nobody takes waits as long as it may, although it has failed, and then ends', async () => {

@@ -3,7 +3,8 @@
  * invitation and the answer from one device to the other, or a server does.
  *
  * A person needs minutes for that, and browsers expect seconds. So the state `failed` does not end
- * a connection at once, and the end that has answered is kept waiting (`#keepWaiting`).
+ * a connection at once, and the end that has answered is kept waiting (`#keepWaiting`). An open
+ * connection that fails is tried again for long (`#keepTrying`).
  */
 import { OxbowError } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
@@ -29,7 +30,7 @@ export interface RtcConnection {
   createDataChannel(label: string): RtcChannel;
   setLocalDescription(description?: object): Promise<void>;
   setRemoteDescription(description: RtcDescription): Promise<void>;
-  /** Only Firefox needs it. */
+  /** Only browsers need it. */
   addIceCandidate?(candidate: { candidate: string; sdpMid: string }): Promise<void>;
   addEventListener(type: string, listener: (event: RtcEvent) => void): void;
   close(): void;
@@ -76,8 +77,14 @@ export const OPENING_MS = 20_000;
 const RECOVERY_MS = 5_000;
 /** Firefox gives up after five seconds without an address that it can try. */
 const PLACEHOLDER_MS = 3_000;
+/** How often, and for how long, a failed connection tries the addresses of the other side again. */
+const RETRY_MS = 3_000;
+const RETRYING_MS = 1_800_000;
+/** Browsers keep each candidate for as long as its connection. */
+const CANDIDATES_MAX = 1_000;
 const MORE = '+';
 const LAST = '.';
+const UNREACHABLE = 'the other device cannot be reached';
 
 type Timer = ReturnType<typeof setTimeout>;
 
@@ -98,7 +105,11 @@ export class RtcEnd {
   #isWaiting = false;
   #deadline: Timer | undefined;
   #recovery: Timer | undefined;
-  #placeholders: Timer | undefined;
+  /** Adds candidates: placeholders before the channel opens, real ones after a failure. */
+  #adding: Timer | undefined;
+  #added = 0;
+  /** The addresses of the other side, as `host port`. */
+  #addresses: readonly string[] = [];
 
   /** `events.closed` is also called if the channel never opens, but not after `close`. */
   constructor(connection: RtcConnection, events: LinkEvents) {
@@ -154,6 +165,8 @@ export class RtcEnd {
     return this.#step(() => {
       if (this.#isClosed) throw failed(undefined);
       this.#isWaiting = description.type === 'offer';
+      const found = description.sdp.matchAll(/^a=candidate:\S+ 1 udp \d+ (\S+ \d+)/gim);
+      this.#addresses = Array.from(found, ([, address = '']) => address);
       this.#accepted = this.#connection.setRemoteDescription(description);
       this.closeUnlessOpenIn(patienceMs);
       return this.#accepted;
@@ -191,10 +204,37 @@ export class RtcEnd {
 
   #onState(): void {
     const { connectionState: state } = this.#connection;
-    clearTimeout(this.#recovery);
     if (state === 'closed') this.#closed('the connection is closed');
-    if (state !== 'failed' || this.#isWaiting || this.#isClosed) return;
-    this.#recovery = setTimeout(() => this.#closed('the other device cannot be reached'), RECOVERY_MS);
+    if (this.#isClosed) return;
+    if (this.#isOpen) {
+      if (state === 'connected') this.#stopTimers();
+      else if (state === 'failed') this.#keepTrying();
+      return;
+    }
+    clearTimeout(this.#recovery);
+    if (state !== 'failed' || this.#isWaiting) return;
+    this.#recovery = setTimeout(() => this.#closed(UNREACHABLE), RECOVERY_MS);
+  }
+
+  /**
+   * Chromium says `failed` after 15 s without packets, and sends no more ICE checks. An ICE restart
+   * would need signalling, but the whole group may have lost the network. A new candidate needs
+   * none, and starts the checks again. Firefox and Node close the channel when they fail.
+   */
+  #keepTrying(): void {
+    if (this.#adding !== undefined) return;
+    this.#recovery = setTimeout(() => this.#closed(UNREACHABLE), RETRYING_MS);
+    this.#adding = setInterval(() => {
+      if (this.#connection.connectionState !== 'failed') return;
+      if (this.#added + this.#addresses.length > CANDIDATES_MAX) return this.#closed(UNREACHABLE);
+      for (const address of this.#addresses) this.#add(address, () => this.#closed(UNREACHABLE));
+    }, RETRY_MS);
+  }
+
+  /** Each candidate has a new foundation, because browsers ignore one that they have already. */
+  #add(address: string, refused: () => void): void {
+    const candidate = `candidate:${100 + this.#added++} 1 udp 1 ${address} typ host`;
+    this.#connection.addIceCandidate?.({ candidate, sdpMid: '0' }).catch(refused);
   }
 
   /**
@@ -205,21 +245,17 @@ export class RtcEnd {
   #keepWaiting(): void {
     const isFirefox = /^o=mozilla/m.test(this.#own.sdp);
     if (!isFirefox || !this.#isWaiting || this.#isClosed) return;
-    let number = 100;
-    const add = (): void => {
-      const candidate = `candidate:${number++} 1 udp 1 0.0.0.0 9 typ host`;
-      // A browser that refuses placeholders can still connect if the answer is quick.
-      this.#connection.addIceCandidate?.({ candidate, sdpMid: '0' })
-        .catch(() => clearInterval(this.#placeholders));
-    };
-    this.#placeholders = setInterval(add, PLACEHOLDER_MS);
+    // A browser that refuses placeholders can still connect if the answer is quick.
+    const add = (): void => this.#add('0.0.0.0 9', () => clearInterval(this.#adding));
+    this.#adding = setInterval(add, PLACEHOLDER_MS);
     add();
   }
 
   #stopTimers(): void {
     clearTimeout(this.#deadline);
     clearTimeout(this.#recovery);
-    clearInterval(this.#placeholders);
+    clearInterval(this.#adding);
+    this.#adding = undefined;
   }
 
   /** Our description. Errors: `peer-failed`. */

@@ -13,7 +13,7 @@ import type { LinkId } from '../../../replica/primitives/outputs.js';
 import { Pulse } from './pulse.js';
 import { rankOf, type Certified } from './space/certificates.js';
 
-const TIMES = { idleMs: limits.peerIdleMs, answerMs: limits.peerAnswerMs };
+const TIMES = { idleMs: limits.peerSilentMs / 2, answerMs: limits.peerSilentMs / 2 };
 
 export class PeerEnd {
   readonly guest: Guest;
@@ -101,7 +101,7 @@ export class PeerEnd {
   /** Call it for each frame. Returns true if the link was silent. */
   heard(now: number): boolean {
     // The gap counts, not `isSilent`: a page that was frozen itself has sent no ping.
-    if (now - this.pulse.heardMs > TIMES.idleMs + TIMES.answerMs) this.peer?.resume(now);
+    if (now - this.pulse.heardMs >= limits.peerSilentMs) this.peer?.resume(now);
     return this.pulse.heard(now);
   }
 
