@@ -4,7 +4,10 @@
  * proxy in user space cannot: lost packets, connections that are never closed, a host that receives
  * but cannot send.
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { connect, type Server } from 'node:net';
+import { pipeline } from 'node:stream';
 import { threadId } from 'node:worker_threads';
 
 export class Hosts {
@@ -35,6 +38,29 @@ export class Hosts {
   /** The words to put before a command so that it runs on that host. */
   prefix(host: number): readonly string[] {
     return ['ip', 'netns', 'exec', this.#name(host)];
+  }
+
+  /** Gives the host a default route that leads nowhere. Without one Chromium offers no address. */
+  addGateway(host: number): void {
+    ip('-n', this.#name(host), 'route', 'add', 'default', 'via', `${this.#net}.254`);
+  }
+
+  /**
+   * Lets the host reach a loopback port of this process as its own, because browsers trust pages
+   * from there. A socket stays in the namespace in which it was made, so a child makes it.
+   */
+  async lend(host: number, loopbackPort: number): Promise<Server> {
+    const [program = '', ...args] = this.prefix(host);
+    const script = `const server = require('node:net').createServer()
+      .listen(${loopbackPort}, '127.0.0.1', () => process.send('', server));`;
+    const child = spawn(program, [...args, process.execPath, '-e', script], { stdio: ['ignore', 1, 2, 'ipc'] });
+    const [, server] = await once(child, 'message') as [string, Server];
+    child.kill();
+    await once(child, 'exit');
+    return server.on('connection', (socket) => {
+      // An error ends both sockets, which is what their users should see.
+      pipeline(socket, connect(loopbackPort, '127.0.0.1'), socket, () => undefined);
+    });
   }
 
   /** Pulls the cable of a host. Nothing goes in or out, and no connection is closed. */
