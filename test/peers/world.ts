@@ -92,7 +92,8 @@ export class Member extends Device {
   }
 
   override step(kind: typeof STEPS[number]): boolean {
-    return !(kind === 'disk' && this.isDiskSlow) && super.step(kind);
+    const isHeld = kind === 'disk' ? this.isDiskSlow : kind !== 'turn' && this.isServerSilent;
+    return !isHeld && !this.isFrozen && super.step(kind);
   }
 
   /** Signs another update with its own key in place of the signed one. */
@@ -118,11 +119,6 @@ export class Member extends Device {
   override offline(): void {
     this.isAway = true;
     this.cut();
-  }
-
-  override step(kind: typeof STEPS[number]): boolean {
-    const isHeld = this.isServerSilent && (kind === 'send' || kind === 'receive');
-    return !isHeld && !this.isFrozen && super.step(kind);
   }
 
   get linkCount(): number {
