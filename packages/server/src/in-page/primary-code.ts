@@ -28,6 +28,7 @@ export const primaryCode = (around: Surroundings = {}): PrimaryCode => ({
 const primaryStore = (store: PageStore, around: Surroundings): PrimaryStore => ({
   get history() { return store.history; },
   get spaces() { return store.spaces; },
+  get note() { return store.note; },
   begin: (start, done) => store.begin(start, done),
   serve(options, events) {
     const { app, dev, secret } = options;
@@ -36,7 +37,19 @@ const primaryStore = (store: PageStore, around: Surroundings): PrimaryStore => (
       revocations: () => options.revocations(),
     });
     const verifier = verifierOf(options, around.clock ?? pageClock);
-    return servePage({ ...around, app, dev, store, certifier, verifier }, events);
+    return servePage({
+      ...around, app, dev, store, certifier, verifier,
+      committed: (batches) => {
+        around.committed?.(batches);
+        if (batches.some(({ entries }) => entries[0]?.csn === 1)) events.grew();
+      },
+      logger: {
+        log: (level, event, fields) => {
+          around.logger?.log(level, event, fields);
+          if (event === 'history-ahead') events.ahead();
+        },
+      },
+    }, events);
   },
   close: (done) => store.close(() => done({ ok: true, value: undefined })),
 });

@@ -7,7 +7,7 @@ import type { Clock } from '../../drivers/clock.js';
 import type { Done } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
 import { caught } from '../../host/stored-profile.js';
-import { OxbowError, type Value } from '../../protocol/index.js';
+import { OxbowError, type SpaceId, type Value } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { Enter } from './machine/frames.js';
 import type { Door, TunnelEnd } from './machine/group-link.js';
@@ -39,6 +39,8 @@ export class Admission implements Door {
   readonly #parts: AdmissionParts;
   /** Fails the calls that wait for a commit. */
   readonly #waiting = new Set<(error: OxbowError) => void>();
+  /** Spaces for which `listSpaces` has made an update. */
+  readonly #listed = new Set<SpaceId>();
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
@@ -79,7 +81,8 @@ export class Admission implements Door {
   /** Why no device can join with this ticket. */
   refusalOf(ticket: string): OxbowError | undefined {
     const invitation = this.#parts.roster().invitations.find(({ id }) => id === ticket);
-    const code = whyUnusable(invitation, this.#parts.clock.now());
+    const isFormer = invitation?.history !== this.history;
+    const code = whyUnusable(invitation, isFormer ? Infinity : this.#parts.clock.now());
     return code === undefined ? undefined : rosterError(code);
   }
 
@@ -103,7 +106,8 @@ export class Admission implements Door {
       return done(failed(new OxbowError('bad-argument', `Write invite({ user: 'bob', spaces: { '*': 'rw' } }), with at most ${PATTERNS_MAX} rights, and a whole number above 0 as validMs. The right 'all' must not include '${GROUP_SPACE}'.`)));
     }
     const ticket = { key: this.#parts.record.key, user, secret };
-    this.#commit('oxbowInvite', { id: idOf(ticket), user, spaces, validMs }, (invited) =>
+    const { history } = this;
+    this.#commit('oxbowInvite', { id: idOf(ticket), user, spaces, validMs, history }, (invited) =>
       done(invited.ok ? succeeded(ticket) : invited));
   }
 
@@ -113,6 +117,16 @@ export class Admission implements Door {
     const isKnown = [...members, ...invitations].some((one) => one.user === user);
     if (isKnown && user !== this.#parts.record.user) this.#commit('oxbowRemove', { user }, done);
     else done(failed(new OxbowError('bad-argument', `Cannot remove '${user}'. Name a member other than the primary's own user.`)));
+  }
+
+  /** Adds the new spaces of the server to the roster. With `done`, waits until all are there. */
+  listSpaces(done?: Done<void>): void {
+    const known = new Set([GROUP_SPACE, ...this.#parts.roster().spaces, ...done ? [] : this.#listed]);
+    const spaces = this.#parts.running.spaces().filter((space) => !known.has(space));
+    if (spaces.length === 0) return done?.(succeeded(undefined));
+    for (const space of spaces) this.#listed.add(space);
+    // The replica may be in the middle of a turn. If the update is lost, the next start repeats it.
+    this.#parts.clock.soon(() => this.#commit('oxbowList', { spaces }, (listed) => done?.(listed)));
   }
 
   /** The server cannot commit. The updates stay in the replica, and may take effect later. */

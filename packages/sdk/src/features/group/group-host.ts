@@ -18,14 +18,18 @@ import type { PeerMachine } from '../peers/machine/peer-machine.js';
 import { Admission, connectTo, type InviteOptions } from './admission.js';
 import { NO_GROUP, type GroupState } from './group-state.js';
 import type { GroupTransport, WayToPrimary } from './group-transport.js';
-import { isGroupFrame, type Serving } from './machine/frames.js';
+import { isGroupFrame } from './machine/frames.js';
 import { GroupLink, type GroupLinkOwner, type TunnelEnd } from './machine/group-link.js';
 import { isUser, type Ticket } from './machine/invitation.js';
-import { readRecord, RECORD_KEY, recordText, type GroupRecord } from './machine/record.js';
+import {
+  readRecord, RECORD_KEY, recordText, selfOf, withViews, type GroupRecord,
+} from './machine/record.js';
 import { deviceOf } from './machine/secrets.js';
+import { signView } from './machine/view.js';
 import type { PrimaryCode, ServeOptions } from './primary-code.js';
 import { PrimaryRole, type RunningPrimary } from './primary-role.js';
 import { GROUP_SPACE, memberWith, NOBODY, readRoster, type Roster } from './roster.js';
+import { Succession } from './succession.js';
 
 export interface GroupHostConfig {
   /** It has started, with `withRoster(app)` as its app and `transport` as its transport. */
@@ -46,6 +50,7 @@ const PATIENCE_MS = 30_000;
 
 export class GroupHost implements GroupLinkOwner, WayToPrimary {
   readonly role: PrimaryRole;
+  readonly succession: Succession;
   /** The peer links to devices that use `group()`, also to those of other groups. */
   readonly links = new Map<LinkId, GroupLink>();
   /** As it is on disk. Undefined: this device is in no group. */
@@ -74,12 +79,21 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   constructor(config: GroupHostConfig) {
     this.#config = config;
     const { host: { config: { app, dev, clock } }, storage, loadPrimary: load } = config;
+    this.succession = new Succession({
+      group: this, host: config.host, peers: config.peers,
+      newId: () => config.secret().slice(0, 32),
+      when: (look, late, done) => this.#when(look, late, done),
+      changed: () => this.#keepUp(),
+    });
     this.role = new PrimaryRole({
       clock, storage, load,
       wanted: () => {
         const { isPrimary, history, groupSecret: secret } = this.record ?? {};
-        return this.#isActive && isPrimary && history && secret ? { history, secret } : undefined;
+        const mayServe = this.#isActive && isPrimary && !this.succession.isDeposed;
+        return mayServe && history && secret ? { history, secret } : undefined;
       },
+      recover: (note, done) => this.succession.recover(note, done),
+      ahead: (running) => this.succession.onAhead(running),
       options: {
         app, dev,
         claimsOf: (token) => this.#claimsOf(token),
@@ -98,7 +112,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       met: (link, binding, send) => {
         if (this.links.has(link) || this.#isStopped) return;
         this.links.set(link, new GroupLink(this, binding, {
-          send, check: (signed, then) => peers.members.check(link, signed, then),
+          send, check: (...given) => peers.members.check(link, ...given),
         }));
         this.#keepUp();
       },
@@ -147,16 +161,24 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
 
   get state(): GroupState {
     const { record } = this;
-    const problem = this.role.error ?? this.#error;
+    const problem = this.#problem;
     const error = problem && { code: problem.code, message: problem.message };
     if (record === undefined) return { ...NO_GROUP, error };
     const { user, primary, isMember, isPrimary } = record;
+    const { views, isDeputy, lacks } = this.succession;
     return {
-      ...NO_GROUP, user, primary, error,
-      role: isPrimary === true ? 'primary' : isMember ? 'member' : 'joining',
+      user, primary, error, lacks,
+      role: isPrimary === true ? 'primary' : isDeputy ? 'deputy' : isMember ? 'member' : 'joining',
+      deputy: views?.own.view.deputy?.user,
+      view: views?.own.view.number,
+      split: views?.rivals.map(({ view }) => ({ primary: view.primary.user, view: view.number })) ?? [],
       members: this.roster.members,
       isReached: this.#config.host.machine.links.some(({ state }) => state === 'live'),
     };
+  }
+
+  get #problem(): OxbowError | undefined {
+    return this.role.error ?? this.#error ?? this.succession.split;
   }
 
   // ---- commands
@@ -177,10 +199,11 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       const late = this.#whyNot(user, undefined) ?? (store.spaces.length > 0 ? leftOver() : undefined);
       if (late !== undefined) return ended(failed(late));
       const [groupSecret, history] = [secret(), secret().slice(0, 32)];
-      const record: GroupRecord = {
-        key: code.keyOf(groupSecret).publicKey, user, secret: secret(), isMember: true,
-        history, primary: user, groupSecret, isPrimary: true,
-      };
+      const key = code.keyOf(groupSecret);
+      const founder = { key: key.publicKey, user, secret: secret(), isMember: true, groupSecret };
+      const first = { id: history, history, primary: selfOf(founder) };
+      const own = signView([], first, (text) => key.sign(text));
+      const record = withViews(founder, { own, rivals: [] });
       store.begin({ history }, (begun) => (begun.ok ? this.change(() => record, ended) : ended(begun)));
     }, (error) => done(failed(error)));
   }
@@ -291,7 +314,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
 
   // ---- what the links and the transport ask
 
-  answered({ history, user: primary }: Serving, refusal: OxbowError | undefined): void {
+  answered(refusal: OxbowError | undefined): void {
     const { record } = this;
     const reportFailure: Done<void> = (saved) => { if (!saved.ok) this.#fail(saved.error); };
     if (refusal === undefined) {
@@ -300,7 +323,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       this.#hurry();
       if (record?.isMember === true && record.invitation === undefined) return this.#keepUp();
       return this.change((known) =>
-        known && { ...known, isMember: true, invitation: undefined, history, primary },
+        known && { ...known, isMember: true, invitation: undefined },
       reportFailure);
     }
     this.#fail(refusal);
@@ -364,11 +387,12 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     if (this.role.error !== undefined) this.door?.giveUp(this.role.error);
     if (this.#isActive) {
       for (const link of this.links.values()) link.keepUp();
+      this.succession.keepUp();
       if (this.record?.isMember === true) this.#prepare(peers);
       if (this.#evicted !== host.storage.evicted) this.#saveAgain();
     }
     for (const look of [...this.#waits]) look();
-    this.#report(this.role.error ?? this.#error);
+    this.#report(this.#problem);
     changed();
   }
 

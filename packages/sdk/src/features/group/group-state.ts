@@ -10,6 +10,12 @@ export interface GroupState {
   readonly primary: string | undefined;
   /** The user whose device can take over. */
   readonly deputy: string | undefined;
+  /** The number of the view that this device follows. It grows with each change of these roles. */
+  readonly view: number | undefined;
+  /** The other sides, if the group is split. See `endSplit`. */
+  readonly split: readonly { readonly primary: string; readonly view: number }[];
+  /** On the deputy: the spaces of which it has no copy yet. It gets them from the primary itself. */
+  readonly lacks: readonly string[];
   readonly members: readonly GroupMember[];
   /**
    * True while this device is connected with the primary, or is the primary. Otherwise its updates
@@ -22,5 +28,5 @@ export interface GroupState {
 
 export const NO_GROUP: GroupState = {
   role: 'none', user: undefined, primary: undefined, deputy: undefined, members: [],
-  isReached: false, error: undefined,
+  view: undefined, split: [], lacks: [], isReached: false, error: undefined,
 };

@@ -29,6 +29,7 @@ import {
 } from './machine/invitation.js';
 import type { PrimaryCode } from './primary-code.js';
 import { withRoster } from './roster.js';
+import type { TakeOverOptions } from './take-over.js';
 
 export interface GroupOptions {
   /**
@@ -51,6 +52,11 @@ const COMMANDS = {
   checkTicket: (host: GroupHost, id: string, done: Done<void>) => host.checkTicket(id, done),
   awaitJoin: (host: GroupHost, id: string, done: Done<void>) => host.awaitJoin(id, done),
   remove: (host: GroupHost, user: string, done: Done<void>) => host.remove(user, done),
+  nameDeputy: (host: GroupHost, user: string, done: Done<void>) =>
+    host.succession.nameDeputy(user, done),
+  takeOver: (host: GroupHost, options: TakeOverOptions, done: Done<void>) =>
+    host.succession.takeOver(options, done),
+  endSplit: (host: GroupHost, _: null, done: Done<void>) => host.succession.endSplit(done),
 };
 
 type Command = keyof typeof COMMANDS;
@@ -143,6 +149,35 @@ export class Group extends GroupTransport {
    */
   async remove(user: string): Promise<void> {
     await this.#do('remove', user);
+  }
+
+  /**
+   * On the primary: makes the connected device of that user the deputy, in place of the former one.
+   * Resolves when it has the group's key and all spaces. Errors: `deputy-unreachable`,
+   * `group-not-primary`, `primary-full`, `bad-argument`.
+   */
+  async nameDeputy(user: string): Promise<void> {
+    await this.#do('nameDeputy', user);
+  }
+
+  /**
+   * On the deputy: makes this device the primary, for good. It first fetches the newest commits
+   * that any connected device has. Authors find later commits in `conflicts`, as `rolled-back`.
+   * Errors: `not-deputy`, `primary-reached`, `deputy-behind`, `primary-full`, `part-unavailable`,
+   * and those of a store.
+   */
+  async takeOver(options: TakeOverOptions = {}): Promise<void> {
+    mustBeOptions(options, 'takeOver({ force: true })');
+    await this.#do('takeOver', options);
+  }
+
+  /**
+   * On the primary of the side that shall stay: ends the other sides in `state.split`. Their devices
+   * follow this primary, and find their commits since the split in `conflicts`. Errors:
+   * `group-not-primary`, and those of a store.
+   */
+  async endSplit(): Promise<void> {
+    await this.#do('endSplit', null);
   }
 
   /**

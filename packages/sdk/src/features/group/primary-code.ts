@@ -5,7 +5,9 @@
  */
 import type { Done, Storage } from '../../drivers/storage/storage.js';
 import type { AppDefinition } from '../../model/index.js';
-import type { OxbowError, Revocations, SpaceId } from '../../protocol/index.js';
+import type {
+  CommitEntry, KeyText, LedgerLine, OxbowError, Revocations, Row, SpaceId,
+} from '../../protocol/index.js';
 
 /** The module `@oxbow/server/in-page`. */
 export interface PrimaryCode {
@@ -20,10 +22,32 @@ export interface PrimaryStore {
   /** Undefined: the store is empty. */
   readonly history: string | undefined;
   readonly spaces: readonly SpaceId[];
-  /** Begins a history in one atomic write, while no server runs. The data stays. */
-  begin(start: { readonly history: string }, done: Done<void>): void;
+  /** The text that came with `begin`. */
+  readonly note: string | undefined;
+  /**
+   * Begins a history in one atomic write, while no server runs. `spaces` replace all data. Without
+   * them, the data stays.
+   */
+  begin(
+    start: {
+      readonly history: string;
+      readonly note?: string;
+      readonly spaces?: readonly SpaceImage[] | undefined;
+    },
+    done: Done<void>,
+  ): void;
   serve(options: ServeOptions, events: ServeEvents): PrimaryServer;
   close(done: Done<void>): void;
+}
+
+/** All committed data of a space. */
+export interface SpaceImage {
+  readonly space: SpaceId;
+  readonly head: { readonly csn: number; readonly at: number; readonly lamport: number };
+  readonly rows: readonly { readonly table: string; readonly key: KeyText; readonly row: Row }[];
+  readonly ledger: readonly LedgerLine[];
+  /** The newest commits, without gaps. */
+  readonly entries: readonly CommitEntry[];
 }
 
 /** Rights by the name of a space, or by a pattern such as `cal/*`, as in a token. */
@@ -46,6 +70,10 @@ export interface ServeEvents {
   ready(): void;
   /** The server cannot commit for now, and tries again by itself. Undefined: that has passed. */
   troubled(error: OxbowError | undefined): void;
+  /** A space has got its first commit. */
+  grew(): void;
+  /** A client has commits of this history that the store lacks. */
+  ahead(): void;
   /** The server has stopped working. */
   failed(error: OxbowError): void;
 }

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../drivers/clock.js';
 import type { Done, Storage } from '../../drivers/storage/storage.js';
-import { OxbowError } from '../../protocol/index.js';
+import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { PrimaryCode, PrimaryServer, PrimaryStore, ServeOptions } from './primary-code.js';
 
 export interface PrimaryRoleParts {
@@ -15,6 +15,10 @@ export interface PrimaryRoleParts {
   /** Undefined: no server shall run. */
   readonly wanted: () => { readonly history: string; readonly secret: string } | undefined;
   readonly options: Omit<ServeOptions, 'secret'>;
+  /** The store has another history than the wanted one. Perhaps the wish is outdated. */
+  readonly recover: (note: string | undefined, done: (isRecovered: boolean) => void) => void;
+  /** See `ServeEvents.ahead`. */
+  readonly ahead: (running: RunningPrimary) => void;
   /** `running` or `error` has changed. */
   readonly changed: () => void;
 }
@@ -27,6 +31,7 @@ export interface OpenedPrimary {
 export interface RunningPrimary {
   readonly history: string;
   readonly server: PrimaryServer;
+  spaces(): readonly SpaceId[];
   sign(text: string): string;
 }
 
@@ -121,8 +126,11 @@ export class PrimaryRole {
   #start({ code, store }: OpenedPrimary, history: string, secret: string): void {
     // An empty store would look like a restore, and all replicas would give up their rows.
     if (store.history !== history) {
-      this.#failed(new OxbowError('primary-lost', 'This device is the primary, but its store no longer has the commits of the group. Let the deputy take over.'));
-      return this.keepUp();
+      const end = this.#step();
+      return this.#parts.recover(store.note, (isRecovered) => {
+        if (!isRecovered) this.#failed(new OxbowError('primary-lost', 'This device is the primary, but its store no longer has the commits of the group. Let the deputy take over, or call takeOver() here.'));
+        end();
+      });
     }
     // The server may tell something during the call, or after it was stopped.
     const later = (task: () => void): void => this.#parts.clock.soon(() => {
@@ -137,13 +145,15 @@ export class PrimaryRole {
         this.error = undefined;
       }),
       troubled: (error) => later(() => { this.error = error; }),
+      grew: () => later(() => undefined),
+      ahead: () => later(() => this.#started && this.#parts.ahead(this.#started)),
       failed: (error) => later(() => {
         this.#failed(error);
         this.keepUp();
       }),
     });
     const key = code.keyOf(secret);
-    this.#started = { history, server, sign: (text) => key.sign(text) };
+    this.#started = { history, server, spaces: () => store.spaces, sign: (text) => key.sign(text) };
   }
 
   #stop({ server }: RunningPrimary): void {

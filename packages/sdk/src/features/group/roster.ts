@@ -30,6 +30,8 @@ export interface InvitationRow {
   readonly id: string;
   readonly user: string;
   readonly spaces: SpaceRights;
+  /** It ends with its history, because the commit that says who has used it may be lost. */
+  readonly history: string;
   /** By the primary's clock. */
   readonly endsAt: number;
   /** The device that has joined with it. */
@@ -40,6 +42,8 @@ const tables = {
   oxbowMember: table<MemberRow>()({ key: 'id' }),
   oxbowDevice: table<{ readonly id: string; readonly user: string }>()({ key: 'id' }),
   oxbowInvitation: table<InvitationRow>()({ key: 'id' }),
+  /** So the deputy knows what to open, and what it lacks. */
+  oxbowSpace: table<{ readonly id: SpaceId }>()({ key: 'id' }),
 };
 
 const change = backendMutation<typeof tables>();
@@ -54,7 +58,7 @@ const rosterApp = defineApp({
       tx.oxbowDevice.put({ id: device, user });
     }),
     /** The link of an invitation ends with the next one, and so does its ticket. */
-    oxbowInvite: change<{ id: string; user: string; spaces: SpaceRights; validMs: number }>(
+    oxbowInvite: change<Omit<InvitationRow, 'endsAt' | 'usedBy'> & { validMs: number }>(
       (tx, { validMs, ...invitation }, { serverNow }) => {
         for (const former of tx.oxbowInvitation.all()) {
           if (former.endsAt > 0) tx.oxbowInvitation.put({ ...former, endsAt: 0 });
@@ -70,6 +74,9 @@ const rosterApp = defineApp({
       tx.oxbowMember.put({ id: user, spaces, revokedAt: tx.oxbowMember.get(user)?.revokedAt ?? 0 });
       tx.oxbowDevice.put({ id: device, user });
       return undefined;
+    }),
+    oxbowList: change<{ spaces: readonly SpaceId[] }>((tx, { spaces }) => {
+      for (const id of spaces) tx.oxbowSpace.put({ id });
     }),
     oxbowRemove: change<{ user: string }>((tx, { user }, { serverNow }) => {
       // The newest list of revocations counts, so each one needs a later time.
@@ -105,10 +112,12 @@ export interface Roster {
   readonly members: readonly GroupMember[];
   readonly invitations: readonly InvitationRow[];
   readonly revocations: Revocations;
+  /** All spaces but `.group`. The primary lists them only while it has a deputy. */
+  readonly spaces: readonly SpaceId[];
 }
 
 export const NOBODY: Roster = {
-  members: [], invitations: [], revocations: { madeAt: 0, revoked: [] },
+  members: [], invitations: [], spaces: [], revocations: { madeAt: 0, revoked: [] },
 };
 
 export function readRoster(space: SpaceReplica): Roster {
@@ -123,6 +132,7 @@ export function readRoster(space: SpaceReplica): Roster {
         user, spaces, devices: devices.filter((one) => one.user === user).map(({ id }) => id),
       })),
       invitations: tx.oxbowInvitation.all(),
+      spaces: tx.oxbowSpace.all().map(({ id }) => id),
       revocations: { madeAt: newestRevocation(members), revoked },
     };
   }, { view: 'committed' });
@@ -147,6 +157,6 @@ export function whyUnusable(invitation: InvitationRow | undefined, now: number):
 export function rosterError(code: string): OxbowError {
   if (code === UNKNOWN) return new OxbowError('invitation-invalid', 'The primary does not know this invitation. Ask it for a new one.');
   if (code === 'invitation-used') return new OxbowError('invitation-used', 'A device has joined with this invitation already. Ask the primary for a new one.');
-  if (code === 'invitation-ended') return new OxbowError('invitation-ended', 'This invitation is too old, or a newer one has replaced it. Ask the primary for a new one.');
+  if (code === 'invitation-ended') return new OxbowError('invitation-ended', 'This invitation is too old, or a newer one or another primary has replaced it. Ask the primary for a new one.');
   return new OxbowError('group-not-primary', `The members were not changed (${code}). Try again on the primary.`);
 }

@@ -3,7 +3,7 @@
  * their certificates, and signatures. The features are loaded apart, so none imports another.
  */
 import type {
-  Certificate, FileAsk, FileSlice, ReplicaId, SignatureCheck, SignedPresence, SpaceId,
+  Certificate, FileAsk, FileSlice, OxbowError, ReplicaId, SignatureCheck, SignedPresence, SpaceId,
 } from '../../protocol/index.js';
 import type { LinkId } from '../primitives/outputs.js';
 
@@ -23,8 +23,8 @@ export interface MemberLinks {
   wallMs(): number;
   /** Signs with the key of one of our replica ids. */
   sign(replica: ReplicaId, text: string, then: (signature: string) => void): void;
-  /** Ends the link if the signature is not valid. Later frames of the link wait. */
-  check(link: LinkId, check: SignatureCheck, then: () => void): void;
+  /** Ends the link if the signature is not valid, and reports `forged`. Later frames wait. */
+  check(link: LinkId, check: SignatureCheck, then: () => void, forged?: OxbowError): void;
   /** Presence follows its author's certificate, unless the other side has that. */
   send(link: LinkId, message: SignedPresence | FileAsk | FileSlice): void;
 }

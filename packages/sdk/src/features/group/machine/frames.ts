@@ -5,9 +5,12 @@
  * | message | from | meaning |
  * | --- | --- | --- |
  * | `greet` | both | I am in the group whose key gives this tag |
+ * | `view` | both | a signed view: my own, or a rival (views.ts) |
  * | `serving`, `stopped` | primary | I run the server of this history, or no longer |
  * | `enter` | member | this is my device, and perhaps an invitation |
  * | `admitted`, `refused` | primary | the answer; `refused` also comes when a user is removed |
+ * | `key` | primary | you are the deputy, and this is the group's private key |
+ * | `copied` | deputy | I have saved the key, and have so many spaces |
  * | `open` | member | a new tunnel: a connection to the server |
  * | `close` | both | the end of a tunnel |
  *
@@ -15,6 +18,7 @@
  * JSON, which would escape each quote in it.
  */
 import { OxbowError } from '../../../protocol/index.js';
+import { VIEW_CHARS_MAX } from './view.js';
 
 export interface Enter {
   readonly kind: 'enter';
@@ -33,6 +37,9 @@ export interface Serving {
 
 export type GroupMessage =
   | { readonly kind: 'greet'; readonly tag: string }
+  | { readonly kind: 'view'; readonly text: string; readonly signature: string }
+  | { readonly kind: 'key'; readonly secret: string }
+  | { readonly kind: 'copied'; readonly spaces: number }
   | Serving
   | { readonly kind: 'stopped' }
   | Enter
@@ -59,10 +66,24 @@ export function decodeGroupMessage(frame: string): GroupMessage | undefined {
     if (typeof value === 'string' && value.length <= charsMax) return value;
     throw badFrame(`has no valid '${name}'`);
   };
+  const integer = (name: string): number => {
+    const value = fields.get(name);
+    if (typeof value === 'number' && Number.isSafeInteger(value)) return value;
+    throw badFrame(`has no valid '${name}'`);
+  };
   const kind = text('kind');
   switch (kind) {
     case 'greet':
       return { kind, tag: text('tag') };
+    case 'view':
+      return { kind, text: text('text', VIEW_CHARS_MAX), signature: text('signature') };
+    case 'key': {
+      const secret = text('secret');
+      if (/^[0-9a-f]{64}$/.test(secret)) return { kind, secret };
+      throw badFrame("has no valid 'secret'");
+    }
+    case 'copied':
+      return { kind, spaces: integer('spaces') };
     case 'serving':
       return { kind, user: text('user'), history: text('history'), signature: text('signature') };
     case 'enter': {
@@ -75,11 +96,8 @@ export function decodeGroupMessage(frame: string): GroupMessage | undefined {
     case 'refused':
       return { kind, code: text('code'), message: text('message') };
     case 'open':
-    case 'close': {
-      const tunnel = fields.get('tunnel');
-      if (typeof tunnel === 'number' && Number.isSafeInteger(tunnel)) return { kind, tunnel };
-      throw badFrame("has no valid 'tunnel'");
-    }
+    case 'close':
+      return { kind, tunnel: integer('tunnel') };
     default:
       return undefined;
   }

@@ -4,20 +4,26 @@
  *
  *   member                        primary
  *     │◄─────────── greet ──────────►│   a stranger learns nothing from the tag
+ *     │◄─────────── view ───────────►│   also between two members
  *     │◄────────── serving ──────────│   signed, so no secret goes to anybody else
  *     │──────────── enter ──────────►│
  *     │◄───── admitted, refused ─────│   only admitted devices reach the server
+ *     │◄───────── key, copied ──────►│   only with the device that the view names as deputy
  *     │◄───── open, data, close ────►│
  *
  * A device may found, join or take over while its links are open. So `keepUp` compares what was
  * said with what holds now, and says the difference.
  */
-import { OxbowError, type LinkBinding, type SignatureCheck } from '../../../protocol/index.js';
+import {
+  OxbowError, type LinkBinding, type SignatureCheck, type Signed,
+} from '../../../protocol/index.js';
 import {
   decodeGroupMessage, encodeGroupMessage, type Enter, type GroupMessage, type Serving,
 } from './frames.js';
 import type { GroupRecord } from './record.js';
 import { deviceOf, hashOf } from './secrets.js';
+import { readView, viewCheck, type SignedView } from './view.js';
+import { isKnown, type Views } from './views.js';
 
 /** One end of a connection to the server. */
 export interface TunnelEnd {
@@ -37,17 +43,31 @@ export interface Door {
   accept(client: TunnelEnd): TunnelEnd;
 }
 
+/** Views and the deputy, as a link sees them. */
+export interface LinkSuccession {
+  readonly views: Views | undefined;
+  /** On the deputy, once it has saved the key: how many spaces it has. */
+  readonly copied: number | undefined;
+  /** The signature is checked. */
+  met(view: SignedView): void;
+  /** The primary has sent the group's private key. */
+  gotKey(secret: string): void;
+  /** `copied` of a link has changed. */
+  changed(): void;
+}
+
 export interface GroupLinkOwner {
+  readonly succession: LinkSuccession;
   readonly record: GroupRecord | undefined;
   readonly door: Door | undefined;
   /** The primary has answered our `enter`. */
-  answered(serving: Serving, refusal: OxbowError | undefined): void;
+  answered(refusal: OxbowError | undefined): void;
 }
 
 export interface GroupLinkOutputs {
   send(frame: string): void;
-  /** Ends the link if the signature is not valid. Later frames wait. */
-  check(check: SignatureCheck, then: () => void): void;
+  /** Ends the link if the signature is not valid. Later frames wait. `forged`: is reported then. */
+  check(check: SignatureCheck, then: () => void, forged?: OxbowError): void;
 }
 
 export class GroupLink {
@@ -60,15 +80,20 @@ export class GroupLink {
   #key: string | undefined;
   #theirTag: string | undefined;
   #isOfGroup = false;
+  /** The ids of those of our views that the other side was sent. */
+  #told: readonly string[] = [];
 
   // If the other side is the primary:
   #serving: Serving | undefined;
   #entered: Enter | undefined;
   #isAdmitted = false;
+  #copiedTold: number | undefined;
 
   // If we are the primary:
   #door: Door | undefined;
   #guest: { readonly device: string; rights: string | undefined } | undefined;
+  /** Set while the other side is the deputy. It was sent the key then. */
+  #deputy: { copied?: number } | undefined;
   #isAdmitting = false;
   /** Only the newest `enter` waits for the one before it. */
   #nextEnter: Enter | undefined;
@@ -94,6 +119,11 @@ export class GroupLink {
     return this.#guest?.device;
   }
 
+  /** On the primary: how many spaces the other side has, if it is the deputy and has the key. */
+  get copied(): number | undefined {
+    return this.#deputy?.copied;
+  }
+
   say(message: GroupMessage): void {
     this.#out.send(encodeGroupMessage(message));
   }
@@ -108,8 +138,10 @@ export class GroupLink {
       this.say({ kind: 'greet', tag: record === undefined ? '' : tagOf(record.key, here, there) });
     }
     if (record === undefined || !this.#isOfGroup) return;
+    this.#tellViews();
     this.#keepUpAsPrimary(record);
     this.#keepUpAsMember(record);
+    this.#keepUpDeputy(record);
   }
 
   /** Errors: `bad-frame`. */
@@ -124,6 +156,16 @@ export class GroupLink {
     switch (message.kind) {
       case 'data':
         return this.#tunnels.get(message.tunnel)?.send(message.frame);
+      case 'view':
+        return this.#onView(message);
+      case 'key':
+        // Only the primary that we follow has admitted us.
+        if (this.#isAdmitted) this.#owner.succession.gotKey(message.secret);
+        this.#copiedTold = undefined;
+        return this.keepUp();
+      case 'copied':
+        if (this.#deputy !== undefined) this.#deputy.copied = message.spaces;
+        return this.#owner.succession.changed();
       case 'serving':
         return this.#onServing(message);
       case 'stopped':
@@ -162,7 +204,46 @@ export class GroupLink {
     this.#isOfGroup = this.#key !== undefined && this.#theirTag === tagOf(this.#key, there, here);
     this.#serving = this.#entered = this.#door = this.#guest = this.#nextEnter = undefined;
     this.#isAdmitted = false;
+    this.#told = [];
+    this.#deputy = undefined;
     this.#closeTunnels();
+  }
+
+  // ---- views
+
+  #tellViews(): void {
+    const { views } = this.#owner.succession;
+    const all = views === undefined ? [] : [views.own, ...views.rivals];
+    const told = this.#told;
+    this.#told = all.map(({ view }) => view.id);
+    for (const { view, signed } of all) {
+      if (!told.includes(view.id)) this.say({ kind: 'view', ...signed });
+    }
+  }
+
+  #onView({ text, signature }: Signed): void {
+    const { succession } = this.#owner;
+    const key = this.#key;
+    const met = readView({ text, signature });
+    if (key === undefined || (succession.views && isKnown(succession.views, met))) return;
+    this.#out.check(viewCheck(key, met.signed), () => {
+      if (key === this.#key) succession.met(met);
+    }, viewForged());
+  }
+
+  /** The key goes only to the device that has proved its secret on this link, inside DTLS. */
+  #keepUpDeputy({ groupSecret: secret }: GroupRecord): void {
+    const { views, copied } = this.#owner.succession;
+    const named = views?.own.view.deputy?.device;
+    if (secret === undefined || named === undefined || named !== this.#guest?.device) {
+      this.#deputy = undefined;
+    } else if (this.#deputy === undefined) {
+      this.#deputy = {};
+      this.say({ kind: 'key', secret });
+    }
+    if (!this.#isAdmitted || copied === undefined || copied === this.#copiedTold) return;
+    this.#copiedTold = copied;
+    this.say({ kind: 'copied', spaces: copied });
   }
 
   // ---- as a member
@@ -192,7 +273,7 @@ export class GroupLink {
   #onAnswer(refusal: OxbowError | undefined): void {
     if (this.#serving === undefined || this.#entered === undefined) return;
     this.#isAdmitted = refusal === undefined;
-    this.#owner.answered(this.#serving, refusal);
+    this.#owner.answered(refusal);
   }
 
   #leavePrimary(): void {
@@ -249,6 +330,8 @@ export class GroupLink {
     if (device !== this.#guest?.device || rights !== this.#guest.rights) this.#closeTunnels();
     this.#guest = { device, rights };
     this.say({ kind: 'admitted' });
+    this.#deputy = undefined;
+    this.keepUp();
   }
 
   #refuse({ code, message }: OxbowError): void {
@@ -295,13 +378,18 @@ export class GroupLink {
 const TUNNELS_MAX = 16;
 
 const follows = (record: GroupRecord, history: string): boolean =>
-  record.isPrimary !== true && (record.history ?? history) === history;
+  record.isPrimary !== true && record.history === history;
 
 const tagOf = (key: string, from: string, to: string): string => hashOf('greet', key, from, to);
 
 const signableServing = (
   { user, history }: Pick<Serving, 'user' | 'history'>, from: string, to: string,
 ): string => JSON.stringify(['serving', user, history, from, to]);
+
+const viewForged = (): OxbowError => new OxbowError(
+  'view-forged',
+  "A connected device has sent a view that the group's key has not signed. The view was ignored, and the connection has ended. Remove that member if it happens again.",
+);
 
 const removed = (): OxbowError => new OxbowError(
   'group-removed',

@@ -2,8 +2,11 @@
  * What a device remembers of its group. The record lies in the replica's own store, so a replica
  * belongs to one group, and deleting the store ends the membership of the device.
  */
-import { OxbowError } from '../../../protocol/index.js';
+import { OxbowError, type Signed } from '../../../protocol/index.js';
 import { sealed, unsealed } from '../../../replica/disk/store-keys.js';
+import { deviceOf } from './secrets.js';
+import type { GroupDevice } from './view.js';
+import { textsOf, type Views } from './views.js';
 
 export interface GroupRecord {
   /** The public key of the group. */
@@ -15,13 +18,30 @@ export interface GroupRecord {
   readonly isMember: boolean;
   /** The secret of an invitation that the primary has not answered yet. */
   readonly invitation?: string | undefined;
+  /** See `textsOf`. `withViews` takes the next fields from them. */
+  readonly views?: readonly Signed[] | undefined;
   /** The history of the primary that this device follows, and that primary's user. */
   readonly history?: string | undefined;
   readonly primary?: string | undefined;
-  /** The private key of the group. */
+  /** The private key of the group. Only the primary and the deputy have it. */
   readonly groupSecret?: string | undefined;
   /** This device runs the server. It has `history` and `groupSecret` then. */
   readonly isPrimary?: boolean | undefined;
+}
+
+export const selfOf = ({ user, secret }: GroupRecord): GroupDevice =>
+  ({ user, device: deviceOf(secret) });
+
+/** A device that the view no longer names forgets the key, and so can never serve again. */
+export function withViews(record: GroupRecord, views: Views): GroupRecord {
+  const { history, primary, deputy } = views.own.view;
+  const { device } = selfOf(record);
+  const isNamed = primary.device === device || deputy?.device === device;
+  const groupSecret = isNamed ? record.groupSecret : undefined;
+  return {
+    ...record, views: textsOf(views), history, primary: primary.user, groupSecret,
+    isPrimary: primary.device === device && groupSecret !== undefined,
+  };
 }
 
 /** Keys of spaces begin with a name, which is never empty. */

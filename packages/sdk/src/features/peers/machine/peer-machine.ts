@@ -111,9 +111,9 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     wallMs: () => this.#talkParts.wallMs(),
     sign: (replica, text, then) =>
       this.#signatures.sign(replica, [text], ([signature = '']) => then(signature)),
-    check: (link, check, then) => {
+    check: (link, check, then, forged) => {
       const end = this.#ends.get(link);
-      if (end !== undefined) this.#check(end, { others: [check] }, then);
+      if (end !== undefined) this.#check(end, { others: [check] }, then, forged);
     },
     send: (link, message) => {
       const author = message.kind === 'signed-presence'
@@ -928,11 +928,12 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   }
 
   /** Ends the link if a signature is not valid. Later frames of the link wait. */
-  #check(end: PeerEnd, proof: Proof, then: () => void): void {
+  #check(end: PeerEnd, proof: Proof, then: () => void, forged?: OxbowError): void {
     end.isChecking = true;
     this.#signatures.check(proof, (isValid) => {
       end.isChecking = false;
       if (!this.#ends.has(end.guest.link)) return;
+      if (!isValid && forged) this.#machine.report(forged);
       if (!isValid) return end.guest.refuse(new OxbowError('forged', 'A signature is not valid.'));
       then();
       this.#read(end);

@@ -1,0 +1,138 @@
+/**
+ * What a deputy does before it takes over. Nothing here writes, so it can stop at any point.
+ *
+ * 1. It opens all spaces of the group.
+ * 2. It takes a snapshot of the connected devices, and refuses if one of them reaches the primary.
+ * 3. It waits until the peers have brought it the newest commits that the snapshot names.
+ * 4. It copies its committed rows and its ledger. Without the ledger, the new primary would run an
+ *    update again whose author has missed the commit.
+ */
+import type { Done } from '../../drivers/storage/storage.js';
+import { failed, succeeded } from '../../drivers/storage/store-queue.js';
+import type { ReplicaHost } from '../../host/replica-host.js';
+import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import type { PeerSnapshot, SpaceNote } from '../../replica/links/peer-snapshot.js';
+import type { SpaceReplica } from '../../replica/space/space.js';
+import type { PeerMachine } from '../peers/machine/peer-machine.js';
+import { takeSnapshot } from '../peers/machine/snapshot/taking.js';
+import { stored } from '../stored-spaces/stored.js';
+import type { SpaceImage } from './primary-code.js';
+import { GROUP_SPACE } from './roster.js';
+
+export interface TakeOverOptions {
+  /**
+   * Take over although this device lacks spaces or commits. The authors of these commits find them
+   * in `conflicts`. Default: false.
+   */
+  readonly force?: boolean | undefined;
+}
+
+export interface TakeOverParts {
+  readonly host: ReplicaHost;
+  readonly peers: PeerMachine;
+  /** That of the primary whose place is taken. */
+  readonly history: string;
+  readonly force: boolean;
+  /** The spaces that the primary has listed. More may arrive with the commits of `.group`. */
+  readonly listed: () => readonly SpaceId[];
+  /** A primary lists its spaces only while it has a deputy. */
+  readonly isListComplete: boolean;
+}
+
+/** Devices need up to 5 s to notice that the primary is gone, and 2 s more until they say so. */
+const NOTICE_MS = 8_000;
+/** How long the deputy waits for commits while none arrives. */
+const FETCH_MS = 10_000;
+const SNAPSHOT_MS = 3_000;
+const PAUSE_MS = 500;
+
+/**
+ * `done` gets the function that copies the spaces. Errors: `primary-reached`, `deputy-behind`, and
+ * those of reading the store.
+ */
+export function prepareTakeOver(
+  parts: TakeOverParts, done: Done<() => readonly SpaceImage[] | OxbowError>,
+): void {
+  const { host, peers, history, force } = parts;
+  const { clock } = host.config;
+  const noticedMs = host.now + NOTICE_MS;
+  const progress = { commits: -1, atMs: 0 };
+
+  const look = (own: readonly SpaceId[]): void => {
+    const names = [...new Set([GROUP_SPACE, ...own, ...parts.listed()])];
+    openAll(host, names, (opened) => {
+      if (!opened.ok) return done(opened);
+      const spaces = opened.value;
+      takeSnapshot(peers, { spaces: names, timeoutMs: SNAPSHOT_MS }, host.now, (snapshot) => {
+        const again = (): void => void clock.after(PAUSE_MS, () => look(own));
+        const reaching = snapshot.devices
+          .find(({ spaces: { [GROUP_SPACE]: note } }) => note?.history === history && note.hasServer);
+        if (reaching !== undefined) {
+          return host.now < noticedMs ? again() : done(failed(primaryReached(reaching.user)));
+        }
+        const commits = [...spaces.values()].reduce((sum, { csn }) => sum + csn, 0);
+        if (commits > progress.commits) Object.assign(progress, { commits, atMs: host.now });
+        const behind = [...spaces].filter(([space, { head }]) => (head.history === history ? head.csn : 0)
+          < newestIn(snapshot, space, history)).map(([space]) => space);
+        const isWaiting = behind.length > 0 || parts.listed().some((space) => !spaces.has(space));
+        if (isWaiting && host.now < progress.atMs + FETCH_MS) return again();
+        const missing = parts.listed().filter((space) => lacks(host, space, history));
+        const lacking = [...new Set([...behind, ...missing])];
+        if (!force && (lacking.length > 0 || !parts.isListComplete)) {
+          return done(failed(deputyBehind(lacking)));
+        }
+        // Loading the server's code takes a while, so the primary may be back by then.
+        clock.soon(() => done(succeeded(() =>
+          (host.machine.links.some(({ state }) => state === 'live')
+            ? primaryReached(undefined) : [...spaces].map(imageOf)))));
+      });
+    });
+  };
+  stored(host, (own) => (own.ok ? look(own.value) : done(own)));
+}
+
+/** True if this device has no copy of the space from that history. */
+export const lacks = (host: ReplicaHost, space: SpaceId, history: string): boolean =>
+  host.machine.space(space)?.head.history !== history;
+
+function newestIn({ devices }: PeerSnapshot, space: SpaceId, history: string): number {
+  const notes = devices.flatMap(({ spaces }): SpaceNote | [] => spaces[space] ?? []);
+  return Math.max(0, ...notes.filter((note) => note.history === history).map(({ csn }) => csn));
+}
+
+function openAll(
+  host: ReplicaHost, names: readonly SpaceId[], done: Done<ReadonlyMap<SpaceId, SpaceReplica>>,
+): void {
+  const spaces = new Map<SpaceId, SpaceReplica>();
+  const next = (): void => {
+    const space = names[spaces.size];
+    if (space === undefined) return done(succeeded(spaces));
+    host.open(space, (opened) => {
+      if (!opened.ok) return done(opened);
+      spaces.set(space, opened.value);
+      next();
+    }, 'call');
+  };
+  next();
+}
+
+function imageOf([space, replica]: readonly [SpaceId, SpaceReplica]): SpaceImage {
+  const base = replica.snapshot();
+  const { csn, at, lamport, ledger } = base;
+  const pages = { [Symbol.iterator]: () => base.pages() };
+  const rows = [...pages].flatMap(({ table, rows: inPage }) =>
+    inPage.map(([key, row]) => ({ table, key, row })));
+  // With these, the server recognizes an update that comes again under a new id.
+  const entries = replica.insides.state.kept.entries();
+  return { space, head: { csn, at, lamport }, rows, ledger, entries };
+}
+
+const primaryReached = (user: string | undefined): OxbowError => new OxbowError(
+  'primary-reached',
+  `${user === undefined ? 'This device' : `A device of '${user}'`} still reaches the primary. Close the primary before you take over.`,
+);
+
+const deputyBehind = (spaces: readonly SpaceId[]): OxbowError => new OxbowError(
+  'deputy-behind',
+  `This device ${spaces.length === 0 ? 'may lack spaces' : `lacks commits of ${spaces.slice(0, 5).map((space) => `'${space}'`).join(', ')}`}. Connect it with the primary once more, or accept the loss with takeOver({ force: true }).`,
+);
