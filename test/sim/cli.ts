@@ -11,7 +11,8 @@
  * some clusters refuse updates while they do not know the time.
  * --history 1: the servers keep the past of rows, and programs read it.
  * --postgres 1: the servers have no disks, and share a database with its own faults (database.ts).
- * --peers 1: the programs also sync with each other.
+ * --peers 1: the programs also sync with each other. --snapshots 1 (--world snapshots): they take
+ * snapshots, too, and what they say about their disks is checked.
  * --sharing 1: users work across spaces that are not all open. With it, --rights 1: some have only
  * the right `w`. --rights 2: also, rights end. --erasure 1: spaces are deleted. --files 1: people
  * carry files of unsynced updates. --closing 1: clients close spaces and open them again.
@@ -41,13 +42,13 @@ import { runSeed, type RunResult } from './run.js';
 import type { Scene } from './swarm.js';
 
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
-  '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] ' +
+  '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--regrouping N] ' +
   '[--backends N] [--presence N] [--role NAME] [--uploads N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
-  ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1],
+  ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
   ['members', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
 ] as const;
@@ -66,6 +67,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },
   presence: { presence: 1 },
+  snapshots: { snapshots: 1 },
   files: { uploads: 1 },
 };
 
@@ -98,6 +100,7 @@ function parsed() {
         regrouping: { type: 'string' },
         backends: { type: 'string' },
         presence: { type: 'string' },
+        snapshots: { type: 'string' },
         uploads: { type: 'string' },
         outage: { type: 'string' },
         role: { type: 'string' },

@@ -28,6 +28,8 @@ export interface Mesh {
   readonly revoked: { readonly user: string; readonly atMs: number } | undefined;
   /** The programs meet once more before the servers return, and must then show the same rows. */
   readonly isGathering: boolean;
+  /** How often a program takes a snapshot. If it is set, the run must have no tabs. */
+  readonly snapshotEveryMs?: number;
 }
 
 const WEEKS_MS = 21 * 86_400_000;

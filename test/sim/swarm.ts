@@ -59,6 +59,8 @@ export interface Scene extends SharingScene {
   readonly role?: RoleName;
   /** 1: programs and tabs use presence (clients/presences.ts), in a world that the seed picks. */
   readonly presence?: number;
+  /** 1: programs sync with each other and take snapshots (checks/snapshot.ts). There are no tabs. */
+  readonly snapshots?: number;
   /** 1: devices upload and read files, on any engine (files/). */
   readonly uploads?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
@@ -412,6 +414,11 @@ function drawWithPresence(random: Random, scene: Scene): Swarm {
 
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   if (scene.presence === 1) return drawWithPresence(random, scene);
+  if (scene.snapshots === 1) {
+    const faults = { ...scene.faults, mesh: { ...scene.faults?.mesh, snapshotEveryMs: 400 } };
+    const programs = random.fork('snapshots').int(3, 6);
+    return drawSwarm(random, { servers: 1, programs, ...scene, browsers: 0, peers: 1, snapshots: 0, faults });
+  }
   const draw = scene.uploads === 1 ? drawWithUploads
     : scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping
     : scene.backends === 1 ? drawWithBackends : drawAll;
@@ -686,7 +693,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

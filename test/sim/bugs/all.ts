@@ -11,7 +11,7 @@ import { AUTHOR_ORDER_BUGS } from './author-order.js';
 import { FEED_BUGS } from './feed.js';
 import { FILE_BUGS } from './files.js';
 import { MEMBER_BUGS } from './members.js';
-import { NEARBY_BUGS } from './nearby.js';
+import { NEARBY_BUGS, SNAPSHOT_BUGS } from './nearby.js';
 import { ONE_SERVER_BUGS } from './one-server.js';
 import { PARTITION_BUGS } from './partitions.js';
 import { PAXOS_BUGS } from './paxos.js';
@@ -29,7 +29,7 @@ import { TRANSACTION_BUGS } from './transactions.js';
 
 export const ALL_BUGS: readonly PlantedBug[] = [
   ...ONE_SERVER_BUGS, ...SERVER_GROUP_BUGS, ...TAB_BUGS, ...PAXOS_BUGS, ...SEVERAL_SPACES_BUGS,
-  ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
+  ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...SNAPSHOT_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS,
   ...FILE_BUGS, ...PRESENCE_BUGS,

@@ -1,5 +1,6 @@
 /** Planted bugs that show when programs go on together without a server. */
 import type { Mesh } from '../mesh.js';
+import type { Scene } from '../swarm.js';
 import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
 
 const HONEST: Mesh = {
@@ -18,13 +19,15 @@ const lying = (...lies: Mesh['lies']): NonNullable<ListedBug['faults']> =>
 
 const REVOKED = { mesh: { ...HONEST, revoked: { user: 'client2', atMs: 1_500 } } };
 
-export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
+const SCENE: Scene = {
   servers: 1, browsers: 0, programs: 4, peers: 1,
   faults: {
     restore: undefined, app: {}, mesh: HONEST, programs: PROGRAMS, titleChars: 0,
     network: { meanMs: 5, loss: 0, duplication: 0, reordering: 0, cutEveryMs: 3_000, carriedChars: 0, holes: 0 },
   },
-}, [
+};
+
+export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-carrier-is-author',
     what: 'an update that one program brings for another is executed in the name of the first one',
@@ -126,5 +129,30 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene({
     find: " && certificate.vouched === undefined\n",
     put: '\n',
     faults: { mesh: { ...HONEST, hasNewcomer: true } },
+  },
+]);
+
+export const SNAPSHOT_BUGS: readonly PlantedBug[] = inScene({ ...SCENE, snapshots: 1 }, [
+  {
+    name: 'snapshot-counts-memory',
+    what: 'the snapshot counts updates that a peer has only in memory',
+    file: 'packages/sdk/src/features/peers/machine/snapshot/markers.ts',
+    find: 'else whenSaved(signed, saved);',
+    put: 'else saved();',
+  },
+  {
+    name: 'snapshot-waits-for-ever',
+    what: 'a snapshot waits for a device that never answers',
+    file: 'packages/sdk/src/features/peers/machine/snapshot/taking.ts',
+    find: 'this.#endsAtMs = endsAtMs;',
+    put: 'this.#endsAtMs = Infinity;',
+    faults: { mesh: { ...HONEST, stallEveryMs: 500 } },
+  },
+  {
+    name: 'shared-before-saved',
+    what: 'a peer confirms an update before it has saved it',
+    file: 'packages/sdk/src/features/peers/machine/talk.ts',
+    find: 'const { whenSaved, hasDisk } = this.#parts;',
+    put: 'const { hasDisk } = this.#parts; const whenSaved = (_: unknown, then: () => void): void => then();',
   },
 ]);

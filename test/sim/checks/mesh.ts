@@ -52,7 +52,7 @@ export class MeshChecks {
   leaves(name: string, to: { readonly user: string; readonly isCertified: boolean }, frame: string): void {
     const { user: revoked } = this.#mesh.revoked ?? {};
     if (frame.startsWith('{"kind":"revocations"') && frame.includes('user')) this.#warned.add(name);
-    const isData = /^\{"kind":"(signed-|rival)/.test(frame);
+    const isData = /^\{"kind":"(signed-|rival|marker|note)/.test(frame);
     if (isData && (!to.isCertified || (to.user === revoked && this.#warned.has(name)))) {
       throw new Violation('nothing leaves towards a replica without the right', `from ${name} to ${to.user}`);
     }

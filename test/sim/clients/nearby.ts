@@ -19,6 +19,7 @@ import { keyNamed, replicaWith } from '../../../packages/server/src/group/testin
 import type { Truth } from '../checks/checkers.js';
 import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks } from '../checks/mesh.js';
 import type { Pair } from '../checks/service.js';
+import { SnapshotChecks } from '../checks/snapshot.js';
 import { isSignedOnce, type Mesh } from '../mesh.js';
 import type { Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
@@ -36,6 +37,8 @@ interface Neighbour {
   readonly host: ExtendedHost;
   readonly peers: PeerMachine;
   readonly links: Map<LinkId, End>;
+  /** Runs an input that has come from a peer, and checks what it does. */
+  readonly receives: (input: () => void) => void;
 }
 
 /** One side of a connection. */
@@ -48,6 +51,7 @@ interface End {
 }
 
 export class Nearby {
+  readonly snapshots: SnapshotChecks | undefined;
   readonly #setting: Setting;
   readonly #mesh: Mesh;
   readonly #random: Random;
@@ -69,6 +73,7 @@ export class Nearby {
     this.#mesh = mesh;
     this.#random = setting.seeds.fork('nearby');
     this.#checks = new MeshChecks(setting, mesh);
+    if (mesh.snapshotEveryMs !== undefined) this.snapshots = new SnapshotChecks();
     const honest = names.length - mesh.liars;
     for (const name of names.slice(honest)) {
       this.#liars.set(name, new Liar({
@@ -97,6 +102,7 @@ export class Nearby {
     });
     if (aloneFromMs < Infinity) turmoil.at(aloneFromMs, () => beAlone(true));
     if (this.#newcomer !== undefined) turmoil.every(meetEveryMs, () => this.#handOver());
+    turmoil.every(this.#mesh.snapshotEveryMs ?? 0, () => this.#takeSnapshot());
   }
 
   /** Takes the servers away from all clients, or gives them back. */
@@ -153,12 +159,17 @@ export class Nearby {
       machine: host.machine, random: () => this.#random.unit(),
       out: this.#outputs(process, host, links, () => peers),
     });
-    this.#neighbours.set(process.name, { process, host, peers, links });
+    this.#neighbours.set(process.name, { process, host, peers, links, receives: (input) => this.#receives(process, host, input) });
     if (this.#random.chance(0.7)) peers.prepare(host.now());
     host.machine.onHealthChange(() => {
       if (this.#setting.swarm.sharing === undefined) checkCarrierGoesOn(process.name, host.machine);
       this.#tellTabs(process);
     });
+  }
+
+  #receives({ name }: Process, { machine }: ExtendedHost, input: () => void): void {
+    if (this.snapshots === undefined) input();
+    else this.snapshots.receives(name, machine, input);
   }
 
   /** The tab with the connections tells the other tabs of its browser what they need to know. */
@@ -186,6 +197,13 @@ export class Nearby {
   #meet(): void {
     const all = [...this.#neighbours.values()];
     if (all.length > 1) this.#connect(this.#random.pick(all), this.#random.pick(all));
+  }
+
+  #takeSnapshot(): void {
+    const all = [...this.#neighbours.values()];
+    if (all.length === 0) return;
+    const { process, host, peers } = this.#random.pick(all);
+    process.bound(() => this.snapshots?.take(process, host, peers, (text) => this.#setting.world.trace(text)))();
   }
 
   /** The connections of one program. */
@@ -315,18 +333,22 @@ export class Nearby {
       hasNextKey: true,
       get ids() { return [...keys.keys()]; },
       publicKeyOf: (replica) => keys.get(replica)?.publicKey,
-      sign: (replica, texts, token) => later(() => {
-        const key = keys.get(replica);
-        peers().signed(token, key === undefined ? [] : texts.map((text) => key.sign(text)), host.now());
-      }),
-      check: (checks, token) => later(() => {
+      sign: (replica, texts, token) => {
+        for (const text of texts) this.snapshots?.signs(process.name, text);
+        later(() => {
+          const key = keys.get(replica);
+          peers().signed(token, key === undefined ? [] : texts.map((text) => key.sign(text)), host.now());
+        });
+      },
+      check: (checks, token) => later(() => this.#receives(process, host, () => {
         peers().checked(token, checks.map(isSignedOnce), process.clock.now() + aheadMs, host.now());
-      }),
+      })),
       send: (id, frame) => {
         const end = links.get(id);
         if (end === undefined) return;
         const to = end.link.otherThan(end).of.process;
         this.#checks.leaves(process.name, { user: userOf(to), isCertified: to.name !== this.#newcomer }, frame);
+        this.snapshots?.sends(process.name, frame);
         const frames = this.#liars.get(process.name)?.tell(frame, userOf(process)) ?? [frame];
         for (const one of frames) end.link.send(end, one);
       },
@@ -372,7 +394,7 @@ class Link {
     world.after(far.lastAt - world.now, far.of.process.bound(() => {
       if (this.#isLost || !far.of.links.has(far.id)) return;
       const { host } = far.of;
-      checkWordsCountNothing(host.machine, frame, () => host.machine.frame(far.id, frame, host.now()));
+      far.of.receives(() => checkWordsCountNothing(host.machine, frame, () => host.machine.frame(far.id, frame, host.now())));
     }));
   }
 

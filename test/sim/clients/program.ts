@@ -170,6 +170,7 @@ export class SimProgram implements Viewer, Customer {
       user: nearby && userOf(this.process),
       extend: (extended) => {
         nearby?.arrived(this.process, extended);
+        nearby?.snapshots?.uses(this.name, this.#disk);
         if (swarm.presence) withPresence(this.process, extended);
       },
       dev: true,

@@ -1,0 +1,5 @@
+/** Simulates snapshots of peers. `npm run sim -- --world snapshots --seeds A..B` runs more seeds. */
+import { test } from 'vitest';
+import { mustHold } from './sweep.js';
+
+test('a simulation in which peers take snapshots keeps every guarantee', () => mustHold(1, 4, { snapshots: 1 }));
