@@ -29,6 +29,10 @@ export function peers(site: Site): void {
     const written = bob.team.mutate.put({ id: 'by Bob', title: 'by Bob' });
     await expect.poll(() => ann.team.query((tx) => tx.card.has('by Bob')), PATIENT).toBe(true);
     expect(written.stage).not.toBe('committed');
+    // The stores are in memory, so neither copy counts.
+    const { devices } = await ann.device.peers.snapshot({ timeoutMs: 30_000 });
+    expect(devices.map(({ user, onlyCount }) => [user, onlyCount]))
+      .toEqual([[site.own('ann'), 1], [site.own('bob'), 1]]);
 
     // Only Ann can bring the update to the server, which must accept Bob's certificate.
     await bob.device.close();

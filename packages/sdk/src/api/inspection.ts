@@ -6,6 +6,7 @@
  * (replica/log/rebase.ts). Nothing is recorded until the inspector does this.
  */
 import type { ReplicaMachine } from '../replica/machine.js';
+import type { ConnectedPeers } from './connected-peers.js';
 import type { ReplicaHealth } from './health.js';
 import type { ReplicaHost } from '../host/replica-host.js';
 
@@ -17,6 +18,7 @@ export const INSPECTION: unique symbol = Symbol.for('@oxbow/sdk inspection');
 
 export interface Inspection {
   readonly host: Pick<ReplicaHost, 'now' | 'beside' | 'facts' | 'hurry'> & {
+    readonly config: Pick<ReplicaHost['config'], 'transports'>;
     readonly machine: Pick<
       ReplicaMachine, 'links' | 'spaces' | 'peers' | 'sessions' | 'saving'>;
     /**
@@ -26,6 +28,8 @@ export interface Inspection {
     askKeeper?(isPinging: boolean, seen: (view: unknown) => void): void;
   };
   readonly health: ReplicaHealth;
+  /** Errors: those of `replica.peers`. */
+  readonly peers: () => ConnectedPeers;
   /** The present time in ms since 1970. */
   wallNow(): number;
 }

@@ -89,7 +89,7 @@ export class Replica<A extends AppDefinition> {
       get host() {
         return page.present;
       },
-      health: this.health, wallNow: () => clock.now(),
+      health: this.health, peers: () => this.peers, wallNow: () => clock.now(),
     };
     return parts;
   }

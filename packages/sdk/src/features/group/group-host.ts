@@ -108,6 +108,10 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   start(done: () => void): void {
     const { host, peers, transport } = this.#config;
     transport.way = this;
+    peers.markers.roleOf = () => {
+      const { role } = this.state;
+      return role === 'primary' || role === 'deputy' ? role : undefined;
+    };
     peers.group = {
       met: (link, binding, send) => {
         if (this.links.has(link) || this.#isStopped) return;

@@ -10,6 +10,7 @@ import { OxbowError } from '../../protocol/index.js';
 import type { SpaceFacts } from '../../replica/health.js';
 import { connectionsOf, isKeeper } from './connections.js';
 import type { InspectedState } from './inspected-state.js';
+import { peersOf, type PeersView } from './peers.js';
 import { rowPair, rowsOf, tablesOf, type FoundRows, type RowPair, type RowSearch } from './rows.js';
 import { RebaseRecorder, type RebaseStep } from './steps.js';
 import { contentsOf, storageOf, type StorageView, type StoreContents } from './storage-view.js';
@@ -151,6 +152,14 @@ export class Inspector {
    */
   connections(): readonly ConnectionView[] {
     return connectionsOf(this.#inspection, this.#keepersView());
+  }
+
+  /**
+   * Takes a snapshot of the peers in this space. Errors: those of `replica.peers` and of its
+   * `snapshot`.
+   */
+  peers(space: string): Promise<PeersView> {
+    return peersOf(this.#inspection, space);
   }
 
   /** Sends a ping on live links, and retries the others at once. */

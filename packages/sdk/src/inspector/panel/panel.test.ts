@@ -118,6 +118,11 @@ it('the panel shows which updates ran again, and why', async () => {
   await expect.poll(() => lines().join('\n')).toContain('commits 1 to 3');
 });
 
+it('the panel says why it draws no peers if the replica has none', async () => {
+  tab('Peers').click();
+  await expect.poll(() => seen().textContent).toContain('`sync` has no peers()');
+});
+
 it('the panel closes with Escape, and then records nothing', async () => {
   const inspector = inspect(replica);
   panel.element.dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape' }));

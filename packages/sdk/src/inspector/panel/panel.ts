@@ -7,6 +7,7 @@ import { inspect, type Inspected } from '../data/inspector.js';
 import { button, el } from './dom.js';
 import { historyTab } from './history-tab.js';
 import { linksTab } from './links-tab.js';
+import { peersTab } from './peers-tab.js';
 import { rowsTab } from './rows-tab.js';
 import { stepsTab } from './steps-tab.js';
 import { storageTab } from './storage-tab.js';
@@ -52,7 +53,8 @@ export function showInspector(replica: Inspected, options: PanelOptions = {}): P
   };
   const tabs = [
     updatesTab(inspector, later), rowsTab(inspector, later), stepsTab(inspector),
-    linksTab(inspector, later), storageTab(inspector), historyTab(inspector, later),
+    linksTab(inspector, later), peersTab(inspector, later), storageTab(inspector),
+    historyTab(inspector, later),
   ];
   const bar = tabBar(tabs, later);
   const space = pick<string>('Space', [options.space ?? inspector.spaces[0] ?? 'none'], later);

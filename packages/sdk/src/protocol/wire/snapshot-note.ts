@@ -29,10 +29,13 @@ export interface NotedLink {
   readonly why?: WhyMissing | undefined;
 }
 
+const ROLES = ['primary', 'deputy'] as const;
+
 export interface Note {
   readonly history: string;
   readonly csn: number;
   readonly hasServer: boolean;
+  readonly role?: typeof ROLES[number] | undefined;
   /** All that the note names is on disk. */
   readonly isSaved: boolean;
   readonly tentative: readonly UpdateRange[];
@@ -48,6 +51,7 @@ export const decodeNote = (string: string): Note =>
     return {
       history: history(fields.history, 'history'), csn: integer(fields.csn, 'csn'),
       hasServer: fields.hasServer === true, isSaved: fields.isSaved === true,
+      role: ROLES.find((role) => role === fields.role),
       tentative: list(fields.tentative, 'tentative', limits.vectorReplicasMax, readRange),
       doubted: vector(fields.doubted, 'doubted'),
       links: list(fields.links, 'links', 2 * limits.fixedLinksMax, readLink),

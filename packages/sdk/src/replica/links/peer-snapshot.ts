@@ -20,6 +20,8 @@ export interface DeviceNote {
   readonly replica: ReplicaId;
   /** As its certificate names the user. Undefined: this device does not know its own user yet. */
   readonly user: string | undefined;
+  /** In a group without a server: the role that the device says it has. */
+  readonly role?: 'primary' | 'deputy' | undefined;
   /** The devices with which it is connected in these spaces. */
   readonly links: readonly ReplicaId[];
   /** By the id of the space. Only spaces that both this device and that one may read. */

@@ -65,6 +65,8 @@ const CHARS_MAX = limits.uncheckedCharsMax / 2;
 export class Markers {
   readonly parts: MarkerParts;
   readonly takings = new Set<Timed>();
+  /** A group without a server sets this. */
+  roleOf: (() => Note['role']) | undefined;
   /** By space and id, the oldest first. */
   readonly #waves = new Map<string, Wave>();
   readonly #loads = new WeakMap<PeerEnd, Load>();
@@ -151,7 +153,7 @@ export class Markers {
     }
     return {
       history: state.history, csn: state.csn, hasServer: !this.parts.alone.has(state.space),
-      isSaved: false, tentative: [...ranges.values()], doubted, links,
+      role: this.roleOf?.(), isSaved: false, tentative: [...ranges.values()], doubted, links,
     };
   }
 

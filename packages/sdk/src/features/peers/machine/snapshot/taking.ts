@@ -158,16 +158,18 @@ class Taking implements Timed {
     const links = new Set<ReplicaId>();
     const spaces: [SpaceId, SpaceNote][] = [];
     let user: string | undefined;
+    let role: Note['role'];
     for (const [space, answers] of this.#answers) {
       const answer = answers.get(replica);
       if (answer === undefined) continue;
       user ??= answer.user;
+      role ??= answer.note.role;
       const { note, note: { history, csn, hasServer, isSaved, tentative } } = answer;
       for (const link of note.links) links.add(link.replica);
       const only = onlyIn(note, [...answers.values()].map((one) => one.note));
       spaces.push([space, { history, csn, hasServer, isSaved, tentative, only }]);
     }
-    return counted({ replica, user, links: [...links], spaces: Object.fromEntries(spaces) });
+    return counted({ replica, user, role, links: [...links], spaces: Object.fromEntries(spaces) });
   }
 }
 
