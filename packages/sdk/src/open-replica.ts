@@ -102,8 +102,9 @@ export async function openReplica<A extends AppDefinition>(
   const presence = await loadingPresence;
   const transports = sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way));
   const group = sync.find(isGroup);
+  const wholeApp = group?.prepare(app, transports, peers) ?? app;
   const config: HostConfig<A> = {
-    app: group?.prepare(app, transports, peers) ?? app,
+    app: wholeApp,
     storage, user, offline, fallbackToMemory, transports,
     clock: systemClock,
     entropy: peers?.entropy ?? systemEntropy,
@@ -112,7 +113,7 @@ export async function openReplica<A extends AppDefinition>(
       presence?.extend?.(host);
     },
     dev,
-    newGuard: dev ? await guardOr(app, onReport) : undefined,
+    newGuard: dev ? await guardOr(wholeApp, onReport) : undefined,
     joinSpaces: isJoint
       ? (await loaded('several spaces', import('./features/multi-space/machine/joint-spaces.js'))).joinSpaces
       : undefined,
