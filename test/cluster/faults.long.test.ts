@@ -3,7 +3,7 @@
  * results are checked with the same code as in the simulation. This test finds errors that a
  * simulated disk, network or clock would hide.
  *
- * It runs thirty rounds. `OXBOW_FAULT_ROUNDS=300 npx vitest run test/cluster` runs more, and
+ * It runs each fault twice. `OXBOW_FAULT_ROUNDS=300 npx vitest run test/cluster` runs more, and
  * `OXBOW_FAULT_SEED` changes the random choices in the faults.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -16,12 +16,12 @@ import { Hosts, whyNoHosts } from './hosts.js';
 import { Nodes } from './nodes.js';
 import { holdsThrough } from './trial.js';
 
-const ROUNDS = Number(process.env.OXBOW_FAULT_ROUNDS ?? 30);
+const ROUNDS = Number(process.env.OXBOW_FAULT_ROUNDS ?? 2 * faults.length);
 const SEED = Number(process.env.OXBOW_FAULT_SEED ?? 1);
 const HOSTS = 3;
 const noHosts = whyNoHosts();
 
-it('a cluster keeps every acknowledged append, once and in one order, through thirty rounds of faults', async () => {
+it('a cluster keeps every acknowledged append, once and in one order, through each kind of fault', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-faults-'));
   const nodes = await Nodes.start({ folder, app: await bundledApp(folder), isProxied: true });
   try {
@@ -33,7 +33,7 @@ it('a cluster keeps every acknowledged append, once and in one order, through th
 }, ROUNDS * 30_000);
 
 if (noHosts === undefined) {
-  const rounds = Math.ceil(ROUNDS / 4);
+  const rounds = Math.ceil(ROUNDS / 3);
   it('a cluster on separate hosts keeps every acknowledged append while their network fails in every way', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'oxbow-hosts-'));
     const hosts = Hosts.start(HOSTS);
