@@ -11,7 +11,7 @@ import { failed, succeeded } from '../../drivers/storage/store-queue.js';
 import { storeSilent } from '../../host/patience.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import { caught } from '../../host/stored-profile.js';
-import { invariant, isOfKey, OxbowError } from '../../protocol/index.js';
+import { invariant, isForeign, isOfKey, OxbowError } from '../../protocol/index.js';
 import type { LinkId } from '../../replica/primitives/outputs.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { PeerMachine } from '../peers/machine/peer-machine.js';
@@ -65,6 +65,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   #isActive = false;
   #isStopped = false;
   #isPrepared = false;
+  /** What the peers' machine knows of the ways to the primary. */
+  #toldPeers = '';
   #running: RunningPrimary | undefined;
   #error: OxbowError | undefined;
   #reported: string | undefined;
@@ -129,6 +131,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
         this.links.get(link)?.gone();
         this.links.delete(link);
       },
+      role: () => this.#meshRole,
+      isToPrimary: (link) => this.links.get(link)?.isToPrimary === true,
     };
     host.open(GROUP_SPACE, (opened) => {
       if (this.#isStopped) return done();
@@ -392,12 +396,35 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     if (this.#isActive) {
       for (const link of this.links.values()) link.keepUp();
       this.succession.keepUp();
+      this.#tellPeers();
       if (this.record?.isMember === true) this.#prepare(peers);
       if (this.#evicted !== host.storage.evicted) this.#saveAgain();
     }
     for (const look of [...this.#waits]) look();
     this.#report(this.#problem);
     changed();
+  }
+
+  /**
+   * Peers give neither certificates nor the rows of a new history. A device that lacks them asks its
+   * neighbours to introduce it to the primary. So does the deputy, which must get each new space.
+   */
+  get #meshRole(): 'primary' | 'seeker' | undefined {
+    const { host, peers } = this.#config;
+    const { isPrimary, history = '' } = this.record ?? {};
+    if (isPrimary === true) return 'primary';
+    const isLacking = [...host.machine.spaces.values()].some(({ space, replica }) =>
+      !peers.isCertifiedIn(space) || isForeign(history, replica.head.history));
+    return isLacking || this.succession.isDeputy ? 'seeker' : undefined;
+  }
+
+  #tellPeers(): void {
+    const { host, peers } = this.#config;
+    const ways = [...this.links].flatMap(([link, { isToPrimary }]) => (isToPrimary ? link : []));
+    const news = [this.#meshRole, ...ways].join();
+    if (news === this.#toldPeers) return;
+    this.#toldPeers = news;
+    host.config.clock.soon(() => { if (this.#isActive) peers.groupChanged(host.now); });
   }
 
   /** Members that do not reach the primary are served by peers, so links must be ready. */

@@ -91,6 +91,8 @@ export class PrimaryRole {
       this.#close(opened);
     } else if (loan !== undefined) {
       this.#loans.shift();
+      // The borrower may mend the store. Otherwise the next start finds the fault again.
+      this.error = undefined;
       loan.use(opened, this.#step());
     } else if (wanted !== undefined) {
       this.#start(opened, wanted.history, wanted.secret);

@@ -70,6 +70,10 @@ export function prepareTakeOver(
         if (reaching !== undefined) {
           return host.now < noticedMs ? again() : done(failed(primaryReached(reaching.user)));
         }
+        // A device that has just connected has not shown its certificates yet.
+        const isPartial = snapshot.missing.some(({ why }) => why === 'no-answer')
+          || peers.list.some(({ replica }) => !snapshot.devices.some((one) => one.replica === replica));
+        if (isPartial && host.now < noticedMs) return again();
         const commits = [...spaces.values()].reduce((sum, { csn }) => sum + csn, 0);
         if (commits > progress.commits) Object.assign(progress, { commits, atMs: host.now });
         const behind = [...spaces].filter(([space, { head }]) => (head.history === history ? head.csn : 0)

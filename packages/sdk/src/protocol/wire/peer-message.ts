@@ -133,6 +133,8 @@ export interface Prove {
   readonly kind: 'prove';
   readonly key: string;
   readonly signature: string;
+  /** In a later proof: the id that the sender has taken since its `hello`. Older builds skip it. */
+  readonly replica?: ReplicaId | undefined;
 }
 
 /**
@@ -289,6 +291,8 @@ export interface Present {
    * builds neither send nor read them.
    */
   readonly fingers?: readonly ReplicaId[] | undefined;
+  /** Only in a group without a server: the member that is its primary. */
+  readonly primary?: ReplicaId | undefined;
 }
 
 /**
@@ -400,6 +404,7 @@ function readPeerMessage(value: unknown): PeerMessage {
       return {
         kind, key: text(fields.key, 'key', limits.publicKeyCharsMax),
         signature: readSignature(fields),
+        ...(fields.replica !== undefined && { replica: replicaId(fields.replica, 'replica') }),
       };
     case 'refused':
       return {
@@ -470,6 +475,7 @@ function readPeerMessage(value: unknown): PeerMessage {
         space: spaceId(fields.space, 'space'),
         replicas: readPresent(fields.replicas, 'replicas'),
         ...(fields.fingers !== undefined && { fingers: readPresent(fields.fingers, 'fingers') }),
+        ...(fields.primary !== undefined && { primary: replicaId(fields.primary, 'primary') }),
       };
     case 'signal':
       return {

@@ -59,6 +59,11 @@ export class Guest implements Connection {
     return this.#hello.replica;
   }
 
+  /** The other side has proved that it has taken this id. */
+  rename(replica: ReplicaId): void {
+    this.#hello &&= { ...this.#hello, replica };
+  }
+
   get deadlineMs(): number {
     if (this.#isGone) return Infinity;
     return this.#heardMs + (this.isLive ? limits.guestSilentMs : limits.helloTimeoutMs);

@@ -51,6 +51,8 @@ export interface MeetingsConfig {
   /** The members of the space that can be reached without an introduction. */
   readonly addresses: (space: SpaceId) => ReadonlyMap<ReplicaId, string>;
   readonly linksMax: number;
+  /** True while this replica needs a link to the primary of its group. */
+  readonly needsPrimary?: () => boolean;
   readonly nextNumber: () => Token;
   /** From 0 to 1. */
   readonly random: () => number;
@@ -166,7 +168,9 @@ export class Meetings {
     const near = [next, previous].filter((one) => one !== undefined);
     const steps = isAlone ? this.#stepsIn(space, others) : [];
     const lost = others.filter((replica) => silent.has(replica));
-    const wanted = new Set([...steps, ...near, ...lost].filter((replica) => !isMet(replica)));
+    const primary = this.#config.needsPrimary?.() === true
+      ? [...this.#named.values()].flatMap((of) => of.get(space)?.primary ?? []) : [];
+    const wanted = new Set([...primary, ...steps, ...near, ...lost].filter((one) => !isMet(one)));
     const fingers = new Set([...this.#named.values()].flatMap((of) => of.get(space)?.fingers ?? []));
     const count = isAlone ? limits.peerLinksAlone : limits.peerLinksReady;
     for (let met = linked.size + this.#meetings.size + wanted.size; met < count; met++) {

@@ -23,6 +23,8 @@ export class PeerEnd {
   key: string | undefined;
   /** Our own proof was sent. */
   hasProved = false;
+  /** The id under which the other side knows us, or will know us soon. */
+  self: ReplicaId | undefined;
   /** True while a signature is being checked. Later frames wait. */
   isChecking = false;
   readonly openedMs: number;
@@ -175,6 +177,11 @@ export class PeerEnd {
 
   isLiveAs(replica: ReplicaId): boolean {
     return this.guest.isLive && profileOf(this.guest.replica) === replica;
+  }
+
+  /** The other side did not recognize certificates for our new id before it knew that id. */
+  showAgain(): void {
+    this.#shown.clear();
   }
 
   /** Sends a certificate, unless the other side has it. */

@@ -70,6 +70,9 @@ export interface GroupFrames {
   /** Returns true if the frame is one of the group. An `OxbowError` that it throws ends the link. */
   frame(link: LinkId, text: string): boolean;
   gone(link: LinkId): void;
+  /** `primary`: all members may call this replica. `seeker`: it needs a link to the primary. */
+  role(): 'primary' | 'seeker' | undefined;
+  isToPrimary(link: LinkId): boolean;
 }
 
 export class PeerMachine<A extends AppDefinition = AppDefinition> implements Extension {
@@ -152,6 +155,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const members = (isSilent: boolean) => (): ReadonlySet<ReplicaId> =>
       new Set([...this.#ends.values()].flatMap((end) =>
         (end.isMember && end.isSilent === isSilent ? [profileOf(end.guest.replica)] : [])));
+    const linksMax = (): number =>
+      (this.group?.role() === 'primary' ? limits.fixedLinksMax : this.#linksMax);
     this.#meetings = new Meetings({
       out, random, nextNumber, self: () => machine.replica,
       linked: members(false), silent: members(true),
@@ -166,7 +171,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         this.#ends.get(introducer)?.say(signal);
       },
       addresses: (space) => this.#addresses.of(space),
-      linksMax: this.#linksMax,
+      get linksMax() { return linksMax(); },
+      needsPrimary: () => this.group?.role() === 'seeker',
     });
     this.#servers = new ServerLinks({
       machine, out, address, addresses: this.#addresses, spaces: this.#spaces,
@@ -371,6 +377,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       });
       const send = (to: LinkId, frame: string): void => this.#out.send(to, frame);
       const end = new PeerEnd(guest, binding, now, send);
+      end.self = replica;
       this.#ends.set(link, end);
       guest.send({
         kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
@@ -387,6 +394,29 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         this.#sayMembers(end);
       });
     });
+  }
+
+  /**
+   * A new history gives all replicas new ids. A group has no server that could introduce them
+   * again, so its links stay, and each end proves its new id.
+   */
+  #proveAgain(end: PeerEnd): void {
+    const { app: { name: app }, replica } = this.#machine;
+    if (end.self === replica || !end.hasProved) return;
+    const key = this.#out.publicKeyOf(replica);
+    if (key === undefined) return;
+    end.self = replica;
+    this.#signatures.sign(replica, [signableLink(app, replica, end.binding)], ([signature = '']) => {
+      if (!this.#ends.has(end.guest.link) || end.self !== replica) return;
+      end.say({ kind: 'prove', key, signature, replica });
+      end.showAgain();
+      this.#sayMembers(end);
+    });
+  }
+
+  /** The answers of `group` have changed. */
+  groupChanged(now: number): void {
+    this.#machine.turn(now, () => this.#meetings.lookAgain());
   }
 
   #onGone(link: LinkId): void {
@@ -497,6 +527,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (!this.isKeeper) this.#cutAll('another tab has the connections');
     this.#servers.endTurn();
     this.#noteServers();
+    if (this.group !== undefined) for (const end of this.#ends.values()) this.#proveAgain(end);
     for (const [space, signed] of this.#spaces) {
       const isDecided = signed.keepUp();
       if (isDecided) for (const end of this.#ends.values()) this.#memberTalk(end, space)?.compare();
@@ -647,14 +678,17 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     }
   }
 
-  #onProve(end: PeerEnd, { key, signature }: Extract<PeerMessage, { kind: 'prove' }>): void {
-    if (end.key !== undefined) return;
+  #onProve(end: PeerEnd, proof: Extract<PeerMessage, { kind: 'prove' }>): void {
     const { guest, binding: { here, there } } = end;
-    const text = signableLink(this.#machine.app.name, guest.replica, { here: there, there: here });
-    const check = { key, signature, text, replica: profileOf(guest.replica) };
+    const { key, signature, replica = guest.replica } = proof;
+    if (end.key !== undefined && (replica === guest.replica || this.group === undefined)) return;
+    const text = signableLink(this.#machine.app.name, replica, { here: there, there: here });
+    const check = { key, signature, text, replica: profileOf(replica) };
     this.#check(end, { others: [check] }, () => {
       const { now } = this.#machine;
       end.key = key;
+      guest.rename(replica);
+      if (end.peer !== undefined) return this.#meetings.met(profileOf(replica));
       end.peer = new SyncLink({
         session: guest, now, send: (frame) => this.#out.send(guest.link, frame),
         Commits: CommitSender, newTogether: this.#machine.joint?.newTogether,
@@ -872,11 +906,13 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         const others = members.filter((one) => one !== end);
         const ids = others.map(({ guest }) => profileOf(guest.replica));
         const replicas = nearestTo(profileOf(end.guest.replica), ids);
-        const text = replicas.join(' ');
+        const ofPrimary = others.find(({ guest }) => this.group?.isToPrimary(guest.link));
+        const primary = ofPrimary && profileOf(ofPrimary.guest.replica);
+        const text = [...replicas, ...primary === undefined ? [] : [primary]].join(' ');
         const talk = this.#openTalk(end, space);
         if (talk.introduced === text) continue;
         talk.introduced = text;
-        end.say({ kind: 'present', space, replicas });
+        end.say({ kind: 'present', space, replicas, primary });
       }
     }
   }
