@@ -1,5 +1,5 @@
 /** The allowed directions of imports. They hold for imports of types, too. */
-const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group|files))/';
+const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group|files|keep))/';
 const test = '(\\.test\\.ts|\\.test-d\\.ts|/testing/)';
 
 /**
@@ -23,7 +23,7 @@ const sdkFolders = [
 
 const serverFolders = [
   'paxos', 'log', 'time', 'transactions', 'snapshots', 'space', 'cluster', 'clients', 'group',
-  'files', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'in-page', 'cli',
+  'files', 'keep', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'in-page', 'cli',
 ];
 
 module.exports = {

@@ -86,6 +86,7 @@ export class Site {
       auth: ['--jwt-secret-file', this.path('jwt-secret')],
       flags: [
         ...flags, '--admin-token-file', this.path('admin-token'), '--peers', this.path('peers.json'),
+        ...(engine === undefined ? ['--keep', 'n=3,w=1,r=2'] : []),
         '--history', '1h', '--space-quota', `${SPACE_QUOTA_MB}`, '--user-quota', `${USER_QUOTA}`,
         ...(s3 ? ['--files', s3.place.url, ...s3.server.flagsOf(s3.place), '--files-key-file', this.path('files-key')] : []),
       ],

@@ -59,6 +59,7 @@ export {
   decodeHeadsQuestion, encodeHeadsAnswer, HEADS_BEAT_MS, HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS,
   isHeadsQuestion, type HeadsAnswer, type HeadsQuestion, type MarkAnswer, type SpaceAndCsn,
 } from './wire/heads.js';
+export * from './wire/keep.js';
 export { SignalBudget } from './data/signal-budget.js';
 export type { BundleHeader, BundleReader } from './exchange/bundle.js';
 export {

@@ -455,13 +455,13 @@ implements SessionOwner, SyncLinkOwner {
 
   tokenFor(ask: Token, token: string | undefined, now: number): void {
     this.turn(now, () => {
-      for (const session of this.sessions.all) session.tokenFor(ask, token, now);
+      for (const session of this.sessions.withAside) session.tokenFor(ask, token, now);
     });
   }
 
   tokenFailed(ask: Token, error: OxbowError, now: number): void {
     this.turn(now, () => {
-      for (const session of this.sessions.all) session.tokenFailed(ask, error, now);
+      for (const session of this.sessions.withAside) session.tokenFailed(ask, error, now);
     });
   }
 

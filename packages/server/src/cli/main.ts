@@ -79,6 +79,7 @@ function serveCommand(): Command {
     .option('--files-key-file <file>', 'secret for the tickets of files, the same on all nodes (default: the cluster\'s secret)')
     .option('--reset-time', 'once, after a wrong date: let the time of the server go back to that of its clock')
     .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file')
+    .option('--keep <quorum>', 'keep signed updates while a space cannot commit, as in n=3,w=1,r=2; needs --peers')
     .option('--processes <count>', 'use this many cores of the machine: starts as many processes behind the port');
   withDatabaseOptions(command.optionsGroup('On a database, instead of --data:'), 'keep all data in this database')
     .option('--engine-synchronous', 'you promise that a failover of the database loses no commit');

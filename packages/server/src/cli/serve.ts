@@ -33,6 +33,7 @@ export interface ServeFlags extends EngineFlags, S3Flags {
   readonly behindProxy?: boolean;
   readonly auditLog?: string;
   readonly peers?: string;
+  readonly keep?: string;
   readonly spaceQuota?: string;
   readonly userQuota?: string;
   readonly userQuotaMb?: string;
@@ -124,6 +125,7 @@ function optionsOf(flags: ServeFlags): CommonOptions {
       ? {} : { adminToken: readSecret(flags.adminTokenFile, 'admin token') }),
     ...(flags.auditLog === undefined ? {} : { auditLog: flags.auditLog }),
     ...(flags.peers === undefined ? {} : { peers: { file: flags.peers } }),
+    ...(flags.keep === undefined ? {} : { keep: keepOf(flags.keep) }),
     behindProxy: flags.behindProxy === true,
     resetTime: flags.resetTime === true,
     files: {
@@ -132,6 +134,13 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     },
     limits: { ...quotasOf(flags), ...historyOf(flags), ...fileLimitsOf(flags) },
   };
+}
+
+export function keepOf(text: string): NonNullable<CommonOptions['keep']> {
+  const parts = text.split(',').map((part) => /^([nwr])=(\d{1,9})$/.exec(part.trim()));
+  const counts = new Map(parts.flatMap((part) => (part ? [[part[1], Number(part[2])]] : [])));
+  if (counts.size === parts.length) return Object.fromEntries(counts);
+  throw new OxbowError('config-invalid', `Cannot use --keep '${text}': give n, w and r at most once each, as in n=3,w=1,r=2.`);
 }
 
 function placeOf(flags: ServeFlags): Pick<CommonOptions, 'data' | 'engine'> {

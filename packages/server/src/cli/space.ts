@@ -20,7 +20,7 @@ import { isOnDatabase, type ServerStatus } from '../cluster/status/database-stat
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
 import { exportPast } from './backup.js';
 import { openFolder } from './files/backup-files.js';
-import { eraseFiles, sweepStopped } from './files/erase-files.js';
+import { eraseFiles, sweepKept, sweepStopped } from './files/erase-files.js';
 import { exportFiles, notingFiles } from './files/export-files.js';
 import { filesOf } from './files/sources.js';
 import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
@@ -168,6 +168,7 @@ async function eraseStopped(data: string, order: SpaceOrder, flags: StoreFlags):
     complain('Erasing: the state is written anew, and the log goes on in a new file.');
     await (await import('../host/lone-node.js')).eraseOffline(data, order);
     await sweepStopped(data, order.name, s3, hadFiles);
+    if (order.kind === 'delete-space') await sweepKept(data, order.name);
   }, data);
   const { setAsideIn } = await import('../engine/embedded/open.js');
   for (const folder of setAsideIn(data)) {

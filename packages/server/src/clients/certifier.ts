@@ -12,6 +12,8 @@ export interface Certifier {
   readonly publicKeys: readonly string[];
   /** How long a certificate is valid, in ms. */
   readonly certificateMs: number;
+  /** True if certificates say that the nodes keep updates (keep/). Default: false. */
+  readonly isKeeping?: boolean;
   sign(text: string): string;
   isSigned(check: SignatureCheck): boolean;
   /**

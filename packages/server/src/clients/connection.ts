@@ -51,6 +51,8 @@ export interface ConnectionParts {
   readonly app: AppDefinition;
   readonly limits: NodeLimits;
   readonly certifier?: Pick<Certifier, 'publicKeys'> | undefined;
+  /** What the welcome announces. Default: what the app and the outputs offer. */
+  readonly features?: readonly string[];
   readonly turn: Turn;
   readonly outputs: ConnectionOutputs;
   readonly count: (counter: Counter) => void;
@@ -265,7 +267,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   #sayWelcome(client: Client, more?: Pick<Welcome, 'renewal' | 'leader'>): void {
     const { hello: { replica }, version, claims: { user } } = client;
     const { app: { version: appVersion }, certifier, outputs } = this.#parts;
-    const features = featuresOf(this.#parts);
+    const { features = featuresOf(this.#parts) } = this.#parts;
     this.send(encodeMessage({
       kind: 'welcome', version, replica, user, appVersion,
       ...(certifier && { keys: certifier.publicKeys }),

@@ -20,6 +20,7 @@ import { NO_LEADER } from './file-tasks.js';
 import { emptied, Group } from './group.js';
 import type { LoanNews } from './group-transactions.js';
 import type { HeadsAsk, HeadsDone } from './head-changes.js';
+import type { BringOrder, BroughtDone } from './kept-updates.js';
 import { Introductions } from './peers/introductions.js';
 import { checkRights, type Readable } from './right-check.js';
 import { ServedClient, type ClientOwner } from './served-client.js';
@@ -263,6 +264,7 @@ export class GroupMachine {
     turn.pass(now);
     this.#takeWaiting();
     this.#group.files.step();
+    this.#group.kept.step();
     this.#group.propose();
     this.#group.tell();
     this.#pump();
@@ -277,8 +279,9 @@ export class GroupMachine {
     this.#isTurnAsked = false;
     // Ask for another turn if this one had no time for everything.
     const isMore = !this.#group.isFull && this.#canAnyGoOn;
-    const { files, reports } = this.#group;
-    if (isMore || this.#toPump.size > 0 || reports.isDue || files.isDue) this.#begin(now);
+    const { files, reports, kept } = this.#group;
+    const isDue = reports.isDue || files.isDue || kept.isDue;
+    if (isMore || this.#toPump.size > 0 || isDue) this.#begin(now);
   }
 
   /**
@@ -315,6 +318,14 @@ export class GroupMachine {
     this.#begin(now);
     if (!this.isLeading) return done(NO_LEADER);
     this.#group.files.begin(space, order, done);
+    if (!this.#isTicking) this.#wake();
+  }
+
+  /** See `KeptUpdates`. */
+  bringKept(order: BringOrder, done: BroughtDone, now: number): void {
+    this.#begin(now);
+    if (!this.isLeading) return done();
+    this.#group.kept.begin(order, done);
     if (!this.#isTicking) this.#wake();
   }
 

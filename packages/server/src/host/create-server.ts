@@ -40,7 +40,9 @@ import { openPort, urlOf } from './client-port.js';
 import { FileAdmin } from './file-admin.js';
 import { EMPTY_GAUGES } from './group-host.js';
 import { Node, notYet } from './node.js';
+import { NodeKeep } from './node-keep.js';
 import { checkFilesOptions, openFiles, type OpenFiles } from './open-files.js';
+import { openKeep, type OpenKeep } from './open-keep.js';
 import type { OxbowServer, ServerOptions } from './server-options.js';
 import { SERVER_VERSION } from './version.js';
 
@@ -148,6 +150,7 @@ export class NodeServer implements OxbowServer {
   readonly #chosen: ChosenEngine;
   readonly #verifier: Verifier;
   readonly #certifier: Certifier | undefined;
+  readonly #keep: OpenKeep | undefined;
   readonly #limits: NodeLimits;
   readonly #logger: Logger;
   readonly #metrics: Metrics;
@@ -185,8 +188,10 @@ export class NodeServer implements OxbowServer {
     this.#limits = resolveNodeLimits(options.limits, processBytes(options.shared?.processes));
     this.#logger = options.logger;
     const { peers } = options;
-    this.#certifier = peers && certifierOf(peers.file, options.logger, peers.rightOf);
     this.#chosen = chooseEngine(options);
+    this.#keep = openKeep(options);
+    this.#certifier = peers &&
+      certifierOf(peers.file, options.logger, peers.rightOf, this.#keep !== undefined);
     this.#adminToken = resolveAdminToken(options.adminToken, this.#chosen.trust);
     this.#fileAdmin = new FileAdmin({
       node: () => this.#presentNode, files: () => this.#files,
@@ -197,7 +202,7 @@ export class NodeServer implements OxbowServer {
       engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
       figures: () => ({
         ...this.#prepared?.figures(), node: this.#gauges(),
-        files: this.#node?.files?.keeper?.status(),
+        files: this.#node?.files?.keeper?.status(), kept: this.#node?.keep?.figures,
       }),
     });
     this.#metrics = {
@@ -340,6 +345,7 @@ export class NodeServer implements OxbowServer {
     const { app, shared } = this.#options;
     const { dev = process.env['NODE_ENV'] !== 'production' } = this.#options;
     const [limits, logger, metrics] = [this.#limits, this.#logger, this.#metrics];
+    const keep = this.#keep;
     const open = await prepared.connect({
       host: http.address.address, urlAt: (known) => urlOf(http, known),
     });
@@ -348,7 +354,7 @@ export class NodeServer implements OxbowServer {
       withinTime,
       verifier: this.#verifier,
       certifier: this.#certifier,
-      files: this.#files,
+      files: this.#files, keep: keep && ((node) => new NodeKeep(node, keep)),
       committed: (batches, group) => {
         if (group !== SYSTEM_GROUP || shared?.isFirst !== false) this.#audit?.committed(batches);
       },
@@ -525,6 +531,7 @@ export class NodeServer implements OxbowServer {
     if (audit !== undefined) await within(socketLimits.drainMs, (done) => audit.close(done));
     if (prepared === undefined) return;
     await this.#files?.close();
+    await this.#keep?.store.close();
     await prepared.close();
     this.#logger.log('info', 'stopped', {});
   }

@@ -42,9 +42,10 @@ export class FileAdmin implements FileOrders {
   }
 
   async sweep(space: SpaceId): Promise<void> {
-    if (await this.#serviceFor(space) === undefined) return;
-    const { files } = this.#parts.node();
-    if (files !== undefined) await changed((done) => files.sweepEverywhere(space, done));
+    const { files, keep } = this.#parts.node();
+    const hasFiles = await this.#serviceFor(space) !== undefined;
+    await Promise.all([hasFiles ? files : undefined, keep]
+      .flatMap((part) => (part ? changed((done) => part.sweepEverywhere(space, done)) : [])));
   }
 
   async adopt(): Promise<OrderResult> {

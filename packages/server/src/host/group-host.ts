@@ -21,6 +21,7 @@ import type { NodeConfig } from '../group/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
 import type { LoanNews } from '../group/group-transactions.js';
 import type { HeadsAsk, HeadsDone } from '../group/head-changes.js';
+import type { BringOrder, BroughtDone } from '../group/kept-updates.js';
 import { GroupMachine } from '../group/machine.js';
 import type { MapChange } from '../group/map-writer.js';
 import type { Claims } from '../clients/outputs.js';
@@ -221,6 +222,12 @@ export class GroupHost {
   orderFiles(space: SpaceId, order: FileOrder, done: (answer?: FileAnswer) => void): void {
     if (this.#machine === undefined || this.#isOver()) return done();
     this.#input((machine, now) => machine.orderFiles(space, order, done, now));
+  }
+
+  /** `done` is not called if the group stops first. */
+  bringKept(order: BringOrder, done: BroughtDone): void {
+    if (this.#machine === undefined || this.#isOver()) return done();
+    this.#input((machine, now) => machine.bringKept(order, done, now));
   }
 
   /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */

@@ -10,6 +10,8 @@ import type { HostClock } from '../drivers/process/host-clock.js';
 import { patienceFor } from '../group/file-tasks.js';
 import type { FileAnswer, FileOrder } from '../space/file-orders.js';
 import type { HeadsAsk, HeadsDone, HeadsFound } from '../group/head-changes.js';
+import { BRING_MS } from '../group/kept-updates.js';
+import type { KeepAnswer, KeepOrder } from '../keep/surroundings.js';
 import type { NamesAsk, NamesFound } from '../space/state-store.js';
 import type { GroupHost } from './group-host.js';
 
@@ -39,8 +41,9 @@ export interface SweepQuestion {
   readonly space: SpaceId;
 }
 
-type Question = NodeQuestion | FileQuestion | SweepQuestion;
-type Answer = NodeAnswer | FileAnswer | HeadsFound;
+type Question =
+  NodeQuestion | FileQuestion | SweepQuestion | { readonly what: 'keep'; readonly order: KeepOrder };
+type Answer = NodeAnswer | FileAnswer | HeadsFound | { readonly kept: KeepAnswer };
 
 type Message =
   | { readonly number: number; readonly question: Question }
@@ -54,10 +57,13 @@ export interface NodeQuestionsParts {
   readonly hostOf: (group: number) => GroupHost | undefined;
   readonly reauthorizeHere: (user: string, done: () => void) => void;
   readonly sweepHere: (space: SpaceId, done: (answer: FileAnswer) => void) => void;
+  /** Default: no answer. */
+  readonly keepHere?: (order: KeepOrder, done: (answer?: KeepAnswer) => void) => void;
 }
 
 const SEARCH_MS = 4_000;
 const SWEEP_MS = 300_000;
+const KEEP_MS = { put: SEARCH_MS, find: SEARCH_MS, bring: BRING_MS + 2_000, sweep: 6 * BRING_MS };
 /** A connection may have to end one renewal before it begins the next. */
 const REAUTHORIZE_MS = 2 * RENEWAL_MS + 2_000;
 
@@ -82,12 +88,18 @@ export class NodeQuestions {
   ): void {
     const ms = question.what === 'sweep' ? SWEEP_MS : patienceFor(question.order);
     this.#ask(node, question, ms, (answer) =>
-      done(answer && ('length' in answer || 'cursor' in answer) ? undefined : answer));
+      done(answer && ('length' in answer || 'cursor' in answer || 'kept' in answer)
+        ? undefined : answer));
   }
 
   askForHeads(node: string, group: number, ask: HeadsAsk, done: HeadsDone): void {
     this.#ask(node, { what: 'heads', group, ask }, SEARCH_MS, (answer) =>
       done(answer && 'cursor' in answer ? answer : undefined));
+  }
+
+  askToKeep(node: string, order: KeepOrder, done: (answer?: KeepAnswer) => void): void {
+    this.#ask(node, { what: 'keep', order }, KEEP_MS[order.kind], (answer) =>
+      done(answer && 'kept' in answer ? answer.kept : undefined));
   }
 
   #ask(node: string, question: Question, ms: number, done: (answer: Answer) => void): void {
@@ -120,7 +132,7 @@ export class NodeQuestions {
   }
 
   #answer(question: Question, done: (answer: Answer) => void): void {
-    const { hostOf, reauthorizeHere } = this.#parts;
+    const { hostOf, reauthorizeHere, keepHere } = this.#parts;
     const ofAll = (found: readonly (NamesFound | undefined)[]): void =>
       done(found.every((one) => one !== undefined) ? found : undefined);
     switch (question.what) {
@@ -146,6 +158,8 @@ export class NodeQuestions {
       }
       case 'sweep':
         return this.#parts.sweepHere(question.space, done);
+      case 'keep':
+        return keepHere ? keepHere(question.order, (kept) => done(kept && { kept })) : done(undefined);
       case 'reauthorize':
         return reauthorizeHere(question.user, () => done([]));
       default:

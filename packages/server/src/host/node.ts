@@ -18,10 +18,12 @@ import {
 } from '../engine/engine.js';
 import type { Tickets } from '../files/tickets.js';
 import { NodeBudgets } from '../group/budgets.js';
+import type { KeepAnswer, KeepOrder } from '../keep/surroundings.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
 import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';
 import { HeadWatches } from './head-watches.js';
+import type { NodeKeep, NodeKeepParts } from './node-keep.js';
 import { NodeQuestions } from './node-questions.js';
 import { RouterHost } from './router-host.js';
 import { SpaceSearch } from './space-search.js';
@@ -34,6 +36,8 @@ export interface NodeParts extends Pick<
   readonly limits: NodeLimits;
   /** Undefined: the node has no place for files. */
   readonly files?: FileDrivers | undefined;
+  /** Undefined: the node keeps no updates while their spaces cannot commit. */
+  readonly keep?: ((node: NodeKeepParts) => NodeKeep) | undefined;
   /** Gets all commits of each group, in order. After a crash, it may get the last ones again. */
   readonly committed?: ((batches: readonly SpaceEntries[], group: number) => void) | undefined;
 }
@@ -57,6 +61,7 @@ export class Node<E extends ServingEngine = Engine> {
   /** The memory and the quotas that all groups share. */
   readonly budgets: NodeBudgets;
   readonly files: NodeFiles | undefined;
+  readonly keep: NodeKeep | undefined;
   readonly #parts: NodeParts;
   readonly #events: NodeEvents;
   readonly #hosts = new Map<number, GroupHost>();
@@ -107,13 +112,16 @@ export class Node<E extends ServingEngine = Engine> {
       ...parts, hostOf,
       tell: (node, bytes) => engine.tell(node, bytes),
       reauthorizeHere: (user, done) => allDone(
-        [this.#router, ...this.#hosts.values()], (host, next) => host.reauthorize(user, next),
-        () => done()),
+        [this.#router, ...this.#hosts.values(), ...this.keep ? [this.keep] : []],
+        (host, next) => host.reauthorize(user, next), () => done()),
+      keepHere: (order, done) => this.#keepHere(order, done),
       sweepHere: (space, done) =>
         (this.files ? this.files.sweepHere(space, done) : done({ files: [] })),
     });
     this.files = parts.files &&
       new NodeFiles({ ...parts, engine, questions: this.#questions }, parts.files, this.#tickets);
+    const { certifier } = parts;
+    this.keep = certifier && parts.keep?.({ ...parts, certifier, engine, questions: this.#questions });
     this.#spaces = new SpaceSearch({
       engine, clock: parts.clock, questions: this.#questions,
       hasRule: parts.app.access !== undefined,
@@ -127,6 +135,7 @@ export class Node<E extends ServingEngine = Engine> {
   start(): void {
     this.files?.collector.start();
     this.files?.keeper?.start();
+    this.keep?.start();
     this.engine.start();
   }
 
@@ -134,6 +143,7 @@ export class Node<E extends ServingEngine = Engine> {
   stop(done: () => void): void {
     this.files?.collector.stop();
     this.files?.keeper?.stop();
+    this.keep?.stop();
     this.#router.stop();
     this.#heads.stop();
     this.#questions.stop();
@@ -152,6 +162,14 @@ export class Node<E extends ServingEngine = Engine> {
       (node, next) => this.#questions.ask(node, { what: 'reauthorize', user }, (answer) =>
         next(answer !== undefined)),
       (answered) => done(nodes && asked.filter((_, at) => answered[at] !== true)));
+  }
+
+  /** A leader takes the updates that others have kept, even if it keeps none itself. */
+  #keepHere(order: KeepOrder, done: (answer?: KeepAnswer) => void): void {
+    if (order.kind !== 'bring') return this.keep ? this.keep.answer(order, done) : done();
+    const host = this.#hosts.get(this.engine.groupOf(order.space));
+    if (host === undefined) done();
+    else host.bringKept(order, (brought) => done({ brought }));
   }
 
   #serve(group: OpenGroup): GroupHost {
@@ -185,6 +203,10 @@ export class Node<E extends ServingEngine = Engine> {
 
   /** Call this when a client has connected. */
   accept(link: ServerLink): ServerLinkEvents {
+    return this.keep?.accept(link, () => this.#acceptUsual(link)) ?? this.#acceptUsual(link);
+  }
+
+  #acceptUsual(link: ServerLink): ServerLinkEvents {
     const { access } = this.engine;
     if (access === 'routed') return this.#router.accept(link);
     const system = this.#hosts.get(SYSTEM_GROUP);

@@ -98,6 +98,13 @@ export interface ServerOptions {
     readonly rightOf?: (user: string, space: string) => 'none' | 'r' | 'w' | 'rw';
   };
   /**
+   * Lets nodes keep the signed updates of devices while a space cannot commit, and show them to
+   * colleagues. Each device's file goes to `n` nodes (default 3), its updates are `shared` when `w`
+   * have it on disk (default 1), and colleagues ask `r` nodes (default 2). It needs `peers` and
+   * `data`. Give all nodes the same. Default: updates wait on their devices.
+   */
+  readonly keep?: { readonly n?: number; readonly w?: number; readonly r?: number };
+  /**
    * Replaces some of the default limits (clients/limits.ts). Limits that contradict each other are
    * refused.
    */

@@ -16,6 +16,7 @@ import { OxbowError } from '../../protocol/index.js';
 import type { LinkId, Token } from '../../replica/primitives/outputs.js';
 import { replicaClosed } from '../../host/closing.js';
 import type { ExtendedHost } from '../../host/host-config.js';
+import { loaded } from '../../host/on-demand.js';
 
 export interface PeerLinksConfig {
   readonly host: ExtendedHost;
@@ -30,6 +31,7 @@ export interface PeerLinksConfig {
 const ANSWER_MS = 300_000;
 /** So many of our answers can wait at the same time for a person to carry them. */
 const ANSWERS_MAX = 8;
+const LOAD_AGAIN_MS = 30_000;
 
 export class PeerLinks {
   readonly machine: PeerMachine;
@@ -47,6 +49,8 @@ export class PeerLinks {
   #reported: string | undefined;
   /** Ends the tasks that wait for signatures. */
   readonly #waiting = new Set<(error: OxbowError) => void>();
+  /** From when the code for keeping nodes may be loaded. Infinity: it is loaded, or on its way. */
+  #keepingAtMs = 0;
   #isClosed = false;
 
   constructor(config: PeerLinksConfig) {
@@ -56,6 +60,21 @@ export class PeerLinks {
       machine, out: this.#outputs(), random: Math.random, address,
       hasDisk: () => owner.storage.kind !== 'memory',
     });
+    machine.onHealthChange(() => this.#maybeKeep());
+  }
+
+  /** Few servers keep updates. The code for that is loaded when a certificate says so. */
+  #maybeKeep(): void {
+    if (this.now < this.#keepingAtMs || !this.machine.mayKeep) return;
+    const { host: { machine }, report } = this.#config;
+    this.#keepingAtMs = Infinity;
+    loaded('the code for nodes that keep updates', import('./machine/keep/keeping.js')).then(
+      ({ Keeping }) => this.#isClosed || new Keeping(machine, this.machine),
+      (error: OxbowError) => {
+        this.#keepingAtMs = this.now + LOAD_AGAIN_MS;
+        report(error);
+      },
+    );
   }
 
   get host(): ExtendedHost {

@@ -503,7 +503,7 @@ function readAnyUpdate(value: unknown): SignedUpdate | PlainUpdate {
     ? { text: text(fields.text, 'text', limits.updateCharsMax) } : readSignedUpdate(value);
 }
 
-function readSignedUpdate(value: unknown): SignedUpdate {
+export function readSignedUpdate(value: unknown): SignedUpdate {
   const fields = fieldsOf(value, '');
   return {
     ...readSigned(value, limits.updateCharsMax), history: history(fields.history, 'history'),

@@ -142,6 +142,8 @@ export interface Certificate {
   readonly endsAt: number;
   /** The operator lets this user vouch for the devices of other users. Default: false. */
   readonly mayVouch?: boolean | undefined;
+  /** The nodes keep updates while the space cannot commit (keep.ts). Default: false. */
+  readonly isKept?: boolean | undefined;
   /**
    * Set if a voucher has made the certificate. Then all fields but `replica`, `key` and `user` are
    * those of the voucher's own certificate.
@@ -225,6 +227,7 @@ function readCertificate(fields: Fields): Certificate {
     issuedAt: integer(fields.issuedAt, 'issuedAt', 0, limits.atMax),
     endsAt: integer(fields.endsAt, 'endsAt', 0, limits.atMax),
     mayVouch: fields.mayVouch === true,
+    ...(fields.isKept === true && { isKept: true }),
   };
 }
 
@@ -243,7 +246,8 @@ export interface Revocations {
 }
 
 export function isRevokedBy(
-  list: Revocations, { user, replica, issuedAt, vouched }: Certificate,
+  list: Revocations,
+  { user, replica, issuedAt, vouched }: Pick<Certificate, 'user' | 'replica' | 'issuedAt' | 'vouched'>,
 ): boolean {
   if (vouched !== undefined && isRevokedBy(list, vouched.by)) return true;
   // Only the server can give a revoked user a new certificate. Another user cannot.

@@ -20,14 +20,16 @@ export interface SessionPoolConfig {
 }
 
 export class SessionPool {
-  readonly #config: SessionPoolConfig;
+  readonly config: SessionPoolConfig;
   #sessions: Session[] = [];
+  /** Sessions that carry no spaces. An extension begins and ends them. */
+  aside: Session[] = [];
   #isOnline = false;
   /** Which transports are in use at present. */
   #isUsed: (transport: number) => boolean = () => true;
 
   constructor(config: SessionPoolConfig) {
-    this.#config = config;
+    this.config = config;
   }
 
   get isOnline(): boolean {
@@ -38,9 +40,13 @@ export class SessionPool {
     return this.#sessions;
   }
 
+  get withAside(): readonly Session[] {
+    return this.aside.length === 0 ? this.#sessions : [...this.#sessions, ...this.aside];
+  }
+
   get deadlineMs(): number {
     let next = Infinity;
-    for (const { deadlineMs = Infinity } of this.#sessions) next = Math.min(next, deadlineMs);
+    for (const { deadlineMs = Infinity } of this.withAside) next = Math.min(next, deadlineMs);
     return next;
   }
 
@@ -58,7 +64,7 @@ export class SessionPool {
   }
 
   byLink(link: LinkId): Session | undefined {
-    return this.#sessions.find((session) => session.link === link);
+    return this.withAside.find((session) => session.link === link);
   }
 
   goOnline(now: number): void {
@@ -68,11 +74,11 @@ export class SessionPool {
 
   goOffline(): void {
     this.#isOnline = false;
-    for (const session of this.#sessions) session.goOffline();
+    for (const session of this.withAside) session.goOffline();
   }
 
   hurry(now: number): void {
-    if (this.#isOnline) for (const session of this.#sessions) session.hurry(now);
+    if (this.#isOnline) for (const session of this.withAside) session.hurry(now);
   }
 
   /** Something waits to be sent under that replica id, so its sessions should connect soon. */
@@ -81,11 +87,11 @@ export class SessionPool {
   }
 
   tick(now: number): void {
-    for (const session of this.#sessions) session.tick(now);
+    for (const session of this.withAside) session.tick(now);
   }
 
   ensure(replica: ReplicaId, now: number): void {
-    const { transports, ...config } = this.#config;
+    const { transports, ...config } = this.config;
     transports.forEach((way, transport) => {
       const isThis = (one: Session): boolean =>
         one.replica === replica && one.transport === transport;

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { deleteFolders } from '../../backup/file-copying.js';
-import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';
+import { filesIn, FolderStore, keptIn } from '../../drivers/files/folder-store.js';
 import type { ChunkStore } from '../../files/chunk-store.js';
 import type { NodeFlags } from '../asking/ask-node.js';
 import { complain } from '../program/terminal.js';
@@ -56,6 +56,16 @@ export async function sweepStopped(
   } catch (error) {
     if (!(error instanceof OxbowError)) throw error;
     warn(space, `${error.message} ${LATER}`);
+  }
+}
+
+/** Call this after a space was deleted in a stopped server. */
+export async function sweepKept(data: string, space: SpaceId): Promise<void> {
+  try {
+    await deleteFolders(new FolderStore(keptIn(data)), space, () => false);
+  } catch (error) {
+    if (!(error instanceof OxbowError)) throw error;
+    warn(space, `${error.message} A server with --keep deletes them when it starts.`);
   }
 }
 

@@ -16,6 +16,9 @@ import { reservedBytes, sizeText } from '../process/disk-room.js';
 /** The folder of files in a data directory. */
 export const filesIn = (data: string): string => join(data, 'files');
 
+/** The folder in which a node keeps updates while their spaces cannot commit. */
+export const keptIn = (data: string): string => join(data, 'kept');
+
 export type MeasureDisk =
   (path: string) => Promise<{ bavail: number; blocks: number; bsize: number }>;
 

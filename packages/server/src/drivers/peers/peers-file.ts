@@ -42,7 +42,7 @@ interface Peers {
 
 /** Errors: `config-invalid`. */
 export function certifierOf(
-  path: string, logger: Logger, rightOf: Certifier['rightOf'],
+  path: string, logger: Logger, rightOf: Certifier['rightOf'], isKeeping = false,
 ): Certifier {
   let stamp = stampOf(path);
   let present = readPeers(path);
@@ -70,7 +70,7 @@ export function certifierOf(
       }
       return undefined;
     },
-    isSigned, replicaOf: replicaOfKey, rightOf,
+    isSigned, replicaOf: replicaOfKey, rightOf, isKeeping,
     get revocations() { return latest().revocations; },
     mayVouch: (user) => {
       const { vouchers } = latest();

@@ -64,6 +64,7 @@ export interface EngineFigures {
 export interface Figures extends EngineFigures {
   readonly node: Gauges;
   readonly files?: CopiesStatus | undefined;
+  readonly kept?: { readonly files: number; readonly bytes: number; readonly stuck: number } | undefined;
 }
 
 export type EngineName = 'embedded' | 'postgres';
@@ -180,6 +181,13 @@ const DISK = only('embedded', {
   files_leaving: gauge(
     'Files of partitions that this node has left. It keeps them until the new nodes have them',
     ({ files }) => files?.leaving ?? 0),
+  kept_files: gauge('Files of updates that this node keeps for `--keep`', ({ kept }) => kept?.files ?? 0),
+  kept_bytes: gauge('What these files count towards the limit of 1 GB', ({ kept }) => kept?.bytes ?? 0),
+  kept_files_stuck: gauge(
+    'Kept files with an update that the leader cannot settle yet', ({ kept }) => kept?.stuck ?? 0),
+  kept_writes_total: counter('Kept files that this node has written'),
+  kept_refusals_total: counter('Requests of devices to keep or fetch a file that this node has refused'),
+  kept_handoffs_total: counter('Kept files of which a leader has settled or dropped all updates'),
   log_fsync_seconds: histogram('Time of one fdatasync of the log', SECONDS),
   store_apply_seconds: histogram('Time of one transaction of the state store', SECONDS),
 });

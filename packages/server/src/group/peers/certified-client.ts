@@ -191,6 +191,7 @@ export class CertifiedClient implements Present {
       appVersion: app.version,
       issuedAt, endsAt: issuedAt + this.#certifier.certificateMs,
       ...(this.#certifier.mayVouch(claims.user) && { mayVouch: true }),
+      ...(this.#certifier.isKeeping === true && { isKept: true }),
     });
     return { kind: 'certificate', text, signature: this.#certifier.sign(signableCertificate(text)) };
   }

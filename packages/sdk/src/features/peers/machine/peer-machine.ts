@@ -251,6 +251,21 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     return [...this.#ends.values()].filter(({ isSilent }) => !isSilent);
   }
 
+  /** True if the nodes keep updates of an open space when it cannot commit (keep/keeping.ts). */
+  get mayKeep(): boolean {
+    return [...this.#spaces.keys()].some((space) => this.#ownCertificate(space)?.certificate.isKept);
+  }
+
+  /** The spaces for which they do so now. */
+  get keptSpaces(): readonly SignedSpace[] {
+    return [...this.#alone].flatMap((space) => (this.#isKept(space) && this.#spaces.get(space)) || []);
+  }
+
+  #isKept(space: SpaceId): boolean {
+    return this.#alone.has(space) && this.#ownCertificate(space)?.certificate.isKept === true
+      && this.#spaces.get(space)?.open.replica.isKeeper === true;
+  }
+
   get #fixed(): readonly ReplicaId[] {
     return [...this.#spaces.keys()].flatMap((space) => [...this.#addresses.of(space).keys()]);
   }
@@ -301,7 +316,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   #handOverOf(end: PeerEnd): HandingOver {
     const handOver = this.#handOvers.get(end)
-      ?? new HandingOver({ ...this.#fileParts, spaces: this.#spaces }, end);
+      ?? new HandingOver({ ...this.fileParts, spaces: this.#spaces }, end);
     this.#handOvers.set(end, handOver);
     return handOver;
   }
@@ -310,16 +325,16 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   writeFile(space: SpaceId, done: (part: SignedPart | undefined) => void): void {
     const signed = this.#spaces.get(space);
     if (signed === undefined) done(undefined);
-    else writeSigned(this.#fileParts, signed, done);
+    else writeSigned(this.fileParts, signed, done);
   }
 
   readFile(space: SpaceId, part: SignedPart, done: (result: OwnInFile | OxbowError) => void): void {
     const signed = this.#spaces.get(space);
     if (signed === undefined) done(new OxbowError('peer-failed', `The tab that writes to the disk has not opened '${space}' yet. Try again.`));
-    else readSigned(this.#fileParts, signed, part, done);
+    else readSigned(this.fileParts, signed, part, done);
   }
 
-  get #fileParts(): FileParts {
+  get fileParts(): FileParts {
     const { app: { name: app }, user } = this.#machine;
     return {
       app, user, out: this.#out, certificates: this.#certificates, signatures: this.#signatures,
@@ -536,7 +551,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (this.#meetings.takeNews()) this.#introduce();
     const ends = [...this.#ends.values()];
     for (const [space, signed] of this.#spaces) {
-      if (ends.some((end) => this.#isNeeded(end, space))) this.#signOwn(signed);
+      if (this.#isKept(space) || ends.some((end) => this.#isNeeded(end, space))) this.#signOwn(signed);
       // A peer sends refused updates again, so they can leave the log only after the exchange.
       else if (!this.#alone.has(space)) signed.dropRefused();
       if (signed.hasNewNotes) this.#machine.onHealth();
@@ -938,10 +953,11 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     return open && (this.#certificates.ownOf(open) ?? vouched);
   }
 
-  /** Signs own updates that a peer may want. */
+  /** Signs own updates that a peer or a keeping node may want. */
   #signOwn(signed: SignedSpace): void {
     const { space, replica: { profile } } = signed.open;
-    const [own] = [...this.#ends.values()].flatMap((end) => this.#ownCertificate(space, end) ?? []);
+    const [own] = [undefined, ...this.#ends.values()]
+      .flatMap((end) => this.#ownCertificate(space, end) ?? []);
     const hasKey = this.#out.publicKeyOf(profile) !== undefined;
     if (own === undefined || own.certificate.replica !== profile || !hasKey) return;
     if (this.#signingIn.has(space)) return;
