@@ -1,6 +1,7 @@
 /** The parts of `npm run bench -- backends`. Each also runs alone, under its name. */
 import { measureFeed } from './backends/feed.js';
 import { measureJobs } from './backends/jobs.js';
+import { measureKeep } from './backends/keep.js';
 import { measureLocks } from './backends/locks.js';
 import { measureReports } from './backends/reports.js';
 import { measurePresence } from './backends/presence.js';
@@ -14,4 +15,5 @@ export const partsOfBackends = {
   jobs: documented('jobs', measureJobs),
   feed: documented('feed', measureFeed),
   reports: documented('reports', measureReports),
+  keep: documented('keep', measureKeep),
 };

@@ -120,6 +120,11 @@ export const TABLES = {
     beside('etcd', 'the same, p90, ms', 'hand_over_p90_ms'),
     beside('etcd', 'released at once: holders per second', 'hand_overs_per_s'),
   ]],
+  keep: [[
+    ['one writer, three nodes', 'kept by the last node', 'committed by all', 'ratio'],
+    beside('commit', 'from `mutate` to that stage, median, ms', 'delay_p50_ms'),
+    beside('commit', 'the same, p90, ms', 'delay_p90_ms'),
+  ]],
   jobs: [[
     ['jobs per second', 'Oxbow', 'pg-boss', 'ratio'],
     beside('pg-boss', '8 at once', 'jobs_per_s_8'),

@@ -42,6 +42,8 @@ interface DeviceOptions extends Partial<Omit<OpenOptions<typeof app>, 'app' | 'u
   readonly urls?: readonly string[];
   /** Gets each frame that the server sends to the device. */
   readonly onFrame?: (frame: string) => void;
+  /** Changes the transport to the server. */
+  readonly around?: (transport: Transport) => Transport;
 }
 
 export class Site {
@@ -194,12 +196,13 @@ export class Site {
   /** Opens a replica for a user of this test. It is closed when the test ends. */
   async device(name: string, options: DeviceOptions = {}): Promise<Device> {
     const {
-      rights = { '*': 'all' }, claims, urls = this.nodes.urls, sync = [], onFrame, ...rest
+      rights = { '*': 'all' }, claims, urls = this.nodes.urls, sync = [], onFrame, around, ...rest
     } = options;
     const user = this.own(name);
     const token = () => new SignJWT({ ...claims, spaces: rights }).setProtectedHeader({ alg: 'HS256' })
       .setSubject(user).setExpirationTime('1h').sign(Buffer.from(JWT_SECRET));
-    const transport = server(urls, { token });
+    const plain = server(urls, { token });
+    const transport = around?.(plain) ?? plain;
     const device = await openReplica({
       app, user, storage: memory(), onReport: () => undefined, ...rest,
       sync: [onFrame === undefined ? transport : overheard(transport, onFrame), ...sync],

@@ -12,6 +12,7 @@ import { erasure } from './topics/erasure.js';
 import { filesInRows } from './topics/files.js';
 import { jobs } from './topics/jobs.js';
 import { changeFeed } from './topics/feed.js';
+import { keep } from './topics/keep.js';
 import { listing } from './topics/listing.js';
 import { metrics } from './topics/metrics.js';
 import { order } from './topics/order.js';
@@ -27,7 +28,7 @@ import type { Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
-  presence, jobs, changeFeed, reports, files: filesInRows, damage, backups,
+  presence, jobs, changeFeed, reports, files: filesInRows, keep, damage, backups,
 };
 
 export function suite(way: Way): void {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
 import { SignJWT } from 'jose';
+import { addPeersKey } from '../../../packages/server/src/drivers/peers/peers-file.js';
 import { Nodes } from '../../cluster/nodes.js';
 import { bundle } from '../bundle.js';
 import app from './app.js';
@@ -13,6 +14,7 @@ export const scratch = fileURLToPath(new URL('../../../.tmp/bench', import.meta.
 
 export async function withNodes<R>(
   count: number, use: (connect: () => Promise<Replica<typeof app>>, nodes: Nodes, token: string) => Promise<R>,
+  { isKeeping = false } = {},
 ): Promise<R> {
   mkdirSync(scratch, { recursive: true });
   const folder = mkdtempSync(join(scratch, 'backends-'));
@@ -20,7 +22,10 @@ export async function withNodes<R>(
   writeFileSync(secretFile, secret, { mode: 0o600 });
   const token = await new SignJWT({ spaces: { '*': 'all' } }).setProtectedHeader({ alg: 'HS256' })
     .setSubject('bench').setExpirationTime('1h').sign(Buffer.from(secret));
+  const peersFile = join(folder, 'peers.json');
+  if (isKeeping) addPeersKey(peersFile);
   const nodes = await Nodes.start({
+    flags: isKeeping ? ['--peers', peersFile, '--keep', 'n=3,w=1,r=2'] : [],
     folder, app: await bundle('backends/app.ts', folder), count, isAlone: count === 1,
     auth: ['--jwt-secret-file', secretFile], env: { NODE_ENV: 'production' },
   });
