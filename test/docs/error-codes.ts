@@ -1432,6 +1432,22 @@ export const errors: readonly CodeGroup[] = [
         'A signature is not valid. The text was changed on its way, or its author is not who it says.',
         'Nothing. The link was ended. Look at the log to see which replica sent it.',
       ],
+      'keep-full': [
+        'The space cannot commit, and the nodes [keep](keep.md#limits) no more updates of this device: a limit is reached, or their disks are full. The updates stay on the device.',
+        'Keep the device until the space can commit again. Operators: start the missing nodes, or free some room.',
+      ],
+      'keep-unavailable': [
+        'The space cannot commit, and too few nodes can [keep](keep.md) its updates. The device tries again. After an erasure: some nodes may still keep updates of the space.',
+        'Start the missing nodes. If it happens in each outage, lower `w` of `--keep`.',
+      ],
+      'keep-forbidden': [
+        'The space cannot commit, and the token or the certificate does not let this device use the [kept updates](keep.md#who-may-read-and-write).',
+        'Check the rights in the token. The device gets a new certificate when the space can commit again.',
+      ],
+      'kept-file-invalid': [
+        'A colleague has given the nodes [a file](keep.md) with something that no signature proves. Its updates are not shown.',
+        'Nothing. Other files are still read, and honest updates follow when the space can commit again.',
+      ],
       'carried-refused': [
         'This replica has brought updates of others to the server, and the server cannot settle them. For example, one of its keys was removed, or the space has too many replicas.',
         'Let the authors connect to the server themselves.',

@@ -15,11 +15,11 @@ export const app = defineApp({
     add: mutation({
       args: unchecked<{ by: number; also: readonly string[] }>(),
       spaces: ({ also }) => also,
-      apply: (tx, { by, also }, { space, user }) => {
+      apply: (tx, { by, also }, { space }) => {
         for (const name of new Set([space, ...also])) {
           const { tally } = tx.in(name);
           const { total = 0, by: users = [] } = tally.get('all') ?? {};
-          tally.put({ id: 'all', total: total + by, by: [...new Set([...users, user])] });
+          tally.put({ id: 'all', total: total + by, by: [...new Set([...users, tx.user])] });
         }
       },
     }),

@@ -21,6 +21,7 @@
  * --backends 1: backends play their roles (backends/). The seed draws the engine, unless
  * --regrouping 1 is given, too. --role locks|jobs|feed|reports: they play only this one.
  * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
+ * --world keep: the nodes keep updates while the majority is lost (keep/).
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
@@ -69,6 +70,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   presence: { presence: 1 },
   snapshots: { snapshots: 1 },
   files: { uploads: 1 },
+  keep: { keep: 1 },
 };
 
 function misused(problem: string): never {

@@ -56,9 +56,9 @@ export function drawMesh(random: Random, { programs, turmoilMs, mayGather }: Mes
   };
 }
 
-export function certifierOf({ revoked }: Mesh, world: World): Certifier {
+export function certifierOf({ revoked }: Mesh, world: World, isKeeping = false): Certifier {
   return {
-    ...testCertifier({ isSigned: isSignedOnce, mayVouch: () => true }),
+    ...testCertifier({ isSigned: isSignedOnce, mayVouch: () => true, isKeeping }),
     get revocations() {
       if (revoked === undefined || world.now < revoked.atMs) return { madeAt: 0, revoked: [] };
       // The time lies far ahead, so that the user's next certificates are revoked, too.

@@ -33,6 +33,7 @@ import { Presences } from './clients/presences.js';
 import { Programs } from './clients/programs.js';
 import type { FileCounts } from './files/checks.js';
 import { FileWorld } from './files/file-world.js';
+import { KeepWorld } from './keep/keep-world.js';
 import { certifierOf } from './mesh.js';
 import type { Step } from './regrouping.js';
 import { DatabaseServers } from './servers/database-servers.js';
@@ -69,6 +70,8 @@ export interface RunResult {
   readonly killedAt: readonly Step[];
   /** What has happened to files. Undefined: the app has none. */
   readonly files: FileCounts | undefined;
+  /** How many updates were committed from the files of nodes alone (keep/). */
+  readonly keptUpdates?: number | undefined;
   readonly log: readonly string[];
 }
 
@@ -108,6 +111,7 @@ class Run {
   readonly #presences: Presences | undefined;
   readonly #backends: Backends | undefined;
   readonly #files: FileWorld | undefined;
+  readonly #keep: KeepWorld | undefined;
   readonly #parts: readonly Part[];
 
   constructor({ world, random, swarm }: { world: World; random: Random; swarm: Swarm }) {
@@ -126,10 +130,10 @@ class Run {
     })]));
     const events = new EventCounter();
     this.#setting = {
-      world, seeds: random, swarm, network, certifier: swarm.mesh && certifierOf(swarm.mesh, world),
+      world, seeds: random, swarm, network, certifier: swarm.mesh && certifierOf(swarm.mesh, world, swarm.keep !== undefined),
       addresses: Array.from({ length: swarm.servers.count }, (_, index) => `ws://n${index + 1}`),
       truths, parts: new Parts(truths), moments: new Moments(events), timestamps: new TimestampChecks(),
-      authors: new Authors(world, truths), access, files: () => this.#files,
+      authors: new Authors(world, truths), access, files: () => this.#files, keepOf: (server) => this.#keep?.partOf(server),
       rights: new Rights({
         world, swarm, access, random: random.fork('rights'),
         cut: (user) => network.cutWhere((client) => userNamed(client) === user, 'other rights'),
@@ -140,6 +144,7 @@ class Run {
     this.#browsers = new Browsers(this.#setting, this.#programs.nearby);
     this.#presences = swarm.presence && new Presences(this.#setting, () => [...this.#programs.devices, ...this.#browsers.devices]);
     this.#backends = swarm.backends && new Backends(this.#setting, swarm.backends);
+    this.#keep = swarm.keep && new KeepWorld(this.#setting, swarm.keep);
     this.#files = swarm.uploads && new FileWorld(this.#setting, swarm.uploads);
     const clients = (): readonly string[] =>
       [...this.#programs.names, ...this.#browsers.names, ...this.#backends?.names ?? [], ...this.#files?.names ?? []];
@@ -150,7 +155,7 @@ class Run {
       .filter((part) => part !== undefined);
   }
 
-  get figures(): Pick<RunResult, 'mutations' | 'commits' | 'doneAgain' | 'pastReads' | 'killedAt' | 'files'> {
+  get figures(): Pick<RunResult, 'mutations' | 'commits' | 'doneAgain' | 'pastReads' | 'killedAt' | 'files' | 'keptUpdates'> {
     const truths = [...this.#setting.truths.values()];
     const sum = (of: (truth: Truth) => number): number => truths.reduce((all, truth) => all + of(truth), 0);
     return {
@@ -159,6 +164,7 @@ class Run {
       doneAgain: sum(({ doneAgain }) => doneAgain),
       pastReads: this.#setting.moments.pastReads,
       files: this.#files?.checks.counts,
+      keptUpdates: this.#keep?.checked,
       killedAt: this.#servers instanceof Servers ? this.#servers.killedAt : [],
     };
   }
@@ -169,6 +175,7 @@ class Run {
     const users = [...new Set([...this.#programs.names, ...this.#browsers.names].map(userNamed))];
     rights.begin(users, (...change) => this.#programs.invite(...change));
     this.#presences?.begin();
+    if (this.#servers instanceof Servers) this.#keep?.begin(this.#servers.nodes);
     world.run(swarm.turmoilMs);
     this.#presences?.heal();
     rights.freeze();
@@ -185,6 +192,7 @@ class Run {
     this.#settle();
     this.#checkPresence();
     this.#sufferOutage();
+    this.#checkKeeping();
     if (swarm.money.gifts > 0) this.#setting.authors.check(this.#setting);
     for (const space of swarm.spaces) this.#checkOrder(space);
     if (swarm.money.gifts > 0) {
@@ -210,6 +218,12 @@ class Run {
       world.run(world.now + LISTS_KEPT_MS);
       this.#presences.checkAtRest();
     }
+    this.#settle();
+  }
+
+  #checkKeeping(): void {
+    if (this.#keep === undefined || !(this.#servers instanceof Servers)) return;
+    this.#keep.play(this.#servers.nodes, [...this.#programs.names, ...this.#browsers.names]);
     this.#settle();
   }
 

@@ -12,7 +12,7 @@ import type { TimestampChecks } from './checks/timestamps.js';
 import type { Certifier } from '../../packages/server/src/clients/certifier.js';
 import type { ServingEngine } from '../../packages/server/src/engine/engine.js';
 import type { FileDrivers } from '../../packages/server/src/host/node-files.js';
-import type { Node } from '../../packages/server/src/host/node.js';
+import type { Node, NodeParts } from '../../packages/server/src/host/node.js';
 import type { Rights } from './servers/rights.js';
 import type { Swarm } from './swarm.js';
 import type { Network } from './world/network.js';
@@ -53,6 +53,8 @@ export interface Setting {
   readonly access: AccessChecks | undefined;
   /** Undefined: the app has no files. */
   readonly files: () => ServerFiles | undefined;
+  /** What a server needs to keep updates (keep/keep-world.ts). Default: it keeps none. */
+  readonly keepOf?: (server: Process) => NodeParts['keep'];
 }
 
 /** Where the servers keep the chunks of files (files/file-world.ts). */

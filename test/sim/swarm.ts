@@ -15,6 +15,7 @@ import {
 import { AROUND, drawUploads, type FileSwarm } from './files/draw.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMembers, SITE_SPACES, type Members } from './members.js';
+import { drawKeep, type KeepSwarm } from './keep/draw.js';
 import { drawMesh, type Mesh } from './mesh.js';
 import { drawOutage, type Outage } from './outage.js';
 import { drawRegrouping, drawSpaces, SLOTS, type Regrouping } from './regrouping.js';
@@ -63,6 +64,8 @@ export interface Scene extends SharingScene {
   readonly snapshots?: number;
   /** 1: devices upload and read files, on any engine (files/). */
   readonly uploads?: number;
+  /** 1: the nodes keep updates while the majority is lost (keep/). */
+  readonly keep?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
   readonly outage?: Outage | 'none';
   /** These faults replace those that the seed draws. */
@@ -70,7 +73,7 @@ export interface Scene extends SharingScene {
 }
 
 type SceneFaults =
-  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'members' | 'regrouping' | 'backends' | 'uploads' | 'outage' | 'database'>> & {
+  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'members' | 'regrouping' | 'backends' | 'uploads' | 'keep' | 'outage' | 'database'>> & {
     /** Fields that are missing here get the values for an app that does not change. */
     readonly app?: Partial<AppChanges>;
     readonly servers?: Partial<Omit<ServerSwarm, 'paxos'>> & { readonly paxos?: Partial<PaxosLimits> };
@@ -82,6 +85,7 @@ type SceneFaults =
     readonly regrouping?: Partial<Regrouping>;
     readonly backends?: Partial<BackendSwarm>;
     readonly uploads?: Partial<FileSwarm>;
+    readonly keep?: Partial<KeepSwarm>;
     readonly database?: Partial<DatabaseSwarm>;
   };
 
@@ -130,6 +134,7 @@ export interface Swarm {
   readonly presence?: true;
   /** Missing: the app has no files. */
   readonly uploads?: FileSwarm;
+  readonly keep?: KeepSwarm;
   readonly outage: Outage | undefined;
   /** Undefined: the servers use the embedded engine. */
   readonly database: DatabaseSwarm | undefined;
@@ -419,17 +424,18 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
     const programs = random.fork('snapshots').int(3, 6);
     return drawSwarm(random, { servers: 1, programs, ...scene, browsers: 0, peers: 1, snapshots: 0, faults });
   }
-  const draw = scene.uploads === 1 ? drawWithUploads
+  const draw = scene.uploads === 1 ? drawWithUploads : scene.keep === 1 ? drawWithKeep
     : scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping
     : scene.backends === 1 ? drawWithBackends : drawAll;
   const bare = draw(random, scene);
   const all = scene.backends === 1 ? plusBackends(bare, random, scene) : bare;
   const drawn = all.database === undefined ? all : slowedDown(all);
-  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, uploads, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, uploads, keep, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     ...(drawn.regrouping && { regrouping: { ...drawn.regrouping, ...regrouping } }),
     ...(drawn.backends && { backends: { ...drawn.backends, ...backends } }),
+    ...(drawn.keep && { keep: { ...drawn.keep, ...keep } }),
     ...(drawn.uploads && { uploads: { ...drawn.uploads, ...uploads } }),
     app: app === undefined ? drawn.app : { ...STEADY_APP, ...app },
     servers: { ...drawn.servers, ...servers, paxos: { ...drawn.servers.paxos, ...servers?.paxos } },
@@ -612,6 +618,30 @@ function drawWithUploads(random: Random, scene: Scene): Swarm {
   };
 }
 
+/** The scene at the end needs all nodes, one version of the app, and spaces that are not erased. */
+function drawWithKeep(random: Random, scene: Scene): Swarm {
+  const dice = random.fork('around keep');
+  const keep = drawKeep(random.fork('keep'), scene.servers);
+  const all = drawAll(random, {
+    programs: 2, browsers: dice.maybe(0.25, 1), partitions: keep.servers === 3 ? dice.maybe(0.4, 2) : 0,
+    peers: 1, outage: 'none', ...scene, servers: keep.servers, faults: { turmoilMs: 9_000, ...scene.faults },
+  });
+  const few = keepingFew(dice, 0.4);
+  const { partitions, paxos } = all.servers;
+  return {
+    ...all, keep, spaces: all.spaces.slice(0, all.money.gifts > 0 ? undefined : 2),
+    app: { ...STEADY_APP, pins: all.app.pins },
+    mutateEveryMs: 900, burst: 1, titleChars: 0,
+    network: { ...few(all.network), meanMs: dice.pick([1, 10]), carriedChars: 0 },
+    mesh: all.mesh && { ...all.mesh, aloneEveryMs: 0, aloneFromMs: Infinity, meetEveryMs: 3_000, isGathering: false },
+    servers: {
+      ...few(all.servers), checkEveryMs: 60_000, eraseEveryMs: 0, orderEveryMs: 0, spares: 0,
+      paxos: { ...paxos, tickMs: 80, heartbeatMs: 80, holdMs: 1_000 },
+      partitions: partitions && { ...few(partitions), awayMs: 0, moveEveryMs: 0 },
+    },
+  };
+}
+
 function drawAll(random: Random, scene: Scene): Swarm {
   const counts = drawCounts(random.fork('counts'), scene);
   const database = scene.postgres === 1
@@ -693,7 +723,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

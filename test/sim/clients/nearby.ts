@@ -7,6 +7,7 @@
  * not reach a server until the faults end.
  */
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import { Keeping } from '../../../packages/sdk/src/features/peers/machine/keep/keeping.js';
 import { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import type { PeerOutputs } from '../../../packages/sdk/src/features/peers/machine/outputs.js';
 import type { SignedPart } from '../../../packages/sdk/src/features/peers/machine/signed-file.js';
@@ -159,6 +160,7 @@ export class Nearby {
       machine: host.machine, random: () => this.#random.unit(),
       out: this.#outputs(process, host, links, () => peers),
     });
+    if (this.#setting.swarm.keep !== undefined) new Keeping(host.machine, peers);
     this.#neighbours.set(process.name, { process, host, peers, links, receives: (input) => this.#receives(process, host, input) });
     if (this.#random.chance(0.7)) peers.prepare(host.now());
     host.machine.onHealthChange(() => {

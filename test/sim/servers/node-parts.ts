@@ -33,13 +33,14 @@ const haveRightDates = ({ database, servers: { hasClocks, driftPpm, wallJumpEver
 
 /** `logged` gets each event of the node's log, after it was traced. */
 export function nodePartsOf(
-  { world, swarm, rights, certifier, files }: Setting, process: Process, version: Version,
+  { world, swarm, rights, certifier, files, keepOf }: Setting, process: Process, version: Version,
   logged: (event: string, fields: Readonly<Record<string, unknown>>) => void,
 ): NodeParts {
   const { name, clock } = process;
   const tokenMs = tokenMsOf(swarm);
   return {
     name, app: appOf(swarm, version), dev: true, clock, certifier, files: files()?.driversOf(process),
+    keep: keepOf?.(process),
     verifier: {
       warnings: [],
       verify: (token, _replica, done) => {

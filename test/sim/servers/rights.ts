@@ -34,6 +34,9 @@ export interface RightsParts {
   readonly cut: (user: string) => void;
 }
 
+/** No row and no certificate gives this user a right. */
+export const STRANGER = 'stranger';
+
 export class Rights {
   readonly #parts: RightsParts;
   readonly #turmoil: Turmoil;
@@ -120,6 +123,7 @@ export class Rights {
   }
 
   inTokenOf(user: string | null): Claims['spaces'] {
+    if (user === STRANGER) return { '*': 'ask' };
     if (this.#parts.access !== undefined && user !== OWNER) return { '{*': 'ask' };
     const { backends, spaces } = this.#parts.swarm;
     if (backends?.roles.includes('feed') === true && user?.startsWith('backend') === true) {

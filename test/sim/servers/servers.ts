@@ -78,6 +78,10 @@ export class Servers implements Part {
     });
   }
 
+  get nodes(): readonly SimNode[] {
+    return this.#nodes;
+  }
+
   /** The steps of regroupings at which a node was killed. */
   get killedAt(): readonly Step[] {
     return this.#regroupings?.hit ?? [];
