@@ -19,6 +19,7 @@ const CASES = [
   ['model', '*', '/model', 16.6],
   ['protocol', '*', '/protocol', 27.5],
   ['connections to other devices', '*', '/peers', 51],
+  ['a group without a server, with peers', '*', '/group', 60],
   ['files, without the part that openReplica loads', '*', '/files', 2.2],
   ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 2.4],
   ['React hooks', '*', '/react', 2.9],

@@ -19,6 +19,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/sqlite': 'the storage of native apps',
   '@oxbow/sdk/storage': 'writing a storage driver',
   '@oxbow/sdk/peers': 'direct connections between browsers',
+  '@oxbow/sdk/group': 'devices that share spaces without any server',
   '@oxbow/sdk/backend': 'locks, jobs, the change feed and reports',
   '@oxbow/sdk/files': 'photos, PDFs and videos in rows',
   '@oxbow/sdk/react': 'hooks',

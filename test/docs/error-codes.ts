@@ -437,7 +437,7 @@ export const errors: readonly CodeGroup[] = [
         'Connect the device to a network. If the network has no way to the internet, the page also needs the permission to use the microphone.',
       ],
       'invitation-invalid': [
-        'The text is no invitation, or no answer to one.',
+        'The text is no invitation, or no answer to one. Or the primary of a group does not know the invitation.',
         'Scan or paste the text that the other device shows now.',
       ],
       'not-invited': [
@@ -447,6 +447,40 @@ export const errors: readonly CodeGroup[] = [
       'too-many-tabs': [
         '64 tabs of this browser profile have the store open.',
         'Close some of them.',
+      ],
+    },
+  },
+  {
+    title: 'Groups without a server',
+    intro: 'The methods of a [group](groups.md) throw these codes, and its `state.error` shows them.',
+    codes: {
+      'invitation-used': [
+        'Another device has joined the group with this invitation.',
+        'Ask the primary for a new one. If that device is unknown to you, remove its user first.',
+      ],
+      'invitation-ended': [
+        'The invitation to the group is too old, a newer one has replaced it, or its user was removed.',
+        'Ask the primary for a new one.',
+      ],
+      'group-other': [
+        "The replica belongs to a group or a server already. Or the primary's storage has the data of an earlier group.",
+        'Open another store for another group.',
+      ],
+      'group-not-primary': [
+        'Only the primary can do that, and this device is not the primary, or no longer.',
+        'Do it on the primary. `state.primary` names its user.',
+      ],
+      'group-removed': [
+        'The primary has removed the user of this device.',
+        'Ask the primary for a new invitation. The device keeps its rows and its waiting updates.',
+      ],
+      'primary-full': [
+        'The disk of the primary is full, so nothing becomes final. Members go on as peers.',
+        'Make room on that device. Commits then go on by themselves.',
+      ],
+      'primary-lost': [
+        "This device is the primary, but the store with the group's commits is gone.",
+        'Let the deputy take over. All replicas still have their rows.',
       ],
     },
   },

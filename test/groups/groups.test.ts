@@ -17,4 +17,30 @@ describe('a group without a server', () => {
     expect(bob.members).toEqual(['ann', 'bob']);
     expect([ann.seen, bob.seen]).toEqual([{ loads: 1, reports: [] }, { loads: 0, reports: [] }]);
   });
+
+  it('refuses a wrong, an ended and a used invitation, and the device keeps its updates', async () => {
+    const world = newWorld();
+    const [ann] = await world.groupOf('ann');
+    const [bob, eve] = [await world.device('bob'), await world.device('eve')];
+    const waiting = bob.team.mutate.book({ room: 'blue' });
+    const invite = (): Promise<string> => ann.group.invite({ user: 'bob', spaces: { '*': 'rw' } });
+    const answered = async (text: string, by = bob): Promise<void> =>
+      ann.group.admit(await by.group.join(text));
+
+    const first = await invite();
+    await expect(bob.group.join(first.slice(0, 90))).rejects.toMatchObject({ code: 'invitation-invalid' });
+    expect(bob.group.state.role).toBe('none');
+    await expect(answered(first.replace(' bob ', ' ann '))).rejects.toMatchObject({ code: 'invitation-invalid' });
+    const second = await invite();
+    await expect(answered(first)).rejects.toMatchObject({ code: 'invitation-ended' });
+    await answered(second);
+    expect((await waiting.until('committed')).kind).toBe('applied');
+
+    await expect(answered(second, eve)).rejects.toMatchObject({ code: 'invitation-used' });
+    // The primary also checks an invitation that comes over a connection by hand.
+    await world.link(ann, eve);
+    await eventually(() => eve.group.state).toMatchObject({ role: 'none', error: { code: 'invitation-used' } });
+    expect(ann.group.state.members.map(({ devices }) => devices.length)).toEqual([1, 1]);
+    expect(eve.bookings()).toEqual([]);
+  });
 });

@@ -1,0 +1,49 @@
+import { describe, expect, it } from 'vitest';
+import { OxbowError } from '../../../protocol/index.js';
+import { seededRandom } from '../../../replica/primitives/backoff.js';
+import { decodeGroupMessage, encodeGroupMessage, type GroupMessage } from './frames.js';
+import { answerText, idOf, invitationText, readAnswer, readInvitation } from './invitation.js';
+
+const ticket = { key: 'k'.repeat(43), user: 'Zoë von Ærø 100%', secret: 'ab'.repeat(16) };
+
+const messages: readonly GroupMessage[] = [
+  { kind: 'greet', tag: 'tag' },
+  { kind: 'enter', user: 'bob', secret: 'secret', invitation: 'invitation' },
+  { kind: 'refused', code: 'group-removed', message: 'No member.' },
+  { kind: 'open', tunnel: 1 },
+  { kind: 'data', tunnel: 12, frame: '{"kind":"ping"} 3 ' },
+];
+
+describe('the texts of a group', () => {
+  it('are read as they were written', () => {
+    expect(messages.map((one) => decodeGroupMessage(encodeGroupMessage(one)))).toEqual(messages);
+    expect(readInvitation(` ${invitationText(ticket, 'o x y')}\n`)).toEqual({ ticket, offer: 'o x y' });
+    expect(readAnswer(answerText(ticket, 'a x'))).toEqual({ id: idOf(ticket), answer: 'a x' });
+  });
+
+  it('may have messages of a newer version, which are ignored', () => {
+    expect(decodeGroupMessage('G{"kind":"later"}')).toBeUndefined();
+  });
+
+  it('fail only with their own code, however they are damaged', () => {
+    const random = seededRandom(1);
+    const pieces = ['', ' ', '%', '"', '{', '}', 'null', '1e999', '\ud800', '__proto__', ','];
+    const below = (count: number): number => Math.floor(random() * count);
+    const cases: (readonly [text: string, read: (text: string) => unknown])[] = [
+      ...messages.map((one) => [encodeGroupMessage(one), decodeGroupMessage] as const),
+      [invitationText(ticket, 'o x'), readInvitation], [answerText(ticket, 'a x'), readAnswer],
+    ];
+    const codes = new Set<unknown>();
+    for (const [text, read] of cases) {
+      for (let round = 0; round < 300; round++) {
+        const at = below(text.length);
+        try {
+          read(text.slice(0, at) + (pieces[below(pieces.length)] ?? '') + text.slice(at + below(9)));
+        } catch (error) {
+          codes.add(error instanceof OxbowError ? error.code : error);
+        }
+      }
+    }
+    expect([...codes]).toEqual(['bad-frame', 'invitation-invalid']);
+  });
+});
