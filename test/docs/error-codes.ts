@@ -480,7 +480,7 @@ export const errors: readonly CodeGroup[] = [
       ],
       'primary-lost': [
         "This device is the primary, but the store with the group's commits is gone.",
-        'Let the deputy take over. All replicas still have their rows.',
+        'Let the deputy take over, or call `takeOver()` on this device. All replicas still have their rows.',
       ],
     },
   },

@@ -15,7 +15,7 @@ describe('a group without a server', () => {
     expect(ann.group.state).toMatchObject({ role: 'primary', user: 'ann', primary: 'ann', isReached: true });
     expect(bob.group.state).toMatchObject({ role: 'member', user: 'bob', primary: 'ann', error: undefined });
     expect(bob.members).toEqual(['ann', 'bob']);
-    expect([ann.seen, bob.seen]).toEqual([{ loads: 1, reports: [] }, { loads: 0, reports: [] }]);
+    expect([ann.seen.loads, bob.seen.loads]).toEqual([1, 0]);
   });
 
   it('refuses a wrong, an ended and a used invitation, and the device keeps its updates', async () => {

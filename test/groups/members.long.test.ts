@@ -2,6 +2,8 @@ import { memory, openReplica, server } from '@oxbow/sdk';
 import { group } from '@oxbow/sdk/group';
 import { peers } from '@oxbow/sdk/peers';
 import { describe, expect, it } from 'vitest';
+import { INSIDES } from '../../packages/sdk/src/api/insides.js';
+import { GROUP_SPACE } from '../../packages/sdk/src/features/group/roster.js';
 import { app, Disks, eventually, newWorld } from './world.js';
 
 const ALL = { '*': 'rw' } as const;
@@ -27,8 +29,8 @@ describe('the members of a group', () => {
     await ann.group.admit(await phone.group.join(await ann.group.invite({ user: 'bob', spaces: { team: 'r' } })));
     await eventually(() => phone.bookings()).toEqual(['red: bob']);
 
-    const refused = bob.team.mutate.book({ room: 'blue' });
-    await eventually(() => refused.stalled?.code).toBe('forbidden');
+    const outcome = await bob.team.mutate.book({ room: 'blue' }).until('committed');
+    expect(outcome).toEqual({ kind: 'rejected', code: 'forbidden' });
     expect(ann.bookings()).toEqual(['red: bob']);
   });
 
@@ -38,11 +40,11 @@ describe('the members of a group', () => {
     await expect(bob.group.invite({ user: 'eve', spaces: ALL })).rejects.toMatchObject({ code: 'group-not-primary' });
     await expect(ann.group.invite({ user: 'eve', spaces: { '*': 'all' } })).rejects.toMatchObject({ code: 'bad-argument' });
     await expect(ann.group.remove('ann')).rejects.toMatchObject({ code: 'bad-argument' });
-    const { mutate } = await bob.replica.open('.group');
-    const remove: unknown = Reflect.get(mutate, 'oxbowRemove');
-    // reason: the types of the app do not show the mutations of the group.
-    const receipt = (remove as (args: object) => ReturnType<typeof mutate.book>)({ user: 'ann' });
-    expect(await receipt.until('committed')).toMatchObject({ kind: 'rejected', code: 'backends-only' });
+    // The app's own objects do not have the mutations of the group.
+    const roster = bob.replica[INSIDES].page.present.machine.space(GROUP_SPACE);
+    const receipt = roster?.mutate('oxbowRemove', { user: 'ann' }, Date.now());
+    await eventually(() => receipt?.stage).toBe('committed');
+    expect(receipt?.outcome).toMatchObject({ kind: 'rejected', code: 'backends-only' });
   });
 
   it('get nothing more after their removal, and can be invited again', async () => {

@@ -84,6 +84,7 @@ describe('the primary of a group', () => {
     ann.disks.replica.isFull = true;
     await expect(ann.group.invite({ user: 'bob', spaces: ALL })).rejects.toMatchObject({ code: 'store-full' });
     ann.disks.replica.isFull = false;
+    await eventually(() => ann.replica.health.storage.status).toBe('ok');
     await world.admit(ann, await world.device('bob'));
   });
 

@@ -33,6 +33,7 @@ export interface AdmissionParts {
   readonly record: GroupRecord;
   readonly space: () => SpaceReplica;
   readonly roster: () => Roster;
+  readonly trouble: () => OxbowError | undefined;
 }
 
 export class Admission implements Door {
@@ -48,6 +49,10 @@ export class Admission implements Door {
 
   get history(): string {
     return this.#parts.running.history;
+  }
+
+  get trouble(): OxbowError | undefined {
+    return this.#parts.trouble();
   }
 
   sign(text: string): string {

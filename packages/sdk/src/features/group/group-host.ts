@@ -186,7 +186,14 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   }
 
   get #problem(): OxbowError | undefined {
-    return this.role.error ?? this.#error ?? this.succession.split;
+    const ofPrimary = [...this.links.values()].find(({ trouble }) => trouble)?.trouble;
+    return this.role.error ?? ofPrimary ?? this.#error ?? this.succession.split;
+  }
+
+  /** Why the primary's own replica gets no update committed. */
+  get #hindrance(): OxbowError | undefined {
+    const { isOnline, saveError } = this.#config.host.machine;
+    return isOnline ? saveError : offline();
   }
 
   // ---- commands
@@ -194,8 +201,9 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   /** See `Group.found`. */
   found(user: string, done: Done<void>): void {
     if (!isUser(user)) return done(failed(new OxbowError('bad-argument', "Write found({ user: 'ann' }).")));
-    const refusal = this.#whyNot(user, undefined);
+    const refusal = this.#whyNot(user, undefined) ?? this.#hindrance;
     if (refusal !== undefined) return done(failed(refusal));
+    this.#error = undefined;
     const { secret } = this.#config;
     this.role.lend(({ code, store }, end) => {
       const ended: Done<void> = (result) => {
@@ -255,8 +263,12 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   awaitJoin(id: string, done: Done<void>): void {
     const late = (): OxbowError => this.door?.refusalOf(id)
       ?? new OxbowError('peer-failed', 'The other device is connected, but has not joined. Make a new invitation.');
-    this.#when(() => this.door?.usedBy(id), late, (joined) =>
-      done(joined.ok ? succeeded(undefined) : joined));
+    const look = (): string | OxbowError | undefined =>
+      this.door?.usedBy(id) ?? this.role.error ?? this.#hindrance;
+    this.#when(look, late, (joined) => {
+      if (!joined.ok) done(joined);
+      else done(joined.value instanceof OxbowError ? failed(joined.value) : succeeded(undefined));
+    });
   }
 
   /** See `Group.remove`. */
@@ -269,7 +281,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     if (this.record?.isPrimary !== true) return done(failed(notPrimary()));
     // A tab that was the keeper before releases the store in a moment.
     const lasting = (): OxbowError | undefined =>
-      (this.role.error?.code === 'store-in-use' ? undefined : this.role.error);
+      (this.role.error?.code === 'store-in-use' ? undefined : this.role.error ?? this.#hindrance);
     this.#when(() => lasting() ?? this.door, () => this.role.error ?? notPrimary(), (ready) => {
       if (!ready.ok) done(ready);
       else if (ready.value instanceof OxbowError) done(failed(ready.value));
@@ -326,7 +338,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     const { record } = this;
     const reportFailure: Done<void> = (saved) => { if (!saved.ok) this.#fail(saved.error); };
     if (refusal === undefined) {
-      if (this.#error?.code === 'group-removed') this.#error = undefined;
+      // A member whose second invitation was refused is admitted all the same.
+      if (this.#error?.code.startsWith('invitation-') !== true) this.#error = undefined;
       // The session pauses longer after each attempt in vain.
       this.#hurry();
       if (record?.isMember === true && record.invitation === undefined) return this.#keepUp();
@@ -392,7 +405,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
 
     this.role.keepUp();
     if (this.role.running !== this.#running) this.#onServer(this.role.running);
-    if (this.role.error !== undefined) this.door?.giveUp(this.role.error);
+    const obstacle = this.role.error ?? this.#hindrance;
+    if (obstacle !== undefined) this.door?.giveUp(obstacle);
     if (this.#isActive) {
       for (const link of this.links.values()) link.keepUp();
       this.succession.keepUp();
@@ -460,6 +474,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       if (this.#running !== running) return;
       const door = new Admission({
         clock, running, record, space: () => space, roster: () => this.roster,
+        trouble: () => this.role.error,
       });
       // If this fails, the next start tries again.
       door.enrol(() => undefined);
@@ -508,6 +523,9 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
 
 const notPrimary = (): OxbowError =>
   new OxbowError('group-not-primary', 'This device is not the primary of a group. Do this on the primary.');
+
+const offline = (): OxbowError =>
+  new OxbowError('offline', 'The app has called goOffline(), so this device commits nothing. Call goOnline().');
 
 const leftOver = (): OxbowError => new OxbowError(
   'group-other',

@@ -7,6 +7,7 @@
  * | `greet` | both | I am in the group whose key gives this tag |
  * | `view` | both | a signed view: my own, or a rival (views.ts) |
  * | `serving`, `stopped` | primary | I run the server of this history, or no longer |
+ * | `trouble` | primary | why I cannot commit for now; the code is empty when that has passed |
  * | `enter` | member | this is my device, and perhaps an invitation |
  * | `admitted`, `refused` | primary | the answer; `refused` also comes when a user is removed |
  * | `key` | primary | you are the deputy, and this is the group's private key |
@@ -45,6 +46,7 @@ export type GroupMessage =
   | Enter
   | { readonly kind: 'admitted' }
   | { readonly kind: 'refused'; readonly code: string; readonly message: string }
+  | { readonly kind: 'trouble'; readonly code: string; readonly message: string }
   | { readonly kind: 'open'; readonly tunnel: number }
   | { readonly kind: 'close'; readonly tunnel: number }
   | { readonly kind: 'data'; readonly tunnel: number; readonly frame: string };
@@ -94,6 +96,7 @@ export function decodeGroupMessage(frame: string): GroupMessage | undefined {
     case 'admitted':
       return { kind };
     case 'refused':
+    case 'trouble':
       return { kind, code: text('code'), message: text('message') };
     case 'open':
     case 'close':

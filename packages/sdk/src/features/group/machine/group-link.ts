@@ -34,6 +34,8 @@ export interface TunnelEnd {
 /** The server on this device, while it admits members. Another object after each start. */
 export interface Door {
   readonly history: string;
+  /** Why the server cannot commit for now. */
+  readonly trouble: OxbowError | undefined;
   sign(text: string): string;
   /** Uses the invitation, if there is one. `done` gets the reason for a refusal. */
   admit(enter: Enter, done: (refusal: OxbowError | undefined) => void): void;
@@ -87,10 +89,12 @@ export class GroupLink {
   #serving: Serving | undefined;
   #entered: Enter | undefined;
   #isAdmitted = false;
+  #trouble: OxbowError | undefined;
   #copiedTold: number | undefined;
 
   // If we are the primary:
   #door: Door | undefined;
+  #troubleTold = '';
   #guest: { readonly device: string; rights: string | undefined } | undefined;
   /** Set while the other side is the deputy. It was sent the key then. */
   #deputy: { copied?: number } | undefined;
@@ -112,6 +116,11 @@ export class GroupLink {
   /** The other side is the primary that we follow, and has admitted us. */
   get isToPrimary(): boolean {
     return this.#isAdmitted;
+  }
+
+  /** Why the other side cannot commit, if it is the primary that we follow. */
+  get trouble(): OxbowError | undefined {
+    return this.#entered && this.#trouble;
   }
 
   /** On the primary: the device on the other side, once it is admitted. */
@@ -171,6 +180,8 @@ export class GroupLink {
       case 'stopped':
         this.#serving = undefined;
         return this.keepUp();
+      case 'trouble':
+        return this.#onTrouble(message);
       case 'enter':
         return this.#onEnter(message);
       case 'admitted':
@@ -257,6 +268,7 @@ export class GroupLink {
       if (key !== this.#key) return;
       this.#leavePrimary();
       this.#serving = serving;
+      this.#trouble = undefined;
       this.keepUp();
     });
   }
@@ -268,6 +280,13 @@ export class GroupLink {
     if (this.#entered !== undefined && this.#entered.invitation === invitation) return;
     this.#entered = { kind: 'enter', user, secret, invitation };
     this.say(this.#entered);
+  }
+
+  #onTrouble({ code, message }: { readonly code: string; readonly message: string }): void {
+    this.#trouble = code === '' ? undefined : new OxbowError(code, message);
+    // Our invitation may have failed because of it, and our connections have ended.
+    if (code === '') this.#leavePrimary();
+    this.#owner.succession.changed();
   }
 
   #onAnswer(refusal: OxbowError | undefined): void {
@@ -289,6 +308,7 @@ export class GroupLink {
     const { door } = this.#owner;
     if (door !== this.#door) {
       this.#door = door;
+      this.#troubleTold = '';
       this.#guest = this.#nextEnter = undefined;
       this.#closeTunnels();
       if (door === undefined) return this.say({ kind: 'stopped' });
@@ -297,6 +317,9 @@ export class GroupLink {
       const signature = door.sign(signableServing({ user, history }, here, there));
       this.say({ kind: 'serving', user, history, signature });
     }
+    const { code = '', message = '' } = door?.trouble ?? {};
+    if (code !== this.#troubleTold) this.say({ kind: 'trouble', code, message });
+    this.#troubleTold = code;
     const guest = this.#guest;
     const rights = guest && door?.rightsOf(guest.device);
     if (guest === undefined || rights === guest.rights) return;
