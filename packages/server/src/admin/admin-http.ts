@@ -22,6 +22,7 @@ import {
   spaceUnknown, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
 } from '../backup/space-figures.js';
 import { isPlace, pieceOfName } from '../files/chunk-store.js';
+import { answerImport, type GiveImport } from './import-http.js';
 import { statusPage } from './status-page.js';
 
 export interface AdminOptions {
@@ -45,6 +46,7 @@ export interface AdminOptions {
   /** Says which nodes have removed the deleted data of a partition from their disks. */
   erasedBy(place: ErasedPlace): Promise<readonly NodeErased[]>;
   readonly files: FileOrders;
+  readonly import: GiveImport;
 }
 
 /** What operators ask about files. Errors: `server-starting`, and the codes of `FILE_STATUS`. */
@@ -115,6 +117,11 @@ export function answerAdmin(
     answerPreview(response, url, options);
   } else if (url.pathname === '/cluster/reauthorize') {
     answerReauthorize(request, response, url.searchParams.get('user') ?? '', options);
+  } else if (url.pathname === '/cluster/space/import') {
+    answerImport(request, url.searchParams.get('name'), options.import).then(
+      ([status, answer]) => json(response, status, answer),
+      (error: unknown) => json(response, 500, failure(error)),
+    );
   } else if (SPACE_PATHS.has(url.pathname)) {
     answerSpace(request, response, url, options);
   } else if (FILE_PATHS.has(url.pathname)) {

@@ -1,5 +1,6 @@
 /** Counts the rows and bytes of each space, for operators. */
-import { decodeRows, encodeRow, type Row, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeRows, encodeRow, type SpaceId } from '@oxbow/sdk/protocol';
+import { rowLine } from '../space/import/row-line.js';
 import { LIFTER } from '../space/lift.js';
 import type { StateStore, StoredSpace } from '../space/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
@@ -136,35 +137,21 @@ export function detailsOf(space: SpaceId, stored: StoredSpace): SpaceDetails {
   };
 }
 
-/**
- * Writes each row as one line of JSON that people can read: dates are texts, and sets and maps are
- * lists.
- */
+/** Writes each row as one line of JSON that people can read. */
 export function* rowLines(stored: StoredSpace): Generator<string> {
-  for (const { table, row } of rowsOf(stored)) yield rowLine(table, row);
+  for (const { table, row } of rowsOf(stored)) yield `${rowLine(table, row)}\n`;
 }
 
 /** The same for the rows among these records. */
 export function rowLinesIn(records: readonly TravellingRecord[]): string {
   return records.filter(({ key }) => isRowKey(key) && isOfApp(tableOf(key)))
     .flatMap(({ key, value }) =>
-      decodeRows(`[${textOf(value)}]`).map(([, row]) => rowLine(tableOf(key), row)))
+      decodeRows(`[${textOf(value)}]`).map(([, row]) => `${rowLine(tableOf(key), row)}\n`))
     .join('');
 }
-
-const rowLine = (table: string, row: Row): string =>
-  `${JSON.stringify({ table, row: readable(row) })}\n`;
 
 const rowsOf = ({ rows }: StoredSpace): StoredSpace['rows'] =>
   rows.filter(({ table }) => isOfApp(table));
 
 /** The server's own tables have a dot at the start. */
 const isOfApp = (table: string): boolean => !table.startsWith('.');
-
-function readable(value: Row[string] | Row): unknown {
-  if (typeof value === 'bigint') return String(value);
-  if (typeof value !== 'object' || value === null || value instanceof Date) return value;
-  if (value instanceof Set || Array.isArray(value)) return [...value].map(readable);
-  if (value instanceof Map) return [...value].map(([key, item]) => [readable(key), readable(item)]);
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, readable(item)]));
-}

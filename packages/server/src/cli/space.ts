@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline/promises';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Command } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { isSpaceId, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeErased, OrderResult, SpaceOrder } from '../cluster/order.js';
 import { withStoppedStore } from '../backup/backup-data.js';
@@ -24,6 +24,7 @@ import { eraseFiles, sweepKept, sweepStopped } from './files/erase-files.js';
 import { exportFiles, notingFiles } from './files/export-files.js';
 import { filesOf } from './files/sources.js';
 import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
+import { giveThrough, importFile, type ImportFlags } from './import/import-file.js';
 import { AT_FLAG, AT_HELP } from './moment.js';
 import { table } from './table.js';
 import { complain, say } from './program/terminal.js';
@@ -54,7 +55,7 @@ const DATABASE_COPIES = 'The rows are deleted in the database, but Oxbow cannot 
   'standbys or its backups. See docs/erasing.md, "On a database".';
 
 export function spaceCommand(): Command {
-  const command = new Command('space').description('Lists, shows, exports and erases single spaces.');
+  const command = new Command('space').description('Lists, shows, exports, imports and erases single spaces.');
   command.addCommand(part('list', 'Prints all spaces: rows, size, last change.')
     .option('--json', 'prints one line of JSON for each')
     .action((flags: SpaceFlags) => list(flags)));
@@ -68,6 +69,15 @@ export function spaceCommand(): Command {
     .option(AT_FLAG, AT_HELP)
     .addOption(folderOption('OXBOW_EXPORT_FILES', 'also saves the files that the rows name, in this folder'))
     .action((name: string, flags: SpaceFlags) => exportSpace(mustName(name), flags)));
+  command.addCommand(ofNode(new Command('import'))
+    .description('Loads a file of `group.export()` or `oxbow space export`. It overwrites nothing, and may be repeated.')
+    .argument('<file>', 'the file')
+    .option('--space <name>', 'the space to fill with a file of `oxbow space export`', mustName)
+    .option('--app-version <n>', 'the version of the app that wrote such a file (default: that of the server)', mustVersion)
+    .addOption(new Option('--dates <as>', 'what texts like dates are, if neither such a file nor a schema says it').choices(['dates', 'text']))
+    .option('--unchecked', 'takes the rows of such a file even if they do not fit their schemas')
+    .option('--into-deleted', 'also fills spaces that an operator has deleted')
+    .action((path: string, flags: SpaceFlags & ImportFlags) => importSpaces(path, flags)));
   command.addCommand(erasing('delete', 'Deletes a space for good: here, on all nodes, and on the devices that hold it.')
     .action((name: string, flags: SpaceFlags) => erase({ kind: 'delete-space', name: mustName(name) }, flags)));
   command.addCommand(erasing('forget-history', 'Keeps the rows of a space, and erases all that was deleted or overwritten in it.')
@@ -75,9 +85,11 @@ export function spaceCommand(): Command {
   return command;
 }
 
-const part = (name: string, description: string): Command => new Command(name)
+const part = (name: string, description: string): Command => ofNode(new Command(name)
   .description(description)
-  .option('--data <folder>', 'data directory of a server that is stopped')
+  .option('--data <folder>', 'data directory of a server that is stopped'));
+
+const ofNode = (command: Command): Command => command
   .option(URL_FLAG, 'a running server, any node: http://127.0.0.1:8787')
   .option('--admin-token-file <file>', 'the token of its operators, for --url')
   .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token');
@@ -146,6 +158,24 @@ async function exportRows(
     complain('CAREFUL: the server on these data was killed, or failed. What it acknowledged last may be missing: ' +
       'start the server, and export again with --url.');
   });
+}
+
+async function importSpaces(path: string, flags: SpaceFlags & ImportFlags): Promise<void> {
+  const { url } = flags;
+  if (url === undefined) throw invalid('give --url: an import needs a running server');
+  const imported = await importFile(path, flags, giveThrough({ ...flags, url }));
+  if (imported.length === 0) say('The group has no spaces, so there is nothing to import.');
+  for (const { space, rows, wasThere, namesFiles } of imported) {
+    say(wasThere ? `'${space}' was imported before, and stays as it is.` : `'${space}': ${rows} rows imported.`);
+    if (!namesFiles || wasThere) continue;
+    process.exitCode = EXIT_CAREFUL;
+    complain(`CAREFUL: rows of '${space}' name files. An import brings none of their bytes.`);
+  }
+}
+
+function mustVersion(text: string): number {
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('Give a whole number from 1.');
 }
 
 async function erase(order: SpaceOrder, flags: SpaceFlags): Promise<void> {

@@ -1,7 +1,8 @@
 /**
  * Carries out orders about files (space/file-orders.ts) at the leader. A task opens its space like
  * a client, and takes one step in each turn. Its commits are ordered with those of updates, so
- * garbage collection cannot race with a row that names a file.
+ * garbage collection cannot race with a row that names a file. The orders of an import run as
+ * such tasks, too (import-task.ts).
  */
 import type { FileRow } from '@oxbow/sdk/model';
 import { sizeOfFile, type Effect, type SpaceId } from '@oxbow/sdk/protocol';
@@ -12,7 +13,7 @@ import {
 } from '../space/file-orders.js';
 import { fileDeletion, fileEffect, withoutMark } from '../space/space-files.js';
 import type { Barriers } from './barriers.js';
-import type { NodeParts } from './config.js';
+import type { NodeConfig, NodeParts } from './config.js';
 import type { Guest, SpaceDirectory } from './space-directory.js';
 
 /** What the tasks need of their group. */
@@ -25,21 +26,34 @@ export interface FileGroup {
 }
 
 /** Each `yield` says what the next step waits for. */
-type Steps = Generator<() => boolean, FileAnswer, undefined>;
+type Steps<Answer = FileAnswer> = Generator<() => boolean, Answer, undefined>;
+export type TaskSteps<Answer> = (actor: SpaceActor, tools: TaskTools) => Steps<Answer>;
+
+export interface TaskTools {
+  readonly config: NodeConfig;
+  readonly now: () => number;
+  readonly add: FileGroup['add'];
+  readonly untilWritable: (actor: SpaceActor) => Steps<void>;
+  readonly closeToOthers: (actor: SpaceActor) => void;
+}
+
 type Order<Kind> = FileOrder & { readonly kind: Kind };
 
 interface Task {
   readonly space: SpaceId;
   readonly guest: Guest;
-  readonly done: (answer: FileAnswer) => void;
+  readonly refuse: (refusal: FileRefusal) => void;
   /** In the time of `Turn.elapsedMs`. */
   readonly untilMs: number;
-  steps?: Steps;
+  /** Returns the function that gives the answer. */
+  steps?: Steps<() => void>;
   isDue: () => boolean;
 }
 
 /** How long a node waits for the answer to an order. */
 export const patienceFor = ({ kind }: FileOrder): number => (kind === 'collect' ? 120_000 : 10_000);
+
+export const IMPORT_MS = 20_000;
 
 const TASKS_MAX = 4_096;
 /** How many rows an answer or a commit has at most. */
@@ -70,15 +84,39 @@ export class FileTasks {
     this.#group = group;
   }
 
-  begin(space: SpaceId, order: FileOrder, done: Task['done']): void {
+  begin(space: SpaceId, order: FileOrder, done: (answer: FileAnswer) => void): void {
+    const patienceMs = patienceFor(order);
+    this.#begin<FileAnswer>(space, (actor) => this.#answer(actor, order), done, { patienceMs });
+  }
+
+  /** The steps come from outside, so that a primary in a page does not load them. */
+  beginImport<Answer>(
+    space: SpaceId, steps: TaskSteps<Answer>, done: (answer: Answer | FileRefusal) => void,
+  ): void {
+    const tools: TaskTools = {
+      config: this.#node.config,
+      now: () => this.#node.turn.now,
+      add: (actor, commits) => this.#group.add(actor, commits),
+      untilWritable: (actor) => this.#untilWritable(actor),
+      closeToOthers: (actor) => this.#group.spaces.closeToOthers(actor.space),
+    };
+    this.#begin(
+      space, (actor) => steps(actor, tools), done, { patienceMs: IMPORT_MS, isImporter: true });
+  }
+
+  #begin<Answer>(
+    space: SpaceId, steps: (actor: SpaceActor) => Steps<Answer>,
+    done: (answer: Answer | FileRefusal) => void,
+    { patienceMs, isImporter = false }: { patienceMs: number; isImporter?: boolean },
+  ): void {
     if (this.#tasks.size >= TASKS_MAX) return done(BUSY);
     const task: Task = {
-      space, done, isDue: () => false, untilMs: this.#node.turn.elapsedMs + patienceFor(order),
+      space, refuse: done, isDue: () => false, untilMs: this.#node.turn.elapsedMs + patienceMs,
       guest: {
-        user: null, spaceChanged: ignore, barrierReached: ignore, barrierFailed: ignore,
-        spaceRefused: (_, __, message) => this.#end(task, { ...BUSY, message }),
+        user: null, isImporter, spaceChanged: ignore, barrierReached: ignore, barrierFailed: ignore,
+        spaceRefused: (_, __, message) => this.#refuse(task, { ...BUSY, message }),
         spaceReady: (actor) => {
-          task.steps = this.#carryOut(actor, order);
+          task.steps = carryOut(actor, steps(actor), done);
           task.isDue = NEXT_TURN;
         },
       },
@@ -93,7 +131,7 @@ export class FileTasks {
       const step = task.isDue() ? task.steps?.next() : undefined;
       if (step?.done === true) this.#end(task, step.value);
       else if (step !== undefined) task.isDue = step.value;
-      else if (this.#node.turn.elapsedMs >= task.untilMs) this.#end(task, BUSY);
+      else if (this.#node.turn.elapsedMs >= task.untilMs) this.#refuse(task, BUSY);
     }
   }
 
@@ -105,21 +143,18 @@ export class FileTasks {
 
   /** Call this when another server may lead. */
   forget(): void {
-    for (const task of this.#tasks) this.#end(task, NO_LEADER);
+    for (const task of this.#tasks) this.#refuse(task, NO_LEADER);
   }
 
-  #end(task: Task, answer: FileAnswer): void {
+  #refuse(task: Task, refusal: FileRefusal): void {
+    this.#end(task, () => task.refuse(refusal));
+  }
+
+  #end(task: Task, answer: () => void): void {
     if (!this.#tasks.delete(task)) return;
     task.steps?.return(answer);
     this.#group.spaces.leave(task.space, task.guest);
-    task.done(answer);
-  }
-
-  *#carryOut(actor: SpaceActor, order: FileOrder): Steps {
-    const answer = yield* this.#answer(actor, order);
-    const csn = actor.nextCsn - 1;
-    if (actor.chosenCsn < csn) yield () => actor.chosenCsn >= csn;
-    return answer;
+    answer();
   }
 
   *#answer(actor: SpaceActor, order: FileOrder): Steps {
@@ -250,6 +285,16 @@ export class FileTasks {
     const message = `These nodes have not said that they know files: ${nodes.join(', ')}. Update and start them.`;
     return nodes.length === 0 ? undefined : { code: 'nodes-outdated', message };
   }
+}
+
+/** The answer waits until all that the steps have read or written is chosen. */
+function* carryOut<Answer>(
+  actor: SpaceActor, steps: Steps<Answer>, done: (answer: Answer) => void,
+): Steps<() => void> {
+  const answer = yield* steps;
+  const csn = actor.nextCsn - 1;
+  if (actor.chosenCsn < csn) yield () => actor.chosenCsn >= csn;
+  return () => done(answer);
 }
 
 const found = (file: FileRow | undefined): FileAnswer =>

@@ -184,8 +184,10 @@ export class Group {
       app, dev, limits, ...(dev ? { guard } : {}), ...(asApp === undefined ? {} : { asApp }),
       timestamp: () => config.timestamp?.(0), date: config.date,
       neighbours: {
-        actorOf: (space, evenHeld) =>
-          (!evenHeld && this.#isBarred(space) ? undefined : this.spaces.actor(space)),
+        actorOf: (space, evenHeld) => {
+          const actor = !evenHeld && this.#isBarred(space) ? undefined : this.spaces.actor(space);
+          return actor?.isImporting === true ? undefined : actor;
+        },
         outdatedNodes: () => config.unreadableBy(PARTS_FORMAT),
       },
     }, (space) => this.isHeld(space));

@@ -9,14 +9,14 @@
 import type { Hello, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { LogLeadership } from '../log/commit-log.js';
 import type { Erased } from '../space/erasure.js';
-import type { FileAnswer, FileOrder } from '../space/file-orders.js';
+import type { FileAnswer, FileOrder, FileRefusal } from '../space/file-orders.js';
 import type { PastFound, StoredSpace } from '../space/state-store.js';
 import type { TransactionWord } from '../transactions/log-words.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { NodeBudgets } from './budgets.js';
 import type { NodeConfig, NodeParts } from './config.js';
-import { NO_LEADER } from './file-tasks.js';
+import { NO_LEADER, type TaskSteps } from './file-tasks.js';
 import { emptied, Group } from './group.js';
 import type { LoanNews } from './group-transactions.js';
 import type { HeadsAsk, HeadsDone } from './head-changes.js';
@@ -326,6 +326,17 @@ export class GroupMachine {
     this.#begin(now);
     if (!this.isLeading) return done();
     this.#group.kept.begin(order, done);
+    if (!this.#isTicking) this.#wake();
+  }
+
+  /** See `FileTasks.beginImport`. */
+  orderImport<Answer>(
+    space: SpaceId, steps: TaskSteps<Answer>, done: (answer: Answer | FileRefusal) => void,
+    now: number,
+  ): void {
+    this.#begin(now);
+    if (!this.isLeading) return done(NO_LEADER);
+    this.#group.files.beginImport(space, steps, done);
     if (!this.#isTicking) this.#wake();
   }
 

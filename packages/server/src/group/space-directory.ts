@@ -14,6 +14,7 @@ import { mapApp } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { SpaceActor } from '../space/actor.js';
 import type { ActorConfig } from '../space/actor.js';
+import { SPACE_IMPORTING } from '../space/import-mark.js';
 import type { StoredSpace } from '../space/state-store.js';
 import { SPACE_MOVED } from '../clients/refused.js';
 import type { NodeParts } from './config.js';
@@ -27,6 +28,8 @@ import { SpaceMemory } from './space-memory.js';
  */
 export interface Guest {
   readonly user: Sharer;
+  /** True: it may use a space that is being imported. */
+  readonly isImporter?: boolean;
   spaceReady(actor: SpaceActor): void;
   /** Called when the space has new commits that can be sent. */
   spaceChanged(space: SpaceId): void;
@@ -172,6 +175,21 @@ export class SpaceDirectory {
     if (held === undefined || !held.guests.delete(guest) || held.kind !== 'open') return;
     if (held.countsFor === guest) this.#countForFirst(space, held);
     if (held.guests.size === 0) this.#rest(space);
+    this.#maybeEndImport(space, held);
+  }
+
+  /** Call this when an import has begun. Sends all others away, and they try again. */
+  closeToOthers(space: SpaceId): void {
+    for (const guest of [...this.guests(space)]) {
+      if (guest.isImporter === true) continue;
+      this.leave(space, guest);
+      guest.spaceRefused(space, SPACE_IMPORTING.code, SPACE_IMPORTING.message, true);
+    }
+  }
+
+  /** The next guest reads the space from disk, without the commits of the import. */
+  #maybeEndImport(space: SpaceId, { actor, guests }: OpenSpace): void {
+    if (guests.size === 0 && actor.hasEndedImport && this.#canDrop(space)) this.#remove(space);
   }
 
   tick(): void {
@@ -185,6 +203,7 @@ export class SpaceDirectory {
       this.#memory.set(space, bytes);
       this.#fullest = Math.max(this.#fullest, fullness);
       if (fullness >= FILLING) this.#warnOnce('space-nearly-full', space, { bytes, replicas });
+      this.#maybeEndImport(space, held);
     }
     if (!this.#makeRoom()) this.#closeLargest();
   }
@@ -247,6 +266,7 @@ export class SpaceDirectory {
     this.#countForFirst(space, held);
     this.#node.tally.add('spaces_loaded');
     if (guests.size === 0) this.#rest(space);
+    if (actor.isImporting) this.closeToOthers(space);
     // A guest may let another one in, which `want` then tells.
     for (const guest of [...guests]) if (guests.has(guest)) guest.spaceReady(actor);
   }
@@ -380,7 +400,8 @@ export class SpaceDirectory {
     if (held.kind !== 'open') return;
     this.#idle.delete(space);
     if (held.countsFor === undefined) this.#countFor(guest, space, held);
-    guest.spaceReady(held.actor);
+    if (held.actor.isImporting && guest.isImporter !== true) this.closeToOthers(space);
+    else guest.spaceReady(held.actor);
   }
 
   #load(space: SpaceId, guests: Set<Guest>, bytesMax = this.#smallBytes): void {

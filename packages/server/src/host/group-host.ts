@@ -19,6 +19,7 @@ import type { Fences, GroupLog } from '../engine/engine.js';
 import type { CommitLogEvents } from '../log/commit-log.js';
 import type { NodeConfig } from '../group/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
+import type { TaskSteps } from '../group/file-tasks.js';
 import type { LoanNews } from '../group/group-transactions.js';
 import type { HeadsAsk, HeadsDone } from '../group/head-changes.js';
 import type { BringOrder, BroughtDone } from '../group/kept-updates.js';
@@ -30,7 +31,7 @@ import type { Readable } from '../group/right-check.js';
 import type { FenceOutputs, NodeOutputs } from '../group/outputs.js';
 import type { AsApp } from '../space/actor.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
-import type { FileAnswer, FileOrder } from '../space/file-orders.js';
+import type { FileAnswer, FileOrder, FileRefusal } from '../space/file-orders.js';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type SpaceEntries, type StorePlace, type NamesAsk,
   type NamesFound,
@@ -228,6 +229,14 @@ export class GroupHost {
   bringKept(order: BringOrder, done: BroughtDone): void {
     if (this.#machine === undefined || this.#isOver()) return done();
     this.#input((machine, now) => machine.bringKept(order, done, now));
+  }
+
+  /** `done` is not called if the group stops first. */
+  orderImport<Answer>(
+    space: SpaceId, steps: TaskSteps<Answer>, done: (answer?: Answer | FileRefusal) => void,
+  ): void {
+    if (this.#machine === undefined || this.#isOver()) return done();
+    this.#input((machine, now) => machine.orderImport(space, steps, done, now));
   }
 
   /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */

@@ -7,7 +7,8 @@ import { allDone } from '../clients/all-done.js';
 import { RENEWAL_MS } from '../clients/renewal.js';
 import { OpenQuestions } from '../cluster/open-questions.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
-import { patienceFor } from '../group/file-tasks.js';
+import { IMPORT_MS, patienceFor } from '../group/file-tasks.js';
+import type { ImportAnswer, ImportOrder } from '../group/import-task.js';
 import type { FileAnswer, FileOrder } from '../space/file-orders.js';
 import type { HeadsAsk, HeadsDone, HeadsFound } from '../group/head-changes.js';
 import { BRING_MS } from '../group/kept-updates.js';
@@ -41,9 +42,19 @@ export interface SweepQuestion {
   readonly space: SpaceId;
 }
 
+export interface ImportQuestion {
+  readonly what: 'import';
+  readonly group: number;
+  readonly space: SpaceId;
+  readonly order: ImportOrder;
+}
+
 type Question =
-  NodeQuestion | FileQuestion | SweepQuestion | { readonly what: 'keep'; readonly order: KeepOrder };
-type Answer = NodeAnswer | FileAnswer | HeadsFound | { readonly kept: KeepAnswer };
+  | NodeQuestion | FileQuestion | SweepQuestion | ImportQuestion
+  | { readonly what: 'keep'; readonly order: KeepOrder };
+type Answer =
+  | NodeAnswer | FileAnswer | HeadsFound
+  | { readonly kept: KeepAnswer } | { readonly imported: ImportAnswer };
 
 type Message =
   | { readonly number: number; readonly question: Question }
@@ -59,6 +70,8 @@ export interface NodeQuestionsParts {
   readonly sweepHere: (space: SpaceId, done: (answer: FileAnswer) => void) => void;
   /** Default: no answer. */
   readonly keepHere?: (order: KeepOrder, done: (answer?: KeepAnswer) => void) => void;
+  /** Undefined: this node takes no imports. */
+  readonly importHere?: (question: ImportQuestion, done: (answer?: ImportAnswer) => void) => void;
 }
 
 const SEARCH_MS = 4_000;
@@ -88,8 +101,12 @@ export class NodeQuestions {
   ): void {
     const ms = question.what === 'sweep' ? SWEEP_MS : patienceFor(question.order);
     this.#ask(node, question, ms, (answer) =>
-      done(answer && ('length' in answer || 'cursor' in answer || 'kept' in answer)
-        ? undefined : answer));
+      done(answer && ('files' in answer || 'code' in answer) ? answer : undefined));
+  }
+
+  askForImport(node: string, question: ImportQuestion, done: (answer?: ImportAnswer) => void): void {
+    this.#ask(node, question, IMPORT_MS, (answer) =>
+      done(answer && 'imported' in answer ? answer.imported : undefined));
   }
 
   askForHeads(node: string, group: number, ask: HeadsAsk, done: HeadsDone): void {
@@ -132,7 +149,7 @@ export class NodeQuestions {
   }
 
   #answer(question: Question, done: (answer: Answer) => void): void {
-    const { hostOf, reauthorizeHere, keepHere } = this.#parts;
+    const { hostOf, reauthorizeHere, keepHere, importHere } = this.#parts;
     const ofAll = (found: readonly (NamesFound | undefined)[]): void =>
       done(found.every((one) => one !== undefined) ? found : undefined);
     switch (question.what) {
@@ -156,6 +173,9 @@ export class NodeQuestions {
         const host = hostOf(question.group);
         return host ? host.askForHeads(question.ask, done) : done(undefined);
       }
+      case 'import':
+        if (importHere === undefined) return done(undefined);
+        return importHere(question, (imported) => done(imported && { imported }));
       case 'sweep':
         return this.#parts.sweepHere(question.space, done);
       case 'keep':

@@ -8,7 +8,7 @@
  *
  * It touches neither network nor disk nor clock by itself, so the simulation runs it unchanged.
  */
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import { allDone } from '../clients/all-done.js';
 import type { NodeLimits } from '../clients/limits.js';
 import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
@@ -18,6 +18,7 @@ import {
 } from '../engine/engine.js';
 import type { Tickets } from '../files/tickets.js';
 import { NodeBudgets } from '../group/budgets.js';
+import { importSteps, type ImportAnswer, type ImportOrder } from '../group/import-task.js';
 import type { KeepAnswer, KeepOrder } from '../keep/surroundings.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
@@ -117,6 +118,10 @@ export class Node<E extends ServingEngine = Engine> {
       keepHere: (order, done) => this.#keepHere(order, done),
       sweepHere: (space, done) =>
         (this.files ? this.files.sweepHere(space, done) : done({ files: [] })),
+      importHere: ({ group, space, order }, done) => {
+        const host = hostOf(group);
+        return host ? host.orderImport(space, importSteps(order), done) : done();
+      },
     });
     this.files = parts.files &&
       new NodeFiles({ ...parts, engine, questions: this.#questions }, parts.files, this.#tickets);
@@ -170,6 +175,19 @@ export class Node<E extends ServingEngine = Engine> {
     const host = this.#hosts.get(this.engine.groupOf(order.space));
     if (host === undefined) done();
     else host.bringKept(order, (brought) => done({ brought }));
+  }
+
+  /** Passes an order of `oxbow space import` to the leader of the space. */
+  import(space: SpaceId, order: ImportOrder, done: (answer: ImportAnswer) => void): void {
+    const group = this.engine.groupOf(space);
+    const leader = this.engine.access === 'none' ? undefined : this.engine.leaderOf(group);
+    const none = {
+      code: 'not-leader',
+      message: `'${space}' has no leader that answers. All nodes must run a version that knows imports.`,
+    };
+    if (leader === undefined) return done(none);
+    const question = { what: 'import', group, space, order } as const;
+    this.#questions.askForImport(leader, question, (answer) => done(answer ?? none));
   }
 
   #serve(group: OpenGroup): GroupHost {

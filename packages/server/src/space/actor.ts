@@ -27,9 +27,10 @@ import type { Deletion } from './erasure.js';
 import type { Made } from '../transactions/message.js';
 import { GivenSnapshot } from './given-snapshot.js';
 import type { StateSnapshot } from './given-snapshot.js';
+import { IMPORT, importMarkOf } from './import-mark.js';
 import { KeptLog } from './kept-log.js';
 import type { KeptLogBounds } from './kept-log.js';
-import { Ledger } from './ledger.js';
+import { Ledger, type Stamped } from './ledger.js';
 import { birthEffects, isAhead, LIFT, LIFTER, pieces } from './lift.js';
 import { Outcomes, OUTCOMES } from './outcomes.js';
 import { PART } from './part-entry.js';
@@ -270,6 +271,7 @@ export class SpaceActor {
    * in it may be long.
    */
   #latest: StateSnapshot | undefined;
+  #isImporting: boolean;
 
   constructor(space: SpaceId, config: ActorConfig, stored: StoredSpace | undefined) {
     this.space = space;
@@ -278,7 +280,11 @@ export class SpaceActor {
     this.#chosenCsn = this.#head.csn;
     this.#deleted = stored?.deleted;
     this.#ledger = new Ledger(stored?.ledger ?? [], config.limits.replicasActiveMax);
-    const { entries = [], entriesChars } = stored ?? {};
+    this.#tables = new Tables(config.app);
+    if (stored !== undefined) fill(this.#tables, stored.rows);
+    const mark = importMarkOf(this.#tables);
+    this.#isImporting = mark !== undefined && mark.endCsn === undefined;
+    const { entries, entriesChars } = keptOf(stored, mark?.endCsn);
     this.#kept = new KeptLog(config.limits, entries, this.#head.csn, entriesChars);
     this.#refusals = new Refusals({
       ledger: stored?.ledger ?? [],
@@ -287,12 +293,10 @@ export class SpaceActor {
       isAnothers: (replica, user) => this.#ledger.isAnothers(replica, user),
     });
     this.#reissued = new Reissued({
-      stored: stored?.entries ?? [],
+      stored: entries,
       present: () => [...this.#keptEntries(), ...this.#inFlight],
       executedSeq: (replica) => this.#ledger.executedSeq(replica),
     });
-    this.#tables = new Tables(config.app);
-    if (stored !== undefined) fill(this.#tables, stored.rows);
     this.#size = new SpaceSize(config.app, config.limits, this.#tables, stored?.rows ?? []);
     this.files = new SpaceFiles(this.#tables);
     if (isAhead(config.app, this.#tables)) throw ahead(space, config.app.version);
@@ -309,7 +313,7 @@ export class SpaceActor {
     const { app, limits: { liftCharsMax: charsMax } } = this.#config;
     const done: Executed[] = [];
     // The space is empty. Its first commit will record the version of its rows.
-    if (this.#head.csn === 0) return done;
+    if (this.#head.csn === 0 || this.#isImporting) return done;
     for (const effects of pieces({ app, tables: this.#tables, charsMax, failed })) {
       // Only the newest commits are kept in memory, and they contain the results of their updates.
       // Each new commit may push an old one out. So first store the results that clients may not
@@ -332,6 +336,41 @@ export class SpaceActor {
     return this.#commitOwn(FILES, effects, now);
   }
 
+  /**
+   * True if this object has commits of an import, which no client may see (import-mark.ts). After
+   * the import, the space must be read from disk again.
+   */
+  get isImporting(): boolean {
+    return this.#isImporting;
+  }
+
+  get hasEndedImport(): boolean {
+    return this.#isImporting && importMarkOf(this.#tables)?.endCsn !== undefined;
+  }
+
+  get hasAppRows(): boolean {
+    return this.#size.hasAppRows;
+  }
+
+  commitImport(effects: readonly Effect[], now: number): Executed {
+    this.#isImporting = true;
+    return this.#commitOwn(IMPORT, effects, now);
+  }
+
+  /** Makes a commit from which every store derives this line. Undefined: none is needed. */
+  commitLedgerLine(line: LedgerLine, now: number): Executed | undefined {
+    if (!this.#ledger.skipTo(line)) return undefined;
+    const { replica, seq, user, lamport = 1, madeAt } = line;
+    const time = this.#timeOf(now);
+    const entry: CommitEntry = {
+      csn: this.nextCsn, at: this.atOf(time.now), timestampUs: time.timestampUs,
+      id: { replica, seq }, lamport, user, outcome: { kind: 'applied' }, effects: NO_EFFECTS,
+      ...(madeAt !== undefined && { madeAt }),
+    };
+    const done = { entry, chars: encodeEntry(entry).length, steps: 0 };
+    return this.#executed(done, { id: entry.id, lamport, at: madeAt ?? 0 }, user);
+  }
+
   hasRoomFor(effects: readonly Effect[]): boolean {
     return this.#size.whyFull(effects) === undefined;
   }
@@ -346,7 +385,7 @@ export class SpaceActor {
    * results will soon be deleted (outcomes.ts).
    */
   keepOutcomes(now: number): readonly Executed[] {
-    return this.#outcomes.isDue ? this.#writeOutcomes(now) : [];
+    return this.#outcomes.isDue && !this.#isImporting ? this.#writeOutcomes(now) : [];
   }
 
   /**
@@ -837,7 +876,7 @@ export class SpaceActor {
       ({ actor, ...actor.#draftOwn(PART, effects, time, of) }));
   }
 
-  #executed(done: Executed, update: Update, user: string | null): Executed {
+  #executed(done: Executed, update: Stamped, user: string | null): Executed {
     const { entry } = done;
     this.#latest = undefined;
     if (this.#ledger.isRetired(update.id.replica)) this.#forgetSnapshots();
@@ -1208,6 +1247,14 @@ const QUOTA_USED =
 
 const refused = (code: string, message: string, retryMs?: number): Intake =>
   ({ kind: 'refused', code, message, retryMs });
+
+/** The stored commits, without those before `firstCsn`. */
+function keptOf(stored: StoredSpace | undefined, firstCsn = 0) {
+  const { entries: all = [], entriesChars } = stored ?? {};
+  if ((all[0]?.csn ?? 0) >= firstCsn) return { entries: all, entriesChars };
+  const entries = all.filter(({ csn }) => csn >= firstCsn);
+  return { entries, entriesChars: entries.reduce((sum, one) => sum + encodeEntry(one).length, 0) };
+}
 
 /**
  * Databases return the rows in the order of table and key, and rows in this order can be read fast.

@@ -32,6 +32,9 @@ interface Line {
   mark: Mark | undefined;
 }
 
+/** What the ledger notes of an update. */
+export type Stamped = Pick<Update, 'id' | 'lamport' | 'at'>;
+
 type Lines = Map<ReplicaId, Line>;
 /**
  * The user to whom a replica belongs. `null` stands for all users without a name. `undefined` is
@@ -140,7 +143,7 @@ export class Ledger {
     return this.#lines.get(replica)?.chosen ?? 0;
   }
 
-  execute({ id: { replica, seq }, lamport, at: madeAt }: Update, user: string | null): void {
+  execute({ id: { replica, seq }, lamport, at: madeAt }: Stamped, user: string | null): void {
     const line = this.#lines.get(replica);
     invariant(seq === (line?.executed ?? 0) + 1, 'a replica\'s updates are executed in sequence');
     const mark = { seq, lamport, madeAt };
@@ -157,6 +160,19 @@ export class Ledger {
       }
     }
     this.inFlight[replica] = seq;
+  }
+
+  /**
+   * For an import: the next update of the replica will be the one with this number. Returns false if
+   * it has come that far already, or if one of its updates is not chosen yet.
+   */
+  skipTo({ replica, seq, user }: LedgerLine): boolean {
+    const line = this.#lines.get(replica);
+    const before = { executed: seq - 1, chosen: seq - 1 };
+    if (line === undefined) this.#add(replica, { ...before, user, mark: undefined });
+    else if (line.executed >= seq || line.chosen < line.executed) return false;
+    else Object.assign(line, before);
+    return true;
   }
 
   #add(replica: ReplicaId, facts: Omit<Line, 'place'>): void {

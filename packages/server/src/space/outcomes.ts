@@ -29,7 +29,7 @@ import { LIFTER } from './lift.js';
  */
 export const OUTCOMES = '.outcomes';
 /** The keys of all other rows in the table contain a slash, so none of them equals this key. */
-const COVERAGE_KEY: KeyText = 'coverage';
+export const COVERAGE_KEY: KeyText = 'coverage';
 /**
  * If the row for a rejected update would be longer than this, only the error code is stored,
  * without its details.
@@ -205,7 +205,7 @@ export class Outcomes {
     this.#coverage = { since: this.since, through: next === undefined ? csn : next.csn - 1 };
     this.#entries = 0;
     this.#chars = 0;
-    return [...effects, { table: OUTCOME_TABLE, key: COVERAGE_KEY, row: { ...this.#coverage } }];
+    return [...effects, coverageEffect(this.#coverage)];
   }
 
   #add(replica: ReplicaId, unseen: Unseen): void {
@@ -237,6 +237,9 @@ export class Outcomes {
 const firstIdKey = ({ replica, seq }: UpdateId, at: number, user: string | null): UpdateId =>
   // reason: the id is only used to make a key.
   ({ replica: `${replica} ${checksum(JSON.stringify([at, user]))}` as ReplicaId, seq });
+
+export const coverageEffect = (coverage: Coverage): Effect =>
+  ({ table: OUTCOME_TABLE, key: COVERAGE_KEY, row: { ...coverage } });
 
 function coverageIn(row: Row | undefined): Coverage | undefined {
   const { since, through } = row ?? {};

@@ -68,6 +68,10 @@ export class SpaceSize {
     return this.#bytes.all;
   }
 
+  get hasAppRows(): boolean {
+    return this.#bytes.app > 0;
+  }
+
   /** At 1, the space accepts no more rows. */
   get fullness(): number {
     const { all, app } = this.#bytes;

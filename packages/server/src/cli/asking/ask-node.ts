@@ -17,6 +17,8 @@ export interface Question {
   readonly path: string;
   /** Default: GET. */
   readonly method?: 'GET' | 'POST';
+  /** Sent as JSON. */
+  readonly body?: object;
   /** The longest wait for the start of the answer, in ms. */
   readonly waitMs?: number;
 }
@@ -70,7 +72,8 @@ async function jsonIn(body: AsyncIterable<Uint8Array>): Promise<unknown> {
  * `fetch` would give up after five minutes without an answer. A large cluster may need longer to
  * prepare a backup.
  */
-function reach(flags: NodeFlags, { path, method = 'GET', waitMs }: Question): Promise<NodeAnswer> {
+function reach(flags: NodeFlags, question: Question): Promise<NodeAnswer> {
+  const { path, method = 'GET', waitMs } = question;
   const url = `${nodeUrl(flags.url).replace(/\/(sync\/?)?$/, '')}${path}`;
   const headers = { authorization: `Bearer ${adminToken(flags)}` };
   const signal = waitMs === Infinity ? undefined : AbortSignal.timeout(waitMs ?? ANSWER_MS);
@@ -78,11 +81,11 @@ function reach(flags: NodeFlags, { path, method = 'GET', waitMs }: Question): Pr
   return new Promise((resolve, reject) => {
     const asked = request(url, { method, headers, signal }, (body) =>
       resolve({ status: body.statusCode ?? 0, url, body }));
-    asked.once('error', (cause) => {
+    asked.on('error', (cause) => {
       const message = `Cannot reach ${new URL(url).origin}: is the node running, and is this its own port?`;
       reject(new OxbowError('node-unreachable', message, { cause }));
     });
-    asked.end();
+    asked.end(question.body && JSON.stringify(question.body));
   });
 }
 

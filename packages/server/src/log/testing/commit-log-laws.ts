@@ -92,8 +92,11 @@ export function listen(log: CommitLog, state: AppliedState): Heard {
   return heard;
 }
 
-/** These rules hold for a log that can become the leader without other nodes. */
-export function commitLogLaws(name: string, bench: () => LogBench): void {
+/**
+ * These rules hold for a log that can become the leader without other nodes. Without
+ * `hasOwnRecords`, it writes each entry straight into the state, and has none to report again.
+ */
+export function commitLogLaws(name: string, bench: () => LogBench, hasOwnRecords = true): void {
   const started = (disk: LogBench, slot = 0, cluster?: string) => {
     const log = disk.log();
     const heard = listen(log, stateAt(slot, cluster));
@@ -163,29 +166,6 @@ export function commitLogLaws(name: string, bench: () => LogBench): void {
       expect(codeOf(() => log.propose(large, 1))).toBe('payload-too-large');
     });
 
-    it('reports the entries that the state lacks again after a restart, without their tags', () => {
-      const disk = bench();
-      const { log, heard: before } = started(disk);
-      ['a', 'b', 'c'].forEach((text) => log.propose(bytes(text), 1));
-      disk.settle();
-      disk.crash();
-      const { heard } = started(disk, before.places[0], before.cluster[0]);
-      expect(heard).toMatchObject({ texts: ['b', 'c'], leads: true, tags: [undefined, undefined] });
-      expect(heard.places).toEqual(before.places.slice(1));
-      expect(heard.slots[0]).toBe(before.places[1]);
-    });
-
-    it('leads only after it has reported the old entries', () => {
-      const disk = bench();
-      const { log } = started(disk);
-      log.propose(bytes('a'), 1);
-      disk.settle();
-      disk.crash();
-      const { heard } = started(disk);
-      expect(heard.order.at(-1)).toBe('leading');
-      expect(heard.texts).toEqual(['a']);
-    });
-
     it('goes on with the next slot after a crash', () => {
       const disk = bench();
       const first = started(disk);
@@ -226,6 +206,46 @@ export function commitLogLaws(name: string, bench: () => LogBench): void {
       expect(answers).toEqual([undefined, undefined]);
     });
 
+    it('finishes open proposals before it stops, and accepts no new ones', () => {
+      const disk = bench();
+      const { log, heard } = started(disk);
+      log.propose(bytes('a'), 1);
+      let isStopped = false;
+      log.stop(() => (isStopped = true));
+      expect(codeOf(() => log.propose(bytes('b'), 2))).toBe('not-leader');
+      disk.settle();
+      expect(isStopped).toBe(true);
+      expect(heard).toMatchObject({ texts: ['a'], leads: false });
+      const again = started(disk).heard;
+      if (hasOwnRecords) expect(again.texts).toEqual(['a']);
+    });
+  });
+
+  if (!hasOwnRecords) return;
+  describe(`the rules of a commit log with records of its own: ${name}`, () => {
+    it('reports the entries that the state lacks again after a restart, without their tags', () => {
+      const disk = bench();
+      const { log, heard: before } = started(disk);
+      ['a', 'b', 'c'].forEach((text) => log.propose(bytes(text), 1));
+      disk.settle();
+      disk.crash();
+      const { heard } = started(disk, before.places[0], before.cluster[0]);
+      expect(heard).toMatchObject({ texts: ['b', 'c'], leads: true, tags: [undefined, undefined] });
+      expect(heard.places).toEqual(before.places.slice(1));
+      expect(heard.slots[0]).toBe(before.places[1]);
+    });
+
+    it('leads only after it has reported the old entries', () => {
+      const disk = bench();
+      const { log } = started(disk);
+      log.propose(bytes('a'), 1);
+      disk.settle();
+      disk.crash();
+      const { heard } = started(disk);
+      expect(heard.order.at(-1)).toBe('leading');
+      expect(heard.texts).toEqual(['a']);
+    });
+
     it('calls `flushed` back when every reported slot is on its own disk', () => {
       const disk = bench();
       const { log, heard } = started(disk);
@@ -237,19 +257,6 @@ export function commitLogLaws(name: string, bench: () => LogBench): void {
       expect(isFlushed).toBe(true);
       disk.crash();
       expect(started(disk).heard.texts).toEqual(heard.texts);
-    });
-
-    it('finishes open proposals before it stops, and accepts no new ones', () => {
-      const disk = bench();
-      const { log, heard } = started(disk);
-      log.propose(bytes('a'), 1);
-      let isStopped = false;
-      log.stop(() => (isStopped = true));
-      expect(codeOf(() => log.propose(bytes('b'), 2))).toBe('not-leader');
-      disk.settle();
-      expect(isStopped).toBe(true);
-      expect(heard).toMatchObject({ texts: ['a'], leads: false });
-      expect(started(disk).heard.texts).toEqual(['a']);
     });
 
     it('deletes only what was trimmed', () => {

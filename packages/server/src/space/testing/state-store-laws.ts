@@ -7,16 +7,16 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Effect, Row, SpaceId } from '@oxbow/sdk/protocol';
 import type { Erased } from '../erasure.js';
 import {
-  SpaceTooLarge, type SpaceEntries, type StateStore, type StoredSpace,
+  SpaceTooLarge, type GroupStore, type SpaceEntries, type StateStore, type StoredSpace,
 } from '../state-store.js';
 import {
   apply, close, committing, delivering, dropping, entry, gone, holding, load, mustLoad, opened, part, purge,
   put, sortedLedger, space, unsettled,
 } from './store-calls.js';
 
-export interface StoreUnderTest {
+export interface StoreUnderTest<Store = StateStore> {
   /** The first call creates a database. Later calls open the same one again after it was closed. */
-  open(): StateStore;
+  open(): Store;
   destroy(): void;
 }
 
@@ -31,76 +31,18 @@ export interface LawOptions {
 
 const SPACE = space('team-1');
 
+/** For a database of which each node has a copy. */
 export function stateStoreLaws(
   name: string,
   make: (options: LawOptions) => StoreUnderTest,
 ): void {
+  groupStoreLaws(name, make);
   describe(name, () => {
     let under: StoreUnderTest;
     beforeEach(() => {
       under = make({ keptEntriesMax: 5, keptCharsMax: 100_000 });
     });
     afterEach(() => under.destroy());
-
-    test('a new store is at slot 0, contains no space, and keeps its id when it is opened again', async () => {
-      const first = under.open();
-      const at = await opened(first);
-      expect(at.appliedSlot).toBe(0);
-      expect(at.history).not.toBe('');
-      expect(await load(first, SPACE)).toBeUndefined();
-      await close(first);
-      const second = under.open();
-      expect(await opened(second)).toEqual(at);
-      await close(second);
-    });
-
-    test('a store returns the rows, ledger, entries, head and slot that were applied, also after it is opened again', async () => {
-      const entries = [
-        entry(1, { effects: [put('a', { n: 1 }), put('b', { n: 2 })] }),
-        {
-          ...entry(2, { effects: [put('a', { n: 3 }), gone('b')], replica: 'r2', seq: 7, user: null }),
-          madeAt: 5,
-        },
-      ];
-      const first = under.open();
-      await apply(first, 4, [{ space: SPACE, entries }]);
-      const before = await mustLoad(first, SPACE);
-      expect(before.head).toEqual({ csn: 2, at: 1002, lamport: 12 });
-      expect(before.rows).toEqual([{ table: 'item', key: 'a', row: { n: 3 } }]);
-      expect(sortedLedger(before)).toEqual([
-        { replica: 'r1', seq: 1, user: 'ann' }, { replica: 'r2', seq: 7, user: null, lamport: 12, madeAt: 5 },
-      ]);
-      expect(before.entries).toEqual(entries);
-      await close(first);
-      const second = under.open();
-      expect((await opened(second)).appliedSlot).toBe(4);
-      expect(await mustLoad(second, SPACE)).toEqual(before);
-      await close(second);
-    });
-
-    test('the highest timestamp of the log is still known when the store is opened again', async () => {
-      const first = under.open();
-      await apply(first, 3, [], 1_700_000_000_000_000);
-      await apply(first, 4, [{ space: SPACE, entries: [entry(1)] }], 1_700_000_000_000_005);
-      await apply(first, 5, [], 0);
-      await close(first);
-      const second = under.open();
-      expect((await opened(second)).timestampUs).toBe(1_700_000_000_000_005);
-      await close(second);
-    });
-
-    test('a loaded space has the highest Lamport counter of its commits, even if the last commit has a lower one', async () => {
-      const first = under.open();
-      const by = (replica: string, csn: number, lamport: number) =>
-        ({ ...entry(csn, { replica, seq: 1 }), lamport, madeAt: 5 });
-      await apply(first, 1, [{ space: SPACE, entries: [by('r1', 1, 50), by('r2', 2, 16)] }]);
-      expect((await mustLoad(first, SPACE)).head).toEqual({ csn: 2, at: 1002, lamport: 50 });
-      await apply(first, 2, [{ space: SPACE, entries: [by('r3', 3, 17)] }]);
-      await close(first);
-      const second = under.open();
-      expect((await mustLoad(second, SPACE)).head).toEqual({ csn: 3, at: 1003, lamport: 50 });
-      await close(second);
-    });
 
     test('a deleted space has no rows, old commits or users, and its next commit gets a higher number', async () => {
       const store = under.open();
@@ -198,6 +140,80 @@ export function stateStoreLaws(
       const second = under.open();
       expect((await opened(second)).appliedSlot).toBe(5);
       expect((await mustLoad(second, SPACE)).rows.map(({ key }) => key)).toEqual(['a2', 'a3', 'a4']);
+      await close(second);
+    });
+  });
+}
+
+/** The rules that also hold for a database without operators and other groups. */
+export function groupStoreLaws(
+  name: string,
+  make: (options: LawOptions) => StoreUnderTest<GroupStore>,
+): void {
+  describe(name, () => {
+    let under: StoreUnderTest<GroupStore>;
+    beforeEach(() => {
+      under = make({ keptEntriesMax: 5, keptCharsMax: 100_000 });
+    });
+    afterEach(() => under.destroy());
+
+    test('a new store is at slot 0, contains no space, and keeps its id when it is opened again', async () => {
+      const first = under.open();
+      const at = await opened(first);
+      expect(at.appliedSlot).toBe(0);
+      expect(at.history).not.toBe('');
+      expect(await load(first, SPACE)).toBeUndefined();
+      await close(first);
+      const second = under.open();
+      expect(await opened(second)).toEqual(at);
+      await close(second);
+    });
+
+    test('a store returns the rows, ledger, entries, head and slot that were applied, also after it is opened again', async () => {
+      const entries = [
+        entry(1, { effects: [put('a', { n: 1 }), put('b', { n: 2 })] }),
+        {
+          ...entry(2, { effects: [put('a', { n: 3 }), gone('b')], replica: 'r2', seq: 7, user: null }),
+          madeAt: 5,
+        },
+      ];
+      const first = under.open();
+      await apply(first, 4, [{ space: SPACE, entries }]);
+      const before = await mustLoad(first, SPACE);
+      expect(before.head).toEqual({ csn: 2, at: 1002, lamport: 12 });
+      expect(before.rows).toEqual([{ table: 'item', key: 'a', row: { n: 3 } }]);
+      expect(sortedLedger(before)).toEqual([
+        { replica: 'r1', seq: 1, user: 'ann' }, { replica: 'r2', seq: 7, user: null, lamport: 12, madeAt: 5 },
+      ]);
+      expect(before.entries).toEqual(entries);
+      await close(first);
+      const second = under.open();
+      expect((await opened(second)).appliedSlot).toBe(4);
+      expect(await mustLoad(second, SPACE)).toEqual(before);
+      await close(second);
+    });
+
+    test('the highest timestamp of the log is still known when the store is opened again', async () => {
+      const first = under.open();
+      await apply(first, 3, [], 1_700_000_000_000_000);
+      await apply(first, 4, [{ space: SPACE, entries: [entry(1)] }], 1_700_000_000_000_005);
+      await apply(first, 5, [], 0);
+      await close(first);
+      const second = under.open();
+      expect((await opened(second)).timestampUs).toBe(1_700_000_000_000_005);
+      await close(second);
+    });
+
+    test('a loaded space has the highest Lamport counter of its commits, even if the last commit has a lower one', async () => {
+      const first = under.open();
+      const by = (replica: string, csn: number, lamport: number) =>
+        ({ ...entry(csn, { replica, seq: 1 }), lamport, madeAt: 5 });
+      await apply(first, 1, [{ space: SPACE, entries: [by('r1', 1, 50), by('r2', 2, 16)] }]);
+      expect((await mustLoad(first, SPACE)).head).toEqual({ csn: 2, at: 1002, lamport: 50 });
+      await apply(first, 2, [{ space: SPACE, entries: [by('r3', 3, 17)] }]);
+      await close(first);
+      const second = under.open();
+      expect((await mustLoad(second, SPACE)).head).toEqual({ csn: 3, at: 1003, lamport: 50 });
       await close(second);
     });
 
@@ -327,7 +343,7 @@ const histories: fc.Arbitrary<readonly Step[]> = fc.array(
   { maxLength: 12 },
 );
 
-async function compare(under: StoreUnderTest, steps: readonly Step[]): Promise<void> {
+async function compare(under: StoreUnderTest<GroupStore>, steps: readonly Step[]): Promise<void> {
   let store = under.open();
   let slot = 0;
   const model = new Map<SpaceId, { csn: number; rows: Map<string, Row> }>();

@@ -7,7 +7,7 @@ import type {
   Committed, Dropped, PartCommitted, Prepared, TransactionWord,
 } from '../../transactions/log-words.js';
 import type {
-  PastFound, SpaceEntries, StateStore, StoredSpace, StorePlace,
+  GroupStore, PastFound, SpaceEntries, StateStore, StoredSpace, StorePlace,
 } from '../state-store.js';
 
 export interface EntryParts {
@@ -68,32 +68,32 @@ export const sorted = (stored: StoredSpace): StoredSpace => ({
   rows: [...stored.rows].sort((a, b) => (`${a.table}/${a.key}` < `${b.table}/${b.key}` ? -1 : 1)),
 });
 
-export function opened(store: StateStore): Promise<StorePlace> {
+export function opened(store: GroupStore): Promise<StorePlace> {
   return new Promise((resolve, reject) => {
     store.opened((at, error) => (error ? reject(error) : resolve(at)));
   });
 }
 
-export function load(store: StateStore, name: SpaceId): Promise<StoredSpace | undefined> {
+export function load(store: GroupStore, name: SpaceId): Promise<StoredSpace | undefined> {
   return new Promise((resolve, reject) => {
     store.load(name, (stored, error) => (error ? reject(error) : resolve(stored)));
   });
 }
 
-export async function mustLoad(store: StateStore, name: SpaceId): Promise<StoredSpace> {
+export async function mustLoad(store: GroupStore, name: SpaceId): Promise<StoredSpace> {
   const stored = await load(store, name);
   if (stored === undefined) throw new Error(`space ${name} is not there`);
   return stored;
 }
 
-export function unsettled(store: StateStore): Promise<readonly TransactionWord[]> {
+export function unsettled(store: GroupStore): Promise<readonly TransactionWord[]> {
   return new Promise((resolve, reject) => {
     store.unsettled((words, error) => (words === undefined ? reject(error ?? new Error('no words')) : resolve(words)));
   });
 }
 
 export function readPast(
-  store: StateStore, name: SpaceId, atUs: number, after?: string,
+  store: GroupStore, name: SpaceId, atUs: number, after?: string,
 ): Promise<PastFound> {
   return new Promise((resolve, reject) => {
     store.readPast({ space: name, atUs, after, isSettled: false }, (found, error) =>
@@ -102,7 +102,7 @@ export function readPast(
 }
 
 export function apply(
-  store: StateStore, slot: number, batches: readonly SpaceEntries[], timestampUs?: number,
+  store: GroupStore, slot: number, batches: readonly SpaceEntries[], timestampUs?: number,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     store.apply(slot, batches, (error) => (error ? reject(error) : resolve()), { timestampUs });
@@ -115,6 +115,6 @@ export function purge(store: StateStore): Promise<void> {
   });
 }
 
-export function close(store: StateStore): Promise<void> {
+export function close(store: GroupStore): Promise<void> {
   return new Promise((resolve) => store.close(resolve));
 }

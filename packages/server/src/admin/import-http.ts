@@ -1,0 +1,36 @@
+/** `POST /cluster/space/import?name=`: passes one order of `oxbow space import` to the leader. */
+import type { IncomingMessage } from 'node:http';
+import { isSpaceId, limits, type SpaceId } from '@oxbow/sdk/protocol';
+import { isImportOrder, type ImportAnswer, type ImportOrder } from '../group/import-task.js';
+
+export type GiveImport = (space: SpaceId, order: ImportOrder) => Promise<ImportAnswer>;
+
+/** The longest row as JSON within JSON. It still fits into a frame between nodes. */
+const BODY_BYTES_MAX = 6 * limits.rowCharsMax;
+
+export async function answerImport(
+  request: IncomingMessage, space: string | null, give: GiveImport,
+): Promise<readonly [status: number, answer: ImportAnswer]> {
+  if (request.method !== 'POST') return [405, { code: 'method-not-allowed', message: 'Use POST to give orders.' }];
+  if (!isSpaceId(space)) return [400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` }];
+  const order = await jsonIn(request);
+  if (!isImportOrder(order)) return [400, { code: 'bad-request', message: 'This is no order of `oxbow space import`.' }];
+  const answer = await give(space, order);
+  return ['code' in answer ? 409 : 200, answer];
+}
+
+/** Undefined: the body is too long, or no JSON. */
+async function jsonIn(request: AsyncIterable<Buffer>): Promise<unknown> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of request) {
+    bytes += chunk.length;
+    if (bytes <= BODY_BYTES_MAX) chunks.push(chunk);
+  }
+  try {
+    return bytes > BODY_BYTES_MAX ? undefined : JSON.parse(Buffer.concat(chunks).toString());
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,192 @@
+/**
+ * Carries out one order of `oxbow space import` at the leader of a space (space/import-mark.ts).
+ * The command first lets the leader `check` all lines. It then gives `begin`, the lines again in
+ * `take`, and `end`. Each order may be repeated, and the answer says where to go on.
+ */
+import { FILE_TABLE, FORM_TABLE, formEffect, formIn, OUTCOME_TABLE } from '@oxbow/sdk/model';
+import { OxbowError, type Effect, type LedgerLine } from '@oxbow/sdk/protocol';
+import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+import { isMap } from '../clients/rights.js';
+import { IMPORT_FORMAT } from '../log/log-format.js';
+import type { SpaceActor } from '../space/actor.js';
+import { importEffect, importMarkOf } from '../space/import-mark.js';
+import {
+  badLine, isCount, isFields, mustBeStorable, readExportLine,
+} from '../space/import/export-lines.js';
+import { effectOfPlain, type PlainRules } from '../space/import/plain-rows.js';
+import { LIFTER } from '../space/lift.js';
+import { coverageEffect } from '../space/outcomes.js';
+import type { NodeConfig } from './config.js';
+import type { TaskSteps, TaskTools } from './file-tasks.js';
+
+/** A line of the file, with its number there. */
+export type NumberedLine = readonly [number: number, text: string];
+
+export interface ImportOrder extends PlainRules {
+  readonly step: 'check' | 'begin' | 'take' | 'end';
+  /** See `ImportMark.id`. */
+  readonly id: string;
+  /** The name of the app, if the file has it. */
+  readonly app?: string | undefined;
+  /** The version of the app that wrote the rows. Default: that of the server. */
+  readonly version?: number | undefined;
+  readonly mayFillDeleted?: boolean | undefined;
+  /** How many items come before `lines`. For `end`, the number of all items. */
+  readonly from: number;
+  readonly lines: readonly NumberedLine[];
+  /** For `end`. See `Outcomes.since`. */
+  readonly outcomesSince?: number | undefined;
+}
+
+export interface ImportProgress {
+  /** How many items the space has taken. */
+  readonly items: number;
+  readonly isEnded: boolean;
+}
+
+export type ImportAnswer = ImportProgress | { readonly code: string; readonly message: string };
+
+/** An order has at most so many lines. One that has more than one line is at most so long. */
+export const IMPORT_LINES_MAX = 500;
+export const IMPORT_CHARS_MAX = 256 * 1024;
+
+export function isImportOrder(value: unknown): value is ImportOrder {
+  if (!isFields(value)) return false;
+  const { step, id, app = '', version = 1, from, lines, outcomesSince = 0, dates = 'text' } = value;
+  const isLine = (line: unknown): boolean =>
+    Array.isArray(line) && isCount(line[0]) && typeof line[1] === 'string';
+  return ['check', 'begin', 'take', 'end'].some((known) => known === step) &&
+    typeof id === 'string' && /^[0-9a-f]{64}$/.test(id) && typeof app === 'string' &&
+    isCount(version) && version > 0 && isCount(from) && isCount(outcomesSince) &&
+    (dates === 'text' || dates === 'dates') &&
+    Array.isArray(lines) && lines.length <= IMPORT_LINES_MAX && lines.every(isLine);
+}
+
+export const importSteps = (order: ImportOrder): TaskSteps<ImportAnswer> =>
+  function* (actor, tools) {
+    yield* tools.untilWritable(actor);
+    try {
+      return carryOut(order, actor, tools);
+    } catch (error) {
+      if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
+      return { code: error.code, message: error.message };
+    }
+  };
+
+function carryOut(order: ImportOrder, actor: SpaceActor, tools: TaskTools): ImportProgress {
+  const { step, id, from, version, outcomesSince = 0 } = order;
+  const { config, now, add } = tools;
+  const mark = importMarkOf(actor.rows);
+  const progress = (): ImportProgress => {
+    const { items = 0, endCsn } = importMarkOf(actor.rows) ?? {};
+    return { items, isEnded: endCsn !== undefined };
+  };
+  if (mark?.id === id && mark.endCsn !== undefined) return progress();
+  mustSuit(order, actor, config);
+  if (mark?.id !== id) mustBeFree(order, actor);
+  const { writes, ledger } = itemsOf(order, actor, config);
+
+  if (step === 'begin' && mark === undefined) {
+    const form = formEffect({ version: version ?? config.app.version });
+    add(actor, [actor.commitImport([importEffect({ id, items: 0 }), form], now())]);
+    tools.closeToOthers(actor);
+  } else if (step === 'take' && mark?.items === from) {
+    const items = from + order.lines.length;
+    const effects = [...mustBeNew(writes, actor), importEffect({ id, items })];
+    if (!actor.hasRoomFor(effects)) throw noRoom(actor);
+    // The commit with the mark comes last. If it is lost, lines that are taken again change nothing.
+    const lines = ledger.flatMap((line) => actor.commitLedgerLine(line, now()) ?? []);
+    add(actor, [...lines, actor.commitImport(effects, now())]);
+  } else if (step === 'end' && mark?.items === from) {
+    const endCsn = actor.nextCsn;
+    const coverage = coverageEffect({ since: outcomesSince, through: endCsn });
+    add(actor, [actor.commitImport([importEffect({ id, items: from, endCsn }), coverage], now())]);
+  } else if (step !== 'check' && mark === undefined) {
+    throw new OxbowError('space-deleted', `'${actor.space}' was deleted during the import.`);
+  }
+  return progress();
+}
+
+function mustSuit({ app, version = 1 }: ImportOrder, { space }: SpaceActor, config: NodeConfig): void {
+  const outdated = config.unreadableBy(IMPORT_FORMAT);
+  if (outdated.length > 0) {
+    throw new OxbowError('nodes-outdated', `These nodes have not said that they know imports: ${outdated.join(', ')}. Update and start them.`);
+  }
+  if (isMap(space, config)) throw new OxbowError('bad-space', `The cluster keeps its own data in '${space}'.`);
+  if (app !== undefined && app !== config.app.name) {
+    throw new OxbowError('import-invalid', `The file is of the app '${app}', and the server runs '${config.app.name}'.`);
+  }
+  if (version > config.app.version) {
+    throw new OxbowError('app-older', `The rows of '${space}' are of version ${version} of the app, and the server runs ${config.app.version}. Update the server first.`);
+  }
+}
+
+function mustBeFree({ mayFillDeleted }: ImportOrder, actor: SpaceActor): void {
+  const { space } = actor;
+  const wasDeleted = actor.deletedCsn > 0 && !actor.hasAppRows && !importMarkOf(actor.rows);
+  if (wasDeleted && mayFillDeleted !== true) {
+    throw new OxbowError('space-deleted', `An operator has deleted '${space}', and the file may bring back what had to go. If you want that, give --into-deleted.`);
+  }
+  if (wasDeleted || actor.nextCsn === 1) return;
+  const what = actor.isImporting ? 'a part of another import' : 'data';
+  throw new OxbowError('space-exists', `'${space}' has ${what}, and an import overwrites nothing. ` +
+    'To replace it, run `oxbow space delete`, and import with --into-deleted.');
+}
+
+type Write = readonly [number: number, effect: Effect];
+
+/** Errors: `import-invalid`. */
+function itemsOf(order: ImportOrder, actor: SpaceActor, config: NodeConfig) {
+  const { app, asApp = (run) => run() } = config;
+  const isOlder = (order.version ?? app.version) < app.version;
+  const rules = { dates: order.dates, isUnchecked: order.isUnchecked === true || isOlder };
+  const writes: Write[] = [];
+  const ledger: LedgerLine[] = [];
+  let chars = 0;
+  for (const [number, text] of order.lines) {
+    const item = readExportLine(text, number);
+    if (item.kind === 'ledger') {
+      if (item.line.replica !== LIFTER) ledger.push(item.line);
+      continue;
+    }
+    if (item.kind !== 'row') throw badLine(number, 'is neither a row nor a line of the ledger.');
+    const { table, key, row } = item;
+    // This server has none of the bytes that these rows speak of.
+    if (table === FILE_TABLE && key !== undefined) continue;
+    let effect = key !== undefined
+      ? { table, key, row } : asApp(() => effectOfPlain(item, number, app.shapes.get(table), rules));
+    if (table.startsWith('.') && !OWN_TABLES.includes(table)) {
+      throw badLine(number, `has a row of '${table}', which this server does not know. Update the server.`);
+    }
+    // The server deletes an outcome when its author has that commit, which is one of this history.
+    if (table === OUTCOME_TABLE) effect = { ...effect, row: { ...row, csn: actor.nextCsn } };
+    if (table === FORM_TABLE && formIn([effect])?.version !== order.version) {
+      throw badLine(number, 'names no version of the app.');
+    }
+    chars += mustBeStorable(effect, number);
+    if (order.lines.length > 1 && chars > CHARS_STORED_MAX) throw badLine(number, 'makes its commit too large.');
+    writes.push([number, effect]);
+  }
+  return { writes, ledger };
+}
+
+const OWN_TABLES: readonly string[] = [FORM_TABLE, OUTCOME_TABLE, TRANSACTED_TABLE];
+/** Keys and types make a row longer than its line. This leaves a commit room for the rest. */
+const CHARS_STORED_MAX = 10 * IMPORT_CHARS_MAX;
+
+function mustBeNew(writes: readonly Write[], { rows }: SpaceActor): readonly Effect[] {
+  const seen = new Set<string>();
+  return writes.map(([number, effect]) => {
+    const { table, key } = effect;
+    const name = `${table}\0${key}`;
+    if (seen.has(name) || (!table.startsWith('.') && rows.row(table, key) !== undefined)) {
+      throw badLine(number, `has the same key as an earlier row of '${table}'. Remove one of them, ` +
+        'run `oxbow space delete`, and import with --into-deleted.');
+    }
+    seen.add(name);
+    return effect;
+  });
+}
+
+const noRoom = ({ space }: SpaceActor): OxbowError => new OxbowError(
+  'space-full', `'${space}' has no room for all rows. Raise --space-quota or the server's memory, and import again.`);

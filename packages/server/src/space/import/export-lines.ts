@@ -1,0 +1,129 @@
+/**
+ * The lines of the two kinds of files that `oxbow space import` reads. Each line is a JSON object.
+ * `oxbow space export` writes only rows (row-line.ts). `group.export()` writes:
+ *
+ *     {"oxbow":"group-export","format":1,"app":"calendar"}
+ *     {"space":"trip","outcomesSince":0}         for each space, followed by
+ *     {"table":"event","key":"a","row":{…}}      its rows, with those of the server's own tables
+ *     {"replica":"r1","seq":7,"user":"ann",…}    and its ledger
+ *     {"end":"…"}                                the SHA-256 of all lines before, see `canonical`
+ */
+import {
+  decodeEffects, encodeEffects, errorMessage, isReplicaId, isSpaceId, limits, OxbowError, valueForm,
+} from '@oxbow/sdk/protocol';
+import type { KeyText, LedgerLine, Row, SpaceId } from '@oxbow/sdk/protocol';
+import { applyTypes } from './row-line.js';
+
+export const GROUP_EXPORT = 'group-export';
+export const EXPORT_FORMAT = 1;
+
+export interface RowItem {
+  readonly kind: 'row';
+  readonly table: string;
+  /** Undefined: the row is of `oxbow space export`, and the app says which field is its key. */
+  readonly key: KeyText | undefined;
+  readonly row: Row;
+  /** False: the row may have lost its dates, bigints, sets and maps. */
+  readonly hasTypes: boolean;
+}
+
+export type ExportLine =
+  | { readonly kind: 'head'; readonly app: string }
+  | { readonly kind: 'space'; readonly space: SpaceId; readonly outcomesSince: number }
+  | RowItem
+  | { readonly kind: 'ledger'; readonly line: LedgerLine }
+  | { readonly kind: 'end'; readonly sha256: string };
+
+/** A line as it is hashed. Programs may write JSON anew with other blanks and escapes. */
+export const canonical = (line: string): string => `${JSON.stringify(JSON.parse(line))}\n`;
+
+/** `what` completes "Line 7 …". */
+export const badLine = (number: number, what: string): OxbowError =>
+  new OxbowError('import-invalid', `Line ${number} ${what}`);
+
+const AGAIN = 'The file is cut off or was changed. Use it as it was exported, or export again.';
+
+/** Errors: `import-invalid`. */
+export function readExportLine(text: string, number: number): ExportLine {
+  const fields = fieldsIn(text, number);
+  const { oxbow, format, app, space, outcomesSince, table, end } = fields;
+  if (oxbow === GROUP_EXPORT && format === EXPORT_FORMAT && typeof app === 'string') {
+    return { kind: 'head', app };
+  }
+  if (oxbow === GROUP_EXPORT && isCount(format) && format > EXPORT_FORMAT) {
+    throw badLine(number, 'says that a newer version of Oxbow has written the file. Update the server.');
+  }
+  if (typeof table === 'string') return readRow(table, fields, number);
+  if (isSpaceId(space) && isCount(outcomesSince)) return { kind: 'space', space, outcomesSince };
+  if (typeof end === 'string') return { kind: 'end', sha256: end };
+  const line = ledgerLineIn(fields);
+  if (line !== undefined) return { kind: 'ledger', line };
+  throw badLine(number, 'is no line of `oxbow space export` or of `group.export()`. A row is {"table":…,"row":{…}}.');
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function fieldsIn(text: string, number: number): Fields {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    const isSpread = /^[[{]$/.test(text);
+    throw badLine(number, isSpread
+      ? 'begins JSON that goes on in further lines. Each object must be on one line, as `jq -c` writes it.'
+      : `is not JSON. ${AGAIN}`);
+  }
+  if (!isFields(value)) throw badLine(number, 'is not a JSON object. Each row needs a line of its own.');
+  try {
+    // Bounds the depth for all code that walks the line.
+    for (const field of Object.values(value)) valueForm(asRow(field));
+  } catch (error) {
+    throw badLine(number, `has a value that no row can have: ${errorMessage(error)}`);
+  }
+  return value;
+}
+
+function readRow(table: string, { key, row, types }: Fields, number: number): RowItem {
+  if (!isFields(row) || !(key === undefined || typeof key === 'string')) {
+    throw badLine(number, `has no object in \`row\`, or no text in \`key\`. ${AGAIN}`);
+  }
+  if (types !== undefined && !applyTypes(row, types)) {
+    throw badLine(number, 'has `types` that do not fit its row. If you have changed the row, change them, too.');
+  }
+  mustBeStorable({ table, key: key ?? '', row: asRow(row) }, number);
+  const hasTypes = types !== undefined || key !== undefined;
+  return { kind: 'row', table, key, row: asRow(row), hasTypes };
+}
+
+/** Checks the row as every reader of its commit will. Errors: `import-invalid`. */
+export function mustBeStorable(
+  effect: { readonly table: string; readonly key: KeyText; readonly row: Row }, number: number,
+): number {
+  try {
+    const text = encodeEffects([effect]);
+    if (text.length > limits.rowCharsMax) throw new Error(`It has more than ${limits.rowCharsMax} characters.`);
+    decodeEffects(text);
+    return text.length;
+  } catch (error) {
+    throw badLine(number, `has a row that cannot be stored: ${errorMessage(error)}`);
+  }
+}
+
+function ledgerLineIn({ replica, seq, user, lamport, madeAt }: Fields): LedgerLine | undefined {
+  const isUser = user === null || (typeof user === 'string' && user.length <= limits.userCharsMax);
+  if (!isReplicaId(replica) || !isCount(seq) || seq === 0 || !isUser) return undefined;
+  if (lamport === undefined && madeAt === undefined) return { replica, seq, user };
+  // With a higher counter, the space would refuse all later updates.
+  const isMark = isCount(lamport) && lamport > 0 && lamport < limits.lamportMaxAt(0) &&
+    isCount(madeAt) && madeAt <= limits.atMax;
+  return isMark ? { replica, seq, user, lamport, madeAt } : undefined;
+}
+
+export const isCount = (value: unknown): value is number =>
+  typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+
+export const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+// reason: it comes from JSON, and `valueForm` checks the rest.
+const asRow = (value: unknown): Row => value as Row;

@@ -1,0 +1,124 @@
+/**
+ * Turns the rows of `oxbow space export` into writes. They lack their keys, and those of older
+ * versions also their types: a date is a text there, and a set is a list. The schema of the table
+ * says what they were. Where it cannot, the operator must, because a wrong guess would only show
+ * when the app calls `getTime` on a text.
+ */
+import { keyOfRow, type TableShape } from '@oxbow/sdk/model';
+import { errorMessage, type Effect, type Row } from '@oxbow/sdk/protocol';
+import { badLine, type RowItem } from './export-lines.js';
+import { asType, holderOf, looksLikeDate, type Path } from './row-line.js';
+
+export interface PlainRules {
+  /** What a text that looks like a date is, if nothing else says it. */
+  readonly dates?: 'dates' | 'text' | undefined;
+  /** True: the schemas of the tables are not asked. */
+  readonly isUnchecked?: boolean | undefined;
+}
+
+interface Issue {
+  readonly path: Path;
+  readonly message: string;
+}
+
+/** Errors: `import-invalid`. */
+export function effectOfPlain(
+  { table, row, hasTypes }: RowItem, number: number, shape: TableShape | undefined,
+  { dates, isUnchecked = false }: PlainRules,
+): Effect & { readonly row: Row } {
+  if (shape === undefined) {
+    throw badLine(number, `has a row of the table '${table}', which the server's app does not have.`);
+  }
+  const issuesOf = (): readonly Issue[] => (isUnchecked ? [] : issuesIn(shape, row));
+  if (!hasTypes) restoreTypes(row, issuesOf);
+  const [issue] = issuesOf();
+  if (issue !== undefined) {
+    throw badLine(number, `does not fit the schema of '${table}' (${issue.path.join('.')}: ${issue.message}). ` +
+      'If an older app wrote the row, give --app-version. --unchecked takes rows as they are.');
+  }
+  const unsure = hasTypes ? [] : datesIn(row, []);
+  const changes = tryTypes(row, unsure, (text) => asType(text, 'Date'), issuesOf);
+  const [first] = changes;
+  if (first !== undefined && dates === undefined) {
+    throw badLine(number, `has a date or a text that looks like one in '${first.path.join('.')}', and neither the file ` +
+      `nor a schema of '${table}' says which. Give --dates dates or --dates text.`);
+  }
+  if (dates === 'text') for (const { undo } of changes) undo();
+  try {
+    return { table, key: keyOfRow(shape, row), row };
+  } catch (error) {
+    throw badLine(number, `has no valid key in '${shape.key}': ${errorMessage(error)}`);
+  }
+}
+
+type Guess = (json: unknown) => readonly unknown[];
+
+/** The path of an issue ends at a union, and may not lead into a set or a map. */
+const GUESSES: readonly Guess[] = [
+  (json) => (datesIn(json, []).length > 0 ? [withDates(json)] : []),
+  (json) => asType(json, 'bigint'),
+  ...['Set', 'Map'].flatMap((type): Guess[] =>
+    [(json) => asType(json, type), (json) => asType(withDates(json), type)]),
+];
+
+/** Tries the other types for the values that the schema refuses. */
+function restoreTypes(row: Row, issuesOf: () => readonly Issue[]): void {
+  let issues = issuesOf();
+  for (const guess of GUESSES) {
+    if (tryTypes(row, issues.map(({ path }) => path), guess, issuesOf).length > 0) issues = issuesOf();
+  }
+}
+
+/**
+ * Changes the values at all paths, and puts back those that the schema then refuses. It asks the
+ * schema only once, because a row may have thousands of dates. Returns the changes that stay.
+ */
+function tryTypes(row: Row, paths: readonly Path[], guess: Guess, issuesOf: () => readonly Issue[]) {
+  const changes = paths.flatMap((path) => {
+    const [holder = {}, step = ''] = [holderOf(row, path), path.at(-1)];
+    const before = holder[step];
+    return guess(before).map((value) => {
+      holder[step] = value;
+      return { path, undo: () => void (holder[step] = before) };
+    });
+  });
+  const refused = changes.length === 0 ? [] : issuesOf().map(({ path }) => path);
+  const at = new Set(refused.map((path) => path.join('\0')));
+  const around = new Set(refused.flatMap(startsOf));
+  const isRefused = (path: Path): boolean =>
+    around.has(path.join('\0')) || at.has('') || startsOf(path).some((start) => at.has(start));
+  for (const { path, undo } of changes) if (isRefused(path)) undo();
+  return changes.filter(({ path }) => !isRefused(path));
+}
+
+const startsOf = (path: Path): string[] => path.map((_, at) => path.slice(0, at + 1).join('\0'));
+
+function issuesIn({ schema }: TableShape, row: Row): readonly Issue[] {
+  try {
+    const result = schema?.['~standard'].validate(row);
+    if (result instanceof Promise) throw new Error('the schema is not synchronous');
+    return (result?.issues ?? []).map(({ path = [], message }) => ({
+      message,
+      path: path.map((part) => (typeof part === 'object' ? part.key : part))
+        .map((step) => (typeof step === 'number' ? step : String(step))),
+    }));
+  } catch (error) {
+    // The app's own checks may throw for a value of another type.
+    return [{ path: [], message: errorMessage(error) }];
+  }
+}
+
+function datesIn(value: unknown, path: Path): readonly Path[] {
+  if (looksLikeDate(value)) return [path];
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([step, item]) => datesIn(item, [...path, step]));
+}
+
+function withDates(json: unknown): unknown {
+  if (looksLikeDate(json)) return new Date(json);
+  if (Array.isArray(json)) return json.map(withDates);
+  const isPlain = typeof json === 'object' && json !== null &&
+    Object.getPrototypeOf(json) === Object.prototype;
+  if (!isPlain) return json;
+  return Object.fromEntries(Object.entries(json).map(([name, item]) => [name, withDates(item)]));
+}
