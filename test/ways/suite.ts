@@ -10,6 +10,7 @@ import { backups } from './topics/backups.js';
 import { damage } from './topics/damage.js';
 import { erasure } from './topics/erasure.js';
 import { filesInRows } from './topics/files.js';
+import { importing } from './topics/import.js';
 import { jobs } from './topics/jobs.js';
 import { changeFeed } from './topics/feed.js';
 import { keep } from './topics/keep.js';
@@ -28,7 +29,7 @@ import type { Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
-  presence, jobs, changeFeed, reports, files: filesInRows, keep, damage, backups,
+  import: importing, presence, jobs, changeFeed, reports, files: filesInRows, keep, damage, backups,
 };
 
 export function suite(way: Way): void {

@@ -1,0 +1,109 @@
+/** The reader of `oxbow space import`, with files that were saved anew, cut, damaged or made up. */
+import { gzipSync } from 'node:zlib';
+import { OxbowError } from '@oxbow/sdk/protocol';
+import * as fc from 'fast-check';
+import { beforeAll, expect, it } from 'vitest';
+import { readExport } from '../../packages/server/src/cli/import/export-file.js';
+import { LINE_CHARS_MAX, textLines } from '../../packages/server/src/cli/import/text-lines.js';
+import { PageSite } from '../../packages/server/src/in-page/testing/page-site.js';
+import { readExportLine } from '../../packages/server/src/space/import/export-lines.js';
+import { effectOfPlain } from '../../packages/server/src/space/import/plain-rows.js';
+import { rowLine } from '../../packages/server/src/space/import/row-line.js';
+import { tripApp } from './trip-app.js';
+
+const PLAIN = '{"table":"room","row":{"id":"ä😀"}}\n{"table":"room","row":{"id":"b"}}\n';
+let ofGroup = '';
+
+beforeAll(async () => {
+  const group = await new PageSite(tripApp()).start('group');
+  const ann = await group.device('ann');
+  for (const space of ['a', 'b']) {
+    await (await ann.open(space)).mutate.book({ id: 'ä😀', guest: new Date(5) }).until('committed');
+  }
+  ofGroup = await group.export();
+  await group.end();
+});
+
+function read(file: string | Buffer, chunkBytes = 64 * 1024) {
+  const bytes = Buffer.from(file);
+  const chunks = Array.from({ length: Math.ceil(bytes.length / chunkBytes) }, (_, at) =>
+    bytes.subarray(at * chunkBytes, (at + 1) * chunkBytes));
+  return readExport(textLines(chunks));
+}
+
+const refused = (error: unknown): undefined => {
+  if (!(error instanceof OxbowError) || error.code !== 'import-invalid') throw error;
+  return undefined;
+};
+
+it('a file means the same after editors and shells have saved it, however it is cut into chunks', async () => {
+  for (const text of [PLAIN, ofGroup]) {
+    const crlf = text.replaceAll('\n', '\r\n');
+    const saved = [
+      `\ufeff${crlf}`, text.replaceAll('\n', '\r'), text.trimEnd(), `\n ${text.replaceAll('\n', ' \n\n')}`,
+      Buffer.from(`\ufeff${crlf}`, 'utf16le'), Buffer.from(text, 'utf16le').swap16(), text.replaceAll('":', '": '),
+    ];
+    const expected = await read(text);
+    expect(expected[0]?.rows).toBeGreaterThan(0);
+    for (const file of saved) for (const size of [5, 1_000]) expect(await read(file, size)).toEqual(expected);
+  }
+});
+
+it.each([
+  ['is empty', () => '\n', 'is empty'],
+  ['is cut within a line', () => PLAIN.slice(0, -5), 'Line 2 is not JSON'],
+  ['has CRLF and a bad line', () => `${PLAIN}x`.replaceAll('\n', '\r\n'), 'Line 3 is not JSON'],
+  ['lacks its end', () => ofGroup.replace(/.*\n$/, ''), 'its last line is missing'],
+  ['was edited', () => ofGroup.replace('"ann"', '"bob"'), 'checksum'],
+  ['was joined with another', () => PLAIN + ofGroup, 'Line 3 does not belong there'],
+  ['lacks its first line', () => ofGroup.replace(/.*\n/, ''), 'Line 1 does not belong there'],
+  ['is of a newer format', () => ofGroup.replace('"format":1', '"format":2'), 'newer version'],
+  ['was saved as Latin-1', () => Buffer.from(PLAIN, 'latin1'), 'not UTF-8'],
+  ['was indented', () => JSON.stringify({ table: 'room', row: {} }, undefined, 2), 'on one line'],
+  ['is compressed', () => gzipSync(PLAIN), 'Unpack it'],
+  ['is nested without end', () => `{"table":"room","row":{"a":${'['.repeat(9_999)}${']'.repeat(9_999)}}}`, 'too deeply'],
+  ['names a prototype', () => '{"table":"room","row":{},"types":[[["__proto__","x"],"undefined"]]}', '`types`'],
+])('a file that %s is refused with the cause', async (_, file, message) => {
+  await expect(read(file(), 36)).rejects.toMatchObject({ code: 'import-invalid', message: expect.stringContaining(message) });
+});
+
+it('a line without end is refused before it fills the memory', async () => {
+  function* endless(): Generator<Buffer> {
+    for (;;) yield Buffer.alloc(LINE_CHARS_MAX / 2, 'x');
+  }
+  await expect(readExport(textLines(endless()))).rejects.toThrow('longer than any row');
+});
+
+it('the file of a group with any bytes cut out or changed is refused, or means the same', async () => {
+  const expected = await read(ofGroup);
+  const bytes = Buffer.from(ofGroup);
+  await fc.assert(fc.asyncProperty(
+    fc.nat(bytes.length), fc.oneof(fc.nat(3), fc.nat(bytes.length)), fc.uint8Array({ maxLength: 2 }),
+    async (at, cut, put) => {
+      const found = await read(Buffer.concat([bytes.subarray(0, at), put, bytes.subarray(at + cut)])).catch(refused);
+      expect(found ?? expected).toEqual(expected);
+    }), { numRuns: 300 });
+});
+
+it('any row comes back from its line, and any other JSON is a row or is refused', () => {
+  const key = fc.constantFrom('a', 'b', '0', 'a.b', 'length');
+  const value = fc.anything({ key, maxDepth: 3, withBigInt: true, withSet: true, withMap: true, values: [
+    fc.double(), fc.string(), fc.constantFrom(undefined, null, new Date(5), new Date(5).toISOString()),
+  ] });
+  fc.assert(fc.property(fc.dictionary(key, value, { noNullPrototype: true }), (row) => {
+    expect(readExportLine(rowLine('room', row as never), 1)).toEqual(expect.objectContaining({ row }));
+  }), { numRuns: 200 });
+  const path = fc.array(fc.constantFrom('days', 'from', 'length', 'constructor', 0, 1), { maxLength: 3 });
+  const types = fc.array(fc.tuple(path, fc.constantFrom('Date', 'Set', 'Map', 'bigint', 'undefined', 'NaN', '-0')), { maxLength: 2 });
+  const row = fc.dictionary(fc.constantFrom('id', 'days', 'from', 'beds', 'cents'), fc.jsonValue({ maxDepth: 2 }));
+  fc.assert(fc.property(fc.record({ row, types }, { requiredKeys: ['row'] }), fc.boolean(), (line, isUnchecked) => {
+    try {
+      const item = readExportLine(JSON.stringify({ table: 'stay', ...line }), 1);
+      if (item.kind === 'row') effectOfPlain(item, 1, SHAPE, { isUnchecked });
+    } catch (error) {
+      refused(error);
+    }
+  }), { numRuns: 300 });
+});
+
+const SHAPE = tripApp().shapes.get('stay');
