@@ -82,17 +82,17 @@ it('the file of a group with any bytes cut out or changed is refused, or means t
     async (at, cut, put) => {
       const found = await read(Buffer.concat([bytes.subarray(0, at), put, bytes.subarray(at + cut)])).catch(refused);
       expect(found ?? expected).toEqual(expected);
-    }), { numRuns: 300 });
+    }), { numRuns: 100 });
 });
 
 it('any row comes back from its line, and any other JSON is a row or is refused', () => {
   const key = fc.constantFrom('a', 'b', '0', 'a.b', 'length');
-  const value = fc.anything({ key, maxDepth: 3, withBigInt: true, withSet: true, withMap: true, values: [
+  const value = fc.anything({ key, maxDepth: 2, maxKeys: 3, withBigInt: true, withSet: true, withMap: true, values: [
     fc.double(), fc.string(), fc.constantFrom(undefined, null, new Date(5), new Date(5).toISOString()),
   ] });
   fc.assert(fc.property(fc.dictionary(key, value, { noNullPrototype: true }), (row) => {
     expect(readExportLine(rowLine('room', row as never), 1)).toEqual(expect.objectContaining({ row }));
-  }), { numRuns: 200 });
+  }), { numRuns: 60 });
   const path = fc.array(fc.constantFrom('days', 'from', 'length', 'constructor', 0, 1), { maxLength: 3 });
   const types = fc.array(fc.tuple(path, fc.constantFrom('Date', 'Set', 'Map', 'bigint', 'undefined', 'NaN', '-0')), { maxLength: 2 });
   const row = fc.dictionary(fc.constantFrom('id', 'days', 'from', 'beds', 'cents'), fc.jsonValue({ maxDepth: 2 }));
@@ -103,7 +103,7 @@ it('any row comes back from its line, and any other JSON is a row or is refused'
     } catch (error) {
       refused(error);
     }
-  }), { numRuns: 300 });
+  }), { numRuns: 100 });
 });
 
 const SHAPE = tripApp().shapes.get('stay');

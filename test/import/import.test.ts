@@ -68,12 +68,13 @@ it('a device learns from the server what the primary had decided but not told, a
   const before = await group.device('bob', storage);
   const { mutate } = await before.open('untold');
   await mutate.book({ id: 'red', guest: 'bob' }).until('committed');
-  before.goOffline();
-  await (await (await group.device('ann')).open('untold')).mutate.book({ id: 'blue', guest: 'ann' }).until('committed');
+  const ann = await (await group.device('ann')).open('untold');
+  await ann.mutate.book({ id: 'pink', guest: 'ann' }).until('committed');
+  group.isMute = () => true;
+  ann.mutate.book({ id: 'blue', guest: 'ann' });
+  await expect.poll(async () => (await group.images())[0]?.head.csn).toBe(3);
   for (const id of ['blue', 'green']) mutate.book({ id, guest: 'bob' });
-  group.isMute = (frame) => frame.includes('"commits"');
-  before.goOnline();
-  await expect.poll(async () => (await group.images())[0]?.head.csn).toBe(4);
+  await expect.poll(async () => (await group.images())[0]?.head.csn).toBe(5);
   const text = await group.export();
   await mutate.book({ id: 'white', guest: 'bob' }).until('saved');
   await before.close();
@@ -81,11 +82,11 @@ it('a device learns from the server what the primary had decided but not told, a
   await load(text);
   const bob = await (await deviceOf('bob', storage)).open('untold');
   const guests = async () => (await roomsIn('untold')).map(({ id, guest }) => `${id} ${String(guest)}`);
-  await expect.poll(guests).toEqual(['blue ann', 'green bob', 'red bob', 'white bob']);
+  await expect.poll(guests).toEqual(['blue ann', 'green bob', 'pink ann', 'red bob', 'white bob']);
   expect(await bob.mutate.book({ id: 'black', guest: 'bob' }).until('committed')).toEqual({ kind: 'applied' });
   expect(bob.conflicts).toMatchObject([{ args: { id: 'blue' }, outcome: { code: 'taken' } }]);
   expect(await load(text)).toMatchObject([{ wasThere: true }]);
-  expect(await guests()).toHaveLength(5);
+  expect(await guests()).toHaveLength(6);
 });
 
 it('an import that is stopped keeps its space closed, also after a restart, and goes on where it was', async () => {
@@ -97,11 +98,11 @@ it('an import that is stopped keeps its space closed, also after a restart, and 
     return progress;
   };
   await expect(load(rooms(1_100), 'large', {}, stopping)).rejects.toThrow('killed');
-  await expect.poll(() => JSON.stringify(early.health)).toContain('space-importing');
+  await expect.poll(() => early.health.stalled?.code).toBe('space-importing');
   expect(early.query((tx) => tx.room.all())).toEqual([]);
   await serve();
   const late = await (await deviceOf('late')).open('large');
-  await expect.poll(() => JSON.stringify(late.health)).toContain('space-importing');
+  await expect.poll(() => late.health.stalled?.code).toBe('space-importing');
   await expect(load(rooms(3), 'large')).rejects.toMatchObject({ code: 'space-exists' });
   await load(rooms(1_100), 'large', {}, stopping);
   expect(taken).toEqual([0, 500, 1_000]);

@@ -78,7 +78,7 @@ it('in a new history from rows and ledger, a commit that they lack is rolled bac
   expect(space.conflicts).toMatchObject([{ args: { id: 'lost' }, outcome: { kind: 'rolled-back' } }]);
 });
 
-it('presence, lists, jobs, the feed and reports work, and files and the past are refused', async () => {
+it('presence, lists, jobs and the feed work, and files, reports and the past are refused', async () => {
   const site = await started();
   const [ann, bob] = [await site.device('ann'), await site.device('bob')];
   const [own, theirs] = [await ann.open('trip/a'), await bob.open('trip/a')];
@@ -97,7 +97,7 @@ it('presence, lists, jobs, the feed and reports work, and files and the past are
   await Promise.all(running);
 
   expect((await ann.spaces('trip/*')).names).toEqual(['trip/a']);
-  expect(await runReport(ann, 'money', { spaces: 'trip/*', timeoutMs: 60_000 })).toMatchObject({ spaces: 1 });
+  await expect(runReport(ann, 'money', { spaces: 'trip/*', timeoutMs: 60_000 })).rejects.toMatchObject({ code: 'history-off' });
   await expect(ann.read(['trip/a'], () => 0, { at: new Date(Date.now() - 1_000), timeoutMs: 60_000 }))
     .rejects.toMatchObject({ code: 'history-off' });
   const id = await files(own).add(new Blob(['photo']));

@@ -8,6 +8,7 @@ import type { Refusal } from '../clients/outputs.js';
 import { rightTo } from '../clients/rights.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import type { Verifier } from '../drivers/tokens/auth.js';
+import { exportGroup } from './engine/export-group.js';
 import { groupCertifier, GroupKey } from './engine/group-key.js';
 import { pageClock } from './engine/page-clock.js';
 import { servePage, type PageServerParts } from './engine/page-server.js';
@@ -51,6 +52,7 @@ const primaryStore = (store: PageStore, around: Surroundings): PrimaryStore => (
       },
     }, events);
   },
+  export: (app, spaces, done) => exportGroup({ app, store, spaces }, done),
   close: (done) => store.close(() => done({ ok: true, value: undefined })),
 });
 

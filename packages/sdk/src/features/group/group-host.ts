@@ -22,7 +22,7 @@ import { isGroupFrame } from './machine/frames.js';
 import { GroupLink, type GroupLinkOwner, type TunnelEnd } from './machine/group-link.js';
 import { isUser, type Ticket } from './machine/invitation.js';
 import {
-  readRecord, RECORD_KEY, recordText, selfOf, withViews, type GroupRecord,
+  isExported, readRecord, RECORD_KEY, recordText, selfOf, withViews, type GroupRecord,
 } from './machine/record.js';
 import { deviceOf } from './machine/secrets.js';
 import { signView } from './machine/view.js';
@@ -90,6 +90,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     this.role = new PrimaryRole({
       clock, storage, load,
       wanted: () => {
+        if (isExported(this.record)) return undefined;
         const { isPrimary, history, groupSecret: secret } = this.record ?? {};
         const mayServe = this.#isActive && isPrimary && !this.succession.isDeposed;
         return mayServe && history && secret ? { history, secret } : undefined;
@@ -181,6 +182,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       view: views?.own.view.number,
       split: views?.rivals.map(({ view }) => ({ primary: view.primary.user, view: view.number })) ?? [],
       members: this.roster.members,
+      isExported: isExported(record),
       isReached: this.#config.host.machine.links.some(({ state }) => state === 'live'),
     };
   }
@@ -276,9 +278,40 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     this.asPrimary(done, (door) => door.remove(user, done));
   }
 
+  /**
+   * See `Group.export`. Nobody gets the text before the record says that the primary has stopped,
+   * or a reload would let it commit what the file lacks.
+   */
+  export(done: Done<string>): void {
+    const { history, isPrimary } = this.record ?? {};
+    if (isPrimary !== true) return done(failed(notPrimary()));
+    this.role.lend(({ store }, end) => {
+      const ended: Done<string> = (result) => {
+        end();
+        done(result);
+      };
+      const isStill = (): boolean =>
+        this.record?.isPrimary === true && this.record.history === history && !this.succession.isDeposed;
+      if (!isStill() || store.history !== history) return ended(failed(this.role.error ?? notPrimary()));
+      const spaces = store.spaces.filter((space) => space !== GROUP_SPACE);
+      store.export(this.#config.host.config.app, spaces, (text) => {
+        if (!text.ok) return ended(text);
+        this.change((record) => record && { ...record, exported: history }, (saved) =>
+          ended(!saved.ok ? saved : isStill() ? text : failed(notPrimary())));
+      });
+    }, (error) => done(failed(error)));
+  }
+
+  /** See `Group.resume`. */
+  resume(done: Done<void>): void {
+    if (this.record?.isPrimary !== true) return done(failed(notPrimary()));
+    this.change((record) => record && { ...record, exported: undefined }, done);
+  }
+
   /** Runs `task` as soon as the server is ready. Otherwise `done` gets the reason. */
   asPrimary<T>(done: Done<T>, task: (door: Admission) => void): void {
     if (this.record?.isPrimary !== true) return done(failed(notPrimary()));
+    if (isExported(this.record)) return done(failed(exported()));
     // A tab that was the keeper before releases the store in a moment.
     const lasting = (): OxbowError | undefined =>
       (this.role.error?.code === 'store-in-use' ? undefined : this.role.error ?? this.#hindrance);
@@ -526,6 +559,9 @@ const notPrimary = (): OxbowError =>
 
 const offline = (): OxbowError =>
   new OxbowError('offline', 'The app has called goOffline(), so this device commits nothing. Call goOnline().');
+
+const exported = (): OxbowError =>
+  new OxbowError('group-exported', 'The group was exported, so its primary commits nothing. Go on with the server, or call resume().');
 
 const leftOver = (): OxbowError => new OxbowError(
   'group-other',

@@ -22,11 +22,13 @@ export interface GroupState {
    * may still get there through peers.
    */
   readonly isReached: boolean;
+  /** True on a primary that commits no more, between `export` and `resume`. */
+  readonly isExported: boolean;
   /** Why the primary has refused this device, or why this device cannot commit as the primary. */
   readonly error: { readonly code: string; readonly message: string } | undefined;
 }
 
 export const NO_GROUP: GroupState = {
   role: 'none', user: undefined, primary: undefined, deputy: undefined, members: [],
-  view: undefined, split: [], lacks: [], isReached: false, error: undefined,
+  view: undefined, split: [], lacks: [], isReached: false, isExported: false, error: undefined,
 };

@@ -57,6 +57,8 @@ const COMMANDS = {
   takeOver: (host: GroupHost, options: TakeOverOptions, done: Done<void>) =>
     host.succession.takeOver(options, done),
   endSplit: (host: GroupHost, _: null, done: Done<void>) => host.succession.endSplit(done),
+  export: (host: GroupHost, _: null, done: Done<string>) => host.export(done),
+  resume: (host: GroupHost, _: null, done: Done<void>) => host.resume(done),
 };
 
 type Command = keyof typeof COMMANDS;
@@ -178,6 +180,24 @@ export class Group extends GroupTransport {
    */
   async endSplit(): Promise<void> {
     await this.#do('endSplit', null);
+  }
+
+  /**
+   * On the primary: stops committing, also after a reload, and returns the text of a file for
+   * `oxbow space import`. It has the rows and ledgers of all spaces, but no keys and no members.
+   * Later updates wait on their devices. Calling it again gives the same text.
+   * Errors: `group-not-primary`, `primary-damaged`, and those of a store.
+   */
+  async export(): Promise<string> {
+    return this.#do('export', null);
+  }
+
+  /**
+   * On the primary: commits again after `export`. Throw the file away, because it lacks what is
+   * committed from now on. Errors: `group-not-primary`, and those of a store.
+   */
+  async resume(): Promise<void> {
+    await this.#do('resume', null);
   }
 
   /**

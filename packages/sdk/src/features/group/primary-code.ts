@@ -37,6 +37,8 @@ export interface PrimaryStore {
     done: Done<void>,
   ): void;
   serve(options: ServeOptions, events: ServeEvents): PrimaryServer;
+  /** The text of a file for `oxbow space import`, while no server runs. */
+  export(app: AppDefinition, spaces: readonly SpaceId[], done: Done<string>): void;
   close(done: Done<void>): void;
 }
 

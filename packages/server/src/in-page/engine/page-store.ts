@@ -322,6 +322,6 @@ const full = (cause: OxbowError): OxbowError => new OxbowError(
 );
 
 const lost = (cause: OxbowError): OxbowError => new OxbowError(
-  'primary-damaged', 'The browser has deleted the database of the primary. Let the deputy take over.',
+  'primary-lost', 'The browser has deleted the database of the primary. Let the deputy take over.',
   { cause },
 );

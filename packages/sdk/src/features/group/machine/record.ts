@@ -27,6 +27,8 @@ export interface GroupRecord {
   readonly groupSecret?: string | undefined;
   /** This device runs the server. It has `history` and `groupSecret` then. */
   readonly isPrimary?: boolean | undefined;
+  /** The history that this device has exported as the primary. It commits no more in it. */
+  readonly exported?: string | undefined;
 }
 
 export const selfOf = ({ user, secret }: GroupRecord): GroupDevice =>
@@ -43,6 +45,9 @@ export function withViews(record: GroupRecord, views: Views): GroupRecord {
     isPrimary: primary.device === device && groupSecret !== undefined,
   };
 }
+
+export const isExported = (record: GroupRecord | undefined): boolean =>
+  record?.isPrimary === true && record.exported === record.history;
 
 /** Keys of spaces begin with a name, which is never empty. */
 export const RECORD_KEY = '\u0000group';
