@@ -714,6 +714,10 @@ export const errors: readonly CodeGroup[] = [
         'An operator deleted the space. The client drops its rows, and unsent updates are rejected with the same code.',
         'Nothing. The space is empty and can be used again.',
       ],
+      'space-importing': [
+        'An operator imports the space, or has stopped the import before its end. Updates wait.',
+        'Nothing on the device. The operator lets `oxbow space import` finish, or runs it again.',
+      ],
       'history-forgotten': [
         'An operator is erasing the history of the space. This takes a moment.',
         'Nothing. The client asks again.',
@@ -1108,8 +1112,16 @@ export const errors: readonly CodeGroup[] = [
         'There is no space of this name, or it was deleted.',
         'Look at `oxbow space list`.',
       ],
+      'space-exists': [
+        'A space of the import has data, or a part of another import. Nothing was overwritten.',
+        'Choose another name with `--space`. Or delete the space, and import with `--into-deleted`.',
+      ],
+      'import-invalid': [
+        'The file is cut off, damaged or of another app, or one of its rows does not fit the app. The message names the line.',
+        'Use the file as it was exported, or give the [flag](importing.md) that the message names.',
+      ],
       'nodes-outdated': [
-        'A node cannot read the deletion of a space, an update over several spaces, files, groups with many partitions or a list of more than 14 nodes, or has not said so since the leader started. Nothing was changed.',
+        'A node cannot read the deletion or import of a space, an update over several spaces, files, groups with many partitions or a list of more than 14 nodes, or has not said so since the leader started. Nothing was changed.',
         'Update the nodes that the message names, and start them. Then give the command again. Updates are sent again by themselves.',
       ],
       'backup-exists': [

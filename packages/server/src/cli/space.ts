@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline/promises';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Command, InvalidArgumentError, Option } from 'commander';
+import { Command, Option } from 'commander';
 import { isSpaceId, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeErased, OrderResult, SpaceOrder } from '../cluster/order.js';
 import { withStoppedStore } from '../backup/backup-data.js';
@@ -41,6 +41,11 @@ interface SpaceFlags extends StoreFlags {
   readonly yes?: boolean;
 }
 
+interface SpaceImportFlags extends SpaceFlags, Omit<ImportFlags, 'space' | 'appVersion'> {
+  readonly space?: string;
+  readonly appVersion?: string;
+}
+
 /** Where the command finds the spaces: in a data directory, or on a running node. */
 type Place = { readonly data: string } | { readonly node: NodeFlags };
 
@@ -72,12 +77,12 @@ export function spaceCommand(): Command {
   command.addCommand(ofNode(new Command('import'))
     .description('Loads a file of `group.export()` or `oxbow space export`. It overwrites nothing, and may be repeated.')
     .argument('<file>', 'the file')
-    .option('--space <name>', 'the space to fill with a file of `oxbow space export`', mustName)
-    .option('--app-version <n>', 'the version of the app that wrote such a file (default: that of the server)', mustVersion)
+    .option('--space <name>', 'the space to fill with a file of `oxbow space export`')
+    .option('--app-version <n>', 'the version of the app that wrote such a file (default: that of the server)')
     .addOption(new Option('--dates <as>', 'what texts like dates are, if neither such a file nor a schema says it').choices(['dates', 'text']))
     .option('--unchecked', 'takes the rows of such a file even if they do not fit their schemas')
     .option('--into-deleted', 'also fills spaces that an operator has deleted')
-    .action((path: string, flags: SpaceFlags & ImportFlags) => importSpaces(path, flags)));
+    .action((path: string, flags: SpaceImportFlags) => importSpaces(path, flags)));
   command.addCommand(erasing('delete', 'Deletes a space for good: here, on all nodes, and on the devices that hold it.')
     .action((name: string, flags: SpaceFlags) => erase({ kind: 'delete-space', name: mustName(name) }, flags)));
   command.addCommand(erasing('forget-history', 'Keeps the rows of a space, and erases all that was deleted or overwritten in it.')
@@ -160,10 +165,13 @@ async function exportRows(
   });
 }
 
-async function importSpaces(path: string, flags: SpaceFlags & ImportFlags): Promise<void> {
-  const { url } = flags;
+async function importSpaces(path: string, flags: SpaceImportFlags): Promise<void> {
+  const { url, space: name, appVersion } = flags;
   if (url === undefined) throw invalid('give --url: an import needs a running server');
-  const imported = await importFile(path, flags, giveThrough({ ...flags, url }));
+  const imported = await importFile(path, {
+    ...flags, space: name === undefined ? undefined : mustName(name),
+    appVersion: appVersion === undefined ? undefined : mustVersion(appVersion),
+  }, giveThrough({ ...flags, url }));
   if (imported.length === 0) say('The group has no spaces, so there is nothing to import.');
   for (const { space, rows, wasThere, namesFiles } of imported) {
     say(wasThere ? `'${space}' was imported before, and stays as it is.` : `'${space}': ${rows} rows imported.`);
@@ -175,7 +183,7 @@ async function importSpaces(path: string, flags: SpaceFlags & ImportFlags): Prom
 
 function mustVersion(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('Give a whole number from 1.');
+  throw invalid(`cannot use --app-version '${text}': give a whole number from 1`);
 }
 
 async function erase(order: SpaceOrder, flags: SpaceFlags): Promise<void> {
