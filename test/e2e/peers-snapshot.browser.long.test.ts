@@ -40,6 +40,8 @@ it.runIf(chromium !== undefined)('any tab learns who has what, and the inspector
   const answer = await cleo.evaluate((text) => trip.replica.peers.answer(text), invitation);
   await bob.evaluate((text) => trip.replica.peers.connect(text), answer);
 
+  await ann.evaluate(() => trip.group.nameDeputy('cleo'));
+
   // This tab has no space open, and no connection of its own.
   const second = await newTab(bob.context());
   await expect.poll(() => second.evaluate(() => trip.only()), PATIENCE).toEqual({ ann: 0, bob: 0, cleo: 0 });
@@ -49,18 +51,19 @@ it.runIf(chromium !== undefined)('any tab learns who has what, and the inspector
   await panel.getByRole('tab', { name: 'Peers' }).click();
   const summary = () => panel.getByRole('status').filter({ visible: true }).textContent();
   const drawn = () => panel.getByRole('img').getAttribute('aria-label');
-  await expect.poll(summary, PATIENCE).toBe('Devices reached: 3. Primary: ann. Deputy: none.');
+  await expect.poll(summary, PATIENCE).toBe('Devices reached: 3. Primary: ann. Deputy: cleo.');
   await expect.poll(drawn, PATIENCE).toContain('Devices: 3. Links: 3.');
   await expect.poll(() => panel.locator('g.primary title').textContent(), PATIENCE).toBe('ann');
 
   await ann.evaluate(() => trip.replica.close());
   await second.evaluate(() => trip.write('team', 'shared'));
   await expect.poll(() => second.evaluate(() => trip.only()), PATIENCE).toEqual({ bob: 0, cleo: 0 });
-  await expect.poll(summary, PATIENCE).toBe('Devices reached: 2. Primary: ann (not reached). Deputy: none.');
+  await expect.poll(summary, PATIENCE).toBe('Devices reached: 2. Primary: ann (not reached). Deputy: cleo.');
 
   await cleo.evaluate(() => trip.replica.close());
   await expect.poll(() => second.evaluate(() => trip.only()), PATIENCE).toEqual({ bob: 1 });
-  await expect.poll(() => panel.locator('g.only .has').textContent(), PATIENCE).toBe('csn 3, 1 only here');
+  await expect.poll(() => panel.locator('g.only .alone').textContent(), PATIENCE).toBe('1 only there');
+  await expect.poll(drawn, PATIENCE).toContain('Devices: 1. Links: 0.');
   expect(await second.evaluate(() => trip.write('other', 'local').then(() => trip.write('team', 'local')).then(() => trip.only())))
     .toEqual({ bob: 3 });
 

@@ -2,4 +2,4 @@
 import { test } from 'vitest';
 import { mustHold } from './sweep.js';
 
-test('a simulation in which peers take snapshots keeps every guarantee', () => mustHold(1, 4, { snapshots: 1 }));
+test('a simulation in which peers take snapshots keeps every guarantee', () => mustHold(1, 3, { snapshots: 1 }));

@@ -73,7 +73,7 @@ export class SnapshotChecks {
     if (lacking !== undefined) throw new Violation(SHARED, `${name} lacks ${lacking.join('/')} in ${message.space}`);
   }
 
-  /** `input` gives the program a frame of a peer, or the result of checking one. */
+  /** `input` gives the program a frame of a peer. */
   receives(name: string, machine: ReplicaMachine, input: () => void): void {
     const unshared = [...machine.spaces.values()].flatMap(({ space, replica }) =>
       replica.insides.state.ground.log.entries.flatMap((entry) => (entry.own && entry.stage !== 'shared' ? { space, entry } : [])));

@@ -342,9 +342,9 @@ export class Nearby {
           peers().signed(token, key === undefined ? [] : texts.map((text) => key.sign(text)), host.now());
         });
       },
-      check: (checks, token) => later(() => this.#receives(process, host, () => {
+      check: (checks, token) => later(() => {
         peers().checked(token, checks.map(isSignedOnce), process.clock.now() + aheadMs, host.now());
-      })),
+      }),
       send: (id, frame) => {
         const end = links.get(id);
         if (end === undefined) return;

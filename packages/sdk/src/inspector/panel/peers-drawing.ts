@@ -5,11 +5,11 @@
 import type { ReplicaId } from '../../protocol/index.js';
 import type { PeerView } from '../data/peers.js';
 
-const [WIDTH, HEIGHT] = [440, 250];
-const [RADIUS_X, RADIUS_Y] = [105, 82];
+const [WIDTH, HEIGHT] = [480, 260];
+const [RADIUS_X, RADIUS_Y] = [100, 76];
 /** More devices than this leave no room for their names. */
 const NAMED_MAX = 12;
-const NAME_CHARS_MAX = 14;
+const NAME_CHARS_MAX = 10;
 
 function svg(
   tag: string, attributes: Readonly<Record<string, string | number>>,
@@ -61,18 +61,21 @@ function drawDevice(
   );
   if (!isNamed) return device;
   const name = user.length > NAME_CHARS_MAX ? `${user.slice(0, NAME_CHARS_MAX - 1)}…` : user;
-  const has = why === undefined ? `csn ${csn}${only > 0 ? `, ${only} only here` : ''}` : 'missing';
+  const lines = [
+    ['name', isSelf ? `${name} (here)` : name], ['has', why === undefined ? `csn ${csn}` : 'missing'],
+    ...only > 0 ? [['alone', `${only} only there`]] : [],
+  ];
   // The words stand outside of the circle, where no link crosses them.
   const isBeside = Math.abs(dx) > 0.1;
   const at = {
     x: isBeside ? Math.sign(dx) * 18 : 0,
     'text-anchor': isBeside ? (dx > 0 ? 'start' : 'end') : 'middle',
   };
-  const top = isBeside ? -2 : dy < 0 ? -30 : 26;
+  const top = isBeside ? -2 : dy < 0 ? -4 - 13 * lines.length : 26;
   device.append(
     svg('text', { y: 4, 'text-anchor': 'middle', class: 'mark' }, role?.charAt(0).toUpperCase() ?? ''),
-    svg('text', { ...at, y: top, class: 'name' }, isSelf ? `${name} (here)` : name),
-    svg('text', { ...at, y: top + 13, class: 'has' }, has),
+    ...lines.map(([kind = '', text = ''], i) =>
+      svg('text', { ...at, y: top + 13 * i, class: kind }, text)),
   );
   return device;
 }

@@ -67,7 +67,7 @@ td, code { font-family: ui-monospace, monospace; font-size: 12px; }
 td { min-width: 5rem; }
 mark { background: color-mix(in oklab, var(--warn) 24%, var(--paper)); color: inherit; border-radius: 3px; padding: 0 .2em; }
 .peers { display: flex; flex-wrap: wrap; align-items: flex-start; gap: 0 1rem; padding: .3rem .7rem; }
-.peers svg { flex: 0 1 440px; min-width: 0; font-size: 11.5px; }
+.peers svg { flex: 0 1 480px; min-width: 0; font-size: 11.5px; }
 .peers td { min-width: 0; }
 .peers th b { color: var(--ink); }
 .peers .chip { margin-right: .3em; }
@@ -79,7 +79,7 @@ mark { background: color-mix(in oklab, var(--warn) 24%, var(--paper)); color: in
 .peers .primary circle { fill: var(--accent); }
 .peers .primary .mark { fill: var(--paper); }
 .peers .only circle { stroke: var(--warn); }
-.peers .only .has { fill: var(--warn); }
+.peers .alone { fill: var(--warn); }
 .peers line.missing, .peers .missing circle { stroke: var(--bad); stroke-dasharray: 4 3; }
 @media (max-width: 700px) {
   header { flex-wrap: wrap; }
