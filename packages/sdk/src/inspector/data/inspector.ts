@@ -84,10 +84,10 @@ export class Inspector {
     this.#watchAll();
   }
 
-  /** The open spaces. */
+  /** The open spaces. Those of Oxbow itself begin with a dot, and come last. */
   get spaces(): readonly SpaceId[] {
     this.#watchAll();
-    return [...this.#watched.keys()];
+    return [...this.#watched.keys()].sort((a, b) => Number(a[0] === '.') - Number(b[0] === '.'));
   }
 
   /**
