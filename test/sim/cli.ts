@@ -28,6 +28,7 @@
  * three servers), --world partitions (the same, with four partitions), --world clocks (the same,
  * with two partitions and a timestamp for each commit), --world past (the same, with the past),
  * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
+ * --world healing (six such programs whose links fall silent, see healing.ts),
  * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1),
  * --world members (programs and one server, with --members 1), --world regrouping
  * (--regrouping 1), --world backends (--backends 1), --world presence, --world files (--uploads 1).
@@ -37,6 +38,7 @@ import { ROLE_NAMES } from './backends/draw.js';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
 import { endHunts, hunt, SEEDS_TO_CATCH } from './bugs/planted.js';
 import { DATABASE_OUTAGES } from './database.js';
+import { HEALING } from './healing.js';
 import { OUTAGES } from './outage.js';
 import { STEPS } from './regrouping.js';
 import { runSeed, type RunResult } from './run.js';
@@ -58,6 +60,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   node: { servers: 1, browsers: 0 },
   tabs: { servers: 1, programs: 0 },
   mesh: { servers: 1, browsers: 0, peers: 1 },
+  healing: HEALING,
   sharing: { servers: 1, browsers: 0, sharing: 1 },
   members: { servers: 1, browsers: 0, members: 1 },
   cluster: { servers: 3, browsers: 0, partitions: 0 },
@@ -134,7 +137,8 @@ const outage = [...OUTAGES, 'none' as const].find((name) => name === values.outa
 if (outage !== values.outage) misused(`There is no outage ${values.outage}: ${OUTAGES.join(', ')}, none.`);
 const role = ROLE_NAMES.find((name) => name === values.role);
 if (role !== values.role) misused(`There is no role ${values.role}: ${ROLE_NAMES.join(', ')}.`);
-const scene: Scene = { ...world, ...counts, ...(outage && { outage }), ...(role && { role }) };
+const given: Scene = { ...counts, ...(outage && { outage }), ...(role && { role }) };
+const scene: Scene = { ...world, ...given };
 if (scene.postgres === 1) {
   if (scene.partitions === 0) misused('A database has at least one partition.');
   if (outage !== undefined && outage !== 'none' && !DATABASE_OUTAGES.includes(outage)) {
@@ -178,7 +182,7 @@ function sweep(from: number, to: number): void {
 }
 
 function failed({ seed, violation }: RunResult): never {
-  const flags = Object.entries(scene).map(([name, count]) => ` --${name} ${count}`).join('');
+  const flags = Object.entries({ ...(values.world && { world: values.world }), ...given }).map(([name, count]) => ` --${name} ${count}`).join('');
   console.error(`\nseed ${seed}: ${violation}\nreplay: npm run sim -- --seed ${seed}${flags}`);
   process.exit(1);
 }

@@ -13,6 +13,8 @@ export interface Mesh {
   readonly meetEveryMs: number;
   /** How often the frames towards one program stand still for seconds, as on a frozen page. */
   readonly stallEveryMs: number;
+  /** How often links fall silent, and the group splits (clients/splits.ts). Missing: never. */
+  readonly splitEveryMs?: number;
   /** How often no server can be reached, and for how long. */
   readonly aloneEveryMs: number;
   /** From this time on no server can be reached until the faults end. Infinity: never. */

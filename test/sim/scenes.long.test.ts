@@ -1,5 +1,6 @@
 /** Runs the simulation in scenes that a seed rarely draws by itself. */
 import { describe, test } from 'vitest';
+import { HEALING } from './healing.js';
 import { OUTAGES } from './outage.js';
 import { mustHold } from './sweep.js';
 
@@ -12,6 +13,8 @@ describe('a simulation of servers and clients with faults', () => {
   test.each([1, 11, 21])('keeps every guarantee in a mesh of peers with the ten seeds from %i on', async (from) => {
     await mustHold(from, from + 9, { servers: 1, browsers: 0, peers: 1 });
   });
+
+  test('heals a group of peers whose links fall silent, for 5 seeds', () => mustHold(1, 5, HEALING));
 
   test.each([
     ['one server', 40, { servers: 1, browsers: 0 }],

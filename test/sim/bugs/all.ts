@@ -11,6 +11,7 @@ import { AUTHOR_ORDER_BUGS } from './author-order.js';
 import { FEED_BUGS } from './feed.js';
 import { FILE_BUGS } from './files.js';
 import { KEEP_BUGS } from './keep.js';
+import { HEALING_BUGS } from './healing.js';
 import { MEMBER_BUGS } from './members.js';
 import { NEARBY_BUGS, SNAPSHOT_BUGS } from './nearby.js';
 import { ONE_SERVER_BUGS } from './one-server.js';
@@ -32,7 +33,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...ONE_SERVER_BUGS, ...SERVER_GROUP_BUGS, ...TAB_BUGS, ...PAXOS_BUGS, ...SEVERAL_SPACES_BUGS,
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...SNAPSHOT_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
-  ...FEED_BUGS, ...REPORT_BUGS,
+  ...FEED_BUGS, ...REPORT_BUGS, ...HEALING_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS,
 ];
 

@@ -18,6 +18,7 @@ import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space
 import type { SigningKey } from '../../../packages/server/src/drivers/peers/ed25519.js';
 import { keyNamed, replicaWith } from '../../../packages/server/src/group/testing/test-certifier.js';
 import type { Truth } from '../checks/checkers.js';
+import { checkHealing } from '../checks/healing.js';
 import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks } from '../checks/mesh.js';
 import type { Pair } from '../checks/service.js';
 import { SnapshotChecks } from '../checks/snapshot.js';
@@ -31,6 +32,7 @@ import type { app } from './app.js';
 import { Liar } from './liar.js';
 import { spaceId, type OpenSpace } from './open-space.js';
 import type { SimProgram } from './program.js';
+import { Splits, type SilentLink } from './splits.js';
 
 /** A running program, or a tab. */
 interface Neighbour {
@@ -61,12 +63,14 @@ export class Nearby {
   readonly #keys = new Map<string, Map<ReplicaId, SigningKey>>();
   readonly #neighbours = new Map<string, Neighbour>();
   readonly #liars = new Map<string, Liar>();
+  readonly #splits: Splits;
   #newcomer: string | undefined;
   /** No program can reach a server. */
   #areAlone = false;
   #links = 0;
   /** The program that stays at a fixed address, where others call it. */
   #office: string | undefined;
+  #isOfficeShut = false;
 
   /** `names`: the programs that run from the start. */
   constructor(setting: Setting, mesh: Mesh, names: readonly string[]) {
@@ -82,6 +86,8 @@ export class Nearby {
         spaces: setting.swarm.spaces.map(spaceId),
       }));
     }
+    this.#splits = new Splits(setting.seeds.fork('splits'), () =>
+      [...new Set([...this.#neighbours.values()].flatMap(({ links }) => [...links.values()].map(({ link }) => link)))]);
     if (mesh.hasNewcomer) this.#newcomer = names[honest - 1];
   }
 
@@ -97,6 +103,7 @@ export class Nearby {
     turmoil.every(stallEveryMs, () => {
       for (const end of this.#someEnds()) end.lastAt = this.#setting.world.now + this.#random.exponential(8_000);
     });
+    this.#splits.begin(turmoil, this.#mesh.splitEveryMs ?? 0, programs);
     turmoil.every(aloneEveryMs, () => {
       beAlone(true);
       turmoil.later(aloneEveryMs, () => beAlone(false));
@@ -122,6 +129,7 @@ export class Nearby {
   /** The liars stop. Otherwise they could keep the others busy for ever. */
   heal(): void {
     this.#liars.clear();
+    this.#splits.mend(1);
     this.#areAlone = false;
     this.#newcomer = undefined;
   }
@@ -265,6 +273,7 @@ export class Nearby {
     const space = spaceId(this.#setting.swarm.spaces[0] ?? '');
     const able = (): readonly SimProgram[] => programs.filter((program) => this.#isAble(program, space));
     const ring = able();
+    this.#splits.mend(1);
     const neighbours = ring.flatMap(({ name }) => this.#neighbours.get(name) ?? []);
     for (const { links } of neighbours) for (const { link } of [...links.values()]) link.cut();
     const liars = [...this.#liars.keys()].flatMap((name) => this.#neighbours.get(name) ?? []);
@@ -279,7 +288,25 @@ export class Nearby {
       this.#setting.world.trace(`${ring.length} programs have gathered`);
       checkSameRows(ring.flatMap(({ name, replicas }) => [...replicas].flatMap(([id, replica]) =>
         (id === space ? { name, replica } : []))));
+      if (this.#mesh.splitEveryMs !== undefined && ring.length === programs.length) this.#checkHealing(ring, space);
     };
+  }
+
+  #checkHealing(programs: readonly SimProgram[], space: SpaceId): void {
+    for (const { process, host, peers } of this.#neighbours.values()) process.bound(() => peers.prepare(host.now()))();
+    // Nobody may answer at the fixed address, because it would heal the group whatever the links do.
+    this.#isOfficeShut = true;
+    checkHealing({
+      setting: this.#setting, splits: this.#splits, space,
+      members: programs.flatMap((program) => {
+        const { peers } = this.#neighbours.get(program.name) ?? {};
+        return peers === undefined ? [] : { program, peers };
+      }),
+      connectByHand: (...names) => {
+        const [a, b] = names.map((name) => this.#neighbours.get(name));
+        if (a !== undefined && b !== undefined) this.#connect(a, b);
+      },
+    });
   }
 
   /** Connects two programs that can exchange updates without a server, if there are such. */
@@ -308,7 +335,7 @@ export class Nearby {
   }
 
   #connect(a: Neighbour, b: Neighbour): void {
-    if (a === b) return;
+    if (a === b || this.#splits.areApart([a.process.name, b.process.name])) return;
     const { world } = this.#setting;
     const [here, there] = [`connection ${++this.#links}`, `connection ${++this.#links}`];
     world.trace(`${a.process.name} and ${b.process.name} connect`);
@@ -365,7 +392,7 @@ export class Nearby {
       }),
       dial: (_meeting, address) => later(() => {
         const [a, b] = [process.name, address].map((name) => this.#neighbours.get(name));
-        if (a !== undefined && b !== undefined) this.#connect(a, b);
+        if (a !== undefined && b !== undefined && !this.#isOfficeShut) this.#connect(a, b);
       }),
       accept: (_meeting, answer) => later(() => {
         const [a, b] = [process.name, answer.slice(2)].map((name) => this.#neighbours.get(name));
@@ -376,11 +403,13 @@ export class Nearby {
   }
 }
 
-class Link {
+class Link implements SilentLink {
   readonly ends: readonly End[];
   readonly #setting: Setting;
   readonly #random: Random;
   #isLost = false;
+  /** What was sent since the link fell silent. Undefined: it is not silent. */
+  #held: (() => void)[] | undefined;
 
   constructor(setting: Setting, random: Random, sides: readonly Neighbour[]) {
     this.#setting = setting;
@@ -388,7 +417,24 @@ class Link {
     this.ends = sides.map((of) => ({ link: this, of, id: of.host.machine.nextNumber(), lastAt: 0 }));
   }
 
+  get names(): readonly string[] {
+    return this.ends.map(({ of }) => of.process.name);
+  }
+
+  silence(): void {
+    this.#setting.world.trace(`the link of ${this.names.join(' and ')} falls silent`);
+    this.#held ??= [];
+  }
+
+  recover(): void {
+    this.#setting.world.trace(`the link of ${this.names.join(' and ')} recovers`);
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const send of held) send();
+  }
+
   send(near: End, frame: string): void {
+    if (this.#held !== undefined) return void this.#held.push(() => this.send(near, frame));
     const { world } = this.#setting;
     const far = this.otherThan(near);
     far.lastAt = Math.max(far.lastAt + 0.001, world.now + this.#random.exponential(3));
@@ -405,6 +451,7 @@ class Link {
     const { world } = this.#setting;
     const far = this.otherThan(near);
     near.of.links.delete(near.id);
+    if (this.#held !== undefined) return void this.#held.push(() => this.close(near));
     world.after(Math.max(0, far.lastAt - world.now), () => this.#end(far));
   }
 

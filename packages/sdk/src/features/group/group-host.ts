@@ -123,6 +123,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
         }));
         this.#keepUp();
       },
+      recovered: () => this.#hurry(),
       frame: (link, text) => {
         if (!isGroupFrame(text)) return false;
         this.links.get(link)?.frame(text);
@@ -394,7 +395,9 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     if (!this.#isActive) return undefined;
     if (this.#running !== undefined) return connectTo(this.#running.server, client);
     // Of two links to the primary, the older one may be dead.
-    return [...this.links.values()].filter(({ isToPrimary }) => isToPrimary).pop()?.open(client);
+    const { peers } = this.#config;
+    const links = [...this.links].filter(([id, link]) => link.isToPrimary && !peers.isSilent(id));
+    return links.pop()?.[1].open(client);
   }
 
   /** The primary's device has all rows anyway, so its own replica may use all spaces. */

@@ -157,6 +157,14 @@ describe('the meetings of a replica', () => {
     expect(meetings.hasMissed(addresses.keys())).toBe(true);
   });
 
+  it('take the description of a replica that does not answer at its fixed address', () => {
+    const { meetings, addresses, signal, described } = meetingsOf('a');
+    addresses.set(id('office'), '192.0.2.7');
+    meetings.seek(TEAM, true, 0);
+    meetings.onSignal(SERVER, signal('office', 'o text'), 0);
+    expect(described).toMatchObject([{ offer: 'o text' }]);
+  });
+
   it('begin only once if both sides ask at the same time', () => {
     for (const [self, other, isKept] of [['a', 'b', true], ['b', 'a', false]] as const) {
       const { meetings, named, asked, signal, abandoned, described } = meetingsOf(self);

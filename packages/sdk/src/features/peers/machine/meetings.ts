@@ -251,8 +251,9 @@ export class Meetings {
       known.isAnswered = true;
       return this.#config.out.accept(known.number, text);
     }
-    // If both sides have begun, the lower id goes on with its own description.
-    if (known?.isOurs === true && to < from) return;
+    // If both sides have begun, the lower id goes on with its own description. A call to a fixed
+    // address always yields, because that address may be outdated.
+    if (known?.isOurs === true && known.introducer !== undefined && to < from) return;
     // We may have a connection with that replica. It would not ask if its end were still there.
     if (known !== undefined) this.#abandon(known);
     if (this.#hasRoom) this.#begin({ with: from, space, introducer, isOurs: false }, text, now);

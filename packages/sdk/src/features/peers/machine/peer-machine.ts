@@ -73,6 +73,8 @@ export interface GroupFrames {
   /** `primary`: all members may call this replica. `seeker`: it needs a link to the primary. */
   role(): 'primary' | 'seeker' | undefined;
   isToPrimary(link: LinkId): boolean;
+  /** A link that was silent is back. */
+  recovered(): void;
 }
 
 export class PeerMachine<A extends AppDefinition = AppDefinition> implements Extension {
@@ -160,7 +162,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     this.#meetings = new Meetings({
       out, random, nextNumber, self: () => machine.replica,
       linked: members(false), silent: members(true),
-      isSilent: (link) => this.#ends.get(link)?.isSilent ?? this.#servers.isSilent(link),
+      isSilent: (link) => this.isSilent(link),
       isMember: (space, replica) => {
         if (this.#isForbidden(space)) return false;
         const { certificate } = this.#certificates.of(space, replica) ?? {};
@@ -212,6 +214,10 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   /** True if both ends of the link know who the other one is. */
   isProved(link: LinkId): boolean {
     return this.#ends.get(link)?.isProved === true;
+  }
+
+  isSilent(link: LinkId): boolean {
+    return this.#ends.get(link)?.isSilent ?? this.#servers.isSilent(link);
   }
 
   /** The server has certified this replica for at least one of its open spaces. */
@@ -521,7 +527,10 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   frame(link: LinkId, text: string): boolean | Message {
     const end = this.#ends.get(link);
     if (end !== undefined) {
-      if (end.heard(this.#machine.now)) this.#meetings.lookAgain();
+      if (end.heard(this.#machine.now)) {
+        this.#meetings.lookAgain();
+        this.group?.recovered();
+      }
       this.#cutSpares(end);
       if (end.arrived(text)) this.#read(end);
       else end.guest.cut('too much was sent at once');
