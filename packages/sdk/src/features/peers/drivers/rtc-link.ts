@@ -219,7 +219,7 @@ export class RtcEnd {
   /**
    * Chromium says `failed` after 15 s without packets, and sends no more ICE checks. An ICE restart
    * would need signalling, but the whole group may have lost the network. A new candidate needs
-   * none, and starts the checks again. Firefox and Node close the channel when they fail.
+   * none, and starts the checks again. Firefox closes the channel when it fails.
    */
   #keepTrying(): void {
     if (this.#adding !== undefined) return;
