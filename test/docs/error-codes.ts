@@ -539,7 +539,7 @@ export const errors: readonly CodeGroup[] = [
         'Update the server, or reload the other tabs.',
       ],
       'history-off': [
-        'A report needs the past, or `replica.read` or a command asked for it with `at`. The server keeps none.',
+        'A report needs the past, or `replica.read` or a command asked for it with `at`. The server keeps none, and a group without a server never does.',
         'Start the server with [`--history 30d`](server.md#the-past), and all nodes of a cluster alike.',
       ],
       'history-missing': [
@@ -1087,7 +1087,7 @@ export const errors: readonly CodeGroup[] = [
         'Run `oxbow cluster doctor`, or look for `files-failed` in the log. Devices try again by themselves.',
       ],
       'files-off': [
-        '501: the app has no `files`, or the server has no store or no secret for them. The server logs the latter two at its start.',
+        '501: the app has no `files`, or the server has no store or no secret for them. The server logs the latter two at its start. A group without a server takes no files.',
         'Add `files: {}` to the app. Give the server a store, and [a secret](files-server.md#who-gets-a-file).',
       ],
       'ticket-ended': [

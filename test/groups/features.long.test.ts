@@ -1,4 +1,4 @@
-/** What the other features do in a group. Both devices keep everything in IndexedDB, as pages do. */
+/** What the other features do in a group. The devices use IndexedDB, as pages do. */
 import 'fake-indexeddb/auto';
 import { destroyStorage, indexedDb, openReplica } from '@oxbow/sdk';
 import { runReport, work } from '@oxbow/sdk/backend';

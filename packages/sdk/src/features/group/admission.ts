@@ -126,7 +126,8 @@ export class Admission implements Door {
 
   /** Adds the new spaces of the server to the roster. With `done`, waits until all are there. */
   listSpaces(done?: Done<void>): void {
-    const known = new Set([GROUP_SPACE, ...this.#parts.roster().spaces, ...done ? [] : this.#listed]);
+    const onTheirWay = done ? [] : this.#listed;
+    const known = new Set([GROUP_SPACE, ...this.#parts.roster().spaces, ...onTheirWay]);
     const spaces = this.#parts.running.spaces().filter((space) => !known.has(space));
     if (spaces.length === 0) return done?.(succeeded(undefined));
     for (const space of spaces) this.#listed.add(space);
@@ -166,7 +167,9 @@ export function connectTo(server: PrimaryServer, client: TunnelEnd): TunnelEnd {
     isClosed = true;
     events.closed(code);
   };
-  const events = server.accept({ send: (frame) => client.send(frame), close: () => client.close() });
+  const events = server.accept({
+    send: (frame) => client.send(frame), close: () => client.close(),
+  });
   return { send: (frame) => events.received(frame), close: () => close('client-closed') };
 }
 

@@ -181,7 +181,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       role: isPrimary === true ? 'primary' : isDeputy ? 'deputy' : isMember ? 'member' : 'joining',
       deputy: views?.own.view.deputy?.user,
       view: views?.own.view.number,
-      split: views?.rivals.map(({ view }) => ({ primary: view.primary.user, view: view.number })) ?? [],
+      split: views?.rivals.map(({ view }) =>
+        ({ primary: view.primary.user, view: view.number })) ?? [],
       members: this.roster.members,
       isExported: isExported(record),
       isReached: this.#config.host.machine.links.some(({ state }) => state === 'live'),
@@ -215,7 +216,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
         else this.asPrimary(done, (door) => door.enrol(done));
       };
       // Another call may have come first.
-      const late = this.#whyNot(user, undefined) ?? (store.spaces.length > 0 ? leftOver() : undefined);
+      const late = this.#whyNot(user, undefined)
+        ?? (store.spaces.length > 0 ? leftOver() : undefined);
       if (late !== undefined) return ended(failed(late));
       const [groupSecret, history] = [secret(), secret().slice(0, 32)];
       const key = code.keyOf(groupSecret);
@@ -223,7 +225,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       const first = { id: history, history, primary: selfOf(founder) };
       const own = signView([], first, (text) => key.sign(text));
       const record = withViews(founder, { own, rivals: [] });
-      store.begin({ history }, (begun) => (begun.ok ? this.change(() => record, ended) : ended(begun)));
+      store.begin({ history }, (begun) =>
+        (begun.ok ? this.change(() => record, ended) : ended(begun)));
     }, (error) => done(failed(error)));
   }
 
@@ -292,8 +295,11 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
         done(result);
       };
       const isStill = (): boolean =>
-        this.record?.isPrimary === true && this.record.history === history && !this.succession.isDeposed;
-      if (!isStill() || store.history !== history) return ended(failed(this.role.error ?? notPrimary()));
+        this.record?.isPrimary === true && this.record.history === history
+        && !this.succession.isDeposed;
+      if (!isStill() || store.history !== history) {
+        return ended(failed(this.role.error ?? notPrimary()));
+      }
       const spaces = store.spaces.filter((space) => space !== GROUP_SPACE);
       store.export(this.#config.host.config.app, spaces, (text) => {
         if (!text.ok) return ended(text);
@@ -456,8 +462,9 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   }
 
   /**
-   * Peers give neither certificates nor the rows of a new history. A device that lacks them asks its
-   * neighbours to introduce it to the primary. So does the deputy, which must get each new space.
+   * Peers give neither certificates nor the rows of a new history. A device that lacks them asks
+   * its neighbours to introduce it to the primary. So does the deputy, which must get each new
+   * space.
    */
   get #meshRole(): 'primary' | 'seeker' | undefined {
     const { host, peers } = this.#config;

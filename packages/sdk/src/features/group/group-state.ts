@@ -14,7 +14,9 @@ export interface GroupState {
   readonly view: number | undefined;
   /** The other sides, if the group is split. See `endSplit`. */
   readonly split: readonly { readonly primary: string; readonly view: number }[];
-  /** On the deputy: the spaces of which it has no copy yet. It gets them from the primary itself. */
+  /**
+   * On the deputy: the spaces of which it has no copy yet. It gets them from the primary itself.
+   */
   readonly lacks: readonly string[];
   readonly members: readonly GroupMember[];
   /**

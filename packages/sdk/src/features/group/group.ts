@@ -174,8 +174,8 @@ export class Group extends GroupTransport {
   }
 
   /**
-   * On the primary of the side that shall stay: ends the other sides in `state.split`. Their devices
-   * follow this primary, and find their commits since the split in `conflicts`. Errors:
+   * On the primary of the side that shall stay: ends the other sides in `state.split`. Their
+   * devices follow this primary, and find their commits since the split in `conflicts`. Errors:
    * `group-not-primary`, and those of a store.
    */
   async endSplit(): Promise<void> {

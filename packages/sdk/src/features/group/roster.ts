@@ -147,7 +147,9 @@ const newestRevocation = (members: readonly MemberRow[]): number =>
 const UNKNOWN = 'invitation-invalid';
 
 /** The code with which the primary refuses the invitation. Undefined: a device may use it. */
-export function whyUnusable(invitation: InvitationRow | undefined, now: number): string | undefined {
+export function whyUnusable(
+  invitation: InvitationRow | undefined, now: number,
+): string | undefined {
   if (invitation === undefined) return UNKNOWN;
   if (invitation.usedBy !== null) return 'invitation-used';
   return now < invitation.endsAt ? undefined : 'invitation-ended';
