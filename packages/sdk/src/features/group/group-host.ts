@@ -134,6 +134,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
         this.links.delete(link);
       },
       role: () => this.#meshRole,
+      history: () => this.record?.history ?? '',
       isToPrimary: (link) => this.links.get(link)?.isToPrimary === true,
     };
     host.open(GROUP_SPACE, (opened) => {

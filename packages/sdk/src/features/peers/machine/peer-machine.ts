@@ -19,7 +19,7 @@
  */
 import type { AppDefinition } from '../../../model/index.js';
 import {
-  decodeCertificate, decodePeerMessage, encodeMessage, invariant, isPeerFrame, OxbowError,
+  decodeCertificate, decodePeerMessage, encodeMessage, invariant, isForeign, isPeerFrame, OxbowError,
   profileOf, proofOf, protocolVersions, signableLink, signableRevocations, signableUpdate, spaceTag,
   type Ack, type Certificate, type CertificateMessage, type LinkBinding, type Message,
   type PeerMessage, type ReplicaId, type Signal, type Signed, type SpaceId, type SpaceMessage,
@@ -75,6 +75,8 @@ export interface GroupFrames {
   isToPrimary(link: LinkId): boolean;
   /** A link that was silent is back. */
   recovered(): void;
+  /** That of the primary. Empty: unknown. */
+  history(): string;
 }
 
 export class PeerMachine<A extends AppDefinition = AppDefinition> implements Extension {
@@ -419,8 +421,23 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   /**
    * A new history gives all replicas new ids. A group has no server that could introduce them
-   * again, so its links stay, and each end proves its new id.
+   * again, so its links stay, and each end proves its new id. A space that was empty has kept the
+   * old id. It changes, too, because new links accept only certificates for the new one.
    */
+  #keepUpWithId(): void {
+    const machine = this.#machine;
+    for (const end of this.#ends.values()) this.#proveAgain(end);
+    for (const open of machine.spaces.values()) {
+      const { profile, isKeeper, head } = open.replica;
+      const isServed = isKeeper && !this.#alone.has(open.space);
+      if (profile === machine.replica || open.isWaiting || !isServed) continue;
+      // The rows of the new history bring the new id by themselves.
+      if (isForeign(head.history, this.group?.history() ?? '')) continue;
+      open.forceReissue();
+      machine.endTurnSoon();
+    }
+  }
+
   #proveAgain(end: PeerEnd): void {
     const { app: { name: app }, replica } = this.#machine;
     if (end.self === replica || !end.hasProved) return;
@@ -551,7 +568,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (!this.isKeeper) this.#cutAll('another tab has the connections');
     this.#servers.endTurn();
     this.#noteServers();
-    if (this.group !== undefined) for (const end of this.#ends.values()) this.#proveAgain(end);
+    if (this.group !== undefined) this.#keepUpWithId();
     for (const [space, signed] of this.#spaces) {
       const isDecided = signed.keepUp();
       if (isDecided) for (const end of this.#ends.values()) this.#memberTalk(end, space)?.compare();
