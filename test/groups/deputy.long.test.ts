@@ -213,7 +213,9 @@ describe.concurrent('the deputy of a group', () => {
       await expect(first.group.takeOver()).rejects.toMatchObject({ code });
       first.disks[disk].isFull = false;
     }
+    const closed = expect(first.group.takeOver()).rejects.toMatchObject({ code: 'replica-closed' });
     const bob = await world.reload(first);
+    await closed;
     expect([bob.group.state.role, cat.group.state.primary]).toEqual(['deputy', 'ann']);
     await world.link(bob, cat);
     // The tab that has the disk does the work.

@@ -10,7 +10,7 @@ import { memory, openReplica, tabs, type OxbowError, type Replica, type Space } 
 import { group, type Group, type SpaceRights } from '@oxbow/sdk/group';
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
 import { peers, type KeyStore } from '@oxbow/sdk/peers';
-import { expect, onTestFinished } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import { fillable } from '../../packages/sdk/src/drivers/testing/fillable.js';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { Wires } from './wires.js';
@@ -114,8 +114,9 @@ export class World {
   async admit(primary: Device, device: Device, spaces: SpaceRights = { '*': 'rw' }): Promise<Device> {
     const invitation = await primary.group.invite({ user: device.name, spaces });
     await primary.group.admit(await device.group.join(invitation));
-    await eventually(() => device.group.state.isReached && device.replica.peers.isCertified
-      && device.members.includes(device.name)).toBe(true);
+    // `eventually` does not work in tests that run side by side.
+    await vi.waitUntil(() => device.group.state.isReached && device.replica.peers.isCertified
+      && device.members.includes(device.name), { interval: 10, timeout: 60_000 });
     if ('*' in spaces || 'team' in spaces) await device.replica.read(['team'], () => undefined);
     return device;
   }

@@ -5,9 +5,10 @@ export type { InviteOptions } from './features/group/admission.js';
 export type { Group, GroupOptions } from './features/group/group.js';
 export type { GroupState } from './features/group/group-state.js';
 export type {
-  PrimaryCode, PrimaryServer, PrimaryStore, ServeEvents, ServeOptions, SpaceRights,
+  PrimaryCode, PrimaryServer, PrimaryStore, ServeEvents, ServeOptions, SpaceImage, SpaceRights,
 } from './features/group/primary-code.js';
 export type { GroupMember } from './features/group/roster.js';
+export type { TakeOverOptions } from './features/group/take-over.js';
 
 /**
  * Lets devices share spaces without any server. One device is the *primary*: it runs the server's

@@ -452,11 +452,11 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     if (obstacle !== undefined) this.door?.giveUp(obstacle);
     if (this.#isActive) {
       for (const link of this.links.values()) link.keepUp();
-      this.succession.keepUp();
       this.#tellPeers();
       if (this.record?.isMember === true) this.#prepare(peers);
       if (this.#evicted !== host.storage.evicted) this.#saveAgain();
     }
+    this.succession.keepUp();
     for (const look of [...this.#waits]) look();
     this.#report(this.#problem);
     changed();

@@ -12,6 +12,7 @@
  */
 import type { Done } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
+import { replicaClosed } from '../../host/closing.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { PeerMachine } from '../peers/machine/peer-machine.js';
@@ -59,7 +60,8 @@ export class Succession implements LinkSuccession {
   readonly #unsaved = new Map<string, SignedView>();
   /** A history that was begun since the store was opened cannot have lost commits. */
   #freshHistory: string | undefined;
-  #isTakingOver = false;
+  /** Set while this device is taking over. */
+  #endTakeOver: Done<void> | undefined;
   #isDismissing = false;
   /** Spaces that are being opened, or could not be opened a moment ago. */
   readonly #opening = new Set<SpaceId>();
@@ -208,23 +210,24 @@ export class Succession implements LinkSuccession {
     const { host, peers } = this.#parts;
     const parent = this.views?.own.view;
     const isLost = LOST.includes(this.#group.role.error?.code);
-    if (parent === undefined || !(this.isDeputy || isLost) || this.#isTakingOver) {
+    if (parent === undefined || !(this.isDeputy || isLost) || this.#endTakeOver) {
       return done(failed(notDeputy()));
     }
-    this.#isTakingOver = true;
     const end: Done<void> = (result) => {
-      this.#isTakingOver = false;
+      if (this.#endTakeOver !== end) return;
+      this.#endTakeOver = undefined;
       if (!result.ok) done(result);
       else this.#group.asPrimary(done, (door) => door.enrol(done));
     };
+    this.#endTakeOver = end;
     prepareTakeOver({
       host, peers, history: parent.history, force: options.force === true,
       listed: () => this.#group.roster.spaces,
       isListComplete: !isLost || parent.deputy !== undefined,
     }, (prepared) => {
       if (!prepared.ok) return end(prepared);
-      const copy = prepared.value;
-      this.#beginHistory(parent, isLost ? parent.deputy : undefined, copy, end);
+      if (this.#endTakeOver !== end) return;
+      this.#beginHistory(parent, isLost ? parent.deputy : undefined, prepared.value, end);
     });
   }
 
@@ -250,7 +253,8 @@ export class Succession implements LinkSuccession {
     parent: View, deputy: View['deputy'],
     copy: (() => readonly SpaceImage[] | OxbowError) | undefined, done: Done<void>,
   ): void {
-    const isOutdated = (): boolean => this.views?.own.view.id !== parent.id || this.isDeposed;
+    const isOutdated = (): boolean =>
+      this.views?.own.view.id !== parent.id || this.isDeposed || !this.#group.isKeeper;
     this.#group.role.lend(({ code, store }, giveBack) => {
       const end: Done<void> = (result) => {
         giveBack();
@@ -295,8 +299,10 @@ export class Succession implements LinkSuccession {
 
   // ---- keeping up
 
-  /** Call it in the keeper, after each change. */
+  /** Call it after each change. */
   keepUp(): void {
+    // A closed replica never ends its snapshot.
+    if (!this.#group.isKeeper) return this.#endTakeOver?.(failed(replicaClosed()));
     const { door, roster } = this.#group;
     if (this.isDeputy) for (const space of roster.spaces) this.#open(space);
     const deputy = this.views?.own.view.deputy;
