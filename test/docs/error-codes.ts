@@ -478,6 +478,30 @@ export const errors: readonly CodeGroup[] = [
         'The disk of the primary is full, so nothing becomes final. Members go on as peers.',
         'Make room on that device. Commits then go on by themselves.',
       ],
+      'deputy-unreachable': [
+        'No device of that user is connected with the primary itself, or it did not get the key and all spaces in 30 s.',
+        'Connect the two devices, and call `nameDeputy` again.',
+      ],
+      'not-deputy': [
+        'This device is not the deputy, or no longer. Or it is taking over already.',
+        'Call `takeOver` on the deputy. `state.deputy` names its user.',
+      ],
+      'primary-reached': [
+        'The deputy does not take over, because a connected device still reaches the primary.',
+        'Close the primary first, or go on with it.',
+      ],
+      'deputy-behind': [
+        'The deputy lacks a space, or commits that its peers cannot bring.',
+        'Connect it with the primary once more, or accept the loss with `takeOver({ force: true })`.',
+      ],
+      'group-split': [
+        'Devices of the group follow two views that do not fit together. Usually two primaries commit.',
+        'Agree on the side that stays, and call `endSplit()` on its primary.',
+      ],
+      'view-forged': [
+        "A connected device has sent a view that the group's key has not signed. It was ignored, and the connection has ended.",
+        'Connect again. Remove that member if it happens again.',
+      ],
       'primary-lost': [
         "This device is the primary, but the store with the group's commits is gone.",
         'Let the deputy take over, or call `takeOver()` on this device. All replicas still have their rows.',

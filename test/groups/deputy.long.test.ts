@@ -268,6 +268,14 @@ describe.concurrent('the deputy of a group', () => {
     ann.disks.primary = await restore();
 
     ann = await world.device('ann', ann.disks);
+    // The store begins the history, but the record cannot follow before the next start.
+    await has(ann, { isReached: true });
+    ann.disks.replica.isFull = true;
+    await world.link(ann, bob);
+    await soon(() => expect(ann.group.state.error?.code).toBe('primary-lost'));
+    expect(bob.group.state.view).toBe(2);
+    ann.disks.replica.isFull = false;
+    ann = await world.reload(ann);
     await world.link(ann, bob);
     await has(bob, { role: 'deputy', view: 3, isReached: true });
     expect(await bob.book('green')).toBe('applied');

@@ -10,6 +10,9 @@ const messages: readonly GroupMessage[] = [
   { kind: 'greet', tag: 'tag' },
   { kind: 'enter', user: 'bob', secret: 'secret', invitation: 'invitation' },
   { kind: 'refused', code: 'group-removed', message: 'No member.' },
+  { kind: 'view', text: '{"id":"a"}', signature: 'signature' },
+  { kind: 'key', secret: 'ab'.repeat(32) },
+  { kind: 'copied', spaces: 3 },
   { kind: 'open', tunnel: 1 },
   { kind: 'data', tunnel: 12, frame: '{"kind":"ping"} 3 ' },
 ];
