@@ -119,6 +119,14 @@ describe.concurrent('the deputy of a group', () => {
     for (const one of [cat, dan, eve]) await has(one, { isReached: true });
     await Promise.all([dan.book('red'), eve.book('blue')]);
     await show([dan, eve], ['blue: eve', 'red: dan']);
+    // A device answers in both spaces once it has the certificates for its new id.
+    for (const [one, other] of [[dan, eve], [eve, dan]] as const) {
+      await vi.waitUntil(async () => {
+        const { devices, missing } = await one.replica.peers.snapshot();
+        const { team, '.group': roster } = devices.find(({ user }) => user === other.name)?.spaces ?? {};
+        return missing.length === 0 && team !== undefined && team.history === roster?.history;
+      }, { interval: 200, timeout: 90_000 });
+    }
 
     await world.close(bob);
     await world.close(cat);
