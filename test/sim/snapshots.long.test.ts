@@ -1,4 +1,4 @@
-/** Simulates snapshots of peers. `npm run sim -- --world snapshots --seeds A..B` runs more seeds. */
+/** Simulates snapshots. `npm run sim -- --world snapshots --seeds A..B` runs more seeds. */
 import { test } from 'vitest';
 import { mustHold } from './sweep.js';
 

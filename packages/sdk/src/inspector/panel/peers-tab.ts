@@ -60,7 +60,8 @@ function summaryOf({ devices, group }: PeersView): string {
 }
 
 function tableOf({ devices, group }: PeersView): HTMLElement {
-  const names = new Map(devices.map(({ replica, user }) => [replica, user ?? replicaWords(replica)]));
+  const names = new Map(devices.map(({ replica, user }) =>
+    [replica, user ?? replicaWords(replica)]));
   const rowOf = (peer: PeerView): readonly Child[] => {
     const { replica, role, isSelf, why, csn, isOfOtherHistory, hasServer, isSaved, links } = peer;
     const name = el('span', {}, el('b', {}, peer.user ?? 'unknown'), ` ${replicaWords(replica)} `,

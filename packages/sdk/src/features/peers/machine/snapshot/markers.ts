@@ -111,7 +111,8 @@ export class Markers {
     const note = this.#noteOf(signed, [...links.values()]);
     // An update that leaves the log before the write begins never reaches the disk.
     const isKept = ({ replica, to }: UpdateRange): boolean => signed.state.knownSeq(replica) >= to;
-    const saved = (): void => answer({ ...note, isSaved: hasDisk() && note.tentative.every(isKept) });
+    const saved = (): void =>
+      answer({ ...note, isSaved: hasDisk() && note.tentative.every(isKept) });
     if (machine.saveError !== undefined || !hasDisk()) answer(note);
     else whenSaved(signed, saved);
     return note;

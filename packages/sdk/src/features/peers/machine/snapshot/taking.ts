@@ -44,7 +44,8 @@ export function takeSnapshot(
 /** Errors: `bad-argument`. */
 export function checked(options: SnapshotOptions): SnapshotOptions {
   const { spaces, timeoutMs = TIMEOUT_MS } = options;
-  const isInRange = Number.isFinite(timeoutMs) && timeoutMs > 0 && timeoutMs <= limits.snapshotMsMax;
+  const isInRange = Number.isFinite(timeoutMs) && timeoutMs > 0
+    && timeoutMs <= limits.snapshotMsMax;
   if (isInRange && (spaces === undefined || Array.isArray(spaces))) return { spaces, timeoutMs };
   throw new OxbowError('bad-argument', `Cannot take a snapshot: \`spaces\` must be a list of names, and \`timeoutMs\` above 0 and at most ${limits.snapshotMsMax}.`);
 }
@@ -219,7 +220,8 @@ export function withLateUpdates(
     }
     return [space, { ...note, tentative, only }] as const;
   });
-  return { devices: [counted({ ...self, spaces: Object.fromEntries(spaces) }), ...others], missing };
+  const here = counted({ ...self, spaces: Object.fromEntries(spaces) });
+  return { devices: [here, ...others], missing };
 }
 
 const extended = (
