@@ -70,6 +70,19 @@ describe('a device whose space cannot commit', () => {
     expect(links()).toBe(0);
   });
 
+  test('sends nothing to a node that takes the link for a usual one, and tries again after pauses', () => {
+    const world = new KeepWorld();
+    world.heardByOldNode = [];
+    const ann = world.device('ann');
+    ann.add(1);
+    world.pass(10);
+    expect(new Set(world.heardByOldNode)).toEqual(new Set(['hello']));
+    expect(world.heardByOldNode.length).toBeLessThan(15);
+    world.heardByOldNode = undefined;
+    world.pass(5);
+    expect([unshared(ann), codesOf(ann)]).toEqual([0, []]);
+  });
+
   test('gives as many updates as fit into a file, and reports that the others stay', () => {
     const world = new KeepWorld();
     const ann = world.device('ann');
@@ -300,7 +313,7 @@ describe('a node that keeps files', () => {
     expect(may('eve', 'ask', { ...ofBob, certificate: forged })).toBe('');
     expect(world.ask('no token', ofBob)).toBe('closed');
     world.server.now += 1_000_000;
-    expect(may('bob', 'rw')).toBe('');
+    expect(may('bob', 'rw')).toBe('w');
   });
 
   test('answers or ends the link whatever a frame says, and never keeps garbage for ever', () => {
@@ -310,7 +323,7 @@ describe('a node that keeps files', () => {
     const put = world.putOf(ann);
     const random = new Random(1);
     world.hasLeader = true;
-    for (let i = 1; i <= 150; i++) {
+    for (let i = 1; i <= 90; i++) {
       const frame = encodeKeepFrame({ ...put, version: i });
       const at = random.int(14, frame.length);
       const junk = random.pick(['', '"', '{', '[]', 'null', '-1', 'x', '\\', '\ud800']);

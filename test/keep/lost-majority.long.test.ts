@@ -2,9 +2,11 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { tabs } from '@oxbow/sdk';
 import { keysFile, memory, openReplica, server } from '@oxbow/sdk/node';
 import { peers } from '@oxbow/sdk/peers';
 import { expect, onTestFinished, test } from 'vitest';
+import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { Nodes } from '../cluster/nodes.js';
@@ -29,11 +31,15 @@ test.each([
   });
   onTestFinished(() => nodes.stop());
   const reports: string[] = [];
+  const browser = { storage: memory(), tabs: new MemoryTabs() };
+  /** Ann has two tabs. */
   const open = async (user: string) => {
+    const inTab = user === 'ann' ? [tabs({ driver: browser.tabs.tab((task) => void setImmediate(task)) })] : [];
     const replica = await openReplica({
-      app, user, storage: memory(), onReport: ({ code }) => reports.push(code),
+      app, user, storage: user === 'ann' ? browser.storage : memory(),
+      onReport: ({ code }) => reports.push(code),
       sync: [
-        server(nodes.urls, { token: `dev:${user}` }),
+        server(nodes.urls, { token: `dev:${user}` }), ...inTab,
         peers({ connection, keys: keysFile(join(folder, `keys-${user}`)) }),
       ],
     });
@@ -43,7 +49,7 @@ test.each([
       spaces.map((space) => space.query((tx) => tx.tally.get('all')?.total ?? 0, { view }));
     return { replica, spaces, totals };
   };
-  const [ann, bob] = [await open('ann'), await open('bob')];
+  const [firstTab, ann, bob] = [await open('ann'), await open('ann'), await open('bob')];
   const add = (by: number) => ann.spaces.map((space) => space.mutate.add({ by, also: [] }));
   await Promise.all(add(1).map((receipt) => receipt.until('committed')));
   await expect.poll(() => bob.totals('committed'), WAIT).toEqual([1, 1, 1]);
@@ -63,6 +69,7 @@ test.each([
   ];
   await expect.poll(() => receipts.map(({ stage }) => stage), WAIT).toEqual(receipts.map(() => 'shared'));
   await ann.replica.close();
+  await firstTab.replica.close();
   await nodes.signal(2, 'SIGKILL');
   nodes.spawn(2);
 

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { writeKept } from '../../packages/sdk/src/features/peers/machine/keep/kept-file.js';
 import { Keeping } from '../../packages/sdk/src/features/peers/machine/keep/keeping.js';
 import {
-  decodeKeptAnswer, encodeKeepFrame, encodeMessage, isKeptAnswer, KEEP_PREFIX, protocolVersions,
+  decodeKeptAnswer, decodeMessage, encodeKeepFrame, encodeMessage, isKeptAnswer, KEEP_PREFIX, protocolVersions,
   type KeepFind, type KeepPut, type KeptAnswer, type Signed,
 } from '../../packages/sdk/src/protocol/index.js';
 import type { Certifier } from '../../packages/server/src/clients/certifier.js';
@@ -39,6 +39,8 @@ interface Options {
 
 export class KeepWorld extends World {
   hasLeader = false;
+  /** While this is set, devices reach a node that welcomes them without knowing of keep links. */
+  heardByOldNode: string[] | undefined;
   readonly logged: { readonly event: string; readonly code?: unknown }[] = [];
   readonly #options: Options;
   readonly #nodes = new Map<string, TestNode>();
@@ -105,7 +107,7 @@ export class KeepWorld extends World {
         verify: (token = '', _replica, done) =>
           clock.soon(() => done(server.tokens.get(token) ?? { code: 'token-invalid', message: 'Unknown.' })),
       },
-      engine: { nodes: [...this.#nodes.keys(), ...this.#options.nodes ?? ''], groupOf: () => 0, leaderOf: () => (this.hasLeader ? name : undefined) },
+      engine: { nodes: [...this.#options.nodes ?? 'a'], groupOf: () => 0, leaderOf: () => (this.hasLeader ? name : undefined) },
     }, {
       store: node.store, quorum: { n: 3, w: 1, r: 2, ...quorum }, limits: { ...keepLimits, ...limits },
       sha256: (text) => createHash('sha256').update(text).digest('hex'),
@@ -150,6 +152,14 @@ export class KeepWorld extends World {
   }
 
   #accept(send: (frame: string) => void, close: () => void): ServerLinkEvents | undefined {
+    const heard = this.heardByOldNode;
+    const welcome = (frame: string): void => {
+      const message = decodeMessage(frame);
+      heard?.push(message.kind);
+      if (message.kind !== 'hello') return;
+      send(encodeMessage({ kind: 'welcome', version: protocolVersions[1], replica: message.replica, user: message.token ?? null }));
+    };
+    if (heard !== undefined) return { received: welcome, closed: () => undefined };
     return this.node().run?.keep.accept({ send, close }, () => {
       throw new Error('this is no keep link');
     });

@@ -1,6 +1,6 @@
 /**
- * Measures how long one writer waits until an update is committed by three nodes, and how long until
- * it is `shared` when only one of them is left.
+ * Measures how long one writer waits until an update is committed by three nodes, and how long
+ * until it is `shared` when only one of them is left.
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,6 @@
-/** A field worker's device: the SDK's real code with keys, and without a link to any other device. */
+/**
+ * A field worker's device: the SDK's real code with keys, and without a link to any other device.
+ */
 import type { ReplicaId, UpdateId } from '@oxbow/sdk/protocol';
 import { Keeping } from '../../../packages/sdk/src/features/peers/machine/keep/keeping.js';
 import { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/peer-machine.js';

@@ -193,7 +193,8 @@ class BroughtFile implements Guest {
   /** Undefined: the update has a commit, or is listed. */
   #check(signed: SignedUpdate): Update | undefined {
     const { actor } = this.#open ?? {};
-    const id = isTooDeep(signed.text) ? undefined : unlessMalformed(() => decodeUpdate(signed.text).id);
+    const { text } = signed;
+    const id = isTooDeep(text) ? undefined : unlessMalformed(() => decodeUpdate(text).id);
     if (actor === undefined || (id !== undefined && id.seq <= actor.chosenSeq(id.replica))) {
       return undefined;
     }

@@ -17,7 +17,8 @@ import { KeepClient } from '../keep/keep-client.js';
 import { SloppyQuorum } from '../keep/quorum.js';
 import { Shelf } from '../keep/shelf.js';
 import {
-  keepLimits, unavailable, type KeepAnswer, type KeepLimits, type KeepOrder, type Surroundings,
+  keepLimits, unavailable,
+  type KeepAnswer, type KeepLimits, type KeepOrder, type KeptFigures, type Surroundings,
 } from '../keep/surroundings.js';
 import { ClientSockets } from './client-sockets.js';
 import type { GroupHostParts } from './group-host.js';
@@ -38,6 +39,7 @@ export interface NodeKeepParts
 }
 
 type Table = ConnectionTable<KeepClient>;
+type TableInputs = Pick<Table, 'verified' | 'frame'> & { readonly linkClosed: Table['closed'] };
 
 const utf8: Surroundings['utf8'] = {
   encode: (text) => new TextEncoder().encode(text),
@@ -51,29 +53,29 @@ export class NodeKeep {
   readonly #handoff: Handoff;
   readonly #turn: Turn;
   readonly #table: Table;
-  readonly #sockets: ClientSockets<Pick<Table, 'verified' | 'frame'> & { linkClosed: Table['closed'] }>;
+  readonly #sockets: ClientSockets<TableInputs>;
   #cancelTick: (() => void) | undefined;
   #isStopped = false;
 
   constructor(node: NodeKeepParts, drivers: KeepDrivers) {
-    const { app, name, limits, certifier, clock, verifier, logger, meter, engine, questions } = node;
+    const { app, name, limits, certifier, clock, verifier, logger, meter, engine } = node;
     const count: Surroundings['count'] = (counter) => meter?.count(counter, 1);
     const around: Surroundings = {
       limits: keepLimits, ...drivers, name, certifier, clock, utf8, count,
       log: (level, event, fields) => logger.log(level, event, fields),
       nodes: () => [...new Set([name, ...engine.nodes ?? []])].sort(),
       leaderOf: (space) => engine.leaderOf(engine.groupOf(space)),
-      ask: (to, order, done) => questions.askToKeep(to, order, done),
+      ask: (to, order, done) => node.questions.askToKeep(to, order, done),
     };
     this.#node = node;
     this.#around = around;
     this.#shelf = new Shelf(around);
     this.#handoff = new Handoff(around, this.#shelf);
     const turn = this.#turn = new Turn(limits);
-    const inputs = {
-      verified: (...given: Parameters<Table['verified']>) => this.#table.verified(...given),
-      frame: (id: number, text: string) => this.#table.frame(id, text),
-      linkClosed: (id: number) => this.#table.closed(id),
+    const inputs: TableInputs = {
+      verified: (id, result) => this.#table.verified(id, result),
+      frame: (id, text) => this.#table.frame(id, text),
+      linkClosed: (id) => this.#table.closed(id),
     };
     this.#sockets = new ClientSockets({ verifier, logger, ...(meter && { meter }) }, (step) => {
       turn.pass(clock.now());
@@ -86,7 +88,7 @@ export class NodeKeep {
     }, (connection, { claims }) => new KeepClient(connection, claims, parts));
   }
 
-  get figures(): { readonly files: number; readonly bytes: number; readonly stuck: number } {
+  get figures(): KeptFigures {
     return { ...this.#shelf.figures, stuck: this.#handoff.stuck };
   }
 

@@ -179,7 +179,8 @@ export class NodeQuestions {
       case 'sweep':
         return this.#parts.sweepHere(question.space, done);
       case 'keep':
-        return keepHere ? keepHere(question.order, (kept) => done(kept && { kept })) : done(undefined);
+        if (keepHere === undefined) return done(undefined);
+        return keepHere(question.order, (kept) => done(kept && { kept }));
       case 'reauthorize':
         return reauthorizeHere(question.user, () => done([]));
       default:

@@ -126,7 +126,8 @@ export class Node<E extends ServingEngine = Engine> {
     this.files = parts.files &&
       new NodeFiles({ ...parts, engine, questions: this.#questions }, parts.files, this.#tickets);
     const { certifier } = parts;
-    this.keep = certifier && parts.keep?.({ ...parts, certifier, engine, questions: this.#questions });
+    this.keep = certifier &&
+      parts.keep?.({ ...parts, certifier, engine, questions: this.#questions });
     this.#spaces = new SpaceSearch({
       engine, clock: parts.clock, questions: this.#questions,
       hasRule: parts.app.access !== undefined,

@@ -22,9 +22,8 @@ export function openKeep(
   if (peers === undefined) {
     throw invalid('only signed updates can be kept. Give all nodes --peers, too.');
   }
-  const quorum = quorumOf(keep);
   return {
-    quorum, store: new FolderStore(keptIn(data)),
+    quorum: quorumOf(keep), store: new FolderStore(keptIn(data)),
     sha256: (text) => createHash('sha256').update(text).digest('hex'),
   };
 }

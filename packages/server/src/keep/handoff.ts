@@ -1,7 +1,7 @@
 /**
  * Hinted handoff: each node gives its kept files to the leaders of their spaces, as soon as there
- * are any. The leader's ledger drops the copies that other nodes and devices bring. A file goes only
- * when the leader has said that none of its updates waits any more, and never by age.
+ * are any. The leader's ledger drops the copies that other nodes and devices bring. A file goes
+ * only when the leader has said that none of its updates waits any more, and never by age.
  */
 import { isRevokedBy, type SpaceId, type StoredFile } from '@oxbow/sdk/protocol';
 import { allDone } from '../clients/all-done.js';
@@ -56,8 +56,10 @@ export class Handoff {
   }
 
   #handAll(files: readonly Shelved[], done: (areDone: boolean) => void): void {
-    const { limits, leaderOf } = this.#around;
-    const left = files.filter((file) => this.#isRevoked(file) || leaderOf(file.space) !== undefined);
+    if (files.length === 0) return done(true);
+    const { limits, leaderOf, certifier: { revocations } } = this.#around;
+    const left = files.filter(({ space, owner }) =>
+      leaderOf(space) !== undefined || isRevokedBy(revocations, owner));
     let areDone = left.length === files.length;
     const work = (end: () => void): void => {
       const file = left.pop();
@@ -71,20 +73,17 @@ export class Handoff {
     allDone(workers, (_, end) => work(end), () => done(areDone));
   }
 
-  #isRevoked({ owner }: Shelved): boolean {
-    return isRevokedBy(this.#around.certifier.revocations, owner);
-  }
-
   #hand(shelved: Shelved, done: (isDone: boolean) => void): void {
-    const { ask, leaderOf, limits, log } = this.#around;
+    const { ask, certifier, leaderOf, limits, log } = this.#around;
     const { space, owner: { user, replica } } = shelved;
     const giveUp = (): void => {
       this.#pause(shelved, limits.silentTicksMax, this.#pauses.get(shelved)?.isStuck === true);
       done(false);
     };
     this.#shelf.read(shelved, (stored) => {
-      if (stored !== undefined && this.#isRevoked({ ...shelved, owner: stored.owner })) {
-        log('warn', 'kept-dropped', { space, user, replica, updates: stored.file.updates.length, code: 'revoked' });
+      if (stored !== undefined && isRevokedBy(certifier.revocations, stored.owner)) {
+        const updates = stored.file.updates.length;
+        log('warn', 'kept-dropped', { space, user, replica, updates, code: 'revoked' });
         return this.#shelf.shrink(stored, undefined, done);
       }
       const leader = leaderOf(space);
@@ -116,7 +115,8 @@ export class Handoff {
     // An operator who erases the history must not leave commits behind in a file that is stuck.
     const updates = waiting.indexes.flatMap((index) => file.updates[index] ?? []);
     if (updates.length < file.updates.length || file.commits.length > 0) {
-      return this.#shelf.shrink(stored, { ...stored, file: { ...file, commits: [], updates } }, done);
+      const rest = { ...stored, file: { ...file, commits: [], updates } };
+      return this.#shelf.shrink(stored, rest, done);
     }
     if (this.#pauses.get(shelved)?.isStuck !== true) {
       log('warn', 'kept-waits', { ...who, updates: updates.length, code: waiting.code });

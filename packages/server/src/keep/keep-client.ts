@@ -89,8 +89,8 @@ export class KeepClient implements ClientHandler {
     const { space, user } = certificate;
     const isValid = certificate.app === app && user === this.#claims.user
       && certificate.vouched === undefined && this.#isSigned(question.certificate)
-      && !isRevokedBy(certifier.revocations, certificate) && turn.now < certificate.endsAt;
-    if (!isValid) return forbidden(`The certificate for '${space}' has ended, or is not one of this user.`);
+      && !isRevokedBy(certifier.revocations, certificate);
+    if (!isValid) return forbidden(`The certificate for '${space}' is revoked, or is not one of this user.`);
     const given = certifier.rightOf?.(user, space);
     // With `ask`, the certificate has the last answer of the app's `access`.
     const present: readonly Right[] = asks(space, this.#claims)
@@ -99,6 +99,8 @@ export class KeepClient implements ClientHandler {
     if (question.kind === 'keep') {
       return rights.every((right) => right === 'rw') ? undefined : forbidden(`You may not write to '${space}'.`);
     }
+    // As between peers, a device whose certificate has ended can still hand over its updates.
+    if (turn.now >= certificate.endsAt) return forbidden(`The certificate for '${space}' has ended.`);
     return rights.every(includesRead) ? undefined : forbidden(`You may not read '${space}'.`);
   }
 

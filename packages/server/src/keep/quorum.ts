@@ -1,6 +1,7 @@
 /**
- * A sloppy quorum: a file goes to the first N nodes on the ring of its space that take it, whichever
- * these are now. The members of the space's group would not do, because most of them are away.
+ * A sloppy quorum: a file goes to the first N nodes on the ring of its space that take it,
+ * whichever these are now. The members of the space's group would not do, because most of them are
+ * away.
  */
 import type { FoundFile, NameAndVersion, SpaceId, StoredFile } from '@oxbow/sdk/protocol';
 import { Ring } from '../cluster/placement/ring.js';

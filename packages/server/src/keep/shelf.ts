@@ -1,7 +1,7 @@
 /**
  * The kept files on this node's disk, one for each space, user and replica. Only their names and
- * versions are in memory. Changes run one after the other, so a file is never deleted or replaced on
- * the strength of an older version.
+ * versions are in memory. Changes run one after the other, so a file is never deleted or replaced
+ * on the strength of an older version.
  */
 import {
   decodeStoredFile, OxbowError,
@@ -18,6 +18,8 @@ export interface Shelved {
   readonly owner: KeptOwner;
   readonly bytes: number;
 }
+
+type Place = Pick<Shelved, 'space' | 'name'>;
 
 /** The version of the format stands in the name of a file's folder. Others are left alone. */
 const FORMAT = '1-';
@@ -79,10 +81,11 @@ export class Shelf {
   }
 
   #load(space: SpaceId, name: string, done: (error?: OxbowError) => void): void {
+    const { store } = this.#around;
     if (this.#isStopped) return;
     this.#read({ space, name }, (found, bytes) => {
       if (found instanceof OxbowError) return done(found);
-      if (found === undefined) return this.#around.store.deleteFolder(folderOf({ space, name }), done);
+      if (found === undefined) return store.deleteFolder(folderOf({ space, name }), done);
       this.#note({ space, name, version: found.version, owner: found.owner, bytes });
       done();
     });
@@ -166,14 +169,13 @@ export class Shelf {
   }
 
   #read(
-    at: Pick<Shelved, 'space' | 'name'>,
-    done: (found: StoredFile | OxbowError | undefined, bytes: number) => void,
+    at: Place, done: (found: StoredFile | OxbowError | undefined, bytes: number) => void,
   ): void {
     this.#around.store.get(folderOf(at), 0, (bytes, error) =>
       (bytes === undefined ? done(error, 0) : done(this.#decode(at, bytes), this.#sizeOf(bytes))));
   }
 
-  #decode({ space, name }: Pick<Shelved, 'space' | 'name'>, bytes: Uint8Array): StoredFile | undefined {
+  #decode({ space, name }: Place, bytes: Uint8Array): StoredFile | undefined {
     try {
       const stored = decodeStoredFile(this.#around.utf8.decode(bytes));
       if (stored.space === space && stored.name === name) return stored;
@@ -224,7 +226,7 @@ export class Shelf {
     return Math.max(bytes.length, this.#around.limits.fileBytesMin);
   }
 
-  #get({ space, name }: Pick<Shelved, 'space' | 'name'>): Shelved | undefined {
+  #get({ space, name }: Place): Shelved | undefined {
     return this.#spaces.get(space)?.get(name);
   }
 
@@ -235,7 +237,7 @@ export class Shelf {
     this.#add(shelved, 1);
   }
 
-  #forget(at: Pick<Shelved, 'space' | 'name'>): void {
+  #forget(at: Place): void {
     const [files, former] = [this.#spaces.get(at.space), this.#get(at)];
     if (files === undefined || former === undefined) return;
     files.delete(at.name);
@@ -257,5 +259,4 @@ export class Shelf {
   }
 }
 
-const folderOf = ({ space, name }: Pick<Shelved, 'space' | 'name'>): Folder =>
-  ({ space, place: FORMAT + name });
+const folderOf = ({ space, name }: Place): Folder => ({ space, place: FORMAT + name });

@@ -1,7 +1,7 @@
 /**
- * While a space cannot commit, nodes keep the signed updates of devices as files (`--keep`). This is
- * Dynamo's sloppy quorum with hinted handoff (DeCandia et al., SOSP'07 §4.6), but the handoff goes
- * to the log, so no copy ever needs repair.
+ * While a space cannot commit, nodes keep the signed updates of devices as files (`--keep`). This
+ * is Dynamo's sloppy quorum with hinted handoff (DeCandia et al., SOSP'07 §4.6), but the handoff
+ * goes to the log, so no copy ever needs repair.
  *
  *   device ── keep-client.ts ── quorum.ts ──► shelf.ts of N nodes ── handoff.ts ──► the leader
  *
@@ -48,6 +48,13 @@ export const keepLimits: KeepLimits = {
   silentTicksMax: 4,
   handoffsAtOnce: 8,
 };
+
+export interface KeptFigures {
+  readonly files: number;
+  readonly bytes: number;
+  /** Files with an update that a leader could not settle. */
+  readonly stuck: number;
+}
 
 export type KeepOrder =
   | { readonly kind: 'put'; readonly stored: StoredFile }

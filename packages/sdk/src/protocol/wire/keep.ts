@@ -1,6 +1,7 @@
 /**
- * The frames of a *keep link*: a second link to any node, which needs a token but no leader. While a
- * space cannot commit, a device gives the node its signed updates, and fetches those of colleagues.
+ * The frames of a *keep link*: a second link to any node, which needs a token but no leader. While
+ * a space cannot commit, a device gives the node its signed updates, and fetches those of
+ * colleagues.
  *
  * | frame | from | what it says |
  * | --- | --- | --- |

@@ -246,9 +246,9 @@ export interface Revocations {
 }
 
 export function isRevokedBy(
-  list: Revocations,
-  { user, replica, issuedAt, vouched }: Pick<Certificate, 'user' | 'replica' | 'issuedAt' | 'vouched'>,
+  list: Revocations, certificate: Pick<Certificate, 'user' | 'replica' | 'issuedAt' | 'vouched'>,
 ): boolean {
+  const { user, replica, issuedAt, vouched } = certificate;
   if (vouched !== undefined && isRevokedBy(list, vouched.by)) return true;
   // Only the server can give a revoked user a new certificate. Another user cannot.
   const isByOther = vouched !== undefined && vouched.by.user !== user;

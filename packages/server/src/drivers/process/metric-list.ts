@@ -4,6 +4,7 @@
  */
 import { whyStuck, type PartitionsStatus } from '../../cluster/status/partitions-status.js';
 import type { CopiesStatus } from '../../files/copies/message.js';
+import type { KeptFigures } from '../../keep/surroundings.js';
 import type { NodeGauges } from '../../group/machine.js';
 import type { DiskUse } from './disk-use.js';
 
@@ -64,7 +65,7 @@ export interface EngineFigures {
 export interface Figures extends EngineFigures {
   readonly node: Gauges;
   readonly files?: CopiesStatus | undefined;
-  readonly kept?: { readonly files: number; readonly bytes: number; readonly stuck: number } | undefined;
+  readonly kept?: KeptFigures | undefined;
 }
 
 export type EngineName = 'embedded' | 'postgres';

@@ -261,12 +261,14 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   /** True if the nodes keep updates of an open space when it cannot commit (keep/keeping.ts). */
   get mayKeep(): boolean {
-    return [...this.#spaces.keys()].some((space) => this.#ownCertificate(space)?.certificate.isKept);
+    return [...this.#spaces.keys()]
+      .some((space) => this.#ownCertificate(space)?.certificate.isKept);
   }
 
   /** The spaces for which they do so now. */
   get keptSpaces(): readonly SignedSpace[] {
-    return [...this.#alone].flatMap((space) => (this.#isKept(space) && this.#spaces.get(space)) || []);
+    return [...this.#alone].filter((space) => this.#isKept(space))
+      .flatMap((space) => this.#spaces.get(space) ?? []);
   }
 
   #isKept(space: SpaceId): boolean {
@@ -577,7 +579,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (this.#meetings.takeNews()) this.#introduce();
     const ends = [...this.#ends.values()];
     for (const [space, signed] of this.#spaces) {
-      if (this.#isKept(space) || ends.some((end) => this.#isNeeded(end, space))) this.#signOwn(signed);
+      const isWanted = this.#isKept(space) || ends.some((end) => this.#isNeeded(end, space));
+      if (isWanted) this.#signOwn(signed);
       // A peer sends refused updates again, so they can leave the log only after the exchange.
       else if (!this.#alone.has(space)) signed.dropRefused();
       if (signed.hasNewNotes) this.#machine.onHealth();

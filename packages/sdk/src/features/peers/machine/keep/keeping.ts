@@ -6,8 +6,8 @@
  * The device keeps its updates all the same, and sends them as usual when a leader is back.
  */
 import {
-  decodeKeptAnswer, decodeUpdate, encodeKeepFrame, isKeptAnswer, KEEP_FEATURE, KEEP_PREFIX,
-  KEPT_FILES_KNOWN_MAX, OxbowError,
+  byReplica, decodeKeptAnswer, decodeUpdate, encodeKeepFrame, isKeptAnswer, KEEP_FEATURE,
+  KEEP_PREFIX, KEPT_FILES_KNOWN_MAX, OxbowError,
   type FoundFile, type KeepFind, type KeepPut, type KeptAnswer, type ReplicaId, type UpdateId,
 } from '../../../../protocol/index.js';
 import { Session } from '../../../../replica/links/session.js';
@@ -213,8 +213,7 @@ export class Keeping implements Extension {
     this.#put = undefined;
     if (refusal === undefined) {
       progress.keptVersion = version;
-      // reason: `Object.entries` gives the keys as plain texts.
-      for (const [replica, seq] of Object.entries(vector)) progress.onNodes.set(replica as ReplicaId, seq);
+      for (const [replica, seq] of byReplica(vector)) progress.onNodes.set(replica, seq);
       if (this.#isOpen(progress)) progress.signed.open.replica.stages.raise('shared', vector);
       return;
     }
@@ -222,7 +221,8 @@ export class Keeping implements Extension {
     progress.putAtMs = now + pauseAfter(refusal.code);
     this.#report(progress, refusal.code, refusal.message);
     const { session, sinceMs = now } = this.#live ?? {};
-    if (refusal.code === 'keep-unavailable' && now >= sinceMs + STAY_MS) session?.cut(refusal.code, now);
+    const isToLeave = refusal.code === 'keep-unavailable' && now >= sinceMs + STAY_MS;
+    if (isToLeave) session?.cut(refusal.code, now);
   }
 
   #findFile(progress: Progress): void {
