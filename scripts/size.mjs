@@ -22,6 +22,7 @@ const CASES = [
   ['a group without a server, with peers', '*', '/group', 60],
   ['files, without the part that openReplica loads', '*', '/files', 2.2],
   ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 2.4],
+  ['the server, which only the primary of a group loads', '*', '@oxbow/server/in-page', 125],
   ['React hooks', '*', '/react', 2.9],
   ['TanStack DB collections', '*', '/tanstack', 1.7],
   ['inspector', '*', '/inspector', 15.2],
@@ -41,7 +42,7 @@ const later = {
 async function kib(names, entry, plugins) {
   const result = await build({
     stdin: {
-      contents: `export ${names} from '@oxbow/sdk${entry}'`,
+      contents: `export ${names} from '${entry.startsWith('@') ? '' : '@oxbow/sdk'}${entry}'`,
       resolveDir: `${root}packages/sdk`,
     },
     bundle: true, minify: true, write: false, format: 'esm', target: 'es2022', platform: 'browser',

@@ -26,6 +26,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/tanstack': 'collections for TanStack DB',
   '@oxbow/sdk/inspector': 'what a replica holds and does',
   '@oxbow/server': 'a server in your own program',
+  '@oxbow/server/in-page': 'the server for the primary of a group',
   '@oxbow/server/vite': 'the server of the dev loop',
 };
 

@@ -502,6 +502,14 @@ export const errors: readonly CodeGroup[] = [
         "A connected device has sent a view that the group's key has not signed. It was ignored, and the connection has ended.",
         'Connect again. Remove that member if it happens again.',
       ],
+      'primary-damaged': [
+        "A record in the primary's database cannot be read.",
+        'Let the deputy take over. All replicas still have their rows.',
+      ],
+      'group-exported': [
+        'The primary has called `export()`, and commits nothing.',
+        'Go on with the server, or call `resume()`.',
+      ],
       'primary-lost': [
         "This device is the primary, but the store with the group's commits is gone.",
         'Let the deputy take over, or call `takeOver()` on this device. All replicas still have their rows.',
@@ -736,7 +744,7 @@ export const errors: readonly CodeGroup[] = [
       ],
       'space-deleted': [
         'An operator deleted the space. The client drops its rows, and unsent updates are rejected with the same code.',
-        'Nothing. The space is empty and can be used again.',
+        'Nothing. The space is empty and can be used again. An import into it needs `--into-deleted`.',
       ],
       'space-importing': [
         'An operator imports the space, or has stopped the import before its end. Updates wait.',

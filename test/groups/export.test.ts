@@ -15,6 +15,7 @@ it('after export() the primary commits nothing, also after a reload, until resum
   const text = await first.group.export();
   first.disks.primary.isFull = false;
   expect(text.match(/"space":"[^"]*"/g)).toEqual(['"space":"team"']);
+  expect(text).toMatch(/^.*"app":"rooms"/);
   expect(text).toContain('{"room":"blue","by":"bob"}');
   await first.team.mutate.book({ room: 'green' }).until('saved');
 
