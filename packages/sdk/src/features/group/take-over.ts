@@ -11,7 +11,7 @@ import type { Done } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
-import type { PeerSnapshot, SpaceNote } from '../../replica/links/peer-snapshot.js';
+import type { DeviceNote, PeerSnapshot, SpaceNote } from '../../replica/links/peer-snapshot.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { PeerMachine } from '../peers/machine/peer-machine.js';
 import { takeSnapshot } from '../peers/machine/snapshot/taking.js';
@@ -56,44 +56,59 @@ export function prepareTakeOver(
   const { host, peers, history, force } = parts;
   const { clock } = host.config;
   const noticedMs = host.now + NOTICE_MS;
+  /** The newest commit of each space in any snapshot. A device that leaves does not take it back. */
+  const newest = new Map<SpaceId, number>();
   const progress = { commits: -1, atMs: 0 };
+  let reaching: DeviceNote | undefined;
+
+  const judge = (
+    snapshot: PeerSnapshot, spaces: ReadonlyMap<SpaceId, SpaceReplica>,
+  ): 'again' | OxbowError | undefined => {
+    for (const space of spaces.keys()) {
+      newest.set(space, Math.max(newest.get(space) ?? 0, newestIn(snapshot, space, history)));
+    }
+    // A device that has just connected has not shown its certificates yet.
+    const isPartial = snapshot.missing.some(({ why }) => why === 'no-answer')
+      || peers.list.some(({ replica }) => !snapshot.devices.some((one) => one.replica === replica));
+    const isSilent = snapshot.missing.some(({ replica }) => replica === reaching?.replica);
+    reaching = snapshot.devices.find((one) => reaches(one, history))
+      ?? (isSilent ? reaching : undefined);
+    if ((reaching !== undefined || isPartial) && host.now < noticedMs) return 'again';
+    if (reaching !== undefined) return primaryReached(reaching.user);
+
+    const commits = [...spaces.values()].reduce((sum, { csn }) => sum + csn, 0);
+    if (commits > progress.commits) Object.assign(progress, { commits, atMs: host.now });
+    const behind = [...spaces].flatMap(([space, { head }]) =>
+      ((head.history === history ? head.csn : 0) < (newest.get(space) ?? 0) ? space : []));
+    const isWaiting = behind.length > 0 || parts.listed().some((space) => !spaces.has(space));
+    if (isWaiting && host.now < progress.atMs + FETCH_MS) return 'again';
+    const missing = parts.listed().filter((space) => lacks(host, space, history));
+    const lacking = [...new Set([...behind, ...missing])];
+    const isWhole = lacking.length === 0 && parts.isListComplete;
+    return force || isWhole ? undefined : deputyBehind(lacking);
+  };
 
   const look = (own: readonly SpaceId[]): void => {
     const names = [...new Set([GROUP_SPACE, ...own, ...parts.listed()])];
     openAll(host, names, (opened) => {
       if (!opened.ok) return done(opened);
-      const spaces = opened.value;
+      // Loading the server's code takes a while, so the primary may be back by then.
+      const copy = (): readonly SpaceImage[] | OxbowError =>
+        (host.machine.links.some(({ state }) => state === 'live')
+          ? primaryReached(undefined) : [...opened.value].map(imageOf));
       takeSnapshot(peers, { spaces: names, timeoutMs: SNAPSHOT_MS }, host.now, (snapshot) => {
-        const again = (): void => void clock.after(PAUSE_MS, () => look(own));
-        const reaching = snapshot.devices
-          .find(({ spaces: { [GROUP_SPACE]: note } }) => note?.history === history && note.hasServer);
-        if (reaching !== undefined) {
-          return host.now < noticedMs ? again() : done(failed(primaryReached(reaching.user)));
-        }
-        // A device that has just connected has not shown its certificates yet.
-        const isPartial = snapshot.missing.some(({ why }) => why === 'no-answer')
-          || peers.list.some(({ replica }) => !snapshot.devices.some((one) => one.replica === replica));
-        if (isPartial && host.now < noticedMs) return again();
-        const commits = [...spaces.values()].reduce((sum, { csn }) => sum + csn, 0);
-        if (commits > progress.commits) Object.assign(progress, { commits, atMs: host.now });
-        const behind = [...spaces].filter(([space, { head }]) => (head.history === history ? head.csn : 0)
-          < newestIn(snapshot, space, history)).map(([space]) => space);
-        const isWaiting = behind.length > 0 || parts.listed().some((space) => !spaces.has(space));
-        if (isWaiting && host.now < progress.atMs + FETCH_MS) return again();
-        const missing = parts.listed().filter((space) => lacks(host, space, history));
-        const lacking = [...new Set([...behind, ...missing])];
-        if (!force && (lacking.length > 0 || !parts.isListComplete)) {
-          return done(failed(deputyBehind(lacking)));
-        }
-        // Loading the server's code takes a while, so the primary may be back by then.
-        clock.soon(() => done(succeeded(() =>
-          (host.machine.links.some(({ state }) => state === 'live')
-            ? primaryReached(undefined) : [...spaces].map(imageOf)))));
+        const verdict = judge(snapshot, opened.value);
+        if (verdict === 'again') clock.after(PAUSE_MS, () => look(own));
+        else clock.soon(() => done(verdict === undefined ? succeeded(copy) : failed(verdict)));
       });
     });
   };
   stored(host, (own) => (own.ok ? look(own.value) : done(own)));
 }
+
+/** A device on the other side of a split has a primary, too, but of another history. */
+const reaches = ({ spaces: { [GROUP_SPACE]: note } }: DeviceNote, history: string): boolean =>
+  note?.history === history && note.hasServer;
 
 /** True if this device has no copy of the space from that history. */
 export const lacks = (host: ReplicaHost, space: SpaceId, history: string): boolean =>
