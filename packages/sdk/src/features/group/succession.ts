@@ -34,7 +34,9 @@ export interface SuccessionOwner {
   readonly door: Admission | undefined;
   readonly links: ReadonlyMap<unknown, GroupLink>;
   readonly isKeeper: boolean;
-  change(next: (record: GroupRecord | undefined) => GroupRecord | undefined, done: Done<void>): void;
+  change(
+    next: (record: GroupRecord | undefined) => GroupRecord | undefined, done: Done<void>,
+  ): void;
   asPrimary<T>(done: Done<T>, task: (door: Admission) => void): void;
 }
 
@@ -199,9 +201,10 @@ export class Succession implements LinkSuccession {
       isOurs = record?.isPrimary === true && record.history === door.history && !this.isDeposed;
       const plan = views && isOurs ? next(views) : undefined;
       if (record === undefined || plan === undefined) return record;
-      const { history } = door;
-      const view = { id: this.#parts.newId(), history, primary: selfOf(record), deputy: plan.deputy };
-      return recordWith(record, signView(plan.parents, view, (text) => door.sign(text)));
+      const { parents, deputy } = plan;
+      const id = this.#parts.newId();
+      const view = { id, history: door.history, primary: selfOf(record), deputy };
+      return recordWith(record, signView(parents, view, (text) => door.sign(text)));
     }, (saved) => done(!saved.ok || isOurs ? saved : failed(replaced())));
   }
 

@@ -56,7 +56,7 @@ export function prepareTakeOver(
   const { host, peers, history, force } = parts;
   const { clock } = host.config;
   const noticedMs = host.now + NOTICE_MS;
-  /** The newest commit of each space in any snapshot. A device that leaves does not take it back. */
+  /** The newest commit of each space in any snapshot, also if its device has left since. */
   const newest = new Map<SpaceId, number>();
   const progress = { commits: -1, atMs: 0 };
   let reaching: DeviceNote | undefined;

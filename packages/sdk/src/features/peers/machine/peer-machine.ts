@@ -19,8 +19,9 @@
  */
 import type { AppDefinition } from '../../../model/index.js';
 import {
-  decodeCertificate, decodePeerMessage, encodeMessage, invariant, isForeign, isPeerFrame, OxbowError,
-  profileOf, proofOf, protocolVersions, signableLink, signableRevocations, signableUpdate, spaceTag,
+  decodeCertificate, decodePeerMessage, encodeMessage, invariant, isForeign, isPeerFrame,
+  OxbowError, profileOf, proofOf, protocolVersions, signableLink, signableRevocations,
+  signableUpdate, spaceTag,
   type Ack, type Certificate, type CertificateMessage, type LinkBinding, type Message,
   type PeerMessage, type ReplicaId, type Signal, type Signed, type SpaceId, type SpaceMessage,
   type Welcome,
