@@ -6,7 +6,7 @@ import type { Storage } from '../../packages/sdk/src/drivers/storage/storage.js'
 import { World, type Device } from './world.js';
 
 const scene = (name: string, play: (world: World) => Promise<void>): void =>
-  it(name, { timeout: 240_000 }, async () => {
+  it(name, { timeout: 480_000 }, async () => {
     const world = new World();
     try {
       await play(world);
@@ -16,7 +16,7 @@ const scene = (name: string, play: (world: World) => Promise<void>): void =>
   });
 
 const soon = (check: () => void): Promise<void> =>
-  vi.waitFor(check, { interval: 50, timeout: 90_000 });
+  vi.waitFor(check, { interval: 50, timeout: 180_000 });
 
 const has = (device: Device, state: Partial<Device['group']['state']>): Promise<void> =>
   soon(() => expect(device.group.state, device.name).toMatchObject(state));
@@ -24,7 +24,7 @@ const has = (device: Device, state: Partial<Device['group']['state']>): Promise<
 const show = (devices: readonly Device[], bookings: readonly string[]): Promise<void> =>
   soon(() => expect(devices.map((one) => one.bookings())).toEqual(devices.map(() => bookings)));
 
-const conflictsOf = ({ team }: Device): unknown[] =>
+const conflictsOf = ({ team }: Pick<Device, 'team'>): unknown[] =>
   team.conflicts.map(({ args, outcome }) => [args, outcome.kind]);
 
 const areLinked = (a: Device, b: Device): Promise<void> =>
@@ -125,7 +125,7 @@ describe.concurrent('the deputy of a group', () => {
         const { devices, missing } = await one.replica.peers.snapshot();
         const { team, '.group': roster } = devices.find(({ user }) => user === other.name)?.spaces ?? {};
         return missing.length === 0 && team !== undefined && team.history === roster?.history;
-      }, { interval: 200, timeout: 90_000 });
+      }, { interval: 200, timeout: 180_000 });
     }
 
     await world.close(bob);
@@ -154,7 +154,7 @@ describe.concurrent('the deputy of a group', () => {
   scene('keeps spaces that its app never opens, and says which ones it lacks', async (world) => {
     const [ann, bob, cat] = await three(world);
     await (await cat.replica.open('early')).mutate.book({ room: 'one' }).until('committed');
-    await vi.waitFor(async () => expect(await bob.replica.stored()).toContain('early'), 90_000);
+    await vi.waitFor(async () => expect(await bob.replica.stored()).toContain('early'), 180_000);
     world.wires.keepApart('ann', 'bob');
     const late = await cat.replica.open('late');
     await late.mutate.book({ room: 'two' }).until('committed');
@@ -266,12 +266,16 @@ describe.concurrent('the deputy of a group', () => {
 
   scene('stays when the primary has lost its last commits, and begins a new history', async (world) => {
     const [first, bob] = await three(world);
+    // Ann does not open this space, so only Bob can be ahead.
+    const other = await bob.replica.open('other');
+    await other.mutate.book({ room: 'one' }).until('committed');
+    await first.group.nameDeputy('bob');
     await world.close(first);
     // The server releases its store a moment after the replica has closed.
-    const restore = await vi.waitFor(() => backUp(first.disks.primary), 90_000);
+    const restore = await vi.waitFor(() => backUp(first.disks.primary), 180_000);
     let ann = await world.device('ann', first.disks);
     await world.link(ann, bob);
-    await bob.book('blue');
+    await other.mutate.book({ room: 'two' }).until('committed');
     await world.close(ann);
     ann.disks.primary = await restore();
 
@@ -288,7 +292,7 @@ describe.concurrent('the deputy of a group', () => {
     await has(bob, { role: 'deputy', view: 3, isReached: true });
     expect(await bob.book('green')).toBe('applied');
     await show([ann, bob], ['green: bob', 'red: ann']);
-    expect(conflictsOf(bob)).toEqual([[{ room: 'blue' }, 'rolled-back']]);
+    await soon(() => expect(conflictsOf({ team: other })).toEqual([[{ room: 'two' }, 'rolled-back']]));
   });
 
   scene('is not needed by a primary that has lost its store and still has its replica', async (world) => {

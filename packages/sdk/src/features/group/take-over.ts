@@ -70,7 +70,11 @@ export function prepareTakeOver(
     // A device that has just connected has not shown its certificates yet.
     const isPartial = snapshot.missing.some(({ why }) => why === 'no-answer')
       || peers.list.some(({ replica }) => !snapshot.devices.some((one) => one.replica === replica));
-    const isSilent = snapshot.missing.some(({ replica }) => replica === reaching?.replica);
+    const isIt = ({ replica }: { readonly replica: string }): boolean =>
+      replica === reaching?.replica;
+    // A device that has reached the primary counts until it says otherwise, or is gone.
+    const isSilent = snapshot.missing.some(isIt)
+      && snapshot.devices.find(isIt)?.spaces[GROUP_SPACE] === undefined;
     reaching = snapshot.devices.find((one) => reaches(one, history))
       ?? (isSilent ? reaching : undefined);
     if ((reaching !== undefined || isPartial) && host.now < noticedMs) return 'again';
