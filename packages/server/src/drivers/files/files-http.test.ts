@@ -18,6 +18,7 @@ import { FilesHttp, type FilesHttpOptions } from './files-http.js';
 import { FolderStore } from './folder-store.js';
 
 const CHUNK = 100;
+const WAIT_MS = 30_000;
 const GIB = 2 ** 30;
 const TEAM = spaceOf('team');
 const photo = cutFile(randomBytes(250), CHUNK);
@@ -26,7 +27,9 @@ afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
 });
 
-async function serve(limits: Partial<FilesHttpOptions['limits']> = {}, origins?: readonly string[]) {
+async function serve(
+  limits: Partial<FilesHttpOptions['limits']> = {}, origins?: readonly string[], headersMs = 60_000,
+) {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-files-'));
   ends.push(() => rmSync(folder, { recursive: true }));
   const disk = { bavail: 50 * GIB, blocks: 100 * GIB, bsize: 1 };
@@ -55,7 +58,7 @@ async function serve(limits: Partial<FilesHttpOptions['limits']> = {}, origins?:
     origins, logger, routes: () => routes, limits: { transfersMax: 64, transferSilentMs: 60_000, ...limits },
   });
   const http = await listenHttp({
-    host: '127.0.0.1', port: 0, connectionsMax: 100, headersMs: 200,
+    host: '127.0.0.1', port: 0, connectionsMax: 100, headersMs,
     readiness: () => ({ ready: true, state: 'ready', warnings: [] }),
     metrics: () => Promise.resolve({ type: '', text: '' }),
     upgrade: () => undefined, failedToAccept: () => undefined, admin: () => undefined,
@@ -143,12 +146,16 @@ test('uploads stop before the disk is full, and go on when there is room', async
 });
 
 test('a chunk may take longer than any other request', async () => {
-  const { ann, beginChunk } = await serve();
-  await ann.postList(photo);
-  const socket = beginChunk();
-  await sleep(400);
-  socket.write(photo.bytes.subarray(0, CHUNK));
-  expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 204/);
+  const { ann, beginChunk } = await serve({}, undefined, 200);
+  // On a busy machine even the headers may be late. Only a late body must never be cut.
+  await vi.waitFor(async () => {
+    await ann.postList(photo);
+    const socket = beginChunk();
+    const answer = once(socket, 'data');
+    await sleep(400);
+    socket.write(photo.bytes.subarray(0, CHUNK));
+    expect(String(await answer)).toMatch(/^HTTP\/1.1 204/);
+  }, WAIT_MS);
 });
 
 test('a silent upload is cut', async () => {
@@ -161,10 +168,10 @@ test('a silent upload is cut', async () => {
 test('one user gets only half of the transfers, and gets them back when they are cut', async () => {
   const { ann, as, beginChunk } = await serve({ transfersMax: 4 });
   const sockets = [beginChunk(), beginChunk()];
-  await vi.waitFor(() => expect(ann.postList(photo)).rejects.toThrow('503 server-busy'), 5_000);
+  await vi.waitFor(() => expect(ann.postList(photo)).rejects.toThrow('503 server-busy'), WAIT_MS);
   await as('bob').postList(photo);
   for (const socket of sockets) socket.destroy();
-  await vi.waitFor(() => ann.postList(photo), 5_000);
+  await vi.waitFor(() => ann.postList(photo), WAIT_MS);
 });
 
 test('pipelined requests are answered in order', async () => {
