@@ -238,7 +238,7 @@ describe.concurrent('the cache', () => {
     await until(() => expect(replica.health.files?.hereBytes).toBe(700));
   });
 
-  test('a full disk empties the cache for a new file, and else gives store-full', async ({ expect, onTestFinished }) => {
+  test('a full disk empties the cache for a new file, however slowly, and else gives store-full', async ({ expect, onTestFinished }) => {
     const world = await deviceWorld({ onTestFinished });
     const { ids } = await world.filled(300);
     const folder = join(world.folder, 'ann');
@@ -250,7 +250,8 @@ describe.concurrent('the cache', () => {
       if (count < 4) chunks.put(place, piece, bytes, done);
       else queueMicrotask(() => done({ ok: false, error: full }));
     };
-    const storage: Storage = { open: (done) => real.open(done), chunks: { ...chunks, put } };
+    const remove: ChunkStore['remove'] = (place, done) => void pause(1_500).then(() => chunks.remove(place, done));
+    const storage: Storage = { open: (done) => real.open(done), chunks: { ...chunks, put, remove } };
     const ann = await world.device({ storage });
     await ann.photos.blob(ids[0] ?? '');
     ann.replica.goOffline();

@@ -26,10 +26,16 @@ export class Copies {
   readonly #best = new Map<string, string>();
   /** The places of all copies of each file. */
   readonly #places = new Map<string, Set<string>>();
+  #deletions = 0;
 
   constructor(out: FileOutputs, tell: (word: FileWord) => void) {
     this.#out = out;
     this.#tell = tell;
+  }
+
+  /** True while the store still has bytes of a copy that was removed. */
+  get isDeleting(): boolean {
+    return this.#deletions > 0;
   }
 
   /** If a file was added twice, or two tabs have fetched it, this is the copy that stays. */
@@ -53,7 +59,11 @@ export class Copies {
       this.all.delete(word.place);
       if (gone !== undefined) this.#forget(gone);
       // Each tab deletes the copy, because a write of its own may have crossed this word.
-      this.#out.store.remove(word.place, this.#reportFailure);
+      this.#deletions++;
+      this.#out.store.remove(word.place, (result) => {
+        this.#deletions--;
+        this.#reportFailure(result);
+      });
     } else if (word.kind === 'made' || word.kind === 'changed') {
       const { copy } = word;
       const known = this.all.get(copy.place);

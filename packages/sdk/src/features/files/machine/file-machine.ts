@@ -503,7 +503,8 @@ export class FileMachine implements Extension {
     if (first.ok) return;
     if (first.error.code !== 'store-full') throw first.error;
     this.#tell({ kind: 'full' });
-    yield* this.#sleep(RETRY_MS);
+    // A slow disk needs longer than one pause to delete the cache.
+    do yield* this.#sleep(RETRY_MS); while (this.#copies.isDeleting);
     yield* write();
   }
 
