@@ -1,6 +1,6 @@
 /**
- * Five browsers, each on a host of its own (../cluster/hosts.ts), lose first the server and then the
- * network. Nobody is left who could introduce them, so their own connections must recover.
+ * Five browsers, each on a host of its own (../cluster/hosts.ts), lose first the server and then
+ * the network. Nobody is left who could introduce them, so their own connections must recover.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

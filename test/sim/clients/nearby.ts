@@ -294,7 +294,7 @@ export class Nearby {
 
   #checkHealing(programs: readonly SimProgram[], space: SpaceId): void {
     for (const { process, host, peers } of this.#neighbours.values()) process.bound(() => peers.prepare(host.now()))();
-    // Nobody may answer at the fixed address, because it would heal the group whatever the links do.
+    // The fixed address would heal the group whatever the links do, so nobody answers there.
     this.#isOfficeShut = true;
     checkHealing({
       setting: this.#setting, splits: this.#splits, space,

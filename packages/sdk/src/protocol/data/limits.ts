@@ -489,8 +489,8 @@ export const addressCharsMax = KI;
 /** How many replicas with a fixed address a space can have. */
 export const fixedAddressesMax = 4;
 /**
- * Connections of one replica to others. As many silent ones are kept beside them. Most replicas have
- * about six, but one that has no room for a neighbour keeps two rings from merging.
+ * Connections of one replica to others. As many silent ones are kept beside them. Most replicas
+ * have about six, but one that has no room for a neighbour keeps two rings from merging.
  */
 export const peerLinksMax = 20;
 /** The same for a replica with a fixed address. All members may need it at the same time. */

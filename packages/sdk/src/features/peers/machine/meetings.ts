@@ -12,8 +12,8 @@
  * hears it. This restarts ICE on a new connection, which also works after a reload and in Node.
  *
  * A link by hand may be the only one between two parts of a group, each with a ring of its own. Its
- * ends then look up their own ids in the other ring, link by link (`#stepsIn`). There the members of
- * both parts find nearer neighbours, until the two rings are one.
+ * ends then look up their own ids in the other ring, link by link (`#stepsIn`). There the members
+ * of both parts find nearer neighbours, until the two rings are one.
  *
  * A replica with a fixed address needs no introducer. When the server is lost, all others connect
  * with it. Then it introduces them to each other, also those that have just started.
@@ -171,12 +171,12 @@ export class Meetings {
     const primary = this.#config.needsPrimary?.() === true
       ? [...this.#named.values()].flatMap((of) => of.get(space)?.primary ?? []) : [];
     const wanted = new Set([...primary, ...steps, ...near, ...lost].filter((one) => !isMet(one)));
-    const fingers = new Set([...this.#named.values()].flatMap((of) => of.get(space)?.fingers ?? []));
+    const fingers = [...this.#named.values()].flatMap((of) => of.get(space)?.fingers ?? []);
     const count = isAlone ? limits.peerLinksAlone : limits.peerLinksReady;
     for (let met = linked.size + this.#meetings.size + wanted.size; met < count; met++) {
       const strangers = others.filter((replica) => !isMet(replica) && !wanted.has(replica));
       // An older server names no fingers.
-      const far = strangers.filter((replica) => fingers.has(replica));
+      const far = strangers.filter((replica) => fingers.includes(replica));
       const among = far.length > 0 ? far : strangers;
       const drawn = among[Math.floor(this.#config.random() * among.length)];
       if (drawn !== undefined) wanted.add(drawn);
@@ -326,7 +326,7 @@ export class Meetings {
 export function nearestTo(replica: ReplicaId, others: readonly ReplicaId[]): readonly ReplicaId[] {
   if (others.length <= limits.presentMax) return others;
   const sorted = [...others].sort();
-  const ring = [...sorted.filter((one) => one > replica), ...sorted.filter((one) => one <= replica)];
+  const ring = [...sorted.filter((id) => id > replica), ...sorted.filter((id) => id <= replica)];
   return [...ring.slice(0, limits.presentMax / 2), ...ring.slice(-limits.presentMax / 2)];
 }
 

@@ -68,7 +68,7 @@ export interface PeerMachineConfig<A extends AppDefinition> {
 export interface GroupFrames {
   /** Both ends have announced the feature. May be called again for the same link. */
   met(link: LinkId, binding: LinkBinding, send: (frame: string) => void): void;
-  /** Returns true if the frame is one of the group. An `OxbowError` that it throws ends the link. */
+  /** Returns true for a frame of the group. An `OxbowError` that it throws ends the link. */
   frame(link: LinkId, text: string): boolean;
   gone(link: LinkId): void;
   /** `primary`: all members may call this replica. `seeker`: it needs a link to the primary. */

@@ -78,9 +78,9 @@ export class ServerLinks<A extends AppDefinition> {
     this.#config = config;
   }
 
-  /** True if no server has been there, or has answered, for a while. A short loss does not count. */
+  /** True if no server has been there or has answered for a while. A short loss does not count. */
   get areGone(): boolean {
-    if (this.#servers.size > 0) return [...this.#servers.keys()].every((link) => this.isSilent(link));
+    if (this.#servers.size > 0) return [...this.#servers.values()].every((to) => to.pulse.isSilent);
     return this.#config.machine.now >= this.#lostMs + limits.resumeMs;
   }
 
