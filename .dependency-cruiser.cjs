@@ -1,6 +1,7 @@
 /** The allowed directions of imports. They hold for imports of types, too. */
 const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group|files|keep))/';
 const test = '(\\.test\\.ts|\\.test-d\\.ts|/testing/)';
+const beyondTheServer = '^packages/(sdk/src/(?!(model|protocol|drivers/disk)/index\\.ts|model/(run/guard|several-spaces)\\.ts)|examples/)';
 
 /**
  * The rooms of a folder, from the lowest to the highest: a room imports from itself and from those
@@ -72,8 +73,14 @@ module.exports = {
     },
     {
       name: 'server-uses-model-protocol-and-disk-only', severity: 'error',
-      from: { path: '^packages/server/', pathNot: test },
-      to: { path: '^packages/(sdk/src/(?!(model|protocol|drivers/disk)/index\\.ts|model/(run/guard|several-spaces)\\.ts)|examples/)' },
+      from: { path: '^packages/server/', pathNot: `${test}|^packages/server/src/in-page/` },
+      to: { path: beyondTheServer },
+    },
+    {
+      // It implements an interface of `group()`, on a `Storage`.
+      name: 'server-in-a-page-adds-only-types', severity: 'error',
+      from: { path: '^packages/server/src/in-page/', pathNot: test },
+      to: { path: beyondTheServer, dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'paxos-carries-bytes', severity: 'error',
