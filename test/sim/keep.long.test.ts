@@ -1,4 +1,6 @@
-/** Simulates nodes that keep updates. `npm run sim -- --world keep --seeds A..B` runs more seeds. */
+/**
+ * Simulates nodes that keep updates. `npm run sim -- --world keep --seeds A..B` runs more seeds.
+ */
 import { expect, test } from 'vitest';
 import { runSeed } from './run.js';
 
