@@ -136,7 +136,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = inScene({ ...SCENE, snapshot
   {
     name: 'snapshot-counts-memory',
     what: 'the snapshot counts updates that a peer has only in memory',
-    file: 'packages/sdk/src/features/peers/machine/snapshot/markers.ts',
+    file: 'packages/sdk/src/features/peers/machine/markers.ts',
     find: 'else whenSaved(signed, saved);',
     put: 'else saved();',
   },

@@ -262,7 +262,7 @@ export interface Taken {
   readonly madeAt?: Readonly<Record<ReplicaId, number>> | undefined;
 }
 
-/** "Tell me what you have in this space." See features/peers/machine/snapshot/markers.ts. */
+/** "Tell me what you have in this space." See features/peers/machine/markers.ts. */
 export interface Marker {
   readonly kind: 'marker';
   readonly space: SpaceId;

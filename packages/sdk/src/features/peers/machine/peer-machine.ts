@@ -49,7 +49,7 @@ import { Signatures, type Proof } from './signatures.js';
 import {
   readSigned, writeSigned, type FileParts, type OwnInFile, type SignedPart,
 } from './signed-file.js';
-import { Markers } from './snapshot/markers.js';
+import { Markers } from './markers.js';
 import { SignedSpace, type SpaceNotes } from './space/signed-space.js';
 import { Talk, type TalkParts } from './talk.js';
 

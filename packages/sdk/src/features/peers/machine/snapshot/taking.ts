@@ -17,7 +17,7 @@ import type {
   DeviceNote, MissingDevice, PeerSnapshot, SnapshotOptions, SpaceNote,
 } from '../../../../replica/links/peer-snapshot.js';
 import type { OpenSpace } from '../../../../replica/space/open-space.js';
-import type { Markers, Timed } from './markers.js';
+import type { Markers, Timed } from '../markers.js';
 
 const TIMEOUT_MS = 5_000;
 /** The pause before the second markers. It doubles each time. */

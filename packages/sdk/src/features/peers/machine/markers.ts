@@ -8,20 +8,21 @@
  * note never crosses a replica that must not see it.
  *
  * Nobody waits for anybody here, so a silent link holds nothing up. Each note names the links of
- * its author. From these, the replica that has begun knows whose notes it lacks (taking.ts).
+ * its author. From these, the replica that has begun knows whose notes it lacks
+ * (snapshot/taking.ts).
  */
 import {
   profileOf, type Marker, type ReplicaId, type SignedNote, type SpaceId,
-} from '../../../../protocol/index.js';
-import * as limits from '../../../../protocol/data/limits.js';
-import { signableNote } from '../../../../protocol/wire/signed.js';
-import type { Note, NotedLink, UpdateRange } from '../../../../protocol/wire/snapshot-note.js';
-import type { MemberLinks } from '../../../../replica/links/member-links.js';
-import type { ReplicaMachine } from '../../../../replica/machine.js';
-import type { PeerEnd } from '../peer-end.js';
-import type { Signatures } from '../signatures.js';
-import type { SignedSpace } from '../space/signed-space.js';
-import type { TalkParts } from '../talk.js';
+} from '../../../protocol/index.js';
+import * as limits from '../../../protocol/data/limits.js';
+import { signableNote } from '../../../protocol/wire/signed.js';
+import type { Note, NotedLink, UpdateRange } from '../../../protocol/wire/snapshot-note.js';
+import type { MemberLinks } from '../../../replica/links/member-links.js';
+import type { ReplicaMachine } from '../../../replica/machine.js';
+import type { PeerEnd } from './peer-end.js';
+import type { Signatures } from './signatures.js';
+import type { SignedSpace } from './space/signed-space.js';
+import type { TalkParts } from './talk.js';
 
 export interface MarkerParts extends TalkParts {
   readonly machine: Pick<ReplicaMachine, 'replica' | 'user' | 'saveError' | 'turn' | 'nextNumber'>;
