@@ -94,7 +94,8 @@ function carryOut(order: ImportOrder, actor: SpaceActor, tools: TaskTools): Impo
     const items = from + order.lines.length;
     const effects = [...mustBeNew(writes, actor), importEffect({ id, items })];
     if (!actor.hasRoomFor(effects)) throw noRoom(actor);
-    // The commit with the mark comes last. If it is lost, lines that are taken again change nothing.
+    // The commit with the mark comes last. If it is lost, lines that are taken again change
+    // nothing.
     const lines = ledger.flatMap((line) => actor.commitLedgerLine(line, now()) ?? []);
     add(actor, [...lines, actor.commitImport(effects, now())]);
   } else if (step === 'end' && mark?.items === from) {
@@ -107,7 +108,8 @@ function carryOut(order: ImportOrder, actor: SpaceActor, tools: TaskTools): Impo
   return progress();
 }
 
-function mustSuit({ app, version = 1 }: ImportOrder, { space }: SpaceActor, config: NodeConfig): void {
+function mustSuit(order: ImportOrder, { space }: SpaceActor, config: NodeConfig): void {
+  const { app, version = 1 } = order;
   const outdated = config.unreadableBy(IMPORT_FORMAT);
   if (outdated.length > 0) {
     throw new OxbowError('nodes-outdated', `These nodes have not said that they know imports: ${outdated.join(', ')}. Update and start them.`);
@@ -154,7 +156,8 @@ function itemsOf(order: ImportOrder, actor: SpaceActor, config: NodeConfig) {
     // This server has none of the bytes that these rows speak of.
     if (table === FILE_TABLE && key !== undefined) continue;
     let effect = key !== undefined
-      ? { table, key, row } : asApp(() => effectOfPlain(item, number, app.shapes.get(table), rules));
+      ? { table, key, row }
+      : asApp(() => effectOfPlain(item, number, app.shapes.get(table), rules));
     if (table.startsWith('.') && !OWN_TABLES.includes(table)) {
       throw badLine(number, `has a row of '${table}', which this server does not know. Update the server.`);
     }

@@ -391,8 +391,8 @@ export class NodeServer implements OxbowServer {
       preview: (order) => this.#node?.engine.preview(order) ?? STARTING,
       erasedBy: async (place) => this.#node?.engine.erasedBy(place) ?? [],
       files: this.#fileAdmin,
-      import: (space, order) =>
-        new Promise((done) => (this.#node ? this.#node.import(space, order, done) : done(STARTING))),
+      import: (space, order) => new Promise((done) =>
+        (this.#node ? this.#node.import(space, order, done) : done(STARTING))),
     };
   }
 

@@ -104,7 +104,9 @@ export class NodeQuestions {
       done(answer && ('files' in answer || 'code' in answer) ? answer : undefined));
   }
 
-  askForImport(node: string, question: ImportQuestion, done: (answer?: ImportAnswer) => void): void {
+  askForImport(
+    node: string, question: ImportQuestion, done: (answer?: ImportAnswer) => void,
+  ): void {
     this.#ask(node, question, IMPORT_MS, (answer) =>
       done(answer && 'imported' in answer ? answer.imported : undefined));
   }

@@ -62,6 +62,6 @@ const NO_MEMBER: Refusal = {
 
 const verifierOf = (options: ServeOptions, clock: HostClock): Verifier => ({
   warnings: [],
-  verify: (token, _replica, done) =>
-    clock.soon(() => done((token === undefined ? undefined : options.claimsOf(token)) ?? NO_MEMBER)),
+  verify: (token, _replica, done) => clock.soon(() =>
+    done((token === undefined ? undefined : options.claimsOf(token)) ?? NO_MEMBER)),
 });

@@ -163,8 +163,8 @@ export class Ledger {
   }
 
   /**
-   * For an import: the next update of the replica will be the one with this number. Returns false if
-   * it has come that far already, or if one of its updates is not chosen yet.
+   * For an import: the next update of the replica will be the one with this number. Returns false
+   * if it has come that far already, or if one of its updates is not chosen yet.
    */
   skipTo({ replica, seq, user }: LedgerLine): boolean {
     const line = this.#lines.get(replica);

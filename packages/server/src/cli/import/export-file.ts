@@ -1,6 +1,7 @@
 /**
- * Reads a file for `oxbow space import` (space/import/export-lines.ts), and checks that it is whole.
- * Memory does not grow with the rows, so the command reads the file once for each of its steps.
+ * Reads a file for `oxbow space import` (space/import/export-lines.ts), and checks that it is
+ * whole. Memory does not grow with the rows, so the command reads the file once for each of its
+ * steps.
  */
 import { createHash } from 'node:crypto';
 import { FORM_TABLE, formIn } from '@oxbow/sdk/model';

@@ -1,6 +1,7 @@
 /**
- * Cuts the bytes of a file into lines, in bounded memory. The file may have passed through an editor
- * or a shell: Notepad adds a byte order mark and CRLF, and `>` in Windows PowerShell writes UTF-16.
+ * Cuts the bytes of a file into lines, in bounded memory. The file may have passed through an
+ * editor or a shell: Notepad adds a byte order mark and CRLF, and `>` in Windows PowerShell writes
+ * UTF-16.
  */
 import { limits, OxbowError } from '@oxbow/sdk/protocol';
 import type { NumberedLine } from '../../group/import-task.js';

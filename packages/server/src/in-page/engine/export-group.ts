@@ -56,7 +56,9 @@ function* linesOf(space: SpaceId, stored: StoredSpace, app: AppDefinition): Gene
   while (!outcomes.isWritten) tables.apply(outcomes.take(csn));
 
   yield JSON.stringify({ space, outcomesSince: outcomes.since });
-  for (const { table, key, row } of rows) if (table !== OUTCOME_TABLE) yield rowLine(table, row, key);
+  for (const { table, key, row } of rows) {
+    if (table !== OUTCOME_TABLE) yield rowLine(table, row, key);
+  }
   for (const [key, row] of tables.rows(OUTCOME_TABLE)) {
     if (key !== COVERAGE_KEY) yield rowLine(OUTCOME_TABLE, row, key);
   }

@@ -1,6 +1,6 @@
 /**
- * The server's own code for a primary in a page: one `GroupHost` on a `PageStore`. The caller brings
- * the connections and checks the tokens. Nothing here or below needs a module of Node.
+ * The server's own code for a primary in a page: one `GroupHost` on a `PageStore`. The caller
+ * brings the connections and checks the tokens. Nothing here or below needs a module of Node.
  *
  * It does not use `Node`, whose router and store for files a page would load and never run.
  */

@@ -89,12 +89,12 @@ export class PageStore implements GroupStore {
   #take(pairs: readonly Pair[]): OxbowError | undefined {
     try {
       for (const [key, value] of pairs) {
+        const read: unknown = JSON.parse(value);
         // reason: only this class writes these records.
-        if (key === PLACE_KEY) this.#place = JSON.parse(value) as Place;
+        if (key === PLACE_KEY) this.#place = read as Place;
+        else if (key === NOTE_KEY) this.#note = String(read);
         // reason: as above.
-        else if (key === NOTE_KEY) this.#note = JSON.parse(value) as string;
-        // reason: as above.
-        else this.#heads.set(key.slice(HEAD_PREFIX.length) as SpaceId, JSON.parse(value) as SpaceHead);
+        else this.#heads.set(key.slice(HEAD_PREFIX.length) as SpaceId, read as SpaceHead);
       }
     } catch (cause) {
       if (this.#place.format <= PAGE_FORMAT) return damaged('the list of spaces', cause);
@@ -136,7 +136,8 @@ export class PageStore implements GroupStore {
     }
     const write = (turn: Turn<void>, old: readonly string[]): void => {
       const place = { ...this.#place, history };
-      const writes = old.map((key): Write => [key, null]).concat(images?.flatMap(writesOfImage) ?? []);
+      const writes = old.map((key): Write => [key, null])
+        .concat(images?.flatMap(writesOfImage) ?? []);
       writes.push([PLACE_KEY, JSON.stringify(place)]);
       if (note !== undefined) writes.push([NOTE_KEY, JSON.stringify(note)]);
       this.#write(writes, turn, () => {

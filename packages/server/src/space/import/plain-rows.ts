@@ -65,7 +65,8 @@ const GUESSES: readonly Guess[] = [
 function restoreTypes(row: Row, issuesOf: () => readonly Issue[]): void {
   let issues = issuesOf();
   for (const guess of GUESSES) {
-    if (tryTypes(row, issues.map(({ path }) => path), guess, issuesOf).length > 0) issues = issuesOf();
+    const paths = issues.map(({ path }) => path);
+    if (tryTypes(row, paths, guess, issuesOf).length > 0) issues = issuesOf();
   }
 }
 
@@ -73,7 +74,9 @@ function restoreTypes(row: Row, issuesOf: () => readonly Issue[]): void {
  * Changes the values at all paths, and puts back those that the schema then refuses. It asks the
  * schema only once, because a row may have thousands of dates. Returns the changes that stay.
  */
-function tryTypes(row: Row, paths: readonly Path[], guess: Guess, issuesOf: () => readonly Issue[]) {
+function tryTypes(
+  row: Row, paths: readonly Path[], guess: Guess, issuesOf: () => readonly Issue[],
+): readonly { readonly path: Path; readonly undo: () => void }[] {
   const changes = paths.flatMap((path) => {
     const [holder = {}, step = ''] = [holderOf(row, path), path.at(-1)];
     const before = holder[step];
@@ -96,7 +99,7 @@ const startsOf = (path: Path): string[] => path.map((_, at) => path.slice(0, at 
 function issuesIn({ schema }: TableShape, row: Row): readonly Issue[] {
   try {
     const result = schema?.['~standard'].validate(row);
-    if (result instanceof Promise) throw new Error('the schema is not synchronous');
+    if (result && 'then' in result) throw new Error('the schema is not synchronous');
     return (result?.issues ?? []).map(({ path = [], message }) => ({
       message,
       path: path.map((part) => (typeof part === 'object' ? part.key : part))

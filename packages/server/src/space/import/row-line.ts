@@ -1,7 +1,7 @@
 /**
  * A row as one line of JSON that people can read: `{"table":"event","row":{…}}`. Dates and bigints
- * are texts there, and sets and maps are lists. If that loses something, or a text looks like a date,
- * the line also has `types`: the path and type of each such value, inner ones first.
+ * are texts there, and sets and maps are lists. If that loses something, or a text looks like a
+ * date, the line also has `types`: the path and type of each such value, inner ones first.
  */
 import type { KeyText, Row, Value } from '@oxbow/sdk/protocol';
 
