@@ -67,6 +67,13 @@ it.each([
   await expect(read(file(), 36)).rejects.toMatchObject({ code: 'import-invalid', message: expect.stringContaining(message) });
 });
 
+it('a date that was edited may have any zone, but must have one, and must exist', () => {
+  const lineWith = (at: string) =>
+    readExportLine(JSON.stringify({ table: 'room', row: { at }, types: [[['at'], 'Date']] }), 1);
+  expect(lineWith('1970-01-01 05:30:01+05:30')).toMatchObject({ row: { at: new Date(1_000) } });
+  for (const at of ['1970-01-01T00:00:00', '1970-02-30T00:00:00Z']) expect(() => lineWith(at)).toThrow('`types`');
+});
+
 it('a line without end is refused before it fills the memory', async () => {
   function* endless(): Generator<Buffer> {
     for (;;) yield Buffer.alloc(LINE_CHARS_MAX / 2, 'x');

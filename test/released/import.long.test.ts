@@ -58,7 +58,6 @@ test('a file of the released build is imported once all nodes are updated, and i
   await vi.waitFor(() => load(0), WAIT);
 
   const copy = await replica.open('copy');
-  replica.wake();
   // Without a schema, nothing says that the list was a set.
   await expect.poll(() => copy.query((tx) => tx.booking.all()), WAIT).toEqual([{ ...booking, edits: 0, guests: [] }]);
   expect(await copy.mutate.retitle({ id: '1', title: 'new' }).until('committed')).toMatchObject({ kind: 'applied' });

@@ -88,7 +88,7 @@ function readRow(table: string, { key, row, types }: Fields, number: number): Ro
     throw badLine(number, `has no object in \`row\`, or no text in \`key\`. ${AGAIN}`);
   }
   if (types !== undefined && !applyTypes(row, types)) {
-    throw badLine(number, 'has `types` that do not fit its row. If you have changed the row, change them, too.');
+    throw badLine(number, 'has `types` that do not fit its row. If you have changed the row, change them, too. A date needs its zone, as in 2030-01-31T12:00:00Z.');
   }
   mustBeStorable({ table, key: key ?? '', row: asRow(row) }, number);
   const hasTypes = types !== undefined || key !== undefined;
@@ -105,7 +105,8 @@ export function mustBeStorable(
     decodeEffects(text);
     return text.length;
   } catch (error) {
-    throw badLine(number, `has a row that cannot be stored: ${errorMessage(error)}`);
+    const cause = error instanceof OxbowError ? error.cause ?? error : error;
+    throw badLine(number, `has a row that cannot be stored: ${errorMessage(cause)}`);
   }
 }
 

@@ -63,13 +63,23 @@ const isPair = (item: unknown): item is [unknown, unknown] =>
 
 /** Returns a list with the value of this type, or an empty one if the JSON does not fit. */
 export function asType(json: unknown, type: string): readonly unknown[] {
-  if (type === 'Date') return looksLikeDate(json) ? [new Date(json)] : [];
+  if (type === 'Date') return looksLikeDate(json) ? [new Date(json)] : editedDate(json);
   if (type === 'bigint') return typeof json === 'string' && /^-?\d{1,4096}$/.test(json) ? [BigInt(json)] : [];
   if (type === 'Set') return Array.isArray(json) ? [new Set(json)] : [];
   if (type === 'Map') return Array.isArray(json) && json.every(isPair) ? [new Map(json)] : [];
   if (type === 'undefined') return json === undefined || json === null ? [undefined] : [];
   if (type === '-0') return json === 0 ? [-0] : [];
   return NUMBERS.includes(type) && json === null ? [Number(type)] : [];
+}
+
+/** RFC 3339. Without its zone, a time would be ambiguous. */
+const EDITED_DATE = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:\.\d{1,3})?(?:Z|[+-]\d\d:\d\d))$/;
+
+function editedDate(json: unknown): readonly Date[] {
+  const [, day, time] = (typeof json === 'string' ? EDITED_DATE.exec(json) : undefined) ?? [];
+  const date = new Date(`${day}T${time}`);
+  // `Date` takes 30 February for a day in March.
+  return looksLikeDate(`${day}T00:00:00.000Z`) && !Number.isNaN(date.getTime()) ? [date] : [];
 }
 
 /** Gives the values in `row` their types. Returns false if `types` does not fit the row. */
