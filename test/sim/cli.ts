@@ -22,6 +22,7 @@
  * --regrouping 1 is given, too. --role locks|jobs|feed|reports: they play only this one.
  * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
  * --world keep: the nodes keep updates while the majority is lost (keep/).
+ * --serverless 1: there is no server. A device is the primary, and deputies take over (serverless/).
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and
@@ -31,7 +32,8 @@
  * --world healing (six such programs whose links fall silent, see healing.ts),
  * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1),
  * --world members (programs and one server, with --members 1), --world regrouping
- * (--regrouping 1), --world backends (--backends 1), --world presence, --world files (--uploads 1).
+ * (--regrouping 1), --world backends (--backends 1), --world presence, --world files (--uploads 1),
+ * --world serverless (--serverless 1).
  */
 import { parseArgs } from 'node:util';
 import { ROLE_NAMES } from './backends/draw.js';
@@ -47,13 +49,14 @@ import type { Scene } from './swarm.js';
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--regrouping N] ' +
-  '[--backends N] [--presence N] [--role NAME] [--uploads N] [--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--presence N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
   ['members', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
+  ['serverless', 0, 1],
 ] as const;
 
 const WORLDS: Readonly<Record<string, Scene>> = {
@@ -74,6 +77,7 @@ const WORLDS: Readonly<Record<string, Scene>> = {
   snapshots: { snapshots: 1 },
   files: { uploads: 1 },
   keep: { keep: 1 },
+  serverless: { serverless: 1 },
 };
 
 function misused(problem: string): never {
@@ -107,6 +111,7 @@ function parsed() {
         presence: { type: 'string' },
         snapshots: { type: 'string' },
         uploads: { type: 'string' },
+        serverless: { type: 'string' },
         outage: { type: 'string' },
         role: { type: 'string' },
         world: { type: 'string' },
@@ -163,12 +168,12 @@ function sweep(from: number, to: number): void {
   const started = process.cpuUsage();
   const sum = { mutations: 0, commits: 0, doneAgain: 0 };
   const kills = new Map(STEPS.map((step) => [step, 0]));
-  const files = new Map<string, number>();
+  const counts = new Map<string, number>();
   for (let seed = from; seed <= to; seed++) {
     const result = runSeed(seed, { scene });
     if (result.violation !== undefined) failed(result);
     for (const key of ['mutations', 'commits', 'doneAgain'] as const) sum[key] += result[key];
-    for (const [what, count] of Object.entries(result.files ?? {})) files.set(what, (files.get(what) ?? 0) + count);
+    for (const [what, count] of Object.entries(result.files ?? result.deeds)) counts.set(what, (counts.get(what) ?? 0) + count);
     for (const step of result.killedAt) kills.set(step, (kills.get(step) ?? 0) + 1);
     if ((seed - from + 1) % 100 === 0) console.log(`  ${seed - from + 1} seeds, ${sum.mutations} mutations`);
   }
@@ -177,7 +182,7 @@ function sweep(from: number, to: number): void {
     `${to - from + 1} seeds hold: ${sum.mutations} mutations, ${sum.commits} commits, ` +
     `${sum.doneAgain} done again, ${((user + system) / 1e6).toFixed(1)} s of processor time`,
   );
-  if (files.size > 0) console.log(`files: ${[...files].map(([what, count]) => `${count} ${what}`).join(', ')}`);
+  if (counts.size > 0) console.log([...counts].map(([what, count]) => `${count} ${what}`).join(', '));
   if (scene.regrouping === 1) console.log(`kills: ${[...kills].map(([step, count]) => `${count} at ${step}`).join(', ')}`);
 }
 

@@ -36,6 +36,9 @@ import { FileWorld } from './files/file-world.js';
 import { KeepWorld } from './keep/keep-world.js';
 import { certifierOf } from './mesh.js';
 import type { Step } from './regrouping.js';
+import { Devices } from './serverless/devices.js';
+import { Unpromised } from './serverless/histories.js';
+import { People, type Deeds } from './serverless/people.js';
 import { DatabaseServers } from './servers/database-servers.js';
 import { Rights } from './servers/rights.js';
 import { Servers } from './servers/servers.js';
@@ -72,6 +75,8 @@ export interface RunResult {
   readonly files: FileCounts | undefined;
   /** How many updates were committed from the files of nodes alone (keep/). */
   readonly keptUpdates?: number | undefined;
+  /** What people have done in a group without a server. */
+  readonly deeds: Deeds;
   readonly log: readonly string[];
 }
 
@@ -89,23 +94,28 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
   world.trace(`swarm ${JSON.stringify(swarm)}`);
   const run = new Run({ world, random, swarm });
   let violation: string | undefined;
+  const resultOf = (more?: Deeds): RunResult => {
+    const { figures } = run;
+    const { traceHash, events, log } = world;
+    return { seed, violation, traceHash, events, log, ...figures, deeds: { ...figures.deeds, ...more } };
+  };
   try {
     run.play();
   } catch (error) {
     if (!(error instanceof Error)) throw error;
+    if (error instanceof Unpromised) return resultOf({ 'run that ended early': 1 });
     violation = error instanceof Violation ? error.message : error.stack ?? error.message;
     // Trace the message without the stack. The stack depends on the caller of `runSeed`, and two
     // runs of one seed must have the same trace.
     world.trace(`VIOLATION ${error.message}`);
   }
-  return {
-    seed, violation, traceHash: world.traceHash, events: world.events, log: world.log, ...run.figures,
-  };
+  return resultOf();
 }
 
 class Run {
   readonly #setting: Setting;
-  readonly #servers: Servers | DatabaseServers;
+  readonly #servers: Servers | DatabaseServers | People;
+  readonly #devices: Devices | undefined;
   readonly #programs: Programs;
   readonly #browsers: Browsers;
   readonly #presences: Presences | undefined;
@@ -134,12 +144,14 @@ class Run {
       addresses: Array.from({ length: swarm.servers.count }, (_, index) => `ws://n${index + 1}`),
       truths, parts: new Parts(truths), moments: new Moments(events), timestamps: new TimestampChecks(),
       authors: new Authors(world, truths), access, files: () => this.#files, keepOf: (server) => this.#keep?.partOf(server),
+      serverless: () => this.#devices,
       rights: new Rights({
         world, swarm, access, random: random.fork('rights'),
         cut: (user) => network.cutWhere((client) => userNamed(client) === user, 'other rights'),
       }),
       orders: new Map(hasReads(swarm) ? swarm.spaces.map((space) => [space, new OrderHistory(events)]) : []),
     };
+    this.#devices = swarm.serverless && new Devices(this.#setting, swarm.serverless);
     this.#programs = new Programs(this.#setting);
     this.#browsers = new Browsers(this.#setting, this.#programs.nearby);
     this.#presences = swarm.presence && new Presences(this.#setting, () => [...this.#programs.devices, ...this.#browsers.devices]);
@@ -148,14 +160,27 @@ class Run {
     this.#files = swarm.uploads && new FileWorld(this.#setting, swarm.uploads);
     const clients = (): readonly string[] =>
       [...this.#programs.names, ...this.#browsers.names, ...this.#backends?.names ?? [], ...this.#files?.names ?? []];
-    this.#servers = swarm.database === undefined
+    this.#servers = this.#people() ?? (swarm.database === undefined
       ? new Servers(this.#setting, clients, () => this.#programs.customers)
-      : new DatabaseServers(this.#setting, swarm.database, clients);
+      : new DatabaseServers(this.#setting, swarm.database, clients));
     this.#parts = [this.#servers, this.#programs, this.#browsers, this.#backends, this.#files]
       .filter((part) => part !== undefined);
   }
 
-  get figures(): Pick<RunResult, 'mutations' | 'commits' | 'doneAgain' | 'pastReads' | 'killedAt' | 'files' | 'keptUpdates'> {
+  /** Undefined: the run has servers. */
+  #people(): People | undefined {
+    const [setting, devices, { nearby }] = [this.#setting, this.#devices, this.#programs];
+    const swarm = setting.swarm.serverless;
+    return swarm && devices && nearby && new People({
+      setting, swarm, devices, nearby, names: [...this.#programs.names, ...this.#browsers.profiles],
+      switchOff: (device, meanMs) => {
+        this.#programs.switchOff(device, meanMs);
+        this.#browsers.switchOff(device);
+      },
+    });
+  }
+
+  get figures(): Omit<RunResult, 'seed' | 'violation' | 'traceHash' | 'events' | 'log'> {
     const truths = [...this.#setting.truths.values()];
     const sum = (of: (truth: Truth) => number): number => truths.reduce((all, truth) => all + of(truth), 0);
     return {
@@ -165,6 +190,7 @@ class Run {
       pastReads: this.#setting.moments.pastReads,
       files: this.#files?.checks.counts,
       keptUpdates: this.#keep?.checked,
+      deeds: this.#servers instanceof People ? this.#servers.deeds : {},
       killedAt: this.#servers instanceof Servers ? this.#servers.killedAt : [],
     };
   }

@@ -13,6 +13,7 @@ import type { Certifier } from '../../packages/server/src/clients/certifier.js';
 import type { ServingEngine } from '../../packages/server/src/engine/engine.js';
 import type { FileDrivers } from '../../packages/server/src/host/node-files.js';
 import type { Node, NodeParts } from '../../packages/server/src/host/node.js';
+import type { Devices } from './serverless/devices.js';
 import type { Rights } from './servers/rights.js';
 import type { Swarm } from './swarm.js';
 import type { Network } from './world/network.js';
@@ -55,6 +56,8 @@ export interface Setting {
   readonly files: () => ServerFiles | undefined;
   /** What a server needs to keep updates (keep/keep-world.ts). Default: it keeps none. */
   readonly keepOf?: (server: Process) => NodeParts['keep'];
+  /** Undefined: the run has servers from its start. */
+  readonly serverless: () => Devices | undefined;
 }
 
 /** Where the servers keep the chunks of files (files/file-world.ts). */

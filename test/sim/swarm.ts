@@ -13,6 +13,7 @@ import {
   DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
 import { AROUND, drawUploads, type FileSwarm } from './files/draw.js';
+import { drawServerless, type Serverless } from './serverless/draw.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMembers, SITE_SPACES, type Members } from './members.js';
 import { drawKeep, type KeepSwarm } from './keep/draw.js';
@@ -66,6 +67,8 @@ export interface Scene extends SharingScene {
   readonly uploads?: number;
   /** 1: the nodes keep updates while the majority is lost (keep/). */
   readonly keep?: number;
+  /** 1: there is no server, and a device is the primary (serverless/). */
+  readonly serverless?: number;
   /** The lasting fault at the end of a run with several servers (outage.ts). */
   readonly outage?: Outage | 'none';
   /** These faults replace those that the seed draws. */
@@ -73,7 +76,7 @@ export interface Scene extends SharingScene {
 }
 
 type SceneFaults =
-  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'members' | 'regrouping' | 'backends' | 'uploads' | 'keep' | 'outage' | 'database'>> & {
+  Partial<Omit<Swarm, 'app' | 'servers' | 'programs' | 'browsers' | 'mesh' | 'sharing' | 'members' | 'regrouping' | 'backends' | 'uploads' | 'keep' | 'serverless' | 'outage' | 'database'>> & {
     /** Fields that are missing here get the values for an app that does not change. */
     readonly app?: Partial<AppChanges>;
     readonly servers?: Partial<Omit<ServerSwarm, 'paxos'>> & { readonly paxos?: Partial<PaxosLimits> };
@@ -86,6 +89,7 @@ type SceneFaults =
     readonly backends?: Partial<BackendSwarm>;
     readonly uploads?: Partial<FileSwarm>;
     readonly keep?: Partial<KeepSwarm>;
+    readonly serverless?: Partial<Serverless>;
     readonly database?: Partial<DatabaseSwarm>;
   };
 
@@ -135,6 +139,8 @@ export interface Swarm {
   /** Missing: the app has no files. */
   readonly uploads?: FileSwarm;
   readonly keep?: KeepSwarm;
+  /** Missing: the run has servers from its start. */
+  readonly serverless?: Serverless;
   readonly outage: Outage | undefined;
   /** Undefined: the servers use the embedded engine. */
   readonly database: DatabaseSwarm | undefined;
@@ -392,6 +398,7 @@ const CALM_MS = 1_500;
 const MEMBERS_TURMOIL_MS = [5_000, 10_000] as const;
 const REGROUPING_MS = [1_500, 3_000] as const;
 const BACKENDS_MS = [5_000, 9_000] as const;
+const SERVERLESS_MS = [12_000, 25_000] as const;
 const DIVIDED_AT_MS = 1_200;
 /** The fields that say how often a fault happens, and how many of them a regrouping run keeps. */
 const RATE = /EveryMs$|^(crashInSync|loss|reordering|holes)$/;
@@ -425,18 +432,20 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
     return drawSwarm(random, { servers: 1, programs, ...scene, browsers: 0, peers: 1, snapshots: 0, faults });
   }
   const draw = scene.uploads === 1 ? drawWithUploads : scene.keep === 1 ? drawWithKeep
+    : scene.serverless === 1 ? drawWithoutServer
     : scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping
     : scene.backends === 1 ? drawWithBackends : drawAll;
   const bare = draw(random, scene);
   const all = scene.backends === 1 ? plusBackends(bare, random, scene) : bare;
   const drawn = all.database === undefined ? all : slowedDown(all);
-  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, uploads, keep, ...others } = scene.faults ?? {};
+  const { app, servers, programs, browsers, mesh, sharing, members, database, regrouping, backends, uploads, keep, serverless, ...others } = scene.faults ?? {};
   return {
     ...drawn, ...others,
     ...(drawn.regrouping && { regrouping: { ...drawn.regrouping, ...regrouping } }),
     ...(drawn.backends && { backends: { ...drawn.backends, ...backends } }),
     ...(drawn.keep && { keep: { ...drawn.keep, ...keep } }),
     ...(drawn.uploads && { uploads: { ...drawn.uploads, ...uploads } }),
+    ...(drawn.serverless && { serverless: { ...drawn.serverless, ...serverless } }),
     app: app === undefined ? drawn.app : { ...STEADY_APP, ...app },
     servers: { ...drawn.servers, ...servers, paxos: { ...drawn.servers.paxos, ...servers?.paxos } },
     programs: { ...drawn.programs, ...programs },
@@ -642,6 +651,39 @@ function drawWithKeep(random: Random, scene: Scene): Swarm {
   };
 }
 
+/**
+ * The devices are a mesh of programs and browsers, with their usual faults. The server runs only
+ * if the group moves there at the end. A primary signs in JavaScript, so people write less often.
+ */
+function drawWithoutServer(random: Random, scene: Scene): Swarm {
+  const dice = random.fork('around serverless');
+  const turmoilMs = dice.int(...SERVERLESS_MS);
+  const browsers = scene.browsers ?? dice.pick([0, 0, 1, 2]);
+  const all = drawAll(random, {
+    programs: dice.int(3, 6) - browsers, sharing: 0, ...scene, browsers, servers: 1, peers: 1,
+    faults: { turmoilMs, ...scene.faults },
+  });
+  const few = keepingFew(dice, 0.7);
+  return {
+    ...all, serverless: drawServerless(random.fork('serverless')),
+    // To a device, each new view is a server that was restored. People decide when that happens.
+    restore: { backupAtMs: Infinity, restoreAfterMs: 0, deaf: 0 },
+    outage: scene.outage !== 'none' && (scene.outage !== undefined || dice.chance(0.4)) ? 'node' : undefined,
+    app: { ...STEADY_APP, pins: all.app.pins },
+    money: { ...all.money, swapEveryMs: 0, countEveryMs: 0, few: 0 },
+    mutateEveryMs: 1_000, burst: Math.min(all.burst, 3), titleChars: 0,
+    network: { ...all.network, carriedChars: 0 },
+    programs: { ...few(all.programs), isCopied: false, runs: NO_RUNS, files: NO_FILES },
+    browsers: {
+      ...all.browsers, store: { ...all.browsers.store, deletedEveryMs: 0, evicted: 0 },
+    },
+    mesh: all.mesh && {
+      ...all.mesh, aloneEveryMs: 0, aloneFromMs: Infinity, hasNewcomer: false, revoked: undefined,
+      isGathering: false, liars: dice.maybe(0.5, 1),
+    },
+  };
+}
+
 function drawAll(random: Random, scene: Scene): Swarm {
   const counts = drawCounts(random.fork('counts'), scene);
   const database = scene.postgres === 1
@@ -723,7 +765,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

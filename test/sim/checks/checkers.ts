@@ -82,10 +82,10 @@ export class Truth {
   /** The deletions of the space: the csn, the server's time, virtual time. */
   readonly deletions: { readonly csn: number; readonly at: number; readonly chosenMs: number }[] = [];
   /**
-   * The commits from before the server was last restored from a backup, with the id of their
-   * history. Undefined if the server was never restored.
+   * The commits from before each restore of the server, the newest restore first. In a group
+   * without a server, histories branch, and these are all the other ones.
    */
-  #former: { readonly history: string; readonly truth: Truth } | undefined;
+  formers: readonly { readonly history: string; readonly truth: Truth }[] = [];
 
   constructor(options: TruthOptions = {}) {
     this.#options = options;
@@ -107,7 +107,7 @@ export class Truth {
     const restored = new Truth(this.#options);
     restored.#wokeAt = this.#wokeAt;
     for (const entry of this.entries.slice(0, csn)) restored.chosen(entry, 0);
-    restored.#former = { history, truth: this };
+    restored.formers = [{ history, truth: this }, ...this.formers];
     restored.doneAgain = this.doneAgain;
     return restored;
   }
@@ -121,17 +121,12 @@ export class Truth {
     return former?.truth ?? this;
   }
 
-  /** The commits from before each restore of the server, the newest restore first. */
-  get formers(): readonly { readonly history: string; readonly truth: Truth }[] {
-    return this.#former === undefined ? [] : [this.#former, ...this.#former.truth.formers];
-  }
-
   /**
    * True if the update was ever committed. It may have been removed again when the server was
    * restored from a backup.
    */
   everHeld(key: string): boolean {
-    return this.csnByUpdate.has(key) || this.#former?.truth.everHeld(key) === true;
+    return this.csnByUpdate.has(key) || this.formers.some(({ truth }) => truth.csnByUpdate.has(key));
   }
 
   /** True if the update was ever committed, even under a new id. `key` is its first id. */

@@ -59,6 +59,10 @@ export class Browsers implements Part {
     return this.#tabs.map(({ name }) => name);
   }
 
+  get profiles(): readonly string[] {
+    return this.#profiles.map(({ name }) => name);
+  }
+
   get customers(): readonly Customer[] {
     return this.#tabs.filter(({ canWrite }) => canWrite);
   }
@@ -187,6 +191,11 @@ export class Browsers implements Part {
       anyTab()?.goOffline();
       turmoil.later(1_500, () => anyTab()?.goOnline());
     });
+  }
+
+  /** Ends the browser of the profile with this name, if there is one. */
+  switchOff(name: string): void {
+    for (const profile of this.#profiles) if (profile.name === name) this.#quit(profile);
   }
 
   /** The user reloads one of the pages. */

@@ -7,6 +7,7 @@ import {
   encodePeerMessage, encodeUpdate, isPeerFrame, isSignedUpdate, signableUpdate,
   type ReplicaId, type SignedCommits, type SignedUpdate, type SignedUpdates, type SpaceId, type Update,
 } from '@oxbow/sdk/protocol';
+import { isGroupFrame } from '../../../packages/sdk/src/features/group/machine/frames.js';
 import type { SigningKey } from '../../../packages/server/src/drivers/peers/ed25519.js';
 import type { Random } from '../world/random.js';
 import { app } from './app.js';
@@ -43,6 +44,8 @@ export class Liar {
 
   /** Returns the frames that leave instead of this one. */
   tell(frame: string, user: string): readonly string[] {
+    // serverless/liars.ts has the lies of a group.
+    if (isGroupFrame(frame)) return [frame];
     const { random, lies } = this.#parts;
     const message = isPeerFrame(frame) ? decodePeerMessage(frame) : decodeMessage(frame);
     const lie = random.chance(OFTEN) ? random.pick(lies) : undefined;

@@ -25,7 +25,7 @@ import { SnapshotChecks } from '../checks/snapshot.js';
 import { isSignedOnce, type Mesh } from '../mesh.js';
 import type { Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
-import { userOf } from '../world/network.js';
+import { deviceNamed, userOf } from '../world/network.js';
 import type { Turmoil } from '../world/turmoil.js';
 import type { Process } from '../world/world.js';
 import type { app } from './app.js';
@@ -136,7 +136,7 @@ export class Nearby {
 
   /** The tabs of a browser share their keys. Their names begin with that of their profile. */
   #keysOf(process: string): Map<ReplicaId, SigningKey> {
-    const name = /^p\d+/.exec(process)?.[0] ?? process;
+    const name = deviceNamed(process);
     const keys = this.#keys.get(name) ?? new Map<ReplicaId, SigningKey>();
     this.#keys.set(name, keys);
     return keys;
@@ -201,6 +201,20 @@ export class Nearby {
     this.#neighbours.delete(name);
     this.#checks.crashed(name);
     for (const { link } of [...neighbour?.links.values() ?? []]) link.cut();
+  }
+
+  /** Connects two programs or tabs, unless they have a connection. */
+  link(one: string, other: string): void {
+    const [a, b] = [this.#neighbours.get(one), this.#neighbours.get(other)];
+    if (a === undefined || b === undefined) return;
+    if (![...a.links.values()].some((end) => end.link.otherThan(end).of === b)) this.#connect(a, b);
+  }
+
+  /** Separates these devices from all others, until the next call. */
+  isolate(devices: readonly string[]): void {
+    this.#setting.world.trace(`cut off: ${devices.join(', ') || 'nobody'}`);
+    this.#splits.mend(1);
+    this.#splits.split(devices, () => 1);
   }
 
   /** Two people connect their devices. */

@@ -28,6 +28,8 @@ export class ProgramDisk implements Storage {
   isWhole = true;
   /** True when the faults of the run are over. From then on, no write fails. */
   isSound = false;
+  /** Called with each transaction that has happened, also if the program gets no answer. */
+  onApplied: ((ops: readonly StoreOp[]) => void) | undefined;
   #isGone = false;
   /**
    * How often a deleted store was replaced by a new one. Transactions that began before the last
@@ -96,7 +98,7 @@ export class ProgramDisk implements Storage {
   }
 
   records(collection: Collection, space: string): Records {
-    return this.#read(collection, spaceRange(space));
+    return this.read(collection, spaceRange(space));
   }
 
   open(done: Done<Store>): void {
@@ -110,7 +112,7 @@ export class ProgramDisk implements Storage {
       read: (collection, range, done) => {
         this.#later(() => done(this.#isGone
           ? { ok: false, error: lost() }
-          : { ok: true, value: this.#read(collection, range) }));
+          : { ok: true, value: this.read(collection, range) }));
       },
       write: (ops, done) => {
         const renewals = this.#renewals;
@@ -142,7 +144,7 @@ export class ProgramDisk implements Storage {
     return isBroken ? new OxbowError('store-failed', 'The connection was lost.') : undefined;
   }
 
-  #read(collection: Collection, range: KeyRange): readonly (readonly [string, string])[] {
+  read(collection: Collection, range: KeyRange): readonly (readonly [string, string])[] {
     const rows = [...this.#table(collection)];
     return rows
       .filter(([key]) => key >= range.from && key < range.to)
@@ -160,6 +162,7 @@ export class ProgramDisk implements Storage {
     this.#undo.push(undo.reverse());
     if (this.#undo.length > UNDO_MAX) this.#undo.shift();
     this.#put(ops);
+    this.onApplied?.(ops);
   }
 
   #put(ops: readonly StoreOp[]): void {

@@ -150,7 +150,7 @@ export class SimProgram implements Viewer, Customer {
   }
 
   start(): void {
-    const { setting: { world, network, addresses, swarm }, random, nearby } = this.#parts;
+    const { setting: { world, network, addresses, swarm, serverless }, random, nearby } = this.#parts;
     this.process.start();
     const { upgradeAtMs, newer } = swarm.app;
     this.version = world.now >= upgradeAtMs && random.chance(newer) ? 2 : 1;
@@ -165,6 +165,7 @@ export class SimProgram implements Viewer, Customer {
       app,
       storage: this.#disk,
       transports: [network.transport(this.process, addresses)],
+      ...serverless()?.configFor(this.process),
       clock: this.process.clock,
       entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
       user: nearby && userOf(this.process),
@@ -192,6 +193,7 @@ export class SimProgram implements Viewer, Customer {
     host.start(this.process.bound((result) => {
       if (!result.ok) throw result.error;
       this.#isStarted = true;
+      serverless()?.started(this.process, host);
       if (swarm.members !== undefined) {
         this.#across = new AcrossView(this.name, host);
         checkClosedSpaces(host);
@@ -260,7 +262,7 @@ export class SimProgram implements Viewer, Customer {
   }
 
   crash(): void {
-    const { setting: { swarm, network, authors }, random } = this.#parts;
+    const { setting: { swarm, network, authors, serverless }, random } = this.#parts;
     const { programs } = swarm;
     authors.crashed(this.name, programsKeepAll(swarm));
     this.process.crash();
@@ -268,9 +270,10 @@ export class SimProgram implements Viewer, Customer {
     this.#deletions = 0;
     // If the store was deleted, and the program has crashed before it could write a new one, its
     // updates are lost.
-    if (!this.#disk.isWhole) this.saved.clear();
-    if (programs.store.evicted > 0 && random.chance(programs.store.evicted)) this.#evict();
-    if (random.chance(programs.powerLoss)) this.#losePower();
+    if (!this.#disk.isWhole) this.#forgot();
+    if (programs.store.evicted > 0 && random.chance(programs.store.evicted) && this.#mayLoseStore) this.#evict();
+    if (random.chance(programs.powerLoss) && this.#mayLoseStore) this.#losePower();
+    serverless()?.gone(this.process);
     this.#host = undefined;
     this.#across = undefined;
     this.#spaces = new Map();
@@ -285,7 +288,16 @@ export class SimProgram implements Viewer, Customer {
   #losePower(): void {
     this.#trace('loses power');
     this.#disk.losePower();
+    this.#forgot();
+  }
+
+  get #mayLoseStore(): boolean {
+    return this.#parts.setting.serverless()?.mayLoseStore(this.name) ?? true;
+  }
+
+  #forgot(): void {
     this.saved.clear();
+    this.#parts.setting.serverless()?.forgot(this.name);
   }
 
   /**
@@ -294,7 +306,7 @@ export class SimProgram implements Viewer, Customer {
   #evict(): void {
     this.#trace('is evicted');
     this.#disk.delete();
-    this.saved.clear();
+    this.#forgot();
   }
 
   setFull(isFull: boolean): void {
@@ -304,7 +316,7 @@ export class SimProgram implements Viewer, Customer {
 
   /** Deletes the store while the program runs and has everything in memory. */
   deleteStore(): void {
-    if (this.#spaces.size === 0 || this.#deletions >= limits.storeRenewalsMax) return;
+    if (this.#spaces.size === 0 || this.#deletions >= limits.storeRenewalsMax || !this.#mayLoseStore) return;
     // Do not do this while a space is still being opened: its updates are not in memory yet, so
     // nobody could save them again.
     if ([...this.saved.values()].some((space) => !this.#spaces.has(space))) return;

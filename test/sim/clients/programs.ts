@@ -257,11 +257,16 @@ export class Programs implements Part {
     });
   }
 
-  #crash(program: SimProgram): void {
+  /** Crashes the program of this name, if there is one. */
+  switchOff(name: string, meanMs: number): void {
+    for (const program of this.#programs) if (program.name === name) this.#crash(program, meanMs);
+  }
+
+  #crash(program: SimProgram, downMs = 500): void {
     if (!program.process.isAlive) return;
     program.crash();
     this.#drawer.forget(program);
-    this.#turmoil.later(500, () => {
+    this.#turmoil.later(downMs, () => {
       if (!program.process.isAlive) program.start();
     });
   }

@@ -125,7 +125,7 @@ export class SimTab implements Viewer, Customer {
   #lastAt = 0;
 
   constructor(name: string, parts: TabParts) {
-    const { setting: { world, network, addresses, swarm }, random, profile, nearby } = parts;
+    const { setting: { world, network, addresses, swarm, serverless }, random, profile, nearby } = parts;
     this.name = name;
     this.#parts = parts;
     const wanted = random.fork('wanted');
@@ -141,6 +141,7 @@ export class SimTab implements Viewer, Customer {
       app: appOf(swarm, this.version),
       storage: isAlone ? disk.storageForOne(this.process) : disk.storageFor(this.process),
       transports: [network.transport(this.process, addresses)],
+      ...serverless()?.configFor(this.process),
       clock: this.process.clock,
       entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
       extend: (extended) => {
@@ -162,6 +163,7 @@ export class SimTab implements Viewer, Customer {
     this.#host.start(this.process.bound((started) => {
       if (!started.ok) throw started.error;
       this.#useMembers();
+      serverless()?.started(this.process, this.#host);
       for (const space of this.#wanted) this.#open(space);
     }));
   }
@@ -214,6 +216,7 @@ export class SimTab implements Viewer, Customer {
       this.process.pause();
       this.#driver.loseLocks();
       profile.disk.takeFrom(this.process);
+      this.#parts.setting.serverless()?.gone(this.process);
       network.cutWhere((client) => client === this.name, 'the page was left');
     });
   }
@@ -239,6 +242,7 @@ export class SimTab implements Viewer, Customer {
     this.#next = undefined;
     this.#isAway = false;
     this.#useMembers();
+    this.#parts.setting.serverless()?.started(this.process, next);
     for (const space of this.#spaces.values()) {
       const { open } = space;
       const replica = isSpaceId(open.name) ? next.machine.space(open.name) : undefined;
@@ -371,6 +375,7 @@ export class SimTab implements Viewer, Customer {
   crash(): void {
     this.process.crash();
     this.#driver.die();
+    this.#parts.setting.serverless()?.gone(this.process);
     this.#parts.nearby?.gone(this.name);
     this.#parts.setting.network.cutWhere((client) => client === this.name, 'tab crashed');
   }

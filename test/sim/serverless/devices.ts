@@ -1,0 +1,142 @@
+/**
+ * Gives programs and tabs what `group()` gives a real replica: the tables of the members, the
+ * transport to the primary, and a `GroupHost` that can run the server's code.
+ */
+import { GroupHost } from '../../../packages/sdk/src/features/group/group-host.js';
+import { GroupTransport } from '../../../packages/sdk/src/features/group/group-transport.js';
+import { withRoster } from '../../../packages/sdk/src/features/group/roster.js';
+import { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/peer-machine.js';
+import type { HostConfig } from '../../../packages/sdk/src/host/host-config.js';
+import type { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
+import { primaryCode } from '../../../packages/server/src/in-page/primary-code.js';
+import { app } from '../clients/app.js';
+import { nodePartsOf } from '../servers/node-parts.js';
+import type { Setting } from '../setting.js';
+import type { Random } from '../world/random.js';
+import { deviceNamed } from '../world/network.js';
+import type { Process } from '../world/world.js';
+import type { Serverless } from './draw.js';
+import { Histories } from './histories.js';
+import { PrimaryDisk } from './primary-disk.js';
+import { ViewChecks } from './view-checks.js';
+
+/** A running program or tab. */
+export interface Page {
+  /** The name of the program, or of the tab's browser profile. */
+  readonly device: string;
+  readonly process: Process;
+  readonly group: GroupHost;
+}
+
+const APP = withRoster(app);
+/** The mean time that loading the server's code takes. */
+const LOAD_MS = 30;
+
+export class Devices {
+  readonly histories: Histories;
+  readonly views: ViewChecks;
+  /** True once the apps sync with a server instead. */
+  haveMoved = false;
+  readonly #setting: Setting;
+  readonly #swarm: Serverless;
+  readonly #random: Random;
+  readonly #pages = new Map<Process, Page>();
+  readonly #disks = new Map<string, PrimaryDisk>();
+  /** The devices that had the group's key when they last ran. */
+  readonly #withKey = new Set<string>();
+  #isSound = false;
+
+  constructor(setting: Setting, swarm: Serverless) {
+    this.#setting = setting;
+    this.#swarm = swarm;
+    this.#random = setting.seeds.fork('devices');
+    this.histories = new Histories(setting);
+    this.views = new ViewChecks(setting.world);
+  }
+
+  /** For each device that runs, the page that acts for it. */
+  get keepers(): readonly Page[] {
+    return [...this.#pages.values()].filter(({ process, group }) => !process.isPaused && group.isKeeper);
+  }
+
+  /** What differs from the options of a replica that has a server. */
+  configFor({ clock }: Process): Pick<HostConfig<typeof app>, 'app' | 'transports'> | undefined {
+    return this.haveMoved ? undefined : { app: APP, transports: [new GroupTransport('group', clock)] };
+  }
+
+  /** Call this for each host that has started. */
+  started(process: Process, ofApp: ReplicaHost<typeof app>): void {
+    // reason: a group uses none of the app's own tables and mutations.
+    const host = ofApp as unknown as ReplicaHost;
+    const [transport] = host.config.transports;
+    const peers = host.machine.extensions.find((one) => one instanceof PeerMachine);
+    if (!(transport instanceof GroupTransport) || peers === undefined) return;
+    const device = deviceNamed(process.name);
+    const { clock, logger, limits } = nodePartsOf(this.#setting, process, 1, () => undefined);
+    const code = primaryCode({ clock, logger, limits });
+    const group: GroupHost = new GroupHost({
+      host, peers, transport, storage: this.diskOf(device).storageFor(process),
+      secret: () => secretFrom(this.#random),
+      loadPrimary: (done) => clock.after(this.#random.exponential(LOAD_MS), () => done({ ok: true, value: code })),
+      // The replica would catch a violation that is thrown within its turn.
+      changed: () => clock.soon(() => this.#look(device, group, host)),
+    });
+    this.#pages.get(process)?.group.stop();
+    this.#pages.set(process, { device, process, group });
+    group.start(() => undefined);
+  }
+
+  #look(device: string, group: GroupHost, host: ReplicaHost): void {
+    if (!group.isKeeper) return;
+    this.views.look(device, group, host.machine);
+    if (group.record?.groupSecret === undefined) this.#withKey.delete(device);
+    else this.#withKey.add(device);
+  }
+
+  /** The page has crashed, or the user has left it. */
+  gone(process: Process): void {
+    const page = this.#pages.get(process);
+    if (page === undefined) return;
+    const disk = this.diskOf(page.device);
+    disk.takeFrom(process);
+    if (process.isAlive) return;
+    this.#pages.delete(process);
+    const isProgram = page.device === process.name;
+    if (!isProgram || this.#isSound || page.group.record?.isPrimary !== true) return;
+    if (!this.#random.chance(this.#swarm.powerLoss)) return;
+    this.#setting.world.trace(`the database of ${page.device} loses power`);
+    disk.losePower();
+  }
+
+  /**
+   * False if the group might lose its key with this device's store, after which nobody could commit
+   * again. A store that has just got the key may still lose it with its last writes.
+   */
+  mayLoseStore(device: string): boolean {
+    return !this.#withKey.has(device) || [...this.#withKey].some((other) => other !== device && !isGuest(other));
+  }
+
+  /** The device has lost its last writes, or its whole store. */
+  forgot(device: string): void {
+    this.views.forgot(device);
+    this.#withKey.delete(device);
+  }
+
+  diskOf(device: string): PrimaryDisk {
+    const disk = this.#disks.get(device) ?? new PrimaryDisk(device, this.#setting, this.#swarm, this.histories);
+    this.#disks.set(device, disk);
+    disk.disk.isSound = this.#isSound;
+    return disk;
+  }
+
+  heal(): void {
+    this.#isSound = true;
+    for (const { disk } of this.#disks.values()) disk.isSound = true;
+  }
+}
+
+/** A device that only tries an invitation, and soon leaves (liars.ts). */
+export const isGuest = (device: string): boolean => device.includes('+guest');
+
+export const secretFrom = (random: Random): string =>
+  Array.from({ length: 8 }, () => random.uint32().toString(16).padStart(8, '0')).join('');

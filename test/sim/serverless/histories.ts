@@ -1,0 +1,129 @@
+/**
+ * Records the commits of a group without a server. Each take-over begins a history from the commits
+ * that the deputy has, and the former primary may go on with its own. So the histories form a tree,
+ * and each has a `Truth` for each space. The other checks see the one that the group ends with.
+ */
+import type { CommitEntry } from '@oxbow/sdk/protocol';
+import { GROUP_SPACE } from '../../../packages/sdk/src/features/group/roster.js';
+import type { StoredSpace } from '../../../packages/server/src/space/state-store.js';
+import { checkEqualRows, checkNoDoubleBooking, rowsAfter, Truth, Violation } from '../checks/checkers.js';
+import type { Setting } from '../setting.js';
+
+interface History {
+  /** The name of the device or server that has begun it. */
+  readonly primary: string;
+  readonly truths: ReadonlyMap<string, Truth>;
+  /** True if a power failure has taken back some of its commits. */
+  isShortened: boolean;
+}
+
+/**
+ * Ends a run that has left what Oxbow promises: a disk has lost commits that it had reported as
+ * saved, and the primary has given their numbers to others before it met a device that was ahead.
+ */
+export class Unpromised extends Error {}
+
+export const ONE_PRIMARY = 'one history has one primary';
+
+export class Histories {
+  readonly #setting: Setting;
+  readonly #all = new Map<string, History>();
+  /** The spaces before the first commit. */
+  readonly #empty: ReadonlyMap<string, Truth>;
+
+  constructor(setting: Setting) {
+    this.#setting = setting;
+    this.#empty = new Map([...setting.truths, [GROUP_SPACE, new Truth({ isOnce: false })]]);
+  }
+
+  get count(): number {
+    return this.#all.size;
+  }
+
+  /** Call this when a database has got a history, with the data that it then has. */
+  begun(primary: string, history: string, stored: (space: string) => StoredSpace | undefined): void {
+    const known = this.#all.get(history);
+    if (known !== undefined) throw new Violation(ONE_PRIMARY, `${primary} begins ${history} of ${known.primary}`);
+    this.#setting.world.trace(`${primary} begins the history ${history}`);
+    const truths = new Map([...this.#empty].map(([space, empty]) => {
+      const data = stored(space);
+      const from = data === undefined ? empty : this.#sourceOf(space, data, primary);
+      const truth = from.restoredTo(data?.head.csn ?? 0, history);
+      truth.woke();
+      return [space, truth];
+    }));
+    this.#all.set(history, { primary, truths, isShortened: false });
+    for (const [own, { truths: ofOwn }] of this.#all) {
+      for (const [space, truth] of ofOwn) truth.formers = this.#of(space).filter((other) => other.history !== own);
+    }
+    this.lead(history);
+  }
+
+  /** The newest history first. */
+  #of(space: string): Truth['formers'] {
+    return [...this.#all].reverse().flatMap(([history, { truths }]) => {
+      const truth = truths.get(space);
+      return truth === undefined ? [] : [{ history, truth }];
+    });
+  }
+
+  /** Finds the commits that have led to this data. */
+  #sourceOf(space: string, { head, rows }: StoredSpace, primary: string): Truth {
+    const promise = 'a new history begins with the commits of an earlier one';
+    const { truth } = this.#of(space).find(({ truth: { entries } }) => {
+      const last = entries[head.csn - 1];
+      return last?.at === head.at && last.lamport <= head.lamport;
+    }) ?? {};
+    if (truth === undefined) throw new Violation(promise, `nobody made commit ${head.csn} of ${space} at ${primary}`);
+    const expected = rowsAfter(truth.entries.slice(0, head.csn));
+    checkEqualRows(rowsAfter([{ effects: rows }]), expected, `${promise} (${primary}, ${space})`);
+    return truth;
+  }
+
+  /** Makes this the history that all devices must reach. */
+  lead(history: string): void {
+    for (const [space, truth] of this.#all.get(history)?.truths ?? []) {
+      if (space !== GROUP_SPACE) this.#setting.truths.set(space, truth);
+    }
+  }
+
+  /** Call this for each commit as it reaches the disk. */
+  committed(primary: string, history: string, space: string, entry: CommitEntry): void {
+    const known = this.#all.get(history);
+    if (known?.primary !== primary) throw new Violation(ONE_PRIMARY, `${primary} commits in ${history} of ${known?.primary}`);
+    const truth = known.truths.get(space);
+    if (truth === undefined) throw new Error(`There is no space ${space} in this run.`);
+    if (known.isShortened && entry.csn <= truth.entries.length) throw new Unpromised();
+    if (space === GROUP_SPACE) checkInvitations(truth, entry);
+    truth.chosen(entry, this.#setting.world.now);
+  }
+
+  /** Call this when the database of a history has lost its last writes. */
+  shortened(history: string): void {
+    const known = this.#all.get(history);
+    if (known !== undefined) known.isShortened = true;
+  }
+
+  /** Call this when the server of a history starts, because it may have forgotten old updates. */
+  woke(history: string): void {
+    for (const truth of this.#all.get(history)?.truths.values() ?? []) truth.woke();
+  }
+
+  /** The rules of the app hold in each history, also in those that the group has given up. */
+  check(): void {
+    for (const [history, { truths }] of this.#all) {
+      for (const [space, { entries }] of truths) checkNoDoubleBooking(rowsAfter(entries), `${space} in ${history}`);
+    }
+  }
+}
+
+/** A commit that adds a device must use an invitation that no earlier commit has used. */
+function checkInvitations({ entries }: Truth, { body, effects }: CommitEntry): void {
+  const device = effects.find(({ table, row }) => table === 'oxbowDevice' && row !== null);
+  if (device === undefined || body?.name === 'oxbowEnrol') return;
+  const used = effects.find(({ table }) => table === 'oxbowInvitation');
+  const earlier = entries.flatMap((entry) => entry.effects).find(({ table, key, row }) =>
+    table === used?.table && key === used.key && typeof row?.['usedBy'] === 'string');
+  if (used !== undefined && earlier === undefined) return;
+  throw new Violation('an invitation admits one device', `${device.key} joins with ${JSON.stringify(earlier?.row)}`);
+}
