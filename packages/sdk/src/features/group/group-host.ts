@@ -47,6 +47,7 @@ export interface GroupHostConfig {
 
 /** How long a command waits for the server to start, or for a device to join. */
 const PATIENCE_MS = 30_000;
+const SAVE_AGAIN_MS = 2_000;
 
 export class GroupHost implements GroupLinkOwner, WayToPrimary {
   readonly role: PrimaryRole;
@@ -70,8 +71,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   #running: RunningPrimary | undefined;
   #error: OxbowError | undefined;
   #reported: string | undefined;
-  /** The loss of the store after which the record was written last. */
-  #evicted: object | undefined;
+  /** What `#storesLost` was when the record was read or written last. */
+  #savedIn = 0;
   readonly #changes: (() => void)[] = [];
   /** Commands that wait. Each is called after every change. */
   readonly #waits = new Set<() => void>();
@@ -366,7 +367,9 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   #whyNot(user: string, key: string | undefined): OxbowError | undefined {
     const { record } = this;
     const { identity } = this.#config.host.machine;
-    const isTaken = record?.isMember === true || identity.profile.isVerified;
+    // A crash after the loss of the store can leave the rows of a group without its record.
+    const mayReturn = key !== undefined && this.roster.members.length > 0;
+    const isTaken = record?.isMember === true || (identity.profile.isVerified && !mayReturn);
     if (record?.isPrimary === true || (isTaken && (key === undefined || key !== record?.key))) {
       return new OxbowError('group-other', 'This replica belongs to a group or a server already. Open another store for another group.');
     }
@@ -426,7 +429,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
         if (read.ok) this.record = read.value;
         else this.#fail(read.error);
         this.#isActive = read.ok && wasKeeper;
-        this.#evicted = host.storage.evicted;
+        this.#savedIn = this.#storesLost;
         this.#keepUp();
         this.#hurry();
         done?.();
@@ -454,7 +457,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       for (const link of this.links.values()) link.keepUp();
       this.#tellPeers();
       if (this.record?.isMember === true) this.#prepare(peers);
-      if (this.#evicted !== host.storage.evicted) this.#saveAgain();
+      if (this.#savedIn !== this.#storesLost) this.#saveAgain();
     }
     this.succession.keepUp();
     for (const look of [...this.#waits]) look();
@@ -495,8 +498,19 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
 
   /** The browser has deleted the store, and the replica has made it again from memory. */
   #saveAgain(): void {
-    this.#evicted = this.#config.host.storage.evicted;
-    this.change((record) => record, (saved) => { if (!saved.ok) this.#fail(saved.error); });
+    this.#savedIn = this.#storesLost;
+    this.change((record) => record, (saved) => {
+      if (saved.ok) return;
+      this.#fail(saved.error);
+      this.#config.host.config.clock.after(SAVE_AGAIN_MS, () => {
+        if (this.#isActive) this.#saveAgain();
+      });
+    });
+  }
+
+  /** How often the store was replaced by an empty one. */
+  get #storesLost(): number {
+    return this.#config.host.machine.spaces.get(GROUP_SPACE)?.stores ?? 0;
   }
 
   /**
