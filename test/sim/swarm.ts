@@ -679,7 +679,7 @@ function drawWithoutServer(random: Random, scene: Scene): Swarm {
     },
     mesh: all.mesh && {
       ...all.mesh, aloneEveryMs: 0, aloneFromMs: Infinity, hasNewcomer: false, revoked: undefined,
-      isGathering: false, liars: dice.maybe(0.5, 1),
+      isGathering: false, meetEveryMs: dice.pick([700, 2_000]), liars: dice.maybe(0.5, 1),
     },
   };
 }

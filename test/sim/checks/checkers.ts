@@ -86,6 +86,7 @@ export class Truth {
    * without a server, histories branch, and these are all the other ones.
    */
   formers: readonly { readonly history: string; readonly truth: Truth }[] = [];
+  hasBranches = false;
 
   constructor(options: TruthOptions = {}) {
     this.#options = options;
@@ -449,7 +450,9 @@ export function checkReceipt(truth: Truth, receipt: {
   const hasArgs = receipt.name !== TRANSACT && !OVER_SPACES.has(receipt.name);
   const callOf = (call: { name: string; args: unknown; at: number } | undefined): unknown =>
     [call?.name, hasArgs ? presentArgs(call?.args) : call?.at];
-  const committed = canonical([callOf(entry?.body), entry?.outcome]);
+  // A deputy has not got the details of other users' rejections, so its history lacks them.
+  const isBare = truth.hasBranches && !('detail' in receipt.outcome);
+  const committed = canonical([callOf(entry?.body), entry && isBare ? withoutDetail(entry.outcome) : entry?.outcome]);
   const told = canonical([callOf(receipt), receipt.outcome]);
   must(committed === told, 'a receipt tells the truth', () => `${key}: ${committed} / ${told}`);
 }

@@ -160,12 +160,12 @@ export class SimProgram implements Viewer, Customer {
     this.#wanted = new Set(this.#parts.spaces.filter(() => !unopened.chance(swarm.sharing?.unopened ?? 0)));
     if (this.#wanted.size === 0) this.#wanted.add(unopened.pick(this.#parts.spaces));
     const ids = random.fork(`ids-${world.now}`);
-    const app = appOf(swarm, this.version);
+    const inGroup = serverless()?.configFor(this.process);
+    const app = inGroup?.app ?? appOf(swarm, this.version);
     const host = new ReplicaHost({
       app,
       storage: this.#disk,
-      transports: [network.transport(this.process, addresses)],
-      ...serverless()?.configFor(this.process),
+      transports: inGroup?.transports ?? [network.transport(this.process, addresses)],
       clock: this.process.clock,
       entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
       user: nearby && userOf(this.process),

@@ -44,6 +44,8 @@ export class Devices {
   readonly #disks = new Map<string, PrimaryDisk>();
   /** The devices that had the group's key when they last ran. */
   readonly #withKey = new Set<string>();
+  /** A tab that wakes takes itself for the keeper until it hears of this one. */
+  readonly #newestKeeper = new Map<string, GroupHost>();
   #isSound = false;
 
   constructor(setting: Setting, swarm: Serverless) {
@@ -74,12 +76,17 @@ export class Devices {
     const device = deviceNamed(process.name);
     const { clock, logger, limits } = nodePartsOf(this.#setting, process, 1, () => undefined);
     const code = primaryCode({ clock, logger, limits });
+    let wasKeeper = false;
     const group: GroupHost = new GroupHost({
       host, peers, transport, storage: this.diskOf(device).storageFor(process),
       secret: () => secretFrom(this.#random),
       loadPrimary: (done) => clock.after(this.#random.exponential(LOAD_MS), () => done({ ok: true, value: code })),
-      // The replica would catch a violation that is thrown within its turn.
-      changed: () => clock.soon(() => this.#look(device, group, host)),
+      changed: () => {
+        if (group.isKeeper && !wasKeeper) this.#newestKeeper.set(device, group);
+        wasKeeper = group.isKeeper;
+        // The replica would catch a violation that is thrown within its turn.
+        clock.soon(() => this.#look(device, group, host));
+      },
     });
     this.#pages.get(process)?.group.stop();
     this.#pages.set(process, { device, process, group });
@@ -87,7 +94,7 @@ export class Devices {
   }
 
   #look(device: string, group: GroupHost, host: ReplicaHost): void {
-    if (!group.isKeeper) return;
+    if (!group.isKeeper || this.#newestKeeper.get(device) !== group) return;
     this.views.look(device, group, host.machine);
     if (group.record?.groupSecret === undefined) this.#withKey.delete(device);
     else this.#withKey.add(device);

@@ -54,7 +54,10 @@ export class Histories {
     }));
     this.#all.set(history, { primary, truths, isShortened: false });
     for (const [own, { truths: ofOwn }] of this.#all) {
-      for (const [space, truth] of ofOwn) truth.formers = this.#of(space).filter((other) => other.history !== own);
+      for (const [space, truth] of ofOwn) {
+        truth.formers = this.#of(space).filter((other) => other.history !== own);
+        truth.hasBranches = truth.formers.length > 0;
+      }
     }
     this.lead(history);
   }

@@ -56,6 +56,7 @@ export class People implements Part {
   readonly #invitedMs = new Map<string, number>();
   /** The commands that each page has not answered yet. */
   readonly #running = new WeakMap<Page, Set<string>>();
+  #isCutOff = false;
 
   constructor(parts: PeopleParts) {
     const { setting, devices, nearby } = this.#parts = parts;
@@ -83,10 +84,17 @@ export class People implements Part {
     });
     every(swarm.takeOverEveryMs, () => this.#heirs, (heir) => this.#takeOver(heir, random.chance(swarm.forces)));
     every(swarm.endSplitEveryMs, primaries, (primary) => this.#endSplit(primary));
-    every(swarm.downEveryMs, primaries, ({ device }) => switchOff(device, AWAY_MS));
-    every(swarm.cutOffEveryMs, primaries, ({ device }) => {
+    // Without a deputy, these two faults would only stop the run.
+    const withDeputy = (): readonly Page[] => primaries().filter(({ group }) => group.state.deputy !== undefined);
+    every(swarm.downEveryMs, withDeputy, ({ device }) => switchOff(device, AWAY_MS));
+    every(swarm.cutOffEveryMs, withDeputy, ({ device }) => {
+      if (this.#isCutOff) return;
+      this.#isCutOff = true;
       this.#parts.nearby.isolate([device, ...(random.chance(0.4) ? [random.pick(this.#parts.names)] : [])]);
-      turmoil.later(2 * AWAY_MS, () => this.#parts.nearby.isolate([]));
+      turmoil.at(random.int(AWAY_MS / 2, 2 * AWAY_MS), () => {
+        this.#isCutOff = false;
+        this.#parts.nearby.isolate([]);
+      });
     });
     every(swarm.fullEveryMs, primaries, ({ device }) => {
       const { disk } = devices.diskOf(device);

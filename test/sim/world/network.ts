@@ -316,6 +316,6 @@ class Wire {
 export const userNamed = (client: string): string => client.split('+')[0] ?? client;
 
 /** The name of a program, or of the browser profile to which a tab belongs. */
-export const deviceNamed = (client: string): string => /^p\d+/.exec(client)?.[0] ?? client;
+export const deviceNamed = (client: string): string => /^p\d+(?=\+\d+$)/.exec(client)?.[0] ?? client;
 
 export const userOf = ({ name }: Process): string => userNamed(name);
