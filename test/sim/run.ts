@@ -38,6 +38,7 @@ import { certifierOf } from './mesh.js';
 import type { Step } from './regrouping.js';
 import { Devices } from './serverless/devices.js';
 import { Unpromised } from './serverless/histories.js';
+import { Move } from './serverless/move.js';
 import { People, type Deeds } from './serverless/people.js';
 import { DatabaseServers } from './servers/database-servers.js';
 import { Rights } from './servers/rights.js';
@@ -232,6 +233,21 @@ class Run {
       if (isWhole && isOnce) moments.check(truths, orders, timestamps.areAllBound);
     }
     for (const part of this.#parts) part.check();
+    if (swarm.serverless?.moves === true) this.#moveToServer();
+  }
+
+  #moveToServer(): void {
+    const [people, devices, programs, browsers] = [this.#servers, this.#devices, this.#programs, this.#browsers];
+    if (!(people instanceof People) || devices === undefined || programs.nearby === undefined) return;
+    new Move({
+      setting: this.#setting, people, devices, nearby: programs.nearby, clients: [programs, browsers],
+      customers: () => [...programs.customers, ...browsers.customers],
+      switchOff: () => {
+        for (const name of programs.names) programs.switchOff(name, 0);
+        for (const name of browsers.profiles) browsers.switchOff(name);
+      },
+      settle: (parts) => this.#settle(parts),
+    }).play();
   }
 
   /** The end of the faults has cut all links. So leaders change once more while the links stay. */
@@ -269,15 +285,15 @@ class Run {
     return [this.#setting.parts, ...this.#parts].map(({ state }) => state).filter((state) => state !== '').join('; ');
   }
 
-  #settle(): void {
+  #settle(waited = this.#parts): void {
     const { world } = this.#setting;
     const deadline = world.now + SETTLE_MS;
     const { parts } = this.#setting;
-    while (!parts.isSettled || !this.#parts.every(({ isSettled }) => isSettled)) {
+    while (!parts.isSettled || !waited.every(({ isSettled }) => isSettled)) {
       if (world.now >= deadline) {
         throw new Violation('everything settles once the faults are over', this.#state);
       }
-      for (const part of this.#parts) part.tryAgain();
+      for (const part of waited) part.tryAgain();
       world.run(world.now + LOOK_EVERY_MS);
     }
   }

@@ -673,6 +673,7 @@ function drawWithoutServer(random: Random, scene: Scene): Swarm {
     money: { ...all.money, swapEveryMs: 0, countEveryMs: 0, few: 0 },
     mutateEveryMs: 1_000, burst: Math.min(all.burst, 3), titleChars: 0,
     network: { ...all.network, carriedChars: 0 },
+    servers: { ...all.servers, crashInSync: 0 },
     programs: { ...few(all.programs), isCopied: false, runs: NO_RUNS, files: NO_FILES },
     browsers: {
       ...all.browsers, store: { ...all.browsers.store, deletedEveryMs: 0, evicted: 0 },

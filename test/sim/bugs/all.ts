@@ -23,6 +23,7 @@ import { PRESENCE_BUGS } from './presence.js';
 import { REGROUPING_BUGS } from './regrouping.js';
 import { REPORT_BUGS } from './reports.js';
 import { SERVER_GROUP_BUGS } from './server-group.js';
+import { SERVERLESS_BUGS } from './serverless.js';
 import { SERVICE_BUGS } from './service.js';
 import { SEVERAL_SPACES_BUGS } from './several-spaces.js';
 import { TAB_BUGS } from './tabs.js';
@@ -33,7 +34,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...ONE_SERVER_BUGS, ...SERVER_GROUP_BUGS, ...TAB_BUGS, ...PAXOS_BUGS, ...SEVERAL_SPACES_BUGS,
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...SNAPSHOT_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
-  ...FEED_BUGS, ...REPORT_BUGS, ...HEALING_BUGS,
+  ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS,
 ];
 

@@ -13,6 +13,7 @@ import type { Transacted } from '../../../packages/sdk/src/api/features.js';
 import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/run/transact.js';
 import { partsWaitMs } from '../../../packages/sdk/src/features/multi-space/machine/commits-together.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/erasure.js';
+import { IMPORT_TABLE } from '../../../packages/server/src/space/import-mark.js';
 import { LIFTER } from '../../../packages/server/src/space/lift.js';
 import { FILES } from '../../../packages/server/src/space/space-files.js';
 import { EUROS, OVER_SPACES, presentArgs, type Purse } from '../clients/app.js';
@@ -87,6 +88,8 @@ export class Truth {
    */
   formers: readonly { readonly history: string; readonly truth: Truth }[] = [];
   hasBranches = false;
+  /** True while an import writes commits, which stand for updates of another history. */
+  isImporting = false;
 
   constructor(options: TruthOptions = {}) {
     this.#options = options;
@@ -186,9 +189,11 @@ export class Truth {
     must(entry.csn === this.entries.length + 1, 'commits are numbered without gaps', () => `${entry.csn} after ${this.entries.length}`);
     const key = updateKey(entry.id);
     must(!this.csnByUpdate.has(key), 'an update is committed once', () => `${key} at ${this.csnByUpdate.get(key)} and ${entry.csn}`);
-    this.#mustFollowItsReplica(entry);
-    this.#mustFollowItsContext(entry);
-    this.#mustBeAskedOnce(entry);
+    if (!this.isImporting) {
+      this.#mustFollowItsReplica(entry);
+      this.#mustFollowItsContext(entry);
+      this.#mustBeAskedOnce(entry);
+    }
     mustNotFailForItsVersion(entry);
     const last = this.entries.at(-1);
     must(last === undefined || last.at <= entry.at, 'commit timestamps never decrease', () => `csn ${entry.csn}`);
@@ -523,7 +528,7 @@ export function checkRolledBack(
 
 export type RowsByTable = Readonly<Record<string, readonly (readonly [key: string, row: unknown])[]>>;
 
-const INNER_TABLES: ReadonlySet<string> = new Set([FILE_TABLE, FORM_TABLE, OUTCOME_TABLE, TRANSACTED_TABLE]);
+const INNER_TABLES: ReadonlySet<string> = new Set([FILE_TABLE, FORM_TABLE, IMPORT_TABLE, OUTCOME_TABLE, TRANSACTED_TABLE]);
 
 /** The rows that exist after these commits. */
 export function rowsAfter(entries: readonly Pick<CommitEntry, 'effects'>[]): RowsByTable {

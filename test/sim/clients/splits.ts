@@ -2,6 +2,7 @@
  * Faults of the network between programs that close no connection. Its links fall silent. Later
  * they recover with all their frames, or stay silent for ever.
  */
+import { deviceNamed } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import type { Turmoil } from '../world/turmoil.js';
 
@@ -18,7 +19,7 @@ const RECOVERS = 0.7;
 export class Splits {
   readonly #random: Random;
   readonly #links: () => readonly SilentLink[];
-  /** The part of the network in which each program is. Missing: the part 0. */
+  /** The part of the network in which each program or browser is. Missing: the part 0. */
   #parts: ReadonlyMap<string, number> = new Map();
   #silenced: readonly SilentLink[] = [];
 
@@ -40,7 +41,7 @@ export class Splits {
   }
 
   areApart([a = '', b = '']: readonly string[]): boolean {
-    return (this.#parts.get(a) ?? 0) !== (this.#parts.get(b) ?? 0);
+    return (this.#parts.get(deviceNamed(a)) ?? 0) !== (this.#parts.get(deviceNamed(b)) ?? 0);
   }
 
   split(programs: readonly string[], partOf: (index: number) => number): void {

@@ -117,9 +117,10 @@ export class Devices {
 
   /**
    * False if the group might lose its key with this device's store, after which nobody could commit
-   * again. A store that has just got the key may still lose it with its last writes.
+   * again.
    */
   mayLoseStore(device: string): boolean {
+    if (this.#isSound) return false;
     return !this.#withKey.has(device) || [...this.#withKey].some((other) => other !== device && !isGuest(other));
   }
 

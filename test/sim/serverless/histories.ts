@@ -36,10 +36,6 @@ export class Histories {
     this.#empty = new Map([...setting.truths, [GROUP_SPACE, new Truth({ isOnce: false })]]);
   }
 
-  get count(): number {
-    return this.#all.size;
-  }
-
   /** Call this when a database has got a history, with the data that it then has. */
   begun(primary: string, history: string, stored: (space: string) => StoredSpace | undefined): void {
     const known = this.#all.get(history);
@@ -55,7 +51,7 @@ export class Histories {
     this.#all.set(history, { primary, truths, isShortened: false });
     for (const [own, { truths: ofOwn }] of this.#all) {
       for (const [space, truth] of ofOwn) {
-        truth.formers = this.#of(space).filter((other) => other.history !== own);
+        truth.formers = this.of(space).filter((other) => other.history !== own);
         truth.hasBranches = truth.formers.length > 0;
       }
     }
@@ -63,7 +59,7 @@ export class Histories {
   }
 
   /** The newest history first. */
-  #of(space: string): Truth['formers'] {
+  of(space: string): Truth['formers'] {
     return [...this.#all].reverse().flatMap(([history, { truths }]) => {
       const truth = truths.get(space);
       return truth === undefined ? [] : [{ history, truth }];
@@ -73,7 +69,7 @@ export class Histories {
   /** Finds the commits that have led to this data. */
   #sourceOf(space: string, { head, rows }: StoredSpace, primary: string): Truth {
     const promise = 'a new history begins with the commits of an earlier one';
-    const { truth } = this.#of(space).find(({ truth: { entries } }) => {
+    const { truth } = this.of(space).find(({ truth: { entries } }) => {
       const last = entries[head.csn - 1];
       return last?.at === head.at && last.lamport <= head.lamport;
     }) ?? {};

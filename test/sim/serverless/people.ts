@@ -41,7 +41,7 @@ const TAKE_OVER_MS = 10_000;
 const NAMED_MS = 30_000;
 
 /** Codes that say why a command cannot work now. Any other error fails the run. */
-const REFUSALS = new RegExp('^(group-(not-primary|other)|not-deputy|deputy-(behind|unreachable)|bad-argument|' +
+const REFUSALS = new RegExp('^(group-(not-primary|other)|not-deputy|deputy-(behind|unreachable)|bad-argument|offline|' +
   'primary-(reached|full|lost)|store-(full|failed|unavailable|in-use|lost|closed|fenced)|replica-closed)$');
 
 export class People implements Part {
@@ -80,7 +80,9 @@ export class People implements Part {
       if (others.length > 0) this.#visit(random.pick(others), primary);
     });
     every(swarm.deputyEveryMs, primaries, (primary) => {
-      if (primary.group.state.deputy === undefined || random.chance(0.2)) this.#nameDeputy(primary);
+      // A primary that is cut off splits the group in this way.
+      const isDue = primary.group.state.deputy === undefined || random.chance(this.#isCutOff ? 0.8 : 0.2);
+      if (isDue) this.#nameDeputy(primary);
     });
     every(swarm.takeOverEveryMs, () => this.#heirs, (heir) => this.#takeOver(heir, random.chance(swarm.forces)));
     every(swarm.endSplitEveryMs, primaries, (primary) => this.#endSplit(primary));
@@ -90,7 +92,7 @@ export class People implements Part {
     every(swarm.cutOffEveryMs, withDeputy, ({ device }) => {
       if (this.#isCutOff) return;
       this.#isCutOff = true;
-      this.#parts.nearby.isolate([device, ...(random.chance(0.4) ? [random.pick(this.#parts.names)] : [])]);
+      this.#parts.nearby.isolate([device, ...(random.chance(0.7) ? [random.pick(this.#parts.names)] : [])]);
       turmoil.at(random.int(AWAY_MS / 2, 2 * AWAY_MS), () => {
         this.#isCutOff = false;
         this.#parts.nearby.isolate([]);
@@ -158,7 +160,7 @@ export class People implements Part {
     const users = this.#pages.filter(({ device }) => device !== primary.device).map(({ process }) => userOf(process));
     if (users.length === 0) return;
     const user = this.#random.pick(users);
-    this.#ask(primary, 'nameDeputy', (done) => primary.group.succession.nameDeputy(user, done));
+    this.#ask(primary, `nameDeputy ${user}`, (done) => primary.group.succession.nameDeputy(user, done));
   }
 
   #takeOver(heir: Page, force: boolean): void {
@@ -186,9 +188,13 @@ export class People implements Part {
         if (REFUSALS.test(result.error.code)) return;
         throw new Violation('a command of a group fails with a documented code', `${command}: ${result.error.code}`);
       }
-      this.deeds[command] = (this.deeds[command] ?? 0) + 1;
+      this.count(command.split(' ')[0] ?? command);
       then?.(result.value);
     }));
+  }
+
+  count(deed: string): void {
+    this.deeds[deed] = (this.deeds[deed] ?? 0) + 1;
   }
 
   // The end of the run.
@@ -200,7 +206,6 @@ export class People implements Part {
   }
 
   tryAgain(): void {
-    if (this.#parts.devices.haveMoved) return;
     this.#found();
     const { primary } = this;
     const center = primary ?? newestOf(this.#heirs) ?? this.#pages[0];
@@ -277,6 +282,12 @@ export class People implements Part {
       if (primary !== undefined && !isNamed) this.#nameDeputy(primary);
       world.run(world.now + 250);
     }
+  }
+
+  /** `done` gets the file for `oxbow space import`. */
+  export(done: (file: string) => void): void {
+    const { primary } = this;
+    if (primary !== undefined) this.#ask<string>(primary, 'export', (end) => primary.group.export(end), done);
   }
 
   check(): void {

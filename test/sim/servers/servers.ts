@@ -202,6 +202,11 @@ export class Servers implements Part {
     turmoil.every(partitions.handOverEveryMs, () => anyNode().handOver(this.#random.unit()));
   }
 
+  /** Gives an order of `oxbow space import`. */
+  import(...given: Parameters<SimNode['import']>): void {
+    this.#leader?.import(...given);
+  }
+
   /** Each node gives one of its groups to another. Clients behind a router keep their links. */
   changeLeaders(): void {
     for (const node of this.#members()) node.process.bound(() => node.handOver(this.#random.unit()))();

@@ -339,6 +339,10 @@ export class SimNode {
       this.#parts.setting.world.trace(`${order.kind} ${order.name}: ${code}`));
   }
 
+  import(...given: Parameters<Node['import']>): void {
+    this.#run?.node.import(...given);
+  }
+
   /** An operator asks whether deleted data is gone. This also removes the data of former groups. */
   hurryPurge(): void {
     this.#engine?.purging?.hurry();

@@ -1,0 +1,58 @@
+/** Planted bugs in groups without a server (../serverless/). */
+import { inScene, type PlantedBug } from './planted-bug.js';
+
+const group = 'packages/sdk/src/features/group';
+const QUIET = {
+  reuseEveryMs: 0, falseViewEveryMs: 0, fullEveryMs: 0, broken: 0, powerLoss: 0, moves: false,
+};
+const TAKE_OVERS = { ...QUIET, deputyEveryMs: 500, takeOverEveryMs: 500, cutOffEveryMs: 1_500 };
+
+export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
+  serverless: 1, programs: 3, browsers: 0, faults: { turmoilMs: 12_000 },
+}, [
+  {
+    name: 'any-view-followed',
+    what: 'a device follows any view that the group has signed',
+    faults: { serverless: { ...TAKE_OVERS, falseViewEveryMs: 500 } },
+    file: `${group}/machine/views.ts`,
+    find: 'if (isKnown(views, met)) return views;',
+    put: 'if (view.id !== own.view.id) return { own: met, rivals };\n  if (isKnown(views, met)) return views;',
+    without: {
+      file: `${group}/machine/group-link.ts`,
+      find: '(succession.views && isKnown(succession.views, met))',
+      put: 'false',
+    },
+  },
+  {
+    name: 'view-not-checked',
+    what: 'a device follows a view without checking its signature',
+    faults: { serverless: { ...QUIET, falseViewEveryMs: 500 } },
+    file: `${group}/machine/group-link.ts`,
+    find: 'this.#out.check(viewCheck(key, met.signed), () => {',
+    put: '((then: () => void, _error: unknown) => then())(() => {',
+  },
+  {
+    name: 'deputy-keeps-history',
+    what: 'a deputy goes on in the history of the former primary',
+    faults: { serverless: TAKE_OVERS },
+    file: `${group}/succession.ts`,
+    find: 'const history = this.#parts.newId();\n      const made = { id: history,',
+    put: 'const { history } = parent;\n      const made = { id: this.#parts.newId(),',
+  },
+  {
+    name: 'deputy-without-ledger',
+    what: 'a deputy takes over the rows, but not the ledger',
+    faults: { serverless: TAKE_OVERS },
+    file: `${group}/take-over.ts`,
+    find: 'rows, ledger, entries };',
+    put: 'rows, ledger: [], entries };',
+  },
+  {
+    name: 'invitation-works-twice',
+    what: 'a second device can join with an invitation that was used',
+    faults: { serverless: { ...QUIET, reuseEveryMs: 500 } },
+    file: `${group}/roster.ts`,
+    find: "if (invitation.usedBy !== null) return 'invitation-used';",
+    put: '',
+  },
+]);
