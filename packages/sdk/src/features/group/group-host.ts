@@ -187,7 +187,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
         ({ primary: view.primary.user, view: view.number })) ?? [],
       members: this.roster.members,
       isExported: isExported(record),
-      isReached: this.#config.host.machine.links.some(({ state }) => state === 'live'),
+      isReached: this.#config.peers.reachesServer,
     };
   }
 

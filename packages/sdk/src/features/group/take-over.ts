@@ -98,8 +98,7 @@ export function prepareTakeOver(
       if (!opened.ok) return done(opened);
       // Loading the server's code takes a while, so the primary may be back by then.
       const copy = (): readonly SpaceImage[] | OxbowError =>
-        (host.machine.links.some(({ state }) => state === 'live')
-          ? primaryReached(undefined) : [...opened.value].map(imageOf));
+        (peers.reachesServer ? primaryReached(undefined) : [...opened.value].map(imageOf));
       takeSnapshot(peers, { spaces: names, timeoutMs: SNAPSHOT_MS }, host.now, (snapshot) => {
         const verdict = judge(snapshot, opened.value);
         if (verdict === 'again') clock.after(PAUSE_MS, () => look(own));

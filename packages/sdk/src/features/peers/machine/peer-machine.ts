@@ -219,6 +219,11 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     return this.#ends.get(link)?.isProved === true;
   }
 
+  /** A link that has fallen silent stays `live` for a long time, but does not count here. */
+  get reachesServer(): boolean {
+    return this.#machine.links.some(({ state }) => state === 'live') && !this.#servers.areSilent;
+  }
+
   isSilent(link: LinkId): boolean {
     return this.#ends.get(link)?.isSilent ?? this.#servers.isSilent(link);
   }

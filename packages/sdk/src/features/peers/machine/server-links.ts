@@ -80,8 +80,13 @@ export class ServerLinks<A extends AppDefinition> {
 
   /** True if no server has been there or has answered for a while. A short loss does not count. */
   get areGone(): boolean {
-    if (this.#servers.size > 0) return [...this.#servers.values()].every((to) => to.pulse.isSilent);
+    if (this.#servers.size > 0) return this.areSilent;
     return this.#config.machine.now >= this.#lostMs + limits.resumeMs;
+  }
+
+  /** True if there are links to servers, and none of them answers. */
+  get areSilent(): boolean {
+    return this.#servers.size > 0 && [...this.#servers.keys()].every((link) => this.isSilent(link));
   }
 
   isSilent(link: LinkId): boolean {
