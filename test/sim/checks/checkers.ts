@@ -199,7 +199,7 @@ export class Truth {
     must(last === undefined || last.at <= entry.at, 'commit timestamps never decrease', () => `csn ${entry.csn}`);
     this.entries.push(entry);
     this.#chosenMs[entry.csn] = now;
-    this.csnByUpdate.set(key, entry.csn);
+    if (!this.isImporting) this.csnByUpdate.set(key, entry.csn);
     for (const effect of entry.effects) this.#noteWork(effect);
     if (entry.effects.some(({ table }) => table === FORM_TABLE)) {
       this.liftedCsn = Math.min(this.liftedCsn, entry.csn);

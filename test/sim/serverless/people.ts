@@ -229,6 +229,7 @@ export class People implements Part {
     const view = primary && viewOf(primary.group);
     if (view === undefined) return false;
     this.#parts.devices.histories.lead(view.history);
+    if (this.#pages.some((page) => this.#running.get(page)?.has('takeOver'))) return false;
     return this.#areAllThere && this.#pages.every(({ group }) => {
       const { isReached, split, role } = group.state;
       return viewOf(group)?.id === view.id && isReached && split.length === 0 && role !== 'joining';
