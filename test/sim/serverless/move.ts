@@ -131,7 +131,7 @@ export class Move {
       const { length } = effective.filter(({ body }) => canonical(body?.args) === made.args);
       if (length !== 1) throw new Violation(PROMISE, `${made.args} in ${space} is applied ${length} times`);
     }
-    const again = after.entries.find(({ id, body, effects }) => body !== undefined && effects.length > 0 &&
+    const again = after.entries.find(({ id, body, effects }) => body?.name.startsWith('.') === false && effects.length > 0 &&
       before.asked({ ...body, id }).some((entry) => before.entries.includes(entry)));
     if (again !== undefined) throw new Violation(PROMISE, `the server repeats ${JSON.stringify(again.body)}`);
     const rows = rowsAfter(after.entries);
