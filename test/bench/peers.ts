@@ -51,6 +51,7 @@ const Y_WEBRTC: Library = {
     import { WebrtcProvider } from 'y-webrtc'; globalThis.used = [Doc, IndexeddbPersistence, WebrtcProvider];`,
 };
 const LIBRARIES = [OXBOW, Y_WEBRTC];
+const GROUP_SCRIPT = 'group.js';
 
 /** Leaves out the code that a page loads only when it needs it. */
 const later: Plugin = {
@@ -99,6 +100,49 @@ export async function measurePeerPresence({ isQuick }: { readonly isQuick: boole
   return figures;
 }
 
+/**
+ * `npm run bench -- group`: a commit at a primary in a page, beside an update in y-webrtc. Each run
+ * has two new browsers for each library.
+ */
+export async function measureGroup({ isQuick }: { readonly isQuick: boolean }): Promise<Record<string, number>> {
+  const { pages } = await prepare();
+  const count = isQuick ? 2 * UNCOUNTED : QUESTIONS;
+  const runs: Record<string, number>[] = [];
+  try {
+    for (let run = 0; run < (isQuick ? 1 : RUNS); run++) {
+      runs.push({
+        ...await measureCommits(pages, count),
+        'y_webrtc.one_update_ms': await withPair(pages, Y_WEBRTC, (ann, bob) => delayOf(ann, bob, count)),
+      });
+    }
+  } finally {
+    await pages.close();
+  }
+  return Object.fromEntries(Object.keys(runs[0] ?? {})
+    .map((name) => [name, median(runs.map((figures) => figures[name] ?? NaN))]));
+}
+
+async function measureCommits(pages: Pages, count: number): Promise<Record<string, number>> {
+  const [ann, bob] = await Promise.all([pages.open(), pages.open()]);
+  const commitMs = async (page: Page, name: string): Promise<number> => {
+    const times = await page.evaluate(([id, n]) => inGroup.commit(id, n), [name, count] as const);
+    return median(times.slice(UNCOUNTED));
+  };
+  try {
+    for (const page of [ann, bob]) await pages.addGroupDevice(page);
+    await ann.evaluate(() => inGroup.group.found({ user: 'ann' }));
+    const invitation = await ann.evaluate(() => inGroup.group.invite({ user: 'bob', spaces: { '*': 'rw' } }));
+    const answer = await bob.evaluate((text) => inGroup.group.join(text), invitation);
+    await ann.evaluate((text) => inGroup.group.admit(text), answer);
+    return {
+      'oxbow.member_commit_ms': await commitMs(bob, 'bob'),
+      'oxbow.primary_commit_ms': await commitMs(ann, 'ann'),
+    };
+  } finally {
+    await pages.end(ann, bob);
+  }
+}
+
 async function prepare(): Promise<{ readonly pages: Pages; readonly modules: string }> {
   const executable = findChromium();
   if (executable === undefined) throw new Error('There is no Chromium: set OXBOW_CHROMIUM to its path.');
@@ -135,12 +179,15 @@ async function withPair<R>(
   }
 }
 
+/** The median time until the other page sees an update. */
+async function delayOf(ann: Page, bob: Page, count: number): Promise<number> {
+  await bob.evaluate((n) => members[0]?.reply(n), count);
+  return median(await ann.evaluate(([n, uncounted]) => members[0]?.ask(n, uncounted), [count, UNCOUNTED] as const) ?? []);
+}
+
 function measurePair(pages: Pages, library: Library): Promise<Record<string, number>> {
   return withPair(pages, library, async (ann, bob, linkMs) => {
-    await bob.evaluate((count) => members[0]?.reply(count), QUESTIONS);
-    const times = await ann.evaluate(
-      ([count, uncounted]) => members[0]?.ask(count, uncounted), [QUESTIONS, UNCOUNTED] as const,
-    );
+    const oneUpdateMs = await delayOf(ann, bob, QUESTIONS);
     const beforeMs = ownProcessorMs();
     // Both pages have the clock of this machine.
     const [endMs = NaN, startMs = NaN] = await Promise.all([
@@ -149,7 +196,7 @@ function measurePair(pages: Pages, library: Library): Promise<Record<string, num
     ]);
     return {
       [`${library.name}.first_link_ms`]: linkMs ?? NaN,
-      [`${library.name}.one_update_ms`]: median(times ?? []),
+      [`${library.name}.one_update_ms`]: oneUpdateMs,
       [`${library.name}.updates_5000_ms`]: endMs - startMs,
       [`${library.name}.updates_5000_processor_ms`]: ownProcessorMs() - beforeMs,
     };
@@ -226,6 +273,7 @@ class Pages {
       const entry = `import { member } from './peers/${script}'; import { install } from './peers/page.js'; install(member);`;
       pages.#scripts.set(script, await pageScript(entry, here, modules));
     }
+    pages.#scripts.set(GROUP_SCRIPT, await pageScript(`import './peers/${GROUP_SCRIPT}';`, here, modules));
     await new Promise<void>((resolve) => pages.#server.listen(0, '127.0.0.1', resolve));
     return pages;
   }
@@ -254,6 +302,11 @@ class Pages {
     await page.addScriptTag({ type: 'module', url: `${this.#url}${script}?${at}` });
     await page.waitForFunction((count) => members.length > count, at);
     await page.evaluate(([i, user, introducer]) => members[i]?.open(user, introducer), [at, name, url] as const);
+  }
+
+  async addGroupDevice(page: Page): Promise<void> {
+    await page.addScriptTag({ type: 'module', url: this.#url + GROUP_SCRIPT });
+    await page.waitForFunction(() => 'inGroup' in globalThis);
   }
 
   async end(...pages: readonly Page[]): Promise<void> {

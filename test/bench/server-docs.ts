@@ -33,6 +33,9 @@ const waited = (title: string, kind: string): [string, ...Cell[]] =>
 const ofReport = (title: string, kind: string): [string, ...Cell[]] =>
   [title, `oxbow.${kind}_cpu_ms`, 'postgres.cpu_ms', [`oxbow.${kind}_cpu_ms`, 'postgres.cpu_ms']];
 
+const ofGroup = (title: string, figure: string): [string, ...Cell[]] =>
+  [title, figure, 'y_webrtc.one_update_ms', [figure, 'y_webrtc.one_update_ms']];
+
 export const TABLES = {
   cluster: [[
     ['three nodes', 'Oxbow', 'etcd', 'ratio'],
@@ -113,6 +116,11 @@ export const TABLES = {
   'presence-peers': [[
     ['two browsers without a server', 'Oxbow', 'y-webrtc', 'ratio'],
     beside('y_webrtc', 'until the other page sees a value, median, ms', 'presence_ms'),
+  ]],
+  group: [[
+    ['two browsers, median, ms', 'Oxbow: committed', 'y-webrtc: seen', 'ratio'],
+    ofGroup('an update of a member, there and back', 'oxbow.member_commit_ms'),
+    ofGroup('an update of the primary itself', 'oxbow.primary_commit_ms'),
   ]],
   locks: [[
     ['50 waiters, three nodes', 'Oxbow', 'etcd', 'ratio'],
