@@ -52,7 +52,10 @@ async function buildInto(outDir: string, entry: string): Promise<void> {
 }
 
 function sourcesHash(): string {
-  const folders = [join(root, 'packages/sdk/src'), join(example, 'src'), join(example, 'public')];
+  const folders = [
+    join(root, 'packages/sdk/src'), join(root, 'packages/server/src'), join(example, 'src'),
+    join(example, 'public'),
+  ];
   const files = [example, ...folders].flatMap((folder) =>
     readdirSync(folder, { recursive: folder !== example, withFileTypes: true })
       .filter((entry) => entry.isFile())

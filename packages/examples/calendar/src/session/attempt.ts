@@ -7,7 +7,7 @@ import type { Receipt, Replica } from '@oxbow/sdk';
 import type { Clock } from '../time/clock.js';
 import { noticeOf } from './notices.js';
 import { namesOf, type Calendar, type Team } from './reading.js';
-import type { Outlook } from './session.js';
+import type { Decider, Outlook } from './session.js';
 import type { Store } from '../stores/store.js';
 import type { Steps } from './steps.js';
 
@@ -19,6 +19,7 @@ export interface Opened {
   /** The personal calendar of the user, with the meetings of all teams. */
   readonly own: Team;
   readonly me: string;
+  readonly decider: Decider;
   readonly clock: Store<Clock>;
   readonly steps: Steps;
 }

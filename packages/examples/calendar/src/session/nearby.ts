@@ -8,29 +8,33 @@ import { rememberStaysTogether, staysTogether } from '../stores/remembered.js';
 import type { Calendar } from './reading.js';
 import type { Store } from '../stores/store.js';
 
-export interface Nearby {
+/** What the dialog needs in which two devices read each other's codes. */
+export interface Exchange {
   /** The names of the people whose devices are connected. */
   readonly people: Store<readonly string[]>;
-  /** True if others accept this device. The server must have certified it. */
-  readonly isAccepted: Store<boolean>;
-  /** Why nobody is connected, or not all bookings travel, in words for the user. */
-  readonly problem: Store<string | undefined>;
   /** Set if this device or a connected one has never reached the server. */
   readonly handOver: Store<HandOver | undefined>;
   /** Does the next step of `handOver`. Returns the reason, in words for the user, if it fails. */
   goOn(handOver: HandOver): Promise<string | undefined>;
-  /** True if the user wants such connections. */
-  readonly isOn: Store<boolean>;
-  /** Returns the reason, in words for the user, if the browser does not allow it. */
-  turnOn(): Promise<string | undefined>;
-  turnOff(): void;
-  /** Makes a text that invites another device. */
-  invite(): Promise<Said>;
+  /** Makes a text that invites another device. Undefined: this device can only answer. */
+  invite(): Promise<Said | undefined>;
   /**
    * Takes what the other device shows: its invitation, or its answer to ours. Returns the text that
    * the other device needs next. Undefined: the devices are connected.
    */
   enter(text: string): Promise<Said | undefined>;
+}
+
+export interface Nearby extends Exchange {
+  /** True if others accept this device. The server must have certified it. */
+  readonly isAccepted: Store<boolean>;
+  /** Why nobody is connected, or not all bookings travel, in words for the user. */
+  readonly problem: Store<string | undefined>;
+  /** True if the user wants such connections. */
+  readonly isOn: Store<boolean>;
+  /** Returns the reason, in words for the user, if the browser does not allow it. */
+  turnOn(): Promise<string | undefined>;
+  turnOff(): void;
 }
 
 /** A device that has never reached the server gives its bookings to one that has. */
@@ -46,7 +50,7 @@ export type Said =
   /** `invitation`: a new one, if the attempt has used up the former one. */
   | { readonly problem: string; readonly invitation?: Said };
 
-const REASONS: Readonly<Record<string, string>> = {
+export const REASONS: Readonly<Record<string, string>> = {
   'no-address':
     'This browser offers no way to other devices. Is this device in a network? Without the '
     + 'internet, the page may need the camera: allow it in “Connect a device nearby”.',
@@ -87,7 +91,7 @@ function handOverOf({ list, isCertified }: Peers): HandOver | undefined {
   return undefined;
 }
 
-const codeOf = (error: unknown): string =>
+export const codeOf = (error: unknown): string =>
   (error instanceof Error && 'code' in error ? String(error.code) : '');
 
 const reasonOf = (error: unknown): string =>
@@ -103,8 +107,8 @@ async function said(text: Promise<string>): Promise<Said> {
 
 type Peers = Replica<Calendar>['peers'];
 
-/** Answers begin with this letter, and invitations with another one. */
-export const isAnswer = (text: string): boolean => /^\s*a\s/.test(text);
+/** Answers begin with `a`, or with `j` if they answer the invitation to a group. */
+export const isAnswer = (text: string): boolean => /^\s*[aj]\s/.test(text);
 
 /** Undefined if this browser cannot connect with other devices. */
 export function nearbyOf(replica: Replica<Calendar>): Nearby | undefined {

@@ -83,6 +83,8 @@ export interface Today {
 /** What the calendar knows about the ids in a conflict. */
 export interface Names extends Today {
   readonly me: string;
+  /** Who makes changes final. Default: the server. */
+  readonly decider?: 'server' | 'primary' | undefined;
   readonly rooms: readonly Room[];
   personName(id: string): string;
   /**
@@ -146,6 +148,9 @@ const REASONS: Readonly<Record<string, string>> = {
   'rolled-back':
     'The server was restored from a backup that is older than this. Do it again if you still want it.',
 };
+
+const LOST_WITH_PRIMARY =
+  'The present primary never got this from the former one. Do it again if you still want it.';
 
 const nameOfRoom = (id: string | undefined, { rooms }: Names): string | undefined =>
   rooms.find((room) => room.id === id)?.name;
@@ -377,7 +382,7 @@ function toldOf(facts: ConflictFacts, names: Names): Notice {
   }
   if (isUndone) {
     const headline = `${name} ${FORGOTTEN[facts.name] ?? 'was undone'}`;
-    const text = REASONS['rolled-back'] ?? '';
+    const text = names.decider === 'primary' ? LOST_WITH_PRIMARY : REASONS['rolled-back'] ?? '';
     return { ...common, kind: 'refused', got: slotThatWas(facts, wanted, asked), headline, text };
   }
   return {

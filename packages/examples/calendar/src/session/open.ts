@@ -3,7 +3,7 @@
  * change the calendar. The screens use the SDK only through this folder.
  */
 import { indexedDb, openReplica, server, tabs } from '@oxbow/sdk';
-import type { Conflict, Receipt, Transport } from '@oxbow/sdk';
+import type { Conflict, Receipt, Replica, Transport } from '@oxbow/sdk';
 import { peers } from '@oxbow/sdk/peers';
 import { calendar } from '../app.js';
 import { calendarOf } from '../calendar-of.js';
@@ -18,10 +18,10 @@ import { nearbyOf } from './nearby.js';
 import { needlessOf } from './needless.js';
 import {
   allPeople, allRooms, asBooking, bookingsWithin, meetingsWithin, missedOf, seriesIn, withPeople,
-  type Team,
+  type Calendar, type Team,
 } from './reading.js';
 import { newIn } from './relocation.js';
-import { outlookOfAll, type Outlook, type Session, type Turning } from './session.js';
+import { outlookOfAll, type Decider, type Outlook, type Session, type Turning } from './session.js';
 import { Steps, type Turned } from './steps.js';
 import type { Store } from '../stores/store.js';
 
@@ -42,7 +42,7 @@ export interface OpenSession {
 
 /** Errors: those of `openReplica`. */
 export async function openSession(options: OpenSession): Promise<Session> {
-  const { space, me, name = me, store = `calendar-${me}`, serverUrls, around, clock } = options;
+  const { me, store = `calendar-${me}`, serverUrls, around } = options;
   const transport = server(serverUrls, { token: `dev:${me}` });
   const replica = await openReplica({
     app: calendar,
@@ -60,6 +60,14 @@ export async function openSession(options: OpenSession): Promise<Session> {
     user: me,
     offline: worksOffline(),
   });
+  return sessionOn(replica, 'server', options);
+}
+
+/** Opens the calendars of a user in a replica, which the session closes in the end. */
+export async function sessionOn(
+  replica: Replica<Calendar>, decider: Decider,
+  { space, me, name = me, clock }: Pick<OpenSession, 'space' | 'me' | 'name' | 'clock'>,
+): Promise<Session> {
   const team = await replica.open(space);
   // Keep the user's personal calendar on this device, too. So the form can say offline when the
   // user has another meeting. For the other people the server finds that out.
@@ -69,7 +77,7 @@ export async function openSession(options: OpenSession): Promise<Session> {
     instead: (forgotten) => cancelled(team, forgotten),
     forget: ({ id }) => conflictOf(team, id)?.dismiss(),
   });
-  const session = sessionOf({ replica, team, own, me, clock, steps });
+  const session = sessionOf({ replica, team, own, me, decider, clock, steps });
   if (!team.query((tx) => tx.person.has(me))) team.mutate.addPerson({ ...personOf(name), id: me });
   return session;
 }
@@ -147,13 +155,14 @@ function cancelAll(opened: Opened, ids: readonly string[]): Outlook {
 }
 
 function sessionOf(opened: Opened): Session {
-  const { replica, team, own, me, steps } = opened;
+  const { replica, team, own, me, decider, steps } = opened;
   const { mutate } = team;
   const withAuthor = (id: string, people: readonly string[]) =>
     ({ id, by: team.query((tx) => tx.booking.get(id)?.by) ?? me, people: [...people] });
   return {
     space: team.id,
     me,
+    decider,
     team,
     own,
     replica,

@@ -101,11 +101,14 @@ export function missedOf(
   });
 }
 
-export function namesOf({ team, me }: { team: Team; me: string }, clock: Clock): Names {
+export function namesOf(
+  { team, me, decider }: { team: Team; me: string; decider: Names['decider'] }, clock: Clock,
+): Names {
   return team.query((tx) => {
     const people = new Map(tx.person.all().map((p) => [p.id, p.name]));
     return {
       me,
+      decider,
       now: Date.now(),
       clock,
       rooms: tx.room.all(),

@@ -13,6 +13,9 @@ import type { Steps } from './steps.js';
  */
 export type View = 'tentative' | 'committed';
 
+/** Who makes changes final. In a calendar without a server, it is one of the devices. */
+export type Decider = 'server' | 'primary';
+
 /** What a change does, judged by the data on this device. The server decides in the end. */
 export interface Outlook {
   readonly kind: 'applied' | 'alternative' | 'merged' | 'rejected';
@@ -59,6 +62,7 @@ export interface Repeated {
 export interface Session {
   readonly space: string;
   readonly me: string;
+  readonly decider: Decider;
   /** The data of the team's calendar. The screens read it through hooks.ts. */
   readonly team: Team;
   /** The personal calendar of the user, with the meetings of all teams. */

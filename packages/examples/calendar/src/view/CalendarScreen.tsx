@@ -2,7 +2,7 @@
  * The whole screen of the calendar. It decides only which dialogs and lists are open. All data is
  * in the session.
  */
-import { useEffect, useState, type MouseEvent } from 'react';
+import { useEffect, useState, type MouseEvent, type ReactNode } from 'react';
 import type { PageUpdate } from '../installed/update.js';
 import { useMeetings, useNearby, usePeople, useRooms, useSync } from './hooks.js';
 import type { Session } from '../session/session.js';
@@ -46,6 +46,8 @@ export interface CalendarScreenProps {
   readonly place?: Place;
   /** The time at the top of the board when it opens. Default: `06:45`. */
   readonly topTime?: string;
+  /** What a calendar without a server shows instead of the parts that are about the server. */
+  readonly group?: { readonly section: ReactNode; readonly banner: ReactNode };
   /** Signs the user in again under another name (useOneName.ts). */
   onRename(name: string): void;
   onLeave(): void;
@@ -61,7 +63,7 @@ interface PartProps extends CalendarScreenProps {
   open(panel: Panel): void;
 }
 
-function Side({ session, board, dialog, now, zone, open, onLeave, onNew }: SideProps) {
+function Side({ session, board, dialog, now, zone, group, open, onLeave, onNew }: SideProps) {
   return (
     <Sidebar
       rooms={useRooms(session)}
@@ -79,7 +81,7 @@ function Side({ session, board, dialog, now, zone, open, onLeave, onNew }: SideP
       onToggleRoom={board.toggleRoom}
       onOnlyRoom={board.onlyRoom}
       onLeave={() => {
-        if (session.team.pending().some(({ own }) => own)) open('leave');
+        if (session.team.pending().length > 0) open('leave');
         else onLeave();
       }}
       onNew={onNew}
@@ -91,9 +93,9 @@ function Side({ session, board, dialog, now, zone, open, onLeave, onNew }: SideP
       inspector={<InspectorButton session={session} />}
     >
       <ZonePicker zone={zone} now={now} />
-      {session.nearby && (
+      {group?.section ?? (session.nearby && (
         <NearbySection nearby={session.nearby} onConnect={() => open('nearby')} />
-      )}
+      ))}
     </Sidebar>
   );
 }
@@ -222,6 +224,7 @@ export function CalendarScreen(props: CalendarScreenProps) {
   const { part, narrow, sync, panel, list, moves } = screen;
   const { board, open } = part;
   const drawer = useDrawer();
+  const nearby = useNearby(session);
   return (
     <div className="screen" data-drawer={drawer.isOpen} data-notices={list.isOpen}>
       <TopBar
@@ -273,7 +276,7 @@ export function CalendarScreen(props: CalendarScreenProps) {
       {/* These two bars appear and disappear. Above the board, they would move it while somebody
           points at it. */}
       <UpdateBar update={update} safe={sync.isKept || sync.waiting.length === 0} />
-      <Banner state={sync} nearby={useNearby(session)} />
+      {props.group?.banner ?? <Banner state={sync} nearby={nearby} />}
       <ScreenDialogs {...part} panel={panel} />
     </div>
   );

@@ -3,10 +3,10 @@
  * must agree, because nothing but their eyes proves whose device it is.
  */
 import { useState } from 'react';
-import type { HandOver, Nearby } from '../session/nearby.js';
+import type { Exchange, HandOver } from '../session/nearby.js';
 
 export interface HandOverStepProps {
-  readonly nearby: Nearby;
+  readonly nearby: Exchange;
   readonly handOver: HandOver;
   /** The user wants to see the code again. */
   onOther(): void;

@@ -14,6 +14,7 @@ import { plural } from '../time/clock.js';
 import { Dialog } from './Dialog.js';
 import { openImportFile, type ImportFile } from './import-file.js';
 import { useClock } from './useClock.js';
+import { useDecider } from './useDecider.js';
 import { ZoneQuestions } from './ZoneQuestions.js';
 
 export interface ImportDialogProps {
@@ -236,6 +237,7 @@ interface DoneReportProps {
 }
 
 function DoneReport({ done, warning }: DoneReportProps) {
+  const decider = useDecider();
   return (
     <div className="done" data-testid="import-done">
       {done.booked === 0 ? (
@@ -243,7 +245,7 @@ function DoneReport({ done, warning }: DoneReportProps) {
       ) : (
         <p>
           <strong>{plural(done.booked, 'booking')} added.</strong>{' '}
-          {done.booked === 1 ? 'It is final once the server has it.' : 'They are final once the server has them.'}
+          {done.booked === 1 ? `It is final once the ${decider} has it.` : `They are final once the ${decider} has them.`}
         </p>
       )}
       {done.known > 0 && <p>{plural(done.known, 'event')} {done.known === 1 ? 'was' : 'were'} imported before.</p>}
@@ -260,7 +262,7 @@ function DoneReport({ done, warning }: DoneReportProps) {
       )}
       {done.refused > 0 && (
         <p>
-          The room looks taken for {plural(done.refused, 'event')}. The server decides, and the bell shows
+          The room looks taken for {plural(done.refused, 'event')}. The {decider} decides, and the bell shows
           what it refuses.
         </p>
       )}

@@ -1,20 +1,26 @@
 /**
  * Warns a user who wants to switch to another name while changes are waiting for the server. Each
  * name has its own store in the browser. The waiting changes would stay in the old store and not be
- * sent, and nobody would notice before the meeting.
+ * sent, and nobody would notice before the meeting. So would changes of others that only this
+ * device carries.
  */
+import type { Session } from '../session/session.js';
 import { plural } from '../time/clock.js';
 import { Dialog } from './Dialog.js';
+import { useSync } from './hooks.js';
+import { isNothingLost, OnlyHere, useCopies } from './OnlyHere.js';
 
 export interface LeaveDialogProps {
-  readonly me: string;
-  /** The number of changes that the server does not have yet. */
-  readonly waiting: number;
+  readonly session: Session;
   onLeave(): void;
   onClose(): void;
 }
 
-export function LeaveDialog({ me, waiting, onLeave, onClose }: LeaveDialogProps) {
+export function LeaveDialog({ session, onLeave, onClose }: LeaveDialogProps) {
+  const { me, decider } = session;
+  const waiting = useSync(session).waiting.length;
+  const copies = useCopies(session);
+  const isSafe = isNothingLost(copies);
   const [changes, them] = [plural(waiting, 'change'), waiting === 1 ? 'it' : 'them'];
   return (
     <Dialog
@@ -26,14 +32,15 @@ export function LeaveDialog({ me, waiting, onLeave, onClose }: LeaveDialogProps)
     >
       <p>
         {waiting === 0
-          ? 'Everything has been sent now.'
-          : `The server does not have ${changes} by ${me} yet. If you leave now, this device sends ${them} ` +
-            `only when ${me} opens the calendar here again.`}
+          ? `The ${decider} has all changes by ${me}.`
+          : `The ${decider} does not have ${changes} by ${me} yet. If you leave now, this device ` +
+            `sends ${them} only when ${me} opens the calendar here again.`}
       </p>
+      <OnlyHere answer={copies} />
       <footer className="dialog-foot">
         <span className="grow" />
-        <button type="submit" className={waiting === 0 ? '' : 'danger'} data-testid="leave">
-          {waiting === 0 ? 'Leave' : 'Leave anyway'}
+        <button type="submit" className={isSafe ? '' : 'danger'} data-testid="leave">
+          {isSafe ? 'Leave' : 'Leave anyway'}
         </button>
         <button type="button" className="primary" data-first onClick={onClose}>
           Stay

@@ -5,6 +5,7 @@
 import type { Engagement } from '../shapes.js';
 import { listed } from './names.js';
 import { useClock } from './useClock.js';
+import { useDecider } from './useDecider.js';
 
 export interface ListedMeeting extends Engagement {
   /** True until the server has confirmed the meeting, or its new time. */
@@ -26,6 +27,7 @@ export interface MyMeetingsProps {
 }
 
 export function MyMeetings({ meetings, when, isHere, onOpen }: MyMeetingsProps) {
+  const decider = useDecider();
   const clock = useClock();
   return (
     <section aria-labelledby="meetings-heading">
@@ -45,7 +47,7 @@ export function MyMeetings({ meetings, when, isHere, onOpen }: MyMeetingsProps) 
               <span className="one-line">{title}</span>
               <span className="hint">{`${clock.slotText(meeting)}, ${place}`}</span>
               {others.length > 0 && <span className="hint">with {listed(others)}</span>}
-              {isWaiting && <span className="hint is-taken">waiting for the server</span>}
+              {isWaiting && <span className="hint is-taken">waiting for the {decider}</span>}
             </>
           );
           return (

@@ -3,25 +3,47 @@
  * the other one, and then shows an answer, which the other one reads.
  */
 import { useCallback, useEffect, useState } from 'react';
-import { isAnswer, type HandOver, type Nearby, type Said } from '../session/nearby.js';
+import { isAnswer, type Exchange, type HandOver, type Said } from '../session/nearby.js';
 import { Dialog } from './Dialog.js';
 import { HandOverStep } from './HandOverStep.js';
 import { Icon } from './icons.js';
 import { listed } from './names.js';
-import { linkWith, spaceIn, textIn } from './nearby-link.js';
+import { linkWith, pageFor, spaceIn, textIn } from './nearby-link.js';
 import { NearbyCode } from './NearbyCode.js';
 import { Scanner } from './Scanner.js';
 import { useStore } from './useStore.js';
 
+/** The texts of the dialog. A calendar without a server also invites people with it. */
+export interface Wording {
+  readonly title: string;
+  /** The steps before the last one, which is always the same. */
+  readonly steps: readonly string[];
+  /** True if this device has no code of its own before it has read one. */
+  readonly onlyAnswers?: boolean;
+  /** `names`: the people with whom this device has just connected. */
+  met(names: string): string;
+}
+
+const CONNECTING: Wording = {
+  title: 'Connect a device nearby',
+  steps: [
+    'Open “Connect a device nearby” on both devices.',
+    'Scan the code of one device with the other, which then shows an answer.',
+  ],
+  met: (names) => `Connected with ${names}. You see each other’s bookings, also without the server.`,
+};
+
 export interface NearbyDialogProps {
-  readonly nearby: Nearby;
+  readonly nearby: Exchange;
+  readonly wording?: Wording;
   readonly space: string;
   /** What this device has read from the other one, if that has opened the calendar. */
   readonly scanned: string | undefined;
   onClose(): void;
 }
 
-export function NearbyDialog({ nearby, space, scanned, onClose }: NearbyDialogProps) {
+export function NearbyDialog(props: NearbyDialogProps) {
+  const { nearby, wording = CONNECTING, space, scanned, onClose } = props;
   const people = useStore(nearby.people);
   const handOver = useStore(nearby.handOver);
   const [known] = useState(people);
@@ -63,7 +85,7 @@ export function NearbyDialog({ nearby, space, scanned, onClose }: NearbyDialogPr
     tell(undefined);
     if (text === own) say('This is the link of this device. Paste it on the other one.');
     else if (named === space || isAnswer(text)) void take(text);
-    else offer({ space: named, link: linkWith(text, named, location.href) });
+    else offer({ space: named, link: linkWith(text, named, pageFor(link, location.href)) });
   };
   // Without the internet, Chrome has an address only for pages that may use the camera.
   const inviteAgain = (): void => {
@@ -82,22 +104,22 @@ export function NearbyDialog({ nearby, space, scanned, onClose }: NearbyDialogPr
       void nearby.invite().then(show);
     };
     return (
-      <Dialog title="Connect a device nearby" testId="nearby-dialog" onClose={onClose} onSubmit={onClose}>
+      <Dialog title={wording.title} testId="nearby-dialog" onClose={onClose} onSubmit={onClose}>
         <HandOverStep nearby={nearby} handOver={handOver} onOther={inviteOther} onClose={onClose} />
       </Dialog>
     );
   }
   return (
-    <Dialog title="Connect a device nearby" testId="nearby-dialog" onClose={onClose} onSubmit={submit}>
+    <Dialog title={wording.title} testId="nearby-dialog" onClose={onClose} onSubmit={submit}>
       {met.length > 0 ? (
         <p role="status" data-testid="nearby-met">
-          Connected with {listed(met)}. You see each other’s bookings, also without the server.
+          {wording.met(listed(met))}
         </p>
       ) : (
         <>
-          <Steps hasAnswered={hasAnswered} />
+          <Steps steps={wording.steps} hasAnswered={hasAnswered} />
           <div className="exchange">
-            <section>
+            <section hidden={shown === undefined && wording.onlyAnswers}>
               <h3>{hasAnswered ? 'The answer' : 'The code'} of this device</h3>
               {own !== undefined && (
                 <NearbyCode key={own} link={linkWith(own, space, location.href)} />
@@ -153,11 +175,10 @@ export function NearbyDialog({ nearby, space, scanned, onClose }: NearbyDialogPr
 const hasEnded = ({ stage }: HandOver): boolean => !['offer', 'asked', 'sending'].includes(stage);
 
 /** The device that has answered knows the present step. The other one cannot know it. */
-function Steps({ hasAnswered }: { readonly hasAnswered: boolean }) {
+function Steps({ steps, hasAnswered }: Pick<Wording, 'steps'> & { readonly hasAnswered: boolean }) {
   return (
     <ol className="steps" data-testid="nearby-steps">
-      <li>Open “Connect a device nearby” on both devices.</li>
-      <li>Scan the code of one device with the other, which then shows an answer.</li>
+      {steps.map((step) => <li key={step}>{step}</li>)}
       <li aria-current={hasAnswered ? 'step' : undefined}>
         {hasAnswered
           ? 'Now scan this answer with the other device. Keep this page open.'

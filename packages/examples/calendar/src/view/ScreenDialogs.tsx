@@ -202,14 +202,9 @@ function ChangeRoom({ session, act, open, now, roomId }: ChangeRoomProps) {
 
 type ChangeRoomProps = ScreenDialogsProps & { readonly roomId: string };
 
-function Leave({ session, open, onLeave }: ScreenDialogsProps) {
-  const waiting = useSync(session).waiting.length;
-  const close = (): void => open(undefined);
-  return <LeaveDialog me={session.me} waiting={waiting} onLeave={onLeave} onClose={close} />;
-}
-
 export function ScreenDialogs(props: ScreenDialogsProps) {
-  const { panel, open, session: { nearby, space } } = props;
+  const { panel, open, session, onLeave } = props;
+  const { nearby, space } = session;
   const roomId = typeof panel === 'object' && 'roomId' in panel ? panel.roomId : undefined;
   const scanned = typeof panel === 'object' && 'scanned' in panel ? panel.scanned : undefined;
   return (
@@ -219,7 +214,9 @@ export function ScreenDialogs(props: ScreenDialogsProps) {
       {panel === 'import' && <Import {...props} />}
       {panel === 'room' && <NewRoom {...props} />}
       {roomId !== undefined && <ChangeRoom {...props} roomId={roomId} />}
-      {panel === 'leave' && <Leave {...props} />}
+      {panel === 'leave' && (
+        <LeaveDialog {...{ session, onLeave }} onClose={() => open(undefined)} />
+      )}
       {(panel === 'nearby' || scanned !== undefined) && nearby && (
         <NearbyDialog {...{ nearby, space, scanned }} onClose={() => open(undefined)} />
       )}

@@ -6,6 +6,7 @@ import type { FocusEvent, KeyboardEvent, MouseEvent } from 'react';
 import { plural } from '../time/clock.js';
 import { Icon } from './icons.js';
 import { listed } from './names.js';
+import { useDecider } from './useDecider.js';
 
 /** A change that waits for the server, in words for the user. */
 export interface WaitingItem {
@@ -93,6 +94,7 @@ function closeByKey(event: KeyboardEvent<HTMLDetailsElement>): void {
 
 export function SyncStatus({ state, onToggle }: { readonly state: SyncState; onToggle(): void }) {
   const { waiting, byChoice, link, warning } = state;
+  const decider = useDecider();
   const keptText =
     warning === undefined
       ? 'Your changes are kept on this device, even if you close the page.'
@@ -123,7 +125,7 @@ export function SyncStatus({ state, onToggle }: { readonly state: SyncState; onT
           <h2>
             {waiting.length === 0
               ? 'Nothing is waiting'
-              : `Waiting for the server: ${waiting.length}`}
+              : `Waiting for the ${decider}: ${waiting.length}`}
           </h2>
           <ul>
             {waiting.slice(0, WAITING_SHOWN).map((item) => (
@@ -175,6 +177,7 @@ export interface BannerProps {
 /** Explains in a full sentence what the small label in the top bar says in one word. */
 export function Banner({ state, nearby }: BannerProps) {
   const { byChoice, link, waiting, warning, waitingDays } = state;
+  const decider = useDecider();
   if (warning !== undefined) {
     return (
       <p className="banner is-warning" role="alert">
@@ -187,7 +190,7 @@ export function Banner({ state, nearby }: BannerProps) {
     <aside className="banner" aria-label="Connection" data-testid="offline-banner">
       <strong>{byChoice ? 'You are working offline.' : 'The server cannot be reached.'}</strong>{' '}
       {nearby.length > 0
-        ? `You go on with ${listed(nearby)}. New bookings are final when one of you reaches the server again.`
+        ? `You go on with ${listed(nearby)}. New bookings are final when one of you reaches the ${decider} again.`
         : `${keptText(waiting.length, waitingDays)} ${byChoice ? 'you go online' : 'it can be reached'} again.`}
     </aside>
   );

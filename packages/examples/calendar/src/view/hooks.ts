@@ -78,7 +78,7 @@ export function useMeetings(
  * What the user should know about their bookings, newest first. Notices about the same event are
  * combined into one (gathered.ts).
  */
-export function useNotices({ team, own, me }: Session): readonly ListedNotice[] {
+export function useNotices({ team, own, me, decider }: Session): readonly ListedNotice[] {
   const conflicts = useConflicts(team);
   const missed = useLive(team, (tx) => conflicts.map((each) => missedOf(tx, each)), [conflicts]);
   const cancelled = useLive(team, (tx) => cancelledOf(tx, me), [me]);
@@ -88,7 +88,7 @@ export function useNotices({ team, own, me }: Session): readonly ListedNotice[] 
   const meetings = useLive(team, (tx) => invited.map(({ id }) => tx.booking.get(id)), [invited]);
   const clock = useClock();
   return useMemo(() => {
-    const names = namesOf({ team, me }, clock);
+    const names = namesOf({ team, me, decider }, clock);
     const all = [
       ...invited.map((each) => ({ id: invitedId(each), notice: invitedNotice(each, names) })),
       ...cancelled.map((was) => ({ id: cancelledId(was), notice: cancelledNotice(was, names) })),
@@ -96,7 +96,7 @@ export function useNotices({ team, own, me }: Session): readonly ListedNotice[] 
       ...conflicts.flatMap((each, index) => noticesOf(each, missed[index], names)).reverse(),
     ];
     return gathered(all, names);
-  }, [team, me, conflicts, missed, cancelled, moved, invited, meetings, clock]);
+  }, [team, me, decider, conflicts, missed, cancelled, moved, invited, meetings, clock]);
 }
 
 /**

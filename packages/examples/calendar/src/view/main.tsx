@@ -2,8 +2,10 @@
  * Starts the page of the calendar. In its address, `?space=` names the space (default: team-42).
  * `?server=` names the sync server, or all nodes of a cluster, separated by commas. Without it, the
  * page uses the servers that serve.mjs was given with --server, or port 8787 of its own host.
+ * `?group` leads to the calendars without a server, whose code is loaded only then.
  * README.md lists the attributes that tests rely on.
  */
+import { lazy, Suspense } from 'react';
 import { createRoot } from 'react-dom/client';
 import { addressOf } from '../installed/address.js';
 import { keepPage } from '../installed/update.js';
@@ -12,6 +14,7 @@ import { serverUrls } from '../session/server-urls.js';
 import '../styles.css';
 import { shownZone } from '../stores/shown-zone.js';
 import { Boundary } from './Boundary.js';
+import { LoadingPage } from './pages.js';
 import { Root } from './Root.js';
 import { watchPresses } from './second-click.js';
 
@@ -29,8 +32,14 @@ const urls = serverUrls(address, setting('sync-servers'));
 const open = (me: string) => openSession({ space, me, serverUrls: urls, clock: zone });
 const update = keepPage();
 watchPresses();
+const GroupRoot = lazy(() => import('../group/GroupRoot.js'));
+const group = address.searchParams.get('group');
 createRoot(host).render(
   <Boundary>
-    <Root space={space} open={open} zone={zone} update={update} />
+    <Suspense fallback={<LoadingPage />}>
+      {group === null
+        ? <Root space={space} open={open} zone={zone} update={update} />
+        : <GroupRoot title={group} space={space} zone={zone} update={update} />}
+    </Suspense>
   </Boundary>,
 );

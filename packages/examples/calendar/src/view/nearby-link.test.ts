@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { linkWith, spaceIn, textIn } from './nearby-link.js';
+import { linkWith, pageFor, spaceIn, textIn } from './nearby-link.js';
 
 const PAGE = 'https://rooms.example/calendar/';
 const TEXT = 'o name pass+word print 192.168.1.2!4100';
@@ -16,6 +16,12 @@ describe('the link for a device nearby', () => {
     const link = linkWith(TEXT, space, `${PAGE}?server=ws://a/sync,ws://b/sync`);
     expect(new URL(link).searchParams.get('server')).toBe('ws://a/sync,ws://b/sync');
     expect([textIn(` ${link}\n`), spaceIn(` ${link}\n`)]).toEqual([TEXT, space]);
+  });
+
+  it('of another calendar says whether that has a server, but names no other site or server', () => {
+    const ofGroup = 'https://other.example/?group=Club&server=ws://other/sync&space=cal-1#near=g,x';
+    expect(pageFor(ofGroup, `${PAGE}?space=kiln`)).toBe(`${PAGE}?space=kiln&group=Club`);
+    expect(pageFor(`${PAGE}?space=kiln#near=o,x`, `${PAGE}?group=Club`)).toBe(PAGE);
   });
 
   it('may be a bare text, or name no space, as in the released calendar', () => {

@@ -18,6 +18,18 @@ export function linkWith(text: string, space: string, page: string): string {
   return `${url.href}${MARK}${text.replaceAll(' ', ',')}`;
 }
 
+/**
+ * The address of `page` for the calendar of another device's link, which may be one without a
+ * server. Nothing else is taken from the link, so it cannot lead to another site or server.
+ */
+export function pageFor(link: string, page: string): string {
+  const url = new URL(page);
+  const group = new URL(link).searchParams.get('group');
+  if (group === null) url.searchParams.delete('group');
+  else url.searchParams.set('group', group);
+  return url.href;
+}
+
 /** `read`: the whole link, or only the text. */
 export function textIn(read: string): string {
   const at = read.indexOf(MARK);

@@ -4,8 +4,11 @@
  */
 import { useState, type FormEvent, type ReactNode } from 'react';
 import { nameOfInput, STARTER_ROOMS } from '../starter.js';
+import { useDecider } from './useDecider.js';
 
-function Page({ children, testId }: { readonly children: ReactNode; readonly testId: string }) {
+export const NAME_RULE = 'Use up to 40 letters, digits, spaces, dots, hyphens or apostrophes.';
+
+export function Page({ children, testId }: { readonly children: ReactNode; readonly testId: string }) {
   return (
     <main className="page" data-testid={testId}>
       <div className="page-card">
@@ -25,6 +28,10 @@ export function Mark() {
   );
 }
 
+function WithoutServer() {
+  return <a href="?group" data-testid="without-server">Start a calendar without a server</a>;
+}
+
 export function WelcomePage({
   space,
   onName,
@@ -38,7 +45,7 @@ export function WelcomePage({
     event.preventDefault();
     const chosen = nameOfInput(name);
     if (chosen !== undefined) onName(chosen);
-    else setProblem('Use up to 40 letters, digits, spaces, dots, hyphens or apostrophes.');
+    else setProblem(NAME_RULE);
   };
   return (
     <Page testId="welcome">
@@ -68,6 +75,9 @@ export function WelcomePage({
           Open the calendar
         </button>
       </form>
+      <p className="hint">
+        <WithoutServer />
+      </p>
       <p className="hint">
         New to Oxbow? <a href={`demo.html${location.search}`}>See it in three short acts.</a>
       </p>
@@ -173,13 +183,14 @@ export interface NoRoomsProps {
 }
 
 export function NoRooms({ unsure, onStarter, onAddRoom }: NoRoomsProps) {
+  const decider = useDecider();
   return (
     <div className="empty" data-testid="no-rooms">
       <Mark />
       <h2>{unsure ? 'No rooms known here yet' : 'No rooms yet'}</h2>
       <p>
         {unsure &&
-          'This device has not reached the server yet, and your team may already have rooms. '}
+          `This device has not reached the ${decider} yet, and your team may already have rooms. `}
         Start with {STARTER_ROOMS.map((r) => r.name).join(', ')}, or add your own. If a colleague adds
         the same rooms, there is still only one of each.
       </p>
@@ -191,6 +202,7 @@ export function NoRooms({ unsure, onStarter, onAddRoom }: NoRoomsProps) {
           Add a room
         </button>
       </div>
+      {unsure && decider === 'server' && <p className="hint"><WithoutServer /></p>}
     </div>
   );
 }

@@ -33,7 +33,7 @@ export function provenanceOf(
   const people = session.people();
   const nameOf = (id: string): string =>
     (id === session.me ? 'you' : people.find((person) => person.id === id)?.name ?? id);
-  const stage = committed ? 'Confirmed.' : 'Not confirmed yet: it is waiting for the server.';
+  const stage = committed ? 'Confirmed.' : `Not confirmed yet: it is waiting for the ${session.decider}.`;
   const when = `${clock.slotText(booking)}${elsewhereText(booking, clock)}`;
   const guests = guestsOf(booking).map(nameOf);
   const company = guests.length === 0 ? '' : `, with ${listed(guests)},`;

@@ -34,11 +34,13 @@ export interface Word {
 
 interface Circumstances {
   readonly isOnline: boolean;
+  readonly decider: Session['decider'];
   /** The reason why the step cannot be undone. */
   readonly stuck?: string | undefined;
 }
 
-function wordOf(words: string, outlook: Outlook, { isOnline, stuck }: Circumstances): Word {
+function wordOf(words: string, outlook: Outlook, circumstances: Circumstances): Word {
+  const { isOnline, decider, stuck } = circumstances;
   switch (outlook.kind) {
     case 'rejected':
       if (outlook.isUnwritten)
@@ -46,7 +48,7 @@ function wordOf(words: string, outlook: Outlook, { isOnline, stuck }: Circumstan
       return {
         text:
           `This will probably be refused. ${outlook.reason ?? ''} ` +
-          'The server decides when it gets your change.',
+          `The ${decider} decides when it gets your change.`,
         turn: undefined,
       };
     case 'alternative':
@@ -61,7 +63,8 @@ function wordOf(words: string, outlook: Outlook, { isOnline, stuck }: Circumstan
       const turn = stuck === undefined ? 'undo' : undefined;
       const onlineText = `${words}.${rest}`;
       if (isOnline) return { text: onlineText, turn };
-      return { text: `${words}. It becomes final when you are online.${rest}`, onlineText, turn };
+      const when = decider === 'server' ? 'you are online' : 'the primary has it';
+      return { text: `${words}. It becomes final when ${when}.${rest}`, onlineText, turn };
     }
   }
 }
@@ -89,6 +92,7 @@ function turnedWord(turning: Turning | undefined, by: 'undo' | 'redo'): Word {
  * the message disappears.
  */
 export function useWord(session: Session, isOnline: boolean, follow: Board['follow']) {
+  const { decider } = session;
   const notices = useNotices(session).length;
   const [said, setSaid] = useState<{ readonly word: Word; readonly notices: number }>();
   const [isHeld, hold] = useState(false);
@@ -102,7 +106,7 @@ export function useWord(session: Session, isOnline: boolean, follow: Board['foll
   const say = (word: Word): void => setSaid({ word, notices });
   const act: Act = (words, doIt, stuck) => {
     const outlook = session.steps.take(words, doIt, stuck);
-    if (outlook !== undefined) say(wordOf(words, outlook, { isOnline, stuck }));
+    if (outlook !== undefined) say(wordOf(words, outlook, { isOnline, decider, stuck }));
   };
   const isAnswered = said !== undefined && notices > said.notices;
   // Remove the message for good, so that it does not return when the notice is dismissed.
@@ -127,7 +131,7 @@ export function useWord(session: Session, isOnline: boolean, follow: Board['foll
     word: isAnswered ? undefined : said?.word,
     act,
     offer,
-    repeated: ({ words, outlook }: Repeated) => say(wordOf(words, outlook, { isOnline })),
+    repeated: ({ words, outlook }: Repeated) => say(wordOf(words, outlook, { isOnline, decider })),
     hold,
     undo: () => turn('undo'),
     redo: () => turn('redo'),

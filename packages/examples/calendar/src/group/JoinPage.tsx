@@ -1,0 +1,61 @@
+/** The page of a device that is no member of the calendar yet. */
+import type { Group } from '@oxbow/sdk/group';
+import { useEffect, useMemo, useState } from 'react';
+import { takeScanned } from '../view/nearby-link.js';
+import { NearbyDialog, type Wording } from '../view/NearbyDialog.js';
+import { Page } from '../view/pages.js';
+import { joining } from './exchanges.js';
+import { useGroup } from './useGroup.js';
+import { inWords } from './words.js';
+
+export interface JoinPageProps {
+  readonly title: string;
+  readonly space: string;
+  readonly group: Group;
+}
+
+/** The dialog is open. With `scanned`, the link of an invitation has opened it. */
+type Joining = { readonly scanned: string | undefined } | undefined;
+
+function linked(): Joining {
+  const scanned = takeScanned();
+  return scanned === undefined ? undefined : { scanned };
+}
+
+export function JoinPage({ title, space, group }: JoinPageProps) {
+  const { user, error } = useGroup(group);
+  const [dialog, open] = useState(linked);
+  const exchange = useMemo(() => joining(group), [group]);
+  useEffect(() => {
+    const onLink = (): void => open(linked());
+    addEventListener('hashchange', onLink);
+    return () => removeEventListener('hashchange', onLink);
+  }, []);
+  // The dialog would hide why the primary has refused this device.
+  useEffect(() => {
+    if (error !== undefined) open(undefined);
+  }, [error?.code]);
+  const wording: Wording = {
+    title: user === undefined ? `Join ${title}` : `Join ${title} as ${user}`,
+    steps: ['The primary chooses “Invite a person”.', 'Scan its code with this device, which then shows an answer.'],
+    onlyAnswers: true,
+    met: () => 'You have joined.',
+  };
+  return (
+    <Page testId="group-join">
+      <h1>Join <em>{title}</em></h1>
+      <p>
+        This calendar has no server. To join it, you need an invitation from its primary, and both
+        devices must be in the same network.
+      </p>
+      <p role="alert" className="problem" data-testid="group-problem">{error && inWords(error)}</p>
+      <button type="button" className="primary wide" onClick={() => open({ scanned: undefined })} data-testid="group-scan">
+        Scan or paste an invitation
+      </button>
+      <p className="hint"><a href="?group">Open or start another calendar</a></p>
+      {dialog && (
+        <NearbyDialog nearby={exchange} {...{ wording, space, ...dialog }} onClose={() => open(undefined)} />
+      )}
+    </Page>
+  );
+}

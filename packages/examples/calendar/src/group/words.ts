@@ -1,0 +1,46 @@
+/** Describes the state and the errors of a group in the words of people who book rooms. */
+import type { GroupState } from '@oxbow/sdk/group';
+import { codeOf, REASONS as OF_PEERS } from '../session/nearby.js';
+import { listed } from '../view/names.js';
+
+const REASONS: Readonly<Record<string, string>> = {
+  ...OF_PEERS,
+  'invitation-invalid': 'This is not a code that the primary has made, or an answer to one. Scan it again, or copy the whole link.',
+  'invitation-used': 'A device has joined with this invitation already. The primary must make a new one.',
+  'invitation-ended': 'This invitation is too old, or a newer one has replaced it. The primary must make a new one.',
+  'peer-failed': 'The devices could not connect. Are both in the same network? Begin again with a new invitation.',
+  'group-not-primary': 'Only the primary can do this.',
+  'not-deputy': 'Only the deputy can take over.',
+  'primary-reached': 'The primary is still connected, with this device or another one. Close its page first.',
+  'deputy-behind': 'This device lacks a part of the calendar. Connect with the primary once more if you can. Otherwise that part is lost.',
+  'deputy-unreachable': 'The device of this person must be connected with this one. Use “Connect a device nearby”, and try again.',
+  'view-forged': 'A device has sent false news about who the primary is. It was not believed.',
+  'group-other': 'This device is in another calendar. Open the link of the invitation instead of pasting it.',
+  'store-other-user': 'This browser has the calendar under another name. Use another browser, or remove the calendar from this one.',
+  'primary-full': 'The storage of the primary is full, so nothing becomes final. No booking is lost. Free some space on that device.',
+  'primary-lost': 'This browser has deleted the final bookings that it kept as the primary. Let the deputy take over.',
+  'part-unavailable': 'A part of the calendar could not be loaded. Connect to the internet, and reload the page.',
+  'keys-unavailable': 'This browser cannot keep a key. Use a newer one, and no private window.',
+  'store-in-use': 'Another tab with this calendar does not answer. Close it, and try again.',
+  'read-unavailable': 'No server answers at this address, or it does not let you in. Check the address.',
+  forbidden: 'You are not allowed in this calendar. Ask the person who runs it.',
+};
+
+/** For other codes, the message of the SDK names cause and cure. */
+export const inWords = ({ code, message }: NonNullable<GroupState['error']>): string =>
+  REASONS[code] ?? `${message} (${code})`;
+
+export const problemOf = (error: unknown): string => inWords({
+  code: codeOf(error) || 'unknown', message: error instanceof Error ? error.message : String(error),
+});
+
+/** Such as "Ann", or "this device". */
+export const holderOf = (state: GroupState, role: 'primary' | 'deputy'): string =>
+  (state.role === role ? 'this device' : state[role] ?? 'nobody');
+
+/** What the user should know while this device does not reach the primary. */
+export function apartText({ primary = 'the primary' }: GroupState, nearby: readonly string[]): string {
+  return nearby.length > 0
+    ? `You go on with ${listed(nearby)}. New bookings are final when one of you connects with ${primary}.`
+    : `You can still book. Your bookings are final when you connect with ${primary} again.`;
+}

@@ -1,0 +1,25 @@
+/**
+ * Finds out what would be lost with this device. The number of waiting changes does not tell that:
+ * a device nearby may have copies of them, and this device may carry the only copy of a colleague's
+ * change. So the connected devices take a snapshot together.
+ */
+import type { Session } from './session.js';
+
+export interface Copies {
+  /** The number of changes that are not final, and that no other device has saved. */
+  readonly onlyHere: number;
+  /** The names of the people whose devices have answered. */
+  readonly asked: readonly string[];
+}
+
+/** Errors: those of `peers.snapshot`. */
+export async function copiesOf({ replica, nearby, team, own }: Session): Promise<Copies> {
+  if (nearby === undefined) {
+    // A meeting waits in both calendars, under one id.
+    const ids = [...team.pending(), ...own.pending()].map(({ id }) => `${id.replica}/${id.seq}`);
+    return { onlyHere: new Set(ids).size, asked: [] };
+  }
+  const { devices: [here, ...others] } = await replica.peers.snapshot();
+  const users = new Set(others.flatMap(({ user }) => user ?? []));
+  return { onlyHere: here.onlyCount, asked: [...users].sort() };
+}
