@@ -69,7 +69,7 @@ class Member extends Person {
   }
 
   async connectWith(other: Member): Promise<void> {
-    for (const person of [other, this]) await person.choose('nearby-connect');
+    await Promise.all([other.choose('nearby-connect'), this.choose('nearby-connect')]);
     await other.at('nearby-shown').waitFor();
     await other.paste(await this.at('nearby-shown').inputValue());
     await this.takeAnswerOf(other);
@@ -196,7 +196,7 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
     for (const person of all) await person.shows('deputy', 'Bob');
 
     // Two book the same room while they are apart. Cleo is first, but Bob meets the primary first.
-    for (const person of [bob, cleo]) await person.part();
+    await Promise.all([bob.part(), cleo.part()]);
     await cleo.book({ title: 'Choir', ...harbourAt(10) });
     await bob.book({ title: 'Board', ...harbourAt(10) });
     await cleo.seesOnly('Choir: tentative');
@@ -259,12 +259,12 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
       tx.booking.index('byStart').all().map(({ title, by }) => `${title} by ${by}`), { timeoutMs: PATIENCE.timeout });
     expect(await booked()).toEqual(['Board by Bob', 'Lunch by Cleo', 'Back by Ann']);
     const imported = team.health.csn;
-    for (const person of [bob, ann, cleo]) {
+    await Promise.all(all.map(async (person) => {
       await person.manage('group-move');
       await person.at('move-address').fill(server.url);
       await Promise.all([person.page.waitForEvent('load'), person.push('group-confirm')]);
       await person.inSync();
-    }
+    }));
     for (const person of all) await person.seesOnly(...final, 'Late: committed');
     expect(await booked()).toEqual(['Board by Bob', 'Lunch by Cleo', 'Back by Ann', 'Late by Cleo']);
     // An update that came again would be refused as a commit of its own, and no board shows that.
@@ -273,7 +273,7 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
     // The two other updates are in the conflicts of their authors.
     expect(await cleo.isTold(1)).toMatchObject([{ kind: 'refused', headline: expect.stringContaining('Choir') }]);
     expect(await ann.isTold(1)).toMatchObject([{
-      headline: expect.stringContaining('Alone'), text: expect.stringContaining('older'),
+      headline: expect.stringContaining('Alone'), text: expect.stringContaining('Do it again'),
     }]);
     await bob.isTold(0);
     expect(all.flatMap(({ errors }) => errors)).toEqual([]);
@@ -320,11 +320,13 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
     await bob.closeDialog();
     await ann.push('group-confirm');
     await bob.shows('primary', 'Ann');
-    for (const person of [ann, bob, cleo]) await person.at('group-banner').waitFor({ state: 'detached' });
+    await ann.book({ title: 'Agreed', ...harbourAt(12) });
+    for (const person of [bob, cleo]) await person.seesOnly('Agreed: committed');
+    expect(await ann.at('group-banner').count()).toBe(0);
 
     await ann.page.close();
-    await bob.part();
-    await bob.page.getByRole('button', { name: 'New booking' }).last().click();
+    await cleo.part();
+    await bob.page.locator('.fab').press('Enter');
     await bob.at('field-title').fill('Only here');
     await bob.push('save-booking');
     const onlyHere = (): Promise<string | null> => bob.at('only-here').textContent();

@@ -2,7 +2,9 @@
 import type { ReactNode } from 'react';
 import type { Action } from './useAction.js';
 
-export function Foot({ action, children }: { readonly action: Action; readonly children: ReactNode }) {
+export function Foot(
+  { action, children }: { readonly action: Action; readonly children: ReactNode },
+) {
   return (
     <footer className="dialog-foot" aria-busy={action.isBusy}>
       <p role="alert" className="problem" data-testid="group-problem">{action.problem}</p>

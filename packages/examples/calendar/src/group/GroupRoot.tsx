@@ -47,7 +47,9 @@ export default function GroupRoot(props: GroupRootProps) {
   if (title === '') return <StartPage />;
   return (
     <ClockContext value={clock}>
-      {known?.servers === undefined ? <OnDevices {...props} /> : <OnServer {...props} known={known} />}
+      {known?.servers === undefined
+        ? <OnDevices {...props} />
+        : <OnServer {...props} known={known} />}
     </ClockContext>
   );
 }
@@ -59,7 +61,8 @@ function OnServer({ known, zone, update }: GroupRootProps & { readonly known: Kn
   }, [known, zone]));
   if (opening.kind === 'opening') return <LoadingPage />;
   if (opening.kind === 'failed') return <FailedPage {...opening} onRetry={retry} />;
-  return <CalendarScreen session={opening.opened} heading={known.title} {...{ zone, update, ...SCREEN }} />;
+  const session = opening.opened;
+  return <CalendarScreen heading={known.title} {...{ session, zone, update, ...SCREEN }} />;
 }
 
 function OnDevices(props: GroupRootProps) {
@@ -91,5 +94,6 @@ function Joined({ title, space, zone, update, device, me }: DeviceProps & { read
   }, [device, space, title, me, zone]));
   if (opening.kind === 'opening') return <LoadingPage />;
   if (opening.kind === 'failed') return <FailedPage {...opening} onRetry={() => location.reload()} />;
-  return <GroupScreen session={opening.opened} group={device.group} {...{ title, zone, update, ...SCREEN }} />;
+  const session = opening.opened;
+  return <GroupScreen group={device.group} {...{ session, title, zone, update, ...SCREEN }} />;
 }

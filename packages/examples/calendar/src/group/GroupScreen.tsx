@@ -1,6 +1,6 @@
 /** The calendar's screen, with the parts that say who the primary is and what is final. */
 import type { Group } from '@oxbow/sdk/group';
-import { useEffect, useState } from 'react';
+import { useCallback, useEffect, useState, useSyncExternalStore } from 'react';
 import { plural } from '../time/clock.js';
 import { CalendarScreen, type CalendarScreenProps } from '../view/CalendarScreen.js';
 import { useNearby, useSync } from '../view/hooks.js';
@@ -33,7 +33,8 @@ const CONNECTING: Wording = {
 export function GroupScreen({ title, group, ...screen }: GroupScreenProps) {
   const { session } = screen;
   const [panel, open] = useState<GroupPanel>();
-  const part = { title, group, session, state: useGroup(group), open, onClose: () => open(undefined) };
+  const onClose = (): void => open(undefined);
+  const part = { title, group, session, state: useGroup(group), open, onClose };
   const { nearby, space } = session;
   return (
     <DeciderContext value="primary">
@@ -43,7 +44,7 @@ export function GroupScreen({ title, group, ...screen }: GroupScreenProps) {
         group={{ section: <Section {...part} />, banner: <GroupBanner {...part} /> }}
       />
       {panel === 'connect' && nearby && (
-        <NearbyDialog {...{ nearby, space }} wording={CONNECTING} scanned={undefined} onClose={part.onClose} />
+        <NearbyDialog {...{ nearby, space, onClose }} wording={CONNECTING} scanned={undefined} />
       )}
       {panel === 'members' && <MembersDialog {...part} />}
       {panel === 'invite' && <InviteDialog {...part} />}
@@ -64,7 +65,8 @@ function Section({ session, state, open }: PanelProps) {
   // Members connect with each other, so that they go on together when the primary is closed. A
   // browser may allow that only after a scan, so try again at the first connection.
   useEffect(() => {
-    session.replica.peers.prepare().then(() => say(undefined), (error: unknown) => say(problemOf(error)));
+    session.replica.peers.prepare()
+      .then(() => say(undefined), (error: unknown) => say(problemOf(error)));
   }, [session, isAlone]);
   return (
     <section aria-labelledby="group-heading" className="nearby">
@@ -104,7 +106,9 @@ interface News {
 }
 
 /** The most urgent thing that the user should know about the group. */
-function newsOf({ state }: PanelProps, nearby: readonly string[], waiting: number): News | undefined {
+function newsOf(
+  { state }: PanelProps, nearby: readonly string[], waiting: number, isWithheld: boolean,
+): News | undefined {
   const { role, primary = '', deputy, members, error } = state;
   if (state.split.length > 0) {
     const text = 'Two devices make bookings final, so a room may be booked on both sides.';
@@ -121,7 +125,7 @@ function newsOf({ state }: PanelProps, nearby: readonly string[], waiting: numbe
     const count = waiting === 0 ? '' : ` ${plural(waiting, 'change')} of yours ${waiting === 1 ? 'is' : 'are'} not final.`;
     return {
       kind: 'apart', headline: `The primary, ${primary}, is not connected.`,
-      text: apartText(state, nearby) + count,
+      text: apartText(state, nearby, isWithheld) + count,
       buttons: [['Connect', 'connect'], ...(role === 'deputy' ? [['Take over', 'take-over'] as const] : [])],
     };
   }
@@ -140,7 +144,12 @@ function newsOf({ state }: PanelProps, nearby: readonly string[], waiting: numbe
 function GroupBanner(props: PanelProps) {
   const sync = useSync(props.session);
   const nearby = useNearby(props.session);
-  const news = newsOf(props, nearby, sync.waiting.length);
+  const { peers } = props.session.replica;
+  const isWithheld = useSyncExternalStore(
+    useCallback((fn) => peers.subscribe(fn), [peers]),
+    () => peers.list.some(({ why }) => why !== undefined),
+  );
+  const news = newsOf(props, nearby, sync.waiting.length, isWithheld);
   const isWarning = news?.kind === 'split' || news?.kind === 'error';
   const isOrdinary = sync.byChoice || (sync.warning !== undefined && news?.kind !== 'exported');
   if (isOrdinary && !isWarning) return <Banner state={sync} nearby={nearby} />;

@@ -24,7 +24,7 @@ export function InviteDialog({ session, group, state, onClose }: PanelProps) {
   const [invited, invite] = useState<{ readonly nearby: Exchange; readonly wording: Wording }>();
   const action = useAction();
   if (invited !== undefined) {
-    return <NearbyDialog {...invited} space={session.space} scanned={undefined} onClose={onClose} />;
+    return <NearbyDialog {...{ ...invited, onClose }} space={session.space} scanned={undefined} />;
   }
   const typed = nameOfInput(name);
   const member = state.members.find(({ user }) => isSameName(user, typed ?? ''))?.user;

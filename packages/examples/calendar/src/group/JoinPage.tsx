@@ -25,7 +25,7 @@ function linked(): Joining {
 export function JoinPage({ title, space, group }: JoinPageProps) {
   const { user, error } = useGroup(group);
   const [dialog, open] = useState(linked);
-  const exchange = useMemo(() => joining(group), [group]);
+  const nearby = useMemo(() => joining(group), [group]);
   useEffect(() => {
     const onLink = (): void => open(linked());
     addEventListener('hashchange', onLink);
@@ -54,7 +54,7 @@ export function JoinPage({ title, space, group }: JoinPageProps) {
       </button>
       <p className="hint"><a href="?group">Open or start another calendar</a></p>
       {dialog && (
-        <NearbyDialog nearby={exchange} {...{ wording, space, ...dialog }} onClose={() => open(undefined)} />
+        <NearbyDialog {...{ nearby, wording, space, ...dialog }} onClose={() => open(undefined)} />
       )}
     </Page>
   );

@@ -20,7 +20,8 @@ export function MembersDialog({ session, group, state, open, onClose }: PanelPro
       <p className="hint">
         The <strong>primary</strong> makes bookings final while its page is open. Until then they
         are striped, and may still be moved or refused. The <strong>deputy</strong> can take over if
-        the primary is lost. It gets the key of the calendar for good, so name a person whom you trust.
+        the primary is lost. It gets the key of the calendar for good, so name a person whom you
+        trust.
       </p>
       <ul className="members">
         {members.map(({ user }) => (

@@ -32,7 +32,7 @@ export function MoveDialog({ title, session, group, state, onClose }: PanelProps
   });
   return (
     <Dialog title="Move to a server" testId="move-dialog" onClose={onClose} onSubmit={move}>
-      <p>With a server, bookings become final without the primary, and no device needs to be nearby.</p>
+      <p>With a server, bookings become final without the primary, wherever people are.</p>
       <ol className="steps moving">
         <li>
           {isPrimary ? 'Export the calendar.' : `The primary, ${state.primary ?? ''}, exports the calendar.`}{' '}

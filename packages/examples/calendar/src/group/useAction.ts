@@ -1,4 +1,4 @@
-/** Runs what a button of a dialog asks for, one thing at a time, and keeps the reason if it fails. */
+/** Runs what a button asks for, one thing at a time, and keeps the reason if it fails. */
 import { useState } from 'react';
 import { problemOf } from './words.js';
 

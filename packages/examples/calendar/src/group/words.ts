@@ -38,8 +38,14 @@ export const problemOf = (error: unknown): string => inWords({
 export const holderOf = (state: GroupState, role: 'primary' | 'deputy'): string =>
   (state.role === role ? 'this device' : state[role] ?? 'nobody');
 
-/** What the user should know while this device does not reach the primary. */
-export function apartText({ primary = 'the primary' }: GroupState, nearby: readonly string[]): string {
+/**
+ * What the user should know while this device does not reach the primary. `isWithheld`: bookings do
+ * not travel on some connection, as when only one of its ends has met a new primary.
+ */
+export function apartText(
+  { primary = 'the primary' }: GroupState, nearby: readonly string[], isWithheld: boolean,
+): string {
+  if (isWithheld) return `Some of you see each other’s bookings only after connecting with ${primary} again.`;
   return nearby.length > 0
     ? `You go on with ${listed(nearby)}. New bookings are final when one of you connects with ${primary}.`
     : `You can still book. Your bookings are final when you connect with ${primary} again.`;

@@ -1,4 +1,4 @@
-/** Says, before the user leaves or clears a device, whether it has changes that no other one has. */
+/** Says whether this device has changes that no other one has, before it is left or cleared. */
 import { usePending } from '@oxbow/sdk/react';
 import { useEffect, useState } from 'react';
 import { copiesOf, type Copies } from '../session/copies.js';
@@ -9,17 +9,27 @@ import { listed } from './names.js';
 
 type Answer = Copies | 'asking' | 'unknown';
 
-/** Asks again whenever a change or a device has come or gone. */
+const AGAIN_MS = 2_000;
+
+/** Asks again when a change or a device has come or gone, and while copies may be on their way. */
 export function useCopies(session: Session): Answer {
   const [answer, setAnswer] = useState<Answer>('asking');
   const waiting = usePending(session.team).length;
   const people = useNearby(session).join();
   useEffect(() => {
     let isOutdated = false;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const ask = async (): Promise<void> => {
+      const next = await copiesOf(session).catch((): Answer => 'unknown');
+      if (isOutdated) return;
+      setAnswer(next);
+      if (!isNothingLost(next)) timer = setTimeout(() => void ask(), AGAIN_MS);
+    };
     setAnswer('asking');
-    void copiesOf(session).catch((): Answer => 'unknown').then((next) => isOutdated || setAnswer(next));
+    void ask();
     return () => {
       isOutdated = true;
+      clearTimeout(timer);
     };
   }, [session, waiting, people]);
   return answer;

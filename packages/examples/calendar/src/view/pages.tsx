@@ -8,7 +8,9 @@ import { useDecider } from './useDecider.js';
 
 export const NAME_RULE = 'Use up to 40 letters, digits, spaces, dots, hyphens or apostrophes.';
 
-export function Page({ children, testId }: { readonly children: ReactNode; readonly testId: string }) {
+export function Page(
+  { children, testId }: { readonly children: ReactNode; readonly testId: string },
+) {
   return (
     <main className="page" data-testid={testId}>
       <div className="page-card">
