@@ -46,7 +46,6 @@ import {
   GroupTransactions, type LoanNews, type Together, type Wait,
 } from './group-transactions.js';
 import { HeadChanges } from './head-changes.js';
-import { KeptUpdates } from './kept-updates.js';
 import { MapWriter, type MapChange } from './map-writer.js';
 import { PastReads, type PastReadsParts } from './past-reads.js';
 import { Pipeline } from './pipeline.js';
@@ -108,7 +107,6 @@ export class Group {
   readonly spaces: SpaceDirectory;
   readonly barriers: Barriers;
   readonly files: FileTasks;
-  readonly kept: KeptUpdates;
   readonly past: PastReads;
   readonly presence: PresenceTables;
   readonly reports: ReportTasks;
@@ -201,7 +199,6 @@ export class Group {
       node, spaces: this.spaces, past: this.past, watches: this.watches,
     });
     this.files = new FileTasks(node, this);
-    this.kept = new KeptUpdates(node, this);
     this.#predecessors = new Predecessors(node, this.spaces, rule);
     this.#transactions = config.hasSpace && new GroupTransactions({
       node, spaces: this.spaces, pipeline: this.#pipeline, barriers: this.barriers,
@@ -583,7 +580,6 @@ export class Group {
    */
   forget(): void {
     this.files.forget();
-    this.kept.forget();
     this.barriers.forget();
     this.watches?.forget();
     this.past.forget();

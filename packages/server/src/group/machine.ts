@@ -20,7 +20,7 @@ import { NO_LEADER, type TaskSteps } from './file-tasks.js';
 import { emptied, Group } from './group.js';
 import type { LoanNews } from './group-transactions.js';
 import type { HeadsAsk, HeadsDone } from './head-changes.js';
-import type { BringOrder, BroughtDone } from './kept-updates.js';
+import { KeptUpdates, type BringOrder, type BroughtDone } from './kept-updates.js';
 import { Introductions } from './peers/introductions.js';
 import { checkRights, type Readable } from './right-check.js';
 import { ServedClient, type ClientOwner } from './served-client.js';
@@ -62,6 +62,7 @@ const ASTRAY: Refused = {
 export class GroupMachine {
   readonly #node: NodeParts;
   readonly #group: Group;
+  readonly #kept: KeptUpdates;
   readonly #connections: ConnectionTable<ServedClient>;
   #isTicking = false;
   /** The next tick, in the time of `Turn.elapsedMs`. */
@@ -83,6 +84,7 @@ export class GroupMachine {
       revocations: new RevocationList(),
     };
     this.#group = new Group(this.#node);
+    this.#kept = new KeptUpdates(this.#node, this.#group);
     const owner: ClientOwner = {
       node: this.#node, group: this.#group,
       pumpSoon: (client) => this.#toPump.add(client),
@@ -264,7 +266,7 @@ export class GroupMachine {
     turn.pass(now);
     this.#takeWaiting();
     this.#group.files.step();
-    this.#group.kept.step();
+    this.#kept.step();
     this.#group.propose();
     this.#group.tell();
     this.#pump();
@@ -279,8 +281,8 @@ export class GroupMachine {
     this.#isTurnAsked = false;
     // Ask for another turn if this one had no time for everything.
     const isMore = !this.#group.isFull && this.#canAnyGoOn;
-    const { files, reports, kept } = this.#group;
-    const isDue = reports.isDue || files.isDue || kept.isDue;
+    const { files, reports } = this.#group;
+    const isDue = reports.isDue || files.isDue || this.#kept.isDue;
     if (isMore || this.#toPump.size > 0 || isDue) this.#begin(now);
   }
 
@@ -325,7 +327,7 @@ export class GroupMachine {
   bringKept(order: BringOrder, done: BroughtDone, now: number): void {
     this.#begin(now);
     if (!this.isLeading) return done();
-    this.#group.kept.begin(order, done);
+    this.#kept.begin(order, done);
     if (!this.#isTicking) this.#wake();
   }
 
@@ -485,6 +487,7 @@ export class GroupMachine {
    */
   #startAnew(refused: Refused): void {
     this.#connections.refuseAll(refused);
+    this.#kept.forget();
     this.#group.forget();
   }
 
