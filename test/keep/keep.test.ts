@@ -1,5 +1,5 @@
 /** What devices and nodes do with `--keep`, in virtual time (world.ts). */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { encodeKeepFrame, type KeptAnswer, type Revocation } from '../../packages/sdk/src/protocol/index.js';
 import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
 import type { Member } from '../peers/world.js';
@@ -11,6 +11,29 @@ const codesOf = ({ reports }: Member): string[] => reports.map(({ code }) => cod
 const refusalIn = (answer: KeptAnswer | 'closed'): string | undefined =>
   (answer === 'closed' ? answer : answer.refusal?.code);
 const TEAM = spaceOf('team');
+
+function sweepIn(world: KeepWorld): unknown {
+  let result: unknown;
+  world.node().run?.keep.sweepEverywhere(TEAM, (error) => (result = error?.code ?? 'done'));
+  world.settle();
+  return result;
+}
+
+/** The node has a file of two updates. The second one follows an update of another space. */
+function halfWaiting(): { readonly world: KeepWorld; readonly ann: Member } {
+  const world = new KeepWorld();
+  const ann = world.member('ann');
+  ann.open('other');
+  ann.online();
+  world.pass(1);
+  ann.offline();
+  world.pass(3);
+  ann.add(1);
+  ann.open('other').mutate('give', { to: 'team', amount: 1 }, world.server.now);
+  ann.add(2);
+  world.ask('ann', world.putOf(ann));
+  return { world, ann };
+}
 
 describe('a device whose space cannot commit', () => {
   test('has its updates shown to colleagues, and committed in its name without it', () => {
@@ -222,17 +245,7 @@ describe('a node that keeps files', () => {
   });
 
   test('keeps a file whose update follows one of another space, until that one has come', () => {
-    const world = new KeepWorld();
-    const ann = world.member('ann');
-    ann.open('other');
-    ann.online();
-    world.pass(1);
-    ann.offline();
-    world.pass(3);
-    ann.add(1);
-    ann.open('other').mutate('give', { to: 'team', amount: 1 }, world.server.now);
-    ann.add(2);
-    world.ask('ann', world.putOf(ann));
+    const { world, ann } = halfWaiting();
     world.hasLeader = true;
     world.pass(120);
     expect(world.commits).toEqual(['ann']);
@@ -243,6 +256,50 @@ describe('a node that keeps files', () => {
     world.ask('ann', world.putOf(ann, 'other'));
     world.pass(40);
     expect([world.commits, world.holders]).toEqual([['ann', null, 'ann'], '']);
+  });
+
+  test('keeps the rest of a file if a former leader lacks the commits of its beginning', () => {
+    const { world, ann } = halfWaiting();
+    world.hasLeader = true;
+    world.pass(40);
+    expect(world.commits).toEqual(['ann']);
+    world.formerLeader = new KeepWorld();
+    world.pass(40);
+    world.formerLeader = undefined;
+    world.ask('ann', world.putOf(ann, 'other'));
+    world.pass(40);
+    expect([world.commits, world.holders]).toEqual([['ann', null, 'ann'], '']);
+  });
+
+  test('pauses and does not fill the log while a full disk cannot shorten a file', () => {
+    const { world } = halfWaiting();
+    const handoffs = (): number => world.logged.filter(({ event }) => event === 'kept-handed-off').length;
+    world.node().store.failure = 'files-disk-full';
+    const put = vi.spyOn(world.node().store, 'put');
+    world.hasLeader = true;
+    world.pass(120);
+    expect([world.commits, handoffs()]).toEqual([['ann'], 0]);
+    expect(put.mock.calls.length).toBeLessThan(10);
+    world.node().store.failure = undefined;
+    world.pass(60);
+    expect(handoffs()).toBe(1);
+  });
+
+  test('does not call a space swept while a file is ahead of the leader', () => {
+    const world = new KeepWorld();
+    const ann = world.member('ann');
+    ann.add(1);
+    const put = world.putOf(ann);
+    world.ask('ann', { ...put, file: { ...put.file, csn: 1_000 } });
+    world.hasLeader = true;
+    expect([sweepIn(world), world.holders]).toEqual(['keep-unavailable', 'a']);
+  });
+
+  test('checks the token with the id of the device, as on its usual link', () => {
+    const world = new KeepWorld();
+    const ann = world.device('ann');
+    world.pass(3);
+    expect([...world.verified]).toEqual([ann.machine.replica]);
   });
 
   test('keeps a file that builds on commits which the leader does not have', () => {
@@ -268,16 +325,10 @@ describe('a node that keeps files', () => {
     ann.add(2);
     world.ask('ann', world.putOf(ann));
     world.server.machine.erase(TEAM, 'space', 1, world.server.now);
-    const sweep = (): unknown => {
-      let result: unknown;
-      world.node().run?.keep.sweepEverywhere(TEAM, (error) => (result = error?.code ?? 'done'));
-      world.settle();
-      return result;
-    };
     world.settle();
-    expect([sweep(), world.holders]).toEqual(['keep-unavailable', 'ab']);
+    expect([sweepIn(world), world.holders]).toEqual(['keep-unavailable', 'ab']);
     world.hasLeader = true;
-    expect([sweep(), world.holders]).toEqual(['done', '']);
+    expect([sweepIn(world), world.holders]).toEqual(['done', '']);
     expect(world.logged).toContainEqual({ event: 'kept-dropped', code: 'space-deleted' });
   });
 

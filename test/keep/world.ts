@@ -39,6 +39,10 @@ interface Options {
 
 export class KeepWorld extends World {
   hasLeader = false;
+  /** While this is set, the nodes take the server of that world for the leader. */
+  formerLeader: World | undefined;
+  /** The replica ids with which tokens were checked. */
+  readonly verified = new Set<string>();
   /** While this is set, devices reach a node that welcomes them without knowing of keep links. */
   heardByOldNode: string[] | undefined;
   readonly logged: { readonly event: string; readonly code?: unknown }[] = [];
@@ -97,15 +101,20 @@ export class KeepWorld extends World {
         return this.node(to).run !== undefined;
       },
       keepHere: (order, done) => (order.kind === 'bring'
-        ? server.machine.bringKept(order, (brought) => done({ brought }), server.now) : keep.answer(order, done)),
+        ? (this.formerLeader?.server ?? server).machine
+          .bringKept(order, (brought) => done({ brought }), server.now)
+        : keep.answer(order, done)),
     });
     const keep: NodeKeep = new NodeKeep({
       name, clock, questions, app: testApp, limits: nodeLimits, certifier: testCertifier(certifier),
       logger: { log: (_level, event, { code }) => this.logged.push({ event, code }) },
       verifier: {
         warnings: [],
-        verify: (token = '', _replica, done) =>
-          clock.soon(() => done(server.tokens.get(token) ?? { code: 'token-invalid', message: 'Unknown.' })),
+        verify: (token = '', replica, done) => {
+          this.verified.add(replica);
+          const claims = server.tokens.get(token);
+          clock.soon(() => done(claims ?? { code: 'token-invalid', message: 'Unknown.' }));
+        },
       },
       engine: { nodes: [...this.#options.nodes ?? 'a'], groupOf: () => 0, leaderOf: () => (this.hasLeader ? name : undefined) },
     }, {
@@ -198,6 +207,7 @@ export class KeepWorld extends World {
   override settle(): void {
     for (let round = 0; round < 10_000; round++) {
       super.settle();
+      this.formerLeader?.settle();
       const due = this.#tasks.find(({ atMs }) => atMs <= this.server.now);
       if (due === undefined) return;
       this.#tasks = this.#tasks.filter((other) => other !== due);

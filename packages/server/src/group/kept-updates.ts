@@ -36,6 +36,8 @@ interface Listed {
 
 /** All other updates of the file have commits. */
 export interface Brought {
+  /** What waits builds on the commits up to this one, which have the settled updates. */
+  readonly csn: number;
   readonly waiting: Listed;
   /** No server can ever settle these. */
   readonly dropped: Listed;
@@ -43,6 +45,9 @@ export interface Brought {
 
 /** Undefined: the node must ask again. */
 export type BroughtDone = (brought?: Brought) => void;
+
+/** The code of updates whose file names a commit that the leader does not have. */
+export const CONTEXT_AHEAD = 'context-ahead';
 
 /** After this time the leader gives up. The next attempt skips what is committed by then. */
 export const BRING_MS = 10_000;
@@ -111,7 +116,7 @@ class BroughtFile implements Guest {
   #isGivenBack = false;
   /** The executed updates whose commits may not be chosen yet. */
   #executed: UpdateId[] = [];
-  readonly #brought: Brought = { waiting: { indexes: [] }, dropped: { indexes: [] } };
+  readonly #brought: Omit<Brought, 'csn'> = { waiting: { indexes: [] }, dropped: { indexes: [] } };
 
   constructor(parts: FileParts, order: BringOrder, done: BroughtDone) {
     const { node, group, certifier } = parts;
@@ -147,7 +152,7 @@ class BroughtFile implements Guest {
     if (isForeign(node.config.history, file.history)) this.#listRest(dropped, 'history-changed');
     else if (file.csn < actor.deletedCsn) this.#listRest(dropped, SPACE_DELETED);
     // Another node may be the leader by now. Then updates would seem to build on nothing.
-    else if (file.csn > actor.chosenCsn) this.#listRest(waiting, 'context-ahead');
+    else if (file.csn > actor.chosenCsn) this.#listRest(waiting, CONTEXT_AHEAD);
     else {
       for (const signed of file.certificates) {
         unlessMalformed(() => certified.show({ kind: 'certificate', ...signed }));
@@ -157,7 +162,7 @@ class BroughtFile implements Guest {
 
   step(): void {
     const { node: { turn }, group } = this.#parts;
-    const { updates } = this.#order.file;
+    const { updates, csn } = this.#order.file;
     if (turn.elapsedMs >= this.#untilMs) return this.end();
     for (let left = UPDATES_PER_TURN; left > 0 && this.canGoOn && !group.isFull; left--) {
       const signed = updates[this.#next];
@@ -168,7 +173,10 @@ class BroughtFile implements Guest {
     const { actor } = this.#open ?? {};
     if (actor === undefined || this.#next < updates.length) return;
     this.#executed = this.#executed.filter(({ replica, seq }) => actor.chosenSeq(replica) < seq);
-    if (this.#executed.length === 0) this.end(this.#brought);
+    if (this.#executed.length > 0) return;
+    // A file from before a deletion must stay recognisable as one.
+    const newest = csn < actor.deletedCsn ? csn : Math.max(csn, actor.chosenCsn);
+    this.end({ ...this.#brought, csn: newest });
   }
 
   /** Returns false if the update must be tried again in a later turn. */

@@ -3,7 +3,9 @@
  * and its clock. Keep links have a table of their own, because groups and the router refuse all
  * clients while they reach no leader.
  */
-import { isKeepHello, KEEP_FEATURE, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  isKeepHello, KEEP_FEATURE, KEEP_PREFIX, OxbowError, type ReplicaId, type SpaceId,
+} from '@oxbow/sdk/protocol';
 import { allDone } from '../clients/all-done.js';
 import { ConnectionTable } from '../clients/connection-table.js';
 import type { NodeLimits } from '../clients/limits.js';
@@ -46,6 +48,16 @@ const utf8: Surroundings['utf8'] = {
   decode: (bytes) => new TextDecoder().decode(bytes),
 };
 
+/** The operator's `authorize` may decide by the replica id, so it gets the device's usual one. */
+const withoutPrefix = (verifier: NodeKeepParts['verifier']): NodeKeepParts['verifier'] => ({
+  warnings: verifier.warnings,
+  verify(token, replica, done) {
+    const usual = replica.startsWith(KEEP_PREFIX) ? replica.slice(KEEP_PREFIX.length) : replica;
+    // reason: the device has put the prefix before its id.
+    verifier.verify(token, usual as ReplicaId, done);
+  },
+});
+
 export class NodeKeep {
   readonly #node: NodeKeepParts;
   readonly #around: Surroundings;
@@ -58,7 +70,8 @@ export class NodeKeep {
   #isStopped = false;
 
   constructor(node: NodeKeepParts, drivers: KeepDrivers) {
-    const { app, name, limits, certifier, clock, verifier, logger, meter, engine } = node;
+    const { app, name, limits, certifier, clock, logger, meter, engine } = node;
+    const verifier = withoutPrefix(node.verifier);
     const count: Surroundings['count'] = (counter) => meter?.count(counter, 1);
     const around: Surroundings = {
       limits: keepLimits, ...drivers, name, certifier, clock, utf8, count,
@@ -146,7 +159,7 @@ export class NodeKeep {
         return this.#shelf.find(order.space, order.have, (found) => done({ found }));
       case 'sweep':
         return this.#handoff.sweep(order.space, (isSwept) =>
-          done(isSwept ? {} : { refusal: unavailable('It reaches no leader, or its disk fails.') }));
+          done(isSwept ? {} : { refusal: unavailable('No leader can settle it, or a disk fails.') }));
       default:
         // A newer node has asked.
         return done();
@@ -163,7 +176,7 @@ export class NodeKeep {
         const left = nodes.filter((_, at) => answers[at] === undefined || answers[at].refusal);
         done(left.length === 0 ? undefined : new OxbowError(
           'keep-unavailable',
-          `${left.join(', ')} may still keep updates of the space. A node deletes them as soon as it runs with --keep and reaches a leader.`,
+          `${left.join(', ')} may still keep updates of the space. A node deletes them as soon as it runs with --keep and reaches a leader, unless it logs kept-waits with context-ahead: then revoke that replica.`,
         ));
       });
   }

@@ -5,7 +5,7 @@
  */
 import { isRevokedBy, type SpaceId, type StoredFile } from '@oxbow/sdk/protocol';
 import { allDone } from '../clients/all-done.js';
-import type { Brought } from '../group/kept-updates.js';
+import { CONTEXT_AHEAD, type Brought } from '../group/kept-updates.js';
 import type { Shelf, Shelved } from './shelf.js';
 import type { Surroundings } from './surroundings.js';
 
@@ -82,9 +82,12 @@ export class Handoff {
     };
     this.#shelf.read(shelved, (stored) => {
       if (stored !== undefined && isRevokedBy(certifier.revocations, stored.owner)) {
-        const updates = stored.file.updates.length;
-        log('warn', 'kept-dropped', { space, user, replica, updates, code: 'revoked' });
-        return this.#shelf.shrink(stored, undefined, done);
+        return this.#shelf.shrink(stored, undefined, (isDeleted) => {
+          if (!isDeleted) return this.#onDiskFailed(shelved, done);
+          const updates = stored.file.updates.length;
+          log('warn', 'kept-dropped', { space, user, replica, updates, code: 'revoked' });
+          done(true);
+        });
       }
       const leader = leaderOf(space);
       if (stored === undefined || leader === undefined) return giveUp();
@@ -97,32 +100,40 @@ export class Handoff {
   }
 
   #onBrought(
-    shelved: Shelved, stored: StoredFile, { waiting, dropped }: Brought,
+    shelved: Shelved, stored: StoredFile, { csn, waiting, dropped }: Brought,
     done: (isDone: boolean) => void,
   ): void {
     const { log, count, limits } = this.#around;
     const { space, file, owner: { user, replica } } = stored;
     const who = { space, user, replica };
-    const settled = file.updates.length - waiting.indexes.length - dropped.indexes.length;
-    if (settled > 0) log('info', 'kept-handed-off', { ...who, updates: settled });
-    if (dropped.indexes.length > 0) {
-      log('warn', 'kept-dropped', { ...who, updates: dropped.indexes.length, code: dropped.code });
-    }
-    if (waiting.indexes.length === 0) {
-      count('kept_handoffs');
-      return this.#shelf.shrink(stored, undefined, done);
-    }
-    // An operator who erases the history must not leave commits behind in a file that is stuck.
     const updates = waiting.indexes.flatMap((index) => file.updates[index] ?? []);
-    if (updates.length < file.updates.length || file.commits.length > 0) {
-      const rest = { ...stored, file: { ...file, commits: [], updates } };
-      return this.#shelf.shrink(stored, rest, done);
+    // A leader that lacks commits may lack an erasure, too.
+    const isDone = waiting.code !== CONTEXT_AHEAD;
+    // An operator who erases the history must not leave commits behind in a file that is stuck.
+    if (updates.length > 0 && updates.length === file.updates.length && file.commits.length === 0) {
+      if (this.#pauses.get(shelved)?.isStuck !== true) {
+        log('warn', 'kept-waits', { ...who, updates: updates.length, code: waiting.code });
+      }
+      this.#pause(shelved, limits.stuckTicksMax, true);
+      return done(isDone);
     }
-    if (this.#pauses.get(shelved)?.isStuck !== true) {
-      log('warn', 'kept-waits', { ...who, updates: updates.length, code: waiting.code });
-    }
-    this.#pause(shelved, limits.stuckTicksMax, true);
-    done(true);
+    const rest = updates.length === 0
+      ? undefined : { ...stored, file: { ...file, csn, commits: [], updates } };
+    this.#shelf.shrink(stored, rest, (isShrunk) => {
+      if (!isShrunk) return this.#onDiskFailed(shelved, done);
+      const { indexes: { length: lost }, code } = dropped;
+      const settled = file.updates.length - updates.length - lost;
+      if (settled > 0) log('info', 'kept-handed-off', { ...who, updates: settled });
+      if (lost > 0) log('warn', 'kept-dropped', { ...who, updates: lost, code });
+      if (rest === undefined) count('kept_handoffs');
+      done(isDone);
+    });
+  }
+
+  /** The shelf has logged the cause. */
+  #onDiskFailed(file: Shelved, done: (isDone: boolean) => void): void {
+    this.#pause(file, this.#around.limits.stuckTicksMax, this.#pauses.get(file)?.isStuck === true);
+    done(false);
   }
 
   #pause(file: Shelved, ticksMax: number, isStuck: boolean): void {
