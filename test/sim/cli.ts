@@ -22,7 +22,7 @@
  * --regrouping 1 is given, too. --role locks|jobs|feed|reports: they play only this one.
  * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
  * --world keep: the nodes keep updates while the majority is lost (keep/).
- * --serverless 1: there is no server. A device is the primary, and deputies take over (serverless/).
+ * --serverless 1: a device is the primary, and deputies take over (serverless/).
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
  * Without them, the seed draws how many. Programs are clients in Node. Short names: --world node
  * (programs and one server), --world tabs (browsers and one server), --world cluster (programs and

@@ -61,7 +61,9 @@ export interface Scene extends SharingScene {
   readonly role?: RoleName;
   /** 1: programs and tabs use presence (clients/presences.ts), in a world that the seed picks. */
   readonly presence?: number;
-  /** 1: programs sync with each other and take snapshots (checks/snapshot.ts). There are no tabs. */
+  /**
+   * 1: programs sync with each other and take snapshots (checks/snapshot.ts). There are no tabs.
+   */
   readonly snapshots?: number;
   /** 1: devices upload and read files, on any engine (files/). */
   readonly uploads?: number;
@@ -653,7 +655,7 @@ function drawWithKeep(random: Random, scene: Scene): Swarm {
 
 /**
  * The devices are a mesh of programs and browsers, with their usual faults. The server runs only
- * if the group moves there at the end. A primary signs in JavaScript, so people write less often.
+ * if the group moves there at the end.
  */
 function drawWithoutServer(random: Random, scene: Scene): Swarm {
   const dice = random.fork('around serverless');

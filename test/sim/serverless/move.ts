@@ -1,7 +1,7 @@
 /**
- * The group moves to a server, after all other checks: the primary exports, an operator imports, and
- * the apps start again with the server's address. People write all the while. So some updates are
- * committed without their authors knowing it, and others wait. Each must take effect once.
+ * The group moves to a server, after all other checks: the primary exports, an operator imports,
+ * and the apps start again with the server's address. People write all the while. So some updates
+ * are committed without their authors knowing it, and others wait. Each must take effect once.
  */
 import { createHash } from 'node:crypto';
 import type { ImportOrder, NumberedLine } from '../../../packages/server/src/group/import-task.js';

@@ -18,13 +18,22 @@ import type { Histories } from './histories.js';
 
 const COMMIT_KEY = /^\/([^\0]+)\0e\d+$/;
 
+interface Holder {
+  readonly page: Process;
+  store?: Store;
+  /** The browser has taken the database from the page. */
+  isTaken?: true;
+}
+
 export class PrimaryDisk {
   readonly disk: ProgramDisk;
   readonly #device: string;
   readonly #histories: Histories;
   /** Carries out the transactions. It ends with the page that has the database. */
   readonly #driver: Process;
-  #holder: { readonly page: Process; store?: Store; isTaken?: true } | undefined;
+  #holder: Holder | undefined;
+  /** Fails the calls that have no answer yet. */
+  readonly #running = new Set<() => void>();
   #history: string | undefined;
 
   constructor(device: string, { world, seeds, swarm }: Setting, { broken }: Serverless, histories: Histories) {
@@ -42,7 +51,7 @@ export class PrimaryDisk {
     return {
       open: (done) => {
         if (this.#holder !== undefined) return page.clock.soon(() => done({ ok: false, error: inUse() }));
-        const holder: { readonly page: Process; store?: Store; isTaken?: true } = this.#holder = { page };
+        const holder: Holder = this.#holder = { page };
         /** A page that has lost the database gets an error for each call, also for running ones. */
         const call = <T>(start: (done: Done<T>) => void, answer: Done<T>): void => {
           const fail = page.bound(() => answer({ ok: false, error: inUse() }));
@@ -74,8 +83,6 @@ export class PrimaryDisk {
       },
     };
   }
-
-  readonly #running = new Set<() => void>();
 
   /** The page has crashed, or the user has left it. The browser takes the database from it. */
   takeFrom(page: Process): void {
