@@ -241,11 +241,15 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   join({ key, user, secret: invitation }: Ticket, done: Done<void>): void {
     const refusal = this.#whyNot(user, key);
     if (refusal !== undefined) return done(failed(refusal));
-    this.#error = undefined;
     this.#takeKey();
     this.change((record) => (record?.key === key
       ? { ...record, user, invitation }
-      : { key, user, invitation, secret: this.#config.secret(), isMember: false }), done);
+      : { key, user, invitation, secret: this.#config.secret(), isMember: false }), (saved) => {
+      // Without the ticket on disk the primary is not asked again, so its refusal still holds.
+      if (saved.ok) this.#error = undefined;
+      this.#config.changed();
+      done(saved);
+    });
   }
 
   /**
