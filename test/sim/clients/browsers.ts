@@ -404,7 +404,7 @@ export class Browsers implements Part {
     const keeper = this.#open(profile).find(({ isKeeper }) => isKeeper);
     const listed = keeper?.replica(space).conflicts() ?? [];
     const rolledBack = listed.filter(({ outcome }) => outcome.kind === 'rolled-back');
-    const keys = rolledBack.map(({ id }) => updateKey(id));
+    const keys = rolledBack.map(({ id, firstId = id }) => updateKey(truth.hasBranches ? firstId : id));
     for (const key of keys) {
       // The server was restored and has lost this update. Only the user can decide whether it is
       // still wanted, so the client must not have sent it again by itself.

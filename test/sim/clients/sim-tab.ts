@@ -358,9 +358,9 @@ export class SimTab implements Viewer, Customer {
   dismissLost(): void {
     if (!this.canWrite) return;
     for (const { open: { name, replica } } of this.#spaces.values()) {
-      for (const { id, outcome } of replica.conflicts()) {
+      for (const { id, firstId = id, outcome } of replica.conflicts()) {
         if (outcome.kind !== 'rolled-back') continue;
-        this.#parts.profile.dismissed.get(name)?.add(updateKey(id));
+        this.#parts.profile.dismissed.get(name)?.add(updateKey(id)).add(updateKey(firstId));
         replica.dismiss(id);
       }
     }
