@@ -340,7 +340,9 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
     await bob.push('group-confirm');
     await bob.at('group-start').waitFor();
     expect(await bob.at('group-known').count()).toBe(0);
-    expect(await bob.page.evaluate(() => indexedDB.databases())).toEqual([]);
+    // Only the ordinary calendar is left, which Bob opened first.
+    const databases = await bob.page.evaluate(() => indexedDB.databases());
+    expect(databases.map(({ name }) => name).sort()).toEqual(['oxbow/calendar-Bob', 'oxbow/calendar-Bob keys']);
     expect([ann, bob, cleo].flatMap(({ errors }) => errors)).toEqual([]);
   }, TEST_MS);
 });
