@@ -273,7 +273,8 @@ describe('a node that keeps files', () => {
 
   test('pauses and does not fill the log while a full disk cannot shorten a file', () => {
     const { world } = halfWaiting();
-    const handoffs = (): number => world.logged.filter(({ event }) => event === 'kept-handed-off').length;
+    const handoffs = (): number =>
+      world.logged.filter(({ event }) => event === 'kept-handed-off').length;
     world.node().store.failure = 'files-disk-full';
     const put = vi.spyOn(world.node().store, 'put');
     world.hasLeader = true;

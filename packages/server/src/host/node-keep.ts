@@ -159,7 +159,7 @@ export class NodeKeep {
         return this.#shelf.find(order.space, order.have, (found) => done({ found }));
       case 'sweep':
         return this.#handoff.sweep(order.space, (isSwept) =>
-          done(isSwept ? {} : { refusal: unavailable('No leader can settle it, or a disk fails.') }));
+          done(isSwept ? {} : { refusal: unavailable('No leader settles it, or a disk fails.') }));
       default:
         // A newer node has asked.
         return done();
