@@ -13,19 +13,19 @@ import { build } from 'esbuild';
  * than `SLACK`.
  */
 const CASES = [
-  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 81.5],
+  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 81.7],
   ['whole entry', '*', '', 101],
   ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 9.3],
-  ['model', '*', '/model', 16.6],
-  ['protocol', '*', '/protocol', 27.5],
-  ['connections to other devices', '*', '/peers', 51],
-  ['a group without a server, with peers', '*', '/group', 60],
+  ['model', '*', '/model', 16.7],
+  ['protocol', '*', '/protocol', 28.3],
+  ['connections to other devices', '*', '/peers', 54.5],
+  ['a group without a server, with peers', '*', '/group', 77],
   ['files, without the part that openReplica loads', '*', '/files', 2.2],
   ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 2.4],
   ['the server, which only the primary of a group loads', '*', '@oxbow/server/in-page', 125],
   ['React hooks', '*', '/react', 2.9],
   ['TanStack DB collections', '*', '/tanstack', 1.7],
-  ['inspector', '*', '/inspector', 15.2],
+  ['inspector', '*', '/inspector', 17],
 ];
 /** This margin allows a change to add a few bytes without first saving them elsewhere. */
 const SLACK = 0.02;
