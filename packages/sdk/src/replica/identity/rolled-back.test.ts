@@ -10,6 +10,8 @@ import { committed, foreign, OneSpace, putBy, replicaId } from '../testing/one-s
 import { Primary } from '../testing/primary.js';
 import { shelfApp } from '../testing/shelf-app.js';
 import type { UpdateId } from '../../protocol/index.js';
+import { Ledger } from '../log/ledger.js';
+import { rolledBack } from './rolled-back.js';
 
 const item = (id: string, shelf: string, rank = 0) => ({ id, shelf, rank });
 
@@ -197,4 +199,18 @@ test('when a server is restored, lost updates that are no longer kept here are c
   expect(world.one.errors).toMatchObject([
     { code: 'updates-rolled-back', message: expect.stringContaining(` ${missing} of your updates`) as string },
   ]);
+});
+
+test('an update is not rolled back if the other side of a split has committed it under its first id', () => {
+  const formerly = { replica: replicaId('me'), seq: 1 };
+  const update = { ...foreign(['anew', 1, 1], ['put', item('1', 'a')]), formerly };
+  const { id, lamport, ...body } = update;
+  const kept = [{ csn: 1, at: 1, id, lamport, user: 'ann', outcome: { kind: 'applied' }, effects: [], body }] as const;
+  const ledgerOf = (...ids: readonly UpdateId[]): Ledger => new Ledger(ids.map((one) => ({ ...one, user: 'ann' })));
+  const lost = (before: Ledger, after: Ledger): number =>
+    rolledBack({ kept, before, after, isOwn: () => true }).records.length;
+  expect(lost(ledgerOf(id), ledgerOf(formerly))).toBe(0);
+  expect(lost(ledgerOf(id), ledgerOf())).toBe(1);
+  // Here a copy of the replica has used the first id for another update.
+  expect(lost(ledgerOf(id, formerly), ledgerOf(formerly))).toBe(1);
 });

@@ -42,6 +42,11 @@ export function rolledBack({ kept, before, after, isOwn }: Restored): RolledBack
     if (!isOurs && !(body?.formerly && isOwn(body.formerly.replica))) continue;
     if (id.seq <= after.seqOf(id.replica)) continue;
     if (isOurs) forgotten--;
+    // A peer may have brought the update to the other side of a split, under its first id.
+    const first = body?.formerly;
+    if (first && first.seq > before.seqOf(first.replica) && first.seq <= after.seqOf(first.replica)) {
+      continue;
+    }
     const record = recordOf(entry);
     if (record !== undefined) records.push(record);
   }
