@@ -518,7 +518,8 @@ export function checkRolledBack(
 ): void {
   const missing = [...saved.keys()].filter((key) => {
     if (truth.csnByUpdate.has(key) || keys.has(key)) return false;
-    const former = truth.formers.map((each) => each.truth.get(key)).find((entry) => entry !== undefined);
+    const former = truth.formers.map((each) => each.truth.get(key) ?? each.truth.issuedAnew(key))
+      .find((entry) => entry !== undefined);
     const undoes = former?.body?.needs?.undoes;
     return former?.outcome.kind !== 'rejected' && (undoes === undefined || !truth.isUndone(undoes));
   });

@@ -42,7 +42,7 @@ const NAMED_MS = 30_000;
 
 /** Codes that say why a command cannot work now. Any other error fails the run. */
 const REFUSALS = new RegExp('^(group-(not-primary|other)|not-deputy|deputy-(behind|unreachable)|bad-argument|offline|' +
-  'primary-(reached|full|lost)|store-(full|failed|unavailable|in-use|lost|closed|fenced)|replica-closed)$');
+  'primary-(reached|full|lost)|store-(full|failed|overtaken|unavailable|in-use|lost|closed)|replica-closed)$');
 
 export class People implements Part {
   readonly deeds: Record<string, number> = {};
