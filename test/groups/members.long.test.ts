@@ -44,7 +44,7 @@ describe('the members of a group', () => {
     const roster = bob.replica[INSIDES].page.present.machine.space(GROUP_SPACE);
     const receipt = roster?.mutate('oxbowRemove', { user: 'ann' }, Date.now());
     await eventually(() => receipt?.stage).toBe('committed');
-    expect(receipt?.outcome).toMatchObject({ kind: 'rejected', code: 'backends-only' });
+    expect(receipt?.outcome).toMatchObject({ kind: 'rejected', code: 'forbidden' });
   });
 
   it('get nothing more after their removal, and can be invited again', async () => {

@@ -951,13 +951,16 @@ export class SpaceActor {
     if (outcome !== undefined) return { outcome, effects: NO_EFFECTS };
     const { asApp = plainly } = this.#config;
     if (!mayWrite) return FORBIDDEN;
+    if (this.#isBarred(this.space, author)) return FORBIDDEN;
     if (update.name === TRANSACT && hasAll?.(this.space) !== true) return forbiddenIn(this.space);
     if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
     const decision = asApp(() => this.#run(update, author, now, elsewhere));
     const { parts = [], missing, visited = [] } = decision;
     if (missing !== undefined) return decision;
-    const readOnly = parts.find(({ actor }) => !mayWriteTo(actor.space, author))?.actor.space ??
-      writtenIn(decision.elsewhere).find((space) => !mayWriteTo(space, author));
+    const isReadOnly = (space: SpaceId): boolean =>
+      !mayWriteTo(space, author) || this.#isBarred(space, author);
+    const readOnly = parts.find(({ actor }) => isReadOnly(actor.space))?.actor.space ??
+      writtenIn(decision.elsewhere).find(isReadOnly);
     if (readOnly !== undefined) return instead(decision, forbiddenIn(readOnly));
     const refusedBy = ({ space }: SpaceActor, why: Rejection['why']): Decision =>
       instead(decision, { steps: decision.steps, ...rejectedBy({ space, why }) });
@@ -967,6 +970,10 @@ export class SpaceActor {
     }
     const full = this.#size.whyFull(decision.effects);
     return full === undefined ? decision : refusedBy(this, full);
+  }
+
+  #isBarred(space: SpaceId, { hasAll }: Author): boolean {
+    return space === this.#config.app.backendsSpace && hasAll?.(space) !== true;
   }
 
   #timeOf(now: number): CommitTime {

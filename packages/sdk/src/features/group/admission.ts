@@ -80,7 +80,8 @@ export class Admission implements Door {
     // The mutation checks this, too. But a stranger must not cause a write.
     const refusal = this.refusalOf(id);
     if (refusal !== undefined) return end(refusal);
-    this.#commit('oxbowJoin', { id, device }, (joined) => end(joined.ok ? undefined : joined.error));
+    this.#commit('oxbowJoin', { id, device, now: this.#parts.clock.now() }, (joined) =>
+      end(joined.ok ? undefined : joined.error));
   }
 
   /** Why no device can join with this ticket. */
@@ -101,7 +102,7 @@ export class Admission implements Door {
     const { user, secret } = this.#parts.record;
     const device = deviceOf(secret);
     if (this.rightsOf(device) !== undefined) done(succeeded(undefined));
-    else this.#commit('oxbowEnrol', { user, device }, done);
+    else this.#commit('oxbowEnrol', { user, device, now: this.#parts.clock.now() }, done);
   }
 
   /** `secret`: 32 hex digits. Errors: `bad-argument`, and those of `remove`. */

@@ -47,6 +47,7 @@ export interface GroupHostConfig {
 
 /** How long a command waits for the server to start, or for a device to join. */
 const PATIENCE_MS = 30_000;
+const REREAD_MS = 2_000;
 const SAVE_AGAIN_MS = 2_000;
 
 export class GroupHost implements GroupLinkOwner, WayToPrimary {
@@ -70,6 +71,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   #toldPeers = '';
   #running: RunningPrimary | undefined;
   #error: OxbowError | undefined;
+  /** Why the record could not be read. */
+  #readError: OxbowError | undefined;
   #reported: string | undefined;
   /** What `#storesLost` was when the record was read or written last. */
   #savedIn = 0;
@@ -193,7 +196,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
 
   get #problem(): OxbowError | undefined {
     const ofPrimary = [...this.links.values()].find(({ trouble }) => trouble)?.trouble;
-    return this.role.error ?? ofPrimary ?? this.#error ?? this.succession.split;
+    return this.#readError ?? this.role.error ?? ofPrimary ?? this.#error ?? this.succession.split;
   }
 
   /** Why the primary's own replica gets no update committed. */
@@ -431,7 +434,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       const end: Done<GroupRecord | undefined> = (read) => {
         release();
         if (read.ok) this.record = read.value;
-        else this.#fail(read.error);
+        else host.config.clock.after(REREAD_MS, () => this.#readAgain());
+        this.#readError = read.ok ? undefined : read.error;
         this.#isActive = read.ok && wasKeeper;
         this.#savedIn = this.#storesLost;
         this.#keepUp();
@@ -442,6 +446,10 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       store.read('meta', { from: RECORD_KEY, to: `${RECORD_KEY}\u0000` }, host.inTime((read) =>
         end(read.ok ? caught(() => readRecord(read.value[0]?.[1])) : read)));
     });
+  }
+
+  #readAgain(): void {
+    if (this.#readError !== undefined && !this.#isStopped) this.#read();
   }
 
   #keepUp(): void {

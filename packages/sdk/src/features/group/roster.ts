@@ -8,6 +8,7 @@ import {
   defineApp, reject, table, type AppDefinition, type ReadTx,
 } from '../../model/index.js';
 import { txClass } from '../../model/rows/tx.js';
+import { clockErrorMs } from '../../protocol/data/limits.js';
 import { OxbowError, type Revocations, type SpaceId } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { backendMutation } from '../backend/rows/backend-mutation.js';
@@ -23,6 +24,8 @@ interface MemberRow {
   readonly spaces: SpaceRights | null;
   /** Certificates from before this time no longer count. 0: the user was never removed. */
   readonly revokedAt: number;
+  /** The newest list of revocations counts. So each change of `revokedAt` gets a later time. */
+  readonly listedAt: number;
 }
 
 export interface InvitationRow {
@@ -48,13 +51,31 @@ const tables = {
 
 const change = backendMutation<typeof tables>();
 
+interface Entering {
+  readonly device: string;
+  /**
+   * By the primary's clock, like the next certificates. The times of updates and commits never go
+   * back, so they stay ahead after a wrong date.
+   */
+  readonly now: number;
+}
+
+/** The row of a user who is a member from `now` on. */
+function admitted(
+  members: readonly MemberRow[], user: string, spaces: SpaceRights, now: number,
+): MemberRow {
+  const known = members.find(({ id }) => id === user);
+  if (known?.spaces !== null) return { id: user, revokedAt: 0, listedAt: 0, ...known, spaces };
+  return { id: user, spaces, revokedAt: Math.trunc(now), listedAt: nextListedAt(members, now) };
+}
+
 const rosterApp = defineApp({
   name: 'group', version: 1, tables,
   mutations: {
     /** The primary's own device needs no invitation. */
-    oxbowEnrol: change<{ user: string; device: string }>((tx, { user, device }) => {
-      const { spaces, revokedAt = 0 } = tx.oxbowMember.get(user) ?? {};
-      tx.oxbowMember.put({ id: user, spaces: spaces ?? { '*': 'rw' }, revokedAt });
+    oxbowEnrol: change<Entering & { user: string }>((tx, { user, device, now }) => {
+      const spaces = tx.oxbowMember.get(user)?.spaces ?? { '*': 'rw' };
+      tx.oxbowMember.put(admitted(tx.oxbowMember.all(), user, spaces, now));
       tx.oxbowDevice.put({ id: device, user });
     }),
     /** The link of an invitation ends with the next one, and so does its ticket. */
@@ -65,13 +86,13 @@ const rosterApp = defineApp({
         }
         tx.oxbowInvitation.put({ ...invitation, endsAt: serverNow + validMs, usedBy: null });
       }),
-    oxbowJoin: change<{ id: string; device: string }>((tx, { id, device }, { serverNow }) => {
+    oxbowJoin: change<Entering & { id: string }>((tx, { id, device, now }, { serverNow }) => {
       const invitation = tx.oxbowInvitation.get(id);
       const code = whyUnusable(invitation, serverNow);
       if (invitation === undefined || code !== undefined) return reject(code ?? UNKNOWN);
       const { user, spaces } = invitation;
       tx.oxbowInvitation.put({ ...invitation, usedBy: device });
-      tx.oxbowMember.put({ id: user, spaces, revokedAt: tx.oxbowMember.get(user)?.revokedAt ?? 0 });
+      tx.oxbowMember.put(admitted(tx.oxbowMember.all(), user, spaces, now));
       tx.oxbowDevice.put({ id: device, user });
       return undefined;
     }),
@@ -79,9 +100,10 @@ const rosterApp = defineApp({
       for (const id of spaces) tx.oxbowSpace.put({ id });
     }),
     oxbowRemove: change<{ user: string }>((tx, { user }, { serverNow }) => {
-      // The newest list of revocations counts, so each one needs a later time.
-      const revokedAt = Math.max(serverNow, newestRevocation(tx.oxbowMember.all())) + 1;
-      tx.oxbowMember.put({ id: user, spaces: null, revokedAt });
+      // A certificate may be from a clock that was ahead of ours, such as a former primary's.
+      const revokedAt = serverNow + clockErrorMs;
+      const listedAt = nextListedAt(tx.oxbowMember.all(), serverNow);
+      tx.oxbowMember.put({ id: user, spaces: null, revokedAt, listedAt });
       for (const device of tx.oxbowDevice.all()) {
         if (device.user === user) tx.oxbowDevice.delete(device.id);
       }
@@ -96,7 +118,7 @@ const rosterApp = defineApp({
 export function withRoster<A extends AppDefinition>(app: A): A {
   const shapes = new Map([...app.shapes, ...rosterApp.shapes]);
   const definitions = new Map([...app.definitions, ...rosterApp.definitions]);
-  return { ...app, shapes, definitions, Tx: txClass(shapes.values()) };
+  return { ...app, shapes, definitions, Tx: txClass(shapes.values()), backendsSpace: GROUP_SPACE };
 }
 
 /** A user of a group. */
@@ -133,7 +155,7 @@ export function readRoster(space: SpaceReplica): Roster {
       })),
       invitations: tx.oxbowInvitation.all(),
       spaces: tx.oxbowSpace.all().map(({ id }) => id),
-      revocations: { madeAt: newestRevocation(members), revoked },
+      revocations: { madeAt: lastListedAt(members), revoked },
     };
   }, { view: 'committed' });
 }
@@ -141,8 +163,11 @@ export function readRoster(space: SpaceReplica): Roster {
 export const memberWith = ({ members }: Roster, device: string): GroupMember | undefined =>
   members.find(({ devices }) => devices.includes(device));
 
-const newestRevocation = (members: readonly MemberRow[]): number =>
-  members.reduce((newest, { revokedAt }) => Math.max(newest, revokedAt), 0);
+const lastListedAt = (members: readonly MemberRow[]): number =>
+  members.reduce((last, { listedAt }) => Math.max(last, listedAt), 0);
+
+const nextListedAt = (members: readonly MemberRow[], now: number): number =>
+  Math.max(Math.trunc(now), lastListedAt(members)) + 1;
 
 const UNKNOWN = 'invitation-invalid';
 

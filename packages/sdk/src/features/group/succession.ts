@@ -132,9 +132,11 @@ export class Succession implements LinkSuccession {
     if (this.#group.record?.groupSecret === groupSecret) return;
     const key = this.#group.record?.key;
     this.#insist((record) => {
-      const deputy = viewsOf(record.views ?? [])?.own.view.deputy;
-      const isNamed = record.key === key && deputy?.device === selfOf(record).device;
-      return isNamed ? { ...record, groupSecret } : record;
+      if (record.key !== key) return record;
+      // The view that names this device may still wait for the disk. The key is not sent again.
+      const next = [...this.#unsaved.values()].reduce(recordWith, record);
+      const deputy = viewsOf(next.views ?? [])?.own.view.deputy;
+      return deputy?.device === selfOf(record).device ? { ...next, groupSecret } : record;
     });
   }
 

@@ -108,4 +108,6 @@ export interface AppDefinition extends Shapes {
   readonly Tx: TxClass;
   /** Undefined: the server takes no files. */
   readonly files?: FileOptions | undefined;
+  /** Set by `group()`: the space to which only the right `all` writes. */
+  readonly backendsSpace?: string;
 }

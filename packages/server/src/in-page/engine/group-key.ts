@@ -67,15 +67,13 @@ export interface CertifierRules {
   readonly rightOf?: Certifier['rightOf'];
   /** Default: nothing is revoked. */
   readonly revocations?: (() => Revocations) | undefined;
-  /** Default: nobody may. */
-  readonly mayVouch?: Certifier['mayVouch'] | undefined;
 }
 
 export function groupCertifier(key: GroupKey, rules: CertifierRules = {}): Certifier {
-  const { rightOf, revocations = () => NONE_REVOKED, mayVouch = () => false } = rules;
+  const { rightOf, revocations = () => NONE_REVOKED } = rules;
   return {
     publicKeys: [key.publicKey], certificateMs: CERTIFICATE_MS,
-    isSigned, rightOf, mayVouch, replicaOf: replicaOfKey,
+    isSigned, rightOf, mayVouch: () => false, replicaOf: replicaOfKey,
     sign: (text) => key.sign(text),
     seal: (text, about) => key.seal(text, about),
     unseal: (sealed, about) => key.unseal(sealed, about),

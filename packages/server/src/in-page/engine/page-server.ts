@@ -53,8 +53,6 @@ export interface PageServerEvents {
 export interface PageServer {
   /** Before `ready`, the link ends at once with `server-starting`. */
   accept(link: ServerLink): ServerLinkEvents;
-  /** Checks the tokens of the user's links again. */
-  reauthorize(user: string, done: () => void): void;
   /** Completes the accepted updates, if the disk has room for them, and ends all links. */
   stop(done: () => void): void;
 }
@@ -134,7 +132,6 @@ export function servePage(parts: PageServerParts, events: PageServerEvents): Pag
         },
       };
     },
-    reauthorize: (user, done) => host.reauthorize(user, done),
     stop(done) {
       store.onLost = undefined;
       heads.stop();

@@ -103,12 +103,12 @@ export class PageStore implements GroupStore {
     return new OxbowError('store-newer', 'Newer code wrote the database of this primary. Reload the page.');
   }
 
-  /** Undefined: no history has begun, so the store is empty but for the note. */
+  /** Undefined: no history has begun, so the store is empty. */
   get history(): string | undefined {
     return this.#place.history;
   }
 
-  /** A text that the owner keeps with the data, such as the key and the views of the group. */
+  /** The text that came with `begin`, such as the view that names the history. */
   get note(): string | undefined {
     return this.#note;
   }
@@ -118,16 +118,9 @@ export class PageStore implements GroupStore {
     return [...this.#heads.keys()].sort();
   }
 
-  /** Errors: `primary-full`, and those of `Store.write`. */
-  saveNote(note: string, done: Done<void>): void {
-    this.#inTurn(done, (turn) => this.#write([[NOTE_KEY, JSON.stringify(note)]], turn, () => {
-      this.#note = note;
-    }));
-  }
-
   /**
-   * Begins a history, in one transaction. No server may run on the store meanwhile. Errors: as for
-   * `saveNote`.
+   * Begins a history, in one transaction. No server may run on the store meanwhile. Errors:
+   * `primary-full`, and those of `Store.write`.
    */
   begin({ history, note, spaces }: Beginning, done: Done<void>): void {
     const images = spaces?.filter(({ head }) => head.csn > 0);
@@ -177,7 +170,7 @@ export class PageStore implements GroupStore {
     done();
   }
 
-  /** Does nothing for a slot that is saved. Errors: as for `saveNote`. */
+  /** Does nothing for a slot that is saved. Errors: as for `begin`. */
   apply(
     slot: number, batches: readonly SpaceEntries[], done: (error?: OxbowError) => void,
     { timestampUs }: LoggedSlot = {},

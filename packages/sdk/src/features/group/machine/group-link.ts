@@ -81,6 +81,7 @@ export class GroupLink {
   /** The key for which we have greeted. */
   #key: string | undefined;
   #theirTag: string | undefined;
+  /** The other side knows the group's public key. So does anybody who has seen an invitation. */
   #isOfGroup = false;
   /** The ids of those of our views that the other side was sent. */
   #told: readonly string[] = [];
@@ -106,11 +107,6 @@ export class GroupLink {
     this.#owner = owner;
     this.#binding = binding;
     this.#out = out;
-  }
-
-  /** The other side knows the group's public key. So does anybody who has seen an invitation. */
-  get isOfGroup(): boolean {
-    return this.#isOfGroup;
   }
 
   /** The other side is the primary that we follow, and has admitted us. */

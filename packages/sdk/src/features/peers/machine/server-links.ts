@@ -131,7 +131,7 @@ export class ServerLinks<A extends AppDefinition> {
   ): Pick<SyncLinkConfig, 'role' | 'encode'> | undefined {
     const { machine, out, spaces, certificates, signatures } = this.#config;
     if (keys === undefined) return undefined;
-    certificates.serverKeys = keys;
+    certificates.trust(keys);
     const { replica } = session;
     const server: Server = {
       link, replica, shown: new Map(), toProve: 0, proved: new Set(),
@@ -290,7 +290,7 @@ export class ServerLinks<A extends AppDefinition> {
         return true;
       }
       case 'revocations':
-        certificates.serverKeys = message.keys ?? certificates.serverKeys;
+        certificates.trust(message.keys ?? certificates.serverKeys);
         this.#config.revoked({ text: message.text, signature: message.signature });
         return true;
       case 'refused': {

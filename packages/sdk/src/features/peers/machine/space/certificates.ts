@@ -38,6 +38,19 @@ export class Certificates {
   #revoked: { readonly list: Revocations; readonly signed: Signed } | undefined;
 
   /**
+   * With only new keys, it is another server, as after the move of a group. The former list might
+   * be newer than any of this server, and peers would take it for forged.
+   */
+  trust(keys: readonly string[]): void {
+    if (this.#areForeign(keys)) this.#revoked = undefined;
+    this.serverKeys = keys;
+  }
+
+  #areForeign(keys: readonly string[]): boolean {
+    return keys.length > 0 && !keys.some((key) => this.serverKeys.includes(key));
+  }
+
+  /**
    * False if the replica is known under another user, so that we could not tell whose its updates
    * are. Also false if a voucher has made more certificates than any honest one does.
    */
@@ -121,14 +134,15 @@ export class Certificates {
 
   /** `meta`: the stored records of the space. */
   read(space: SpaceId, meta: Records): void {
-    for (const [key, value] of recordsOf<Signed | string[]>(meta, certificatePrefix(space))) {
-      if (Array.isArray(value)) {
-        if (this.serverKeys.length === 0) this.serverKeys = value;
-        continue;
-      }
+    const records = recordsOf<Signed | string[]>(meta, certificatePrefix(space));
+    const keys = records.flatMap(([, value]) => (Array.isArray(value) ? value : []));
+    if (this.serverKeys.length === 0) this.serverKeys = keys;
+    for (const [key, value] of records) {
+      if (Array.isArray(value)) continue;
       try {
-        if (key === certificateKey(space, REVOKED)) this.revoke(value);
-        else this.#add({ certificate: decodeCertificate(value.text), signed: value });
+        if (key !== certificateKey(space, REVOKED)) {
+          this.#add({ certificate: decodeCertificate(value.text), signed: value });
+        } else if (!this.#areForeign(keys)) this.revoke(value);
       } catch (error) {
         // A newer build has written it. The server will send another one.
         if (!(error instanceof OxbowError)) throw error;
