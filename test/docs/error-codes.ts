@@ -1153,7 +1153,7 @@ export const errors: readonly CodeGroup[] = [
         'Use the file as it was exported, or give the [flag](importing.md) that the message names.',
       ],
       'nodes-outdated': [
-        'A node cannot read the deletion or import of a space, an update over several spaces, files, groups with many partitions or a list of more than 14 nodes, or has not said so since the leader started. Nothing was changed.',
+        'A node cannot read deleted or imported spaces, updates over several spaces, files, groups with many partitions or lists of over 14 nodes, or has not said so since the leader started. Nothing was changed.',
         'Update the nodes that the message names, and start them. Then give the command again. Updates are sent again by themselves.',
       ],
       'backup-exists': [
