@@ -13,10 +13,10 @@ import { openSession } from '../session/open.js';
 import { serverUrls } from '../session/server-urls.js';
 import '../styles.css';
 import { shownZone } from '../stores/shown-zone.js';
-import { Boundary } from './Boundary.js';
-import { LoadingPage } from './pages.js';
-import { Root } from './Root.js';
-import { watchPresses } from './second-click.js';
+import { Boundary } from '../view/Boundary.js';
+import { LoadingPage } from '../view/pages.js';
+import { Root } from '../view/Root.js';
+import { watchPresses } from '../view/second-click.js';
 
 const address = addressOf(new URL(location.href), () => localStorage);
 // The link for a device nearby is made from the address, and needs the remembered server.
