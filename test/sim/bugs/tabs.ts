@@ -107,8 +107,8 @@ const bugs: readonly ListedBug[] = [
     name: 'tabs-receipt-left-behind',
     what: 'a receipt waits for ever when another tab has given its update a new id and seen it settled',
     file: `${sdk}/features/tabs/machine/tab-side.ts`,
-    find: 'for (const { update } of gone) settler.parted.settle(update',
-    put: 'for (const { update } of gone.slice(0, 0)) settler.parted.settle(update',
+    find: 'for (const { update, receipt } of gone) {',
+    put: 'for (const { update, receipt } of gone.slice(0, 0)) {',
   },
   {
     name: 'tabs-rename-not-followed',

@@ -7,6 +7,7 @@ import {
   byReplica, highest, invariant, isSeatOf, updateKey,
   type ReplicaId, type Summary, type UpdateId, type VersionVector,
 } from '../../../protocol/index.js';
+import { settledEntry } from '../../../replica/identity/parted-receipts.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import { reissuedUpTo } from '../../../replica/identity/reissue.js';
 import { isSameWish, type LogEntry } from '../../../replica/log/log.js';
@@ -195,7 +196,13 @@ export function followRename<A extends AppDefinition>(
   });
   settler.forget(gone);
   for (const entry of log.entries) settler.parted.rejoin(entry);
-  for (const { update } of gone) settler.parted.settle(update, { kind: 'unknown' });
+  const rejoined = new Set(log.entries.map(({ receipt }) => receipt));
+  for (const { update, receipt } of gone) {
+    settler.parted.settle(update, { kind: 'unknown' });
+    // Of two entries with the same first id, `parted` has kept only one receipt.
+    if (receipt === undefined || receipt.stage === 'committed' || rejoined.has(receipt)) continue;
+    settler.parted.follow(receipt, settledEntry(update, { kind: 'unknown' }));
+  }
   reissue(nextProfile);
   for (const entry of log.unreleasedOwn()) log.release(entry);
 }
