@@ -873,8 +873,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     };
     // Without the server's keys we can check nothing. Our user has chosen the voucher.
     if (this.#certificates.serverKeys.length === 0) return isForUs ? accept() : undefined;
-    const known = this.#certificates.of(space, replica)?.signed;
-    if (known?.text === text && known.signature === signature) return accept();
+    if (this.#certificates.isChecked(certified)) return accept();
     const { byServer, others } = proofOf(certified.certificate, certified.signed);
     this.#check(end, { byServer: [byServer], others }, accept);
   }

@@ -28,6 +28,8 @@ interface Known {
 /** In the keys of records that are about no replica: the server's public keys, and revocations. */
 const SERVER = 'server';
 const REVOKED = 'revoked';
+/** This record says that another server has signed some of the certificates. */
+const MIXED = 'mixed';
 
 export class Certificates {
   /** The public keys of the server, as it told them last. */
@@ -36,14 +38,24 @@ export class Certificates {
   /** The latest time that the server has signed. Our clock cannot be earlier. */
   #signedMs = 0;
   #revoked: { readonly list: Revocations; readonly signed: Signed } | undefined;
+  #isMixed = false;
 
   /**
    * With only new keys, it is another server, as after the move of a group. The former list might
    * be newer than any of this server, and peers would take it for forged.
    */
   trust(keys: readonly string[]): void {
-    if (this.#areForeign(keys)) this.#revoked = undefined;
+    if (this.#areForeign(keys)) {
+      this.#revoked = undefined;
+      this.#isMixed ||= this.serverKeys.length > 0;
+    }
     this.serverKeys = keys;
+  }
+
+  /** True if the signature needs no check. A former server's certificate must admit nobody. */
+  isChecked({ certificate: { space, replica }, signed }: Certified): boolean {
+    const known = this.of(space, replica)?.signed;
+    return !this.#isMixed && known?.text === signed.text && known.signature === signed.signature;
   }
 
   #areForeign(keys: readonly string[]): boolean {
@@ -104,6 +116,7 @@ export class Certificates {
   #commonRecords(space: SpaceId): PersistOp[] {
     const ops = [putRecord(certificateKey(space, SERVER), this.serverKeys)];
     if (this.#revoked) ops.push(putRecord(certificateKey(space, REVOKED), this.#revoked.signed));
+    if (this.#isMixed) ops.push(putRecord(certificateKey(space, MIXED), []));
     return ops;
   }
 
@@ -137,6 +150,8 @@ export class Certificates {
     const records = recordsOf<Signed | string[]>(meta, certificatePrefix(space));
     const keys = records.flatMap(([, value]) => (Array.isArray(value) ? value : []));
     if (this.serverKeys.length === 0) this.serverKeys = keys;
+    this.#isMixed ||= this.#areForeign(keys)
+      || records.some(([key]) => key === certificateKey(space, MIXED));
     for (const [key, value] of records) {
       if (Array.isArray(value)) continue;
       try {
