@@ -44,3 +44,24 @@ it('an older certificate still proves updates if the newest one does not allow w
   }
   expect(restarted(certified('r', 1, 'only')).authorOf(TEAM, ANN)).toBeUndefined();
 });
+
+it("a former server's certificate must be checked again, also after a restart", () => {
+  const disk = new Map<string, string>();
+  const save = ({ ops }: Change): void => {
+    for (const op of ops) if (op.kind === 'put') disk.set(op.key, op.value);
+  };
+  const start = (keys: readonly string[] = []): Certificates => {
+    const known = new Certificates();
+    known.trust(keys);
+    known.read(TEAM, [...disk]);
+    return known;
+  };
+  const old = certified('rw', 1, 'by the group');
+  const known = start(['group']);
+  known.keep(old, { save });
+  expect([start(), start(['group', 'next']), start(['server'])].map((one) => one.isChecked(old)))
+    .toEqual([true, true, false]);
+  known.trust(['server']);
+  known.keep(certified('r', 0, 'older'), { save });
+  expect([known, start(), start(['server'])].map((one) => one.isChecked(old))).toEqual([false, false, false]);
+});
