@@ -520,6 +520,10 @@ export function checkRolledBack(
     if (truth.csnByUpdate.has(key) || keys.has(key)) return false;
     const former = truth.formers.map((each) => each.truth.get(key) ?? each.truth.issuedAnew(key))
       .find((entry) => entry !== undefined);
+    // The side of a split that stays may have got the update from a peer, under its first id.
+    const first = former?.body?.formerly;
+    const twin = truth.hasBranches && first !== undefined ? truth.get(updateKey(first)) : undefined;
+    if (twin !== undefined && twin.body?.at === former?.body?.at) return false;
     const undoes = former?.body?.needs?.undoes;
     return former?.outcome.kind !== 'rejected' && (undoes === undefined || !truth.isUndone(undoes));
   });
