@@ -44,9 +44,9 @@ export function rolledBack({ kept, before, after, isOwn }: Restored): RolledBack
     if (isOurs) forgotten--;
     // A peer may have brought the update to the other side of a split, under its first id.
     const first = body?.formerly;
-    if (first && first.seq > before.seqOf(first.replica) && first.seq <= after.seqOf(first.replica)) {
-      continue;
-    }
+    const hasFirst = (ledger: Ledger): boolean =>
+      first !== undefined && first.seq <= ledger.seqOf(first.replica);
+    if (hasFirst(after) && !hasFirst(before)) continue;
     const record = recordOf(entry);
     if (record !== undefined) records.push(record);
   }
