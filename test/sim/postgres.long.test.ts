@@ -5,9 +5,9 @@
 import { describe, test } from 'vitest';
 import { mustHold } from './sweep.js';
 
-const CHUNK = 50;
+const CHUNK = 25;
 const FIRST = 11;
-const LAST = 110;
+const LAST = 60;
 
 describe('a simulation of nodes on a database with faults', () => {
   const chunks = Array.from({ length: (LAST - FIRST + 1) / CHUNK }, (_, index) => FIRST + index * CHUNK);

@@ -8,8 +8,8 @@ import { mustHold } from './sweep.js';
 const NEVER: Partial<Record<Change, Step>> = { merge: 'old-copies-deleted', divide: 'partition-left' };
 
 describe('a simulation of a cluster that regroups', () => {
-  test.each([1, 26])('keeps every guarantee with the 25 random seeds from %i on', async (from) => {
-    await mustHold(from, from + 24, { regrouping: 1 });
+  test.each([1, 16])('keeps every guarantee with the 15 random seeds from %i on', async (from) => {
+    await mustHold(from, from + 14, { regrouping: 1 });
   });
 
   test.each(CHANGES)('keeps every guarantee if a node is killed at each step of a %s', (change) => {

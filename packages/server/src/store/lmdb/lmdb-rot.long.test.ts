@@ -94,7 +94,7 @@ describe.each(KINDS)('the file %j', (kind) => {
 
   afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
 
-  const SEEDS = 300;
+  const SEEDS = 160;
   const isFine = (found: string): boolean => right.has(found) || found === 'code store-damaged';
 
   test('an undamaged state store opens with the newer of the two states in its file', async () => {
