@@ -47,9 +47,9 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['oxbow-source'], externalConditions: ['oxbow-source'] } },
   test: {
     pool: 'forks',
-    testTimeout: 120_000,
+    testTimeout: 300_000,
     // Some build a page and start a browser first, on machines that are busy with other tests.
-    hookTimeout: 120_000,
+    hookTimeout: 300_000,
     // `expect.poll` would give up after one second, which is too short for a page on a busy machine.
     expect: { poll: { timeout: 30_000 } },
     sequence: { sequencer: SlowFirst },

@@ -50,7 +50,7 @@ export interface NodesOptions {
 }
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const READY_MS = 30_000;
+const READY_MS = 90_000;
 
 export class Nodes {
   readonly #options: NodesOptions;

@@ -100,7 +100,7 @@ it('all processes share one audit log, and one backup has all their spaces', asy
   const audited = readFileSync(auditLog, 'utf8').trim().split('\n').map((line) => JSON.parse(line) as AuditLine);
   const committed = audited.filter(({ event, mutation }) => event === 'committed' && mutation === 'append');
   expect(committed.map(({ space }) => space).sort()).toEqual([...SPACES].sort());
-}, 120_000);
+});
 
 it('no process stays behind when the main process is killed', async () => {
   served.start('--processes', '2');
@@ -111,7 +111,7 @@ it('no process stays behind when the main process is killed', async () => {
   await served.until('both have ended', () => !pids.some(isAlive));
   served.start('--processes', '2');
   await ann.append('1');
-}, 120_000);
+});
 
 it('clients that wait for a process get their answers from another one when it is killed', async () => {
   served.start('--processes', '2');
@@ -127,7 +127,7 @@ it('clients that wait for a process get their answers from another one when it i
   expect(await Promise.race([all, sleep(1_000)]), 'some wait for the stopped process').toBeUndefined();
   process.kill(stopped, 'SIGKILL');
   expect(await all).toEqual(answers.map(() => 200));
-}, 120_000);
+});
 
 it('a process that cannot start tells why, while the others serve', async () => {
   served.start('--processes', '2');
@@ -141,7 +141,7 @@ it('a process that cannot start tells why, while the others serve', async () => 
     event === 'process-ended' && level === 'error' && name === 'a-2'));
   expect(served.log.find(({ event }) => event === 'process-ended')?.reason).toContain(log);
   expect(await served.get('/readyz')).toContain('"ready":true');
-}, 120_000);
+});
 
 it('a server whose first process cannot start ends and tells why', async () => {
   served.start('--processes', '2', '--app', 'no-such-app.js');

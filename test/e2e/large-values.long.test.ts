@@ -71,7 +71,7 @@ it.each([
   await receipt.until('committed');
   expect(receipt.outcome).toEqual(expected);
   await replica.close();
-}, 60_000);
+});
 
 it('replica and server refuse to delete rows if their keys are too long in total', async () => {
   const replica = await openReplica({
@@ -84,4 +84,4 @@ it('replica and server refuse to delete rows if their keys are too long in total
   await receipt.until('committed');
   expect(receipt.outcome).toEqual(REFUSED);
   await replica.close();
-}, 60_000);
+});

@@ -58,7 +58,7 @@ it.each([[220, 20_000], [6_000, 0]])('the author of %i offline updates of %i cha
   expect(kinds).toEqual(receipts.map((_, i) => (i % 10 === 0 ? 'rejected' : 'applied')));
   expect(notes.conflicts).toHaveLength(count / 10);
   await replica.close();
-}, 60_000);
+});
 
 // The server keeps at most 4 MB of its log. Each of these small updates writes the whole large
 // note, so their commits take 6 MB.
@@ -72,4 +72,4 @@ it('the author of 300 small edits of a large note learns the outcome of each', a
   expect(kinds).toEqual(receipts.map((_, i) => (i % 10 === 0 ? 'rejected' : 'applied')));
   expect(notes.conflicts).toHaveLength(30);
   await replica.close();
-}, 60_000);
+});

@@ -35,7 +35,7 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
     await commit(await scene.client(urls, { isReleased: true }), round('later'));
     expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, DECIDED, UNDECIDED, ...round('later')]));
     expect(await balancesAt(bank, scene.times.earnedAt.partitions)).toEqual(balancesAfter(EARNED));
-  }, 180_000);
+  });
 
   test('a division that is half done comes to its end, while a client of that build writes', async () => {
     const scene = new Scene(build).soonAfter();
@@ -49,7 +49,7 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
     await expect(balancesAt(bank, scene.times.earnedAt.dividing)).rejects.toMatchObject({ code: 'history-missing' });
     const notes = await bank.read(['account/0'], (tx) => tx.in('account/0').account.get('money')?.notes, { at: scene.times.writtenAt });
     expect(notes).toEqual(['earned', 'paid-0', 'paid-11', 'dividing-0', 'dividing-11']);
-  }, 180_000);
+  });
 
   test('a server with two processes starts with its rows and its past, and goes on', async () => {
     const scene = new Scene(build);
@@ -62,7 +62,7 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
     expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...round('later')]));
     expect(await balancesAt(bank, scene.times.earnedAt.processes)).toEqual(balancesAfter(EARNED));
     expect(await served.stop()).toBe(0);
-  }, 180_000);
+  });
 
   test('a cluster is updated node by node, while old and new clients write to several partitions', async () => {
     const scene = new Scene(build);

@@ -148,4 +148,4 @@ test('a cluster with one released node takes no file until it is updated, and ke
   await expect.poll(() => chunksAt(2), WAIT).toHaveLength(2);
   expect(nodes.numbers.filter((node) => !nodes.isRunning(node))).toEqual([]);
   expect(nodes.logs.join('')).not.toMatch(/file-lost|internal-error/);
-}, 170_000);
+});

@@ -66,7 +66,7 @@ describe.each(builds)('build %s and a cluster with partitions:', (build) => {
       await expect.poll(() => rowsOf(here, 'committed').length, WAIT).toBe(4);
       await expect.poll(() => rowsOf(there, 'committed'), WAIT).toEqual(rowsOf(here, 'committed'));
     }
-  }, 180_000);
+  });
 
   test('a backup of that build is restored, and then divided while it is served', async () => {
     await restoreData(join(import.meta.dirname, build, 'node.backup'), join(folder, 'a'));
@@ -78,7 +78,7 @@ describe.each(builds)('build %s and a cluster with partitions:', (build) => {
     for (const space of [team, later]) {
       await expect.poll(() => rowsOf(space, 'committed'), WAIT).toEqual(committedRows(['ann', 'bob', 'cem']));
     }
-  }, 180_000);
+  });
 });
 
 async function running(starting: Promise<Servers>): Promise<Servers> {

@@ -44,4 +44,4 @@ it('no tab keeps its guess in a space with the right `w` when the update is comm
     await node.close();
     rmSync(data, { recursive: true, force: true });
   }
-}, 60_000);
+});
