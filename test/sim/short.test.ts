@@ -6,7 +6,7 @@ import { runSeed } from './run.js';
 import { mustHold } from './sweep.js';
 
 describe('a simulation of servers and clients with faults', () => {
-  test.each([1, 11, 21, 31, 41, 51])('keeps every guarantee with the ten random seeds from %i on', async (from) => {
+  test.each([1, 11])('keeps every guarantee with the ten random seeds from %i on', async (from) => {
     await mustHold(from, from + 9);
   });
 

@@ -3,7 +3,7 @@ import { describe, test } from 'vitest';
 import { mustHold } from './sweep.js';
 
 const CHUNK = 20;
-const FIRST = 61;
+const FIRST = 21;
 const LAST = 120;
 
 describe('a simulation of servers and clients with faults', () => {

@@ -1,6 +1,6 @@
 /**
  * A process that writes pairs of records without end and prints the number of each completed write.
- * A test kills it (storage-file.test.ts). If it cannot open the store or write, it prints the
+ * A test kills it (storage-file.long.test.ts). If it cannot open the store or write, it prints the
  * reason and ends.
  */
 import { file } from '../storage/storage-file.js';
