@@ -197,12 +197,15 @@ describe.concurrent('the deputy of a group', () => {
     await ann.group.nameDeputy('cat');
     await bob.group.takeOver();
     await Promise.all([bob.book('blue'), cat.book('green')]);
+    const ended = await ann.group.invite({ user: 'cat', spaces: { '*': 'rw' } });
+    await ann.group.invite({ user: 'dan', spaces: {} });
+    await expect(ann.group.admit(await cat.group.join(ended))).rejects.toMatchObject({ code: 'invitation-ended' });
 
     heal[1]?.();
     await world.link(bob, cat);
     await has(ann, { role: 'primary', split: [{ primary: 'bob', view: 3 }] });
     await has(bob, { role: 'primary', split: [{ primary: 'ann', view: 3 }] });
-    expect([ann, bob].map(({ group }) => group.state.error?.code)).toEqual(['group-split', 'group-split']);
+    expect([ann, bob, cat].map(({ group }) => group.state.error?.code)).toEqual(Array(3).fill('group-split'));
     expect(cat.seen.reports.map(({ code }) => code)).toContain('group-split');
 
     heal[0]?.();

@@ -196,7 +196,10 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
 
   get #problem(): OxbowError | undefined {
     const ofPrimary = [...this.links.values()].find(({ trouble }) => trouble)?.trouble;
-    return this.#readError ?? this.role.error ?? ofPrimary ?? this.#error ?? this.succession.split;
+    const { split } = this.succession;
+    // A refused invitation stays until the next one, and must not hide a split.
+    const own = isOfInvitation(this.#error) ? split ?? this.#error : this.#error ?? split;
+    return this.#readError ?? this.role.error ?? ofPrimary ?? own;
   }
 
   /** Why the primary's own replica gets no update committed. */
@@ -390,7 +393,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     const reportFailure: Done<void> = (saved) => { if (!saved.ok) this.#fail(saved.error); };
     if (refusal === undefined) {
       // A member whose second invitation was refused is admitted all the same.
-      if (this.#error?.code.startsWith('invitation-') !== true) this.#error = undefined;
+      if (!isOfInvitation(this.#error)) this.#error = undefined;
       // The session pauses longer after each attempt in vain.
       this.#hurry();
       if (record?.isMember === true && record.invitation === undefined) return this.#keepUp();
@@ -399,7 +402,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       reportFailure);
     }
     this.#fail(refusal);
-    if (!refusal.code.startsWith('invitation-')) return;
+    if (!isOfInvitation(refusal)) return;
     this.change((known) =>
       (known?.isMember === true ? { ...known, invitation: undefined } : undefined), reportFailure);
   }
@@ -604,3 +607,6 @@ const leftOver = (): OxbowError => new OxbowError(
   'group-other',
   "The primary's storage has the data of an earlier group. Delete it, or give group() another storage.",
 );
+
+const isOfInvitation = (error: OxbowError | undefined): boolean =>
+  error?.code.startsWith('invitation-') === true;
