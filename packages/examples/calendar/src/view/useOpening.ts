@@ -16,7 +16,7 @@ function failureOf(error: unknown): Opening<never> {
   return { kind: 'failed', code, message };
 }
 
-/** `open` must stay the same function. The second result tries again. */
+/** `open` must stay the same function. Returns the state, and a function that retries. */
 export function useOpening<T extends { close(): Promise<void> }>(
   open: () => Promise<T>,
 ): [Opening<T>, () => void] {

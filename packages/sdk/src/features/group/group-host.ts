@@ -557,7 +557,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
     this.#hurry();
   }
 
-  /** Later, so that an attempt that has just failed is over. */
+  /** Reconnects in the next task: the attempt that has just failed must end first. */
   #hurry(): void {
     const { host } = this.#config;
     host.config.clock.soon(() => host.hurry());

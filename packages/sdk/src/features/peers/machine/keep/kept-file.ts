@@ -1,7 +1,7 @@
 /**
  * Writes and reads the files that nodes keep while a space cannot commit. A file is what a peer
  * would get: the signed updates of all authors, in causal order. So it is enough to commit its own
- * updates, even if everybody else is gone. The reader believes only what is signed.
+ * updates, even if everybody else is gone. The reader checks each signature.
  */
 import {
   decodeEntry, encodePeerMessage, isForeign, KEPT_FILE_CHARS_MAX, OxbowError, realHistory, seatId,
