@@ -2,13 +2,15 @@
  * Simulates several hosts on this machine. Each host is a network namespace of the Linux kernel,
  * connected by a virtual cable to a virtual switch. So a test can cause real network faults that a
  * proxy in user space cannot: lost packets, connections that are never closed, a host that receives
- * but cannot send.
+ * but cannot send. A test file that uses this module must have `.netns` or `.containers` in its
+ * name (scripts/programs.mjs).
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, type Server } from 'node:net';
 import { pipeline } from 'node:stream';
 import { threadId } from 'node:worker_threads';
+import { missingFor } from '../../scripts/programs.mjs';
 
 export class Hosts {
   readonly #count: number;
@@ -21,6 +23,8 @@ export class Hosts {
   }
 
   static start(count: number): Hosts {
+    const missing = missingFor('netns');
+    if (missing.length > 0) throw new Error(`This test cannot run: this machine has no ${missing.join(', no ')}.`);
     const hosts = new Hosts(count);
     try {
       hosts.#build();
@@ -170,21 +174,4 @@ const port = (host: number): string => `port${host}`;
 
 function ip(...args: readonly string[]): void {
   execFileSync('ip', args, { stdio: ['ignore', 'ignore', 'pipe'] });
-}
-
-/** The reason why this machine cannot create such hosts. Undefined if it can. */
-export function whyNoHosts(): string | undefined {
-  let hosts;
-  try {
-    hosts = Hosts.start(2);
-    hosts.part(0, 1);
-    hosts.mute(0);
-    hosts.throttle(0);
-    hosts.mend();
-    return undefined;
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  } finally {
-    hosts?.stop();
-  }
 }

@@ -1,10 +1,11 @@
 /**
  * Three nodes on a real PostgreSQL, with clients that write to accounts on several nodes at once.
- * `OXBOW_FAULT_ROUNDS=10` causes each fault more often, and `OXBOW_FAULT_SEED` changes the random
+ * `OXBOW_FAULT_ROUNDS=10` causes each fault more often, and `SEED` changes the random
  * choices.
  */
 import { test } from 'vitest';
 import { withPort } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { isLeftOut } from '../../scripts/programs.mjs';
 import { killAll, restartInTurn } from '../cluster/faults.js';
 import { Accounts, startDatabase, startProxy } from './accounts.js';
 import {
@@ -35,7 +36,7 @@ test('updates are whole and have one order while the database crashes, fails sta
   ]);
 }, TIMEOUT_MS);
 
-test('updates are whole and have one order behind PgBouncer, while nodes, connections and the database fail', async () => {
+test.skipIf(isLeftOut('pgbouncer'))('updates are whole and have one order behind PgBouncer, while nodes, connections and the database fail', async () => {
   const database = await startDatabase();
   const pooler = await database.startPgBouncer();
   const proxy = await startProxy(pooler.port);

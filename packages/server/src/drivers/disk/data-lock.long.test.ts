@@ -10,6 +10,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { inContainer } from '../../../../sdk/src/drivers/disk/testing/container.js';
 import { lockData } from './data-lock.js';
 
+const isRoot = process.geteuid?.() === 0;
 let directory = '';
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'oxbow-lock-'));
@@ -61,7 +62,7 @@ test('a process that is paused keeps its lock', async () => {
   await once(holder, 'exit');
 });
 
-test('a process of another user is told which process has the lock, and cannot take it even without access to its socket', async () => {
+test.runIf(isRoot)('a process of another user is told which process has the lock, and cannot take it even without access to its socket', async () => {
   const folder = join(directory, 'lock');
   mkdirSync(folder);
   for (const path of [directory, folder]) chmodSync(path, 0o777);
@@ -75,7 +76,7 @@ test('a process of another user is told which process has the lock, and cannot t
   await lock.release();
 });
 
-test.runIf(process.geteuid?.() === 0)('the error for a directory that root created says how to change its owner', async () => {
+test.runIf(isRoot)('the error for a directory that root created says how to change its owner', async () => {
   await (await lockData(directory)).release();
   chmodSync(directory, 0o755);
   await expect(asAnother(() => lockData(directory))).rejects.toMatchObject({
@@ -122,12 +123,11 @@ test('a failed lock leaves no file descriptor open', async () => {
 
 /** Runs a task as another user. Only root can do that. */
 async function asAnother<T>(task: () => Promise<T>): Promise<T> {
-  const own = process.geteuid?.();
-  if (own === 0) process.seteuid?.(65_534);
+  process.seteuid?.(65_534);
   try {
     return await task();
   } finally {
-    if (own === 0) process.seteuid?.(own);
+    process.seteuid?.(0);
   }
 }
 

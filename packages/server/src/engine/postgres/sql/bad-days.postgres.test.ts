@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { isLeftOut } from '../../../../../../scripts/programs.mjs';
 import { TestAuthority } from '../../../drivers/testing/test-certificates.js';
 import type { Look } from '../database.js';
 import { ask, commitOf } from '../laws/trial.js';
@@ -34,14 +35,20 @@ async function holding(text: string): Promise<() => Promise<unknown>> {
 const waiting = async (event: string): Promise<number> =>
   (await server.admin(`select from pg_stat_activity where wait_event = '${event}'`)).length;
 
-test('a wrong password, user or database is named, also through PgBouncer', async () => {
-  for (const url of [server.url, (await server.startPgBouncer()).url]) {
-    for (const wrong of [{ password: 's3cret' }, { password: '' }, { username: 'nobody' }]) {
-      expect(await refusal(open(changed(url, wrong)))).toMatch(/^fatal database-login: .* password/);
-    }
+async function expectWrongLoginsNamed(url: string): Promise<void> {
+  for (const wrong of [{ password: 's3cret' }, { password: '' }, { username: 'nobody' }]) {
+    expect(await refusal(open(changed(url, wrong)))).toMatch(/^fatal database-login: .* password/);
   }
+}
+
+test('a wrong password, user or database is named', async () => {
+  await expectWrongLoginsNamed(server.url);
   expect(await refusal(open(changed(server.url, { pathname: '/other' }))))
     .toMatch(/^fatal database-missing: .*"other" does not exist.* CREATE DATABASE/);
+});
+
+test.skipIf(isLeftOut('pgbouncer'))('a wrong password or user is named through PgBouncer', async () => {
+  await expectWrongLoginsNamed((await server.startPgBouncer()).url);
 });
 
 test('a password works without percent-encoding', async () => {

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { isLeftOut } from '../../../../../../scripts/programs.mjs';
 import type { Lineage } from '../database.js';
 import { ask } from '../laws/trial.js';
 import { PostgresServer, query, type PostgresOptions } from '../testing/postgres-server.js';
@@ -46,7 +47,7 @@ test('a standby is refused, and a URL with both members follows its promotion', 
   expect(await write(node, 1, {}, { timeline: after.timeline })).toBe('written');
 });
 
-test('a node reads nothing from a standby to which a pooler has moved its connections', async () => {
+test.skipIf(isLeftOut('pgbouncer'))('a node reads nothing from a standby to which a pooler has moved its connections', async () => {
   const server = await started();
   const node = await joined((await server.startPgBouncer()).url);
   await write(node, 0);
@@ -103,7 +104,7 @@ test('a frozen transaction frees its fence, and a batch gives up a lock that nev
   });
 });
 
-test('batches are prepared until a pooler loses the statement', async () => {
+test.skipIf(isLeftOut('pgbouncer'))('batches are prepared until a pooler loses the statement', async () => {
   const server = await started({ log_statement: 'all' });
   const { url } = await server.startPgBouncer();
   await Promise.all([1, 2, 3].map(() => query(url, 'select pg_sleep(0.2)')));

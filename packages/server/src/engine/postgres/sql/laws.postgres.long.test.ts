@@ -1,17 +1,14 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { isLeftOut } from '../../../../../../scripts/programs.mjs';
 import { databaseLaws, tryLaws } from '../laws/laws.js';
 import { raceLaws } from '../laws/races.js';
-import { PostgresServer, query, withPort, type PgBouncer } from '../testing/postgres-server.js';
+import { PostgresServer, query, withPort } from '../testing/postgres-server.js';
 import { checkDatabase } from './check.js';
 import { SqlDatabase } from './sql-database.js';
 import { readDatabaseUrl } from './url.js';
 
 let server: PostgresServer;
-let pooler: PgBouncer;
-beforeAll(async () => {
-  server = await PostgresServer.start();
-  pooler = await server.startPgBouncer();
-});
+beforeAll(async () => { server = await PostgresServer.start(); });
 afterAll(() => server.close());
 
 const holding = (laws: object): object[] =>
@@ -25,12 +22,18 @@ describe.each(['read committed', 'repeatable read', 'serializable'])('at %s', (i
     return url;
   };
 
-  test.each(['directly', 'through PgBouncer'])('all laws hold %s', async (way) => {
-    const url = await database();
-    const report = await checkDatabase(
-      readDatabaseUrl(way === 'directly' ? url : withPort(url, pooler.port), {}));
+  const expectAllLaws = async (url: string): Promise<void> => {
+    const report = await checkDatabase(readDatabaseUrl(url, {}));
     expect(report.isolation).toBe(isolation);
     expect(report.verdicts).toEqual(holding(databaseLaws));
+  };
+
+  test('all laws hold directly', async () => expectAllLaws(await database()));
+
+  test.skipIf(isLeftOut('pgbouncer'))('all laws hold through PgBouncer', async () => {
+    const pooler = await server.startPgBouncer();
+    onTestFinished(() => pooler.close());
+    await expectAllLaws(withPort(await database(), pooler.port));
   });
 
   test('the laws of races hold when statements keep their locks for long', async () => {

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
+import { isLeftOut } from '../../../../../../scripts/programs.mjs';
 import { TestAuthority } from '../../../drivers/testing/test-certificates.js';
 import { PostgresServer, query } from './postgres-server.js';
 
@@ -9,8 +10,7 @@ test('a promoted standby lacks what the primary committed while the standby was 
   const primary = await PostgresServer.start({ password: 'a "b" @c' });
   onTestFinished(() => primary.close());
   const standby = await primary.startStandby();
-  const pooler = await primary.startPgBouncer();
-  await query(pooler.url, 'create table t as select 1 as n');
+  await query(primary.url, 'create table t as select 1 as n');
   await standby.catchUpWith(primary);
   await standby.stop();
   await query(primary.url, 'insert into t values (2)');
@@ -18,6 +18,12 @@ test('a promoted standby lacks what the primary committed while the standby was 
   await standby.start();
   await standby.promote();
   expect(await query(standby.url, 'insert into t values (3); table t')).toEqual([{ n: 1 }, { n: 3 }]);
+});
+
+test.skipIf(isLeftOut('pgbouncer'))('PgBouncer accepts a password with quotes', async () => {
+  const server = await PostgresServer.start({ password: 'a "b" @c' });
+  onTestFinished(() => server.close());
+  expect(await query((await server.startPgBouncer()).url, 'select 1 as n')).toEqual([{ n: 1 }]);
 });
 
 test('a server with a certificate accepts only connections with TLS', async () => {
@@ -31,7 +37,7 @@ test('a server with a certificate accepts only connections with TLS', async () =
     .toEqual([{ server_encoding: 'LATIN1' }]);
 });
 
-test('a test that is killed leaves neither a server nor its files behind', async () => {
+test.skipIf(isLeftOut('pgbouncer'))('a test that is killed leaves neither a server, nor PgBouncer, nor its files behind', async () => {
   const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', `
     import { PostgresServer } from '${new URL('postgres-server.ts', import.meta.url).href}';
     const server = await PostgresServer.start();

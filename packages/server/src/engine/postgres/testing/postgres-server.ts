@@ -2,7 +2,8 @@
  * Starts a private PostgreSQL, and PgBouncer, on free ports of the loopback interface. URLs name
  * the role `oxbow`, which owns its databases and has no other privilege. The superuser can connect
  * only through a socket in the private folder. A test file that uses this module must be named
- * `*.postgres.test.ts` or `*.postgres.long.test.ts` (scripts/programs.mjs).
+ * `*.postgres.test.ts` or `*.postgres.long.test.ts` (scripts/programs.mjs). A test that starts
+ * PgBouncer is declared with `test.skipIf(isLeftOut('pgbouncer'))`.
  */
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer } from '@oxbow/server';
 import { expect, it, onTestFinished } from 'vitest';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
-import { Hosts, whyNoHosts } from '../cluster/hosts.js';
+import { Hosts } from '../cluster/hosts.js';
 import { bundleForPage, chromiumFor, launchBrowser, servePage } from './browser.js';
 import type {} from './by-hand/page.js';
 import { SCENE_MS } from './engines/engines.js';
@@ -21,14 +21,8 @@ const AWAY_MS = 20_000;
 const PATIENCE = { timeout: 180_000, interval: 500 };
 
 const chromium = chromiumFor('browsers that lose their network');
-const noHosts = whyNoHosts();
-if (noHosts !== undefined) {
-  const notice = `*** No network namespaces. NOT TESTED: browsers that lose their network. ${noHosts} ***`;
-  if (process.env.CI) throw new Error(notice);
-  process.stderr.write(`\n${notice}\n\n`);
-}
 
-it.runIf(chromium !== undefined && noHosts === undefined)('five browsers without a server lose the network for 20 s, and find each other again', async () => {
+it.runIf(chromium !== undefined)('five browsers without a server lose the network for 20 s, and find each other again', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-network-away-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const hosts = Hosts.start(USERS.length);

@@ -15,12 +15,11 @@ import type { Finding } from '../../packages/server/src/admin/finding.js';
 import { readClusterSecret } from '../../packages/server/src/drivers/settings/settings-file.js';
 import { app } from './account-app.js';
 import { bundledApp } from './bundled-app.js';
-import { Hosts, whyNoHosts } from './hosts.js';
+import { Hosts } from './hosts.js';
 import { nameOf, Nodes } from './nodes.js';
 
 const WAIT = { timeout: 40_000, interval: 100 };
 const SPACES = 6;
-const noHosts = whyNoHosts();
 
 interface Client {
   readonly name: string;
@@ -126,13 +125,7 @@ async function servesThroughFaults(flags: readonly string[]): Promise<void> {
   process.stdout.write(`${flags.join(' ') || 'no partitions'}: all clients had committed after: ${delays.join(', ')}\n`);
 }
 
-if (noHosts === undefined) {
-  it.each([['without', []], ['with', ['--partitions']]])(
-    'clients of a cluster %s partitions commit while a node, a link or one direction is cut off',
-    (_, flags) => servesThroughFaults(flags), 300_000,
-  );
-} else {
-  it(`split networks were not tested, as no hosts can be created here: ${noHosts}`, () => {
-    expect(whyNoHosts()).toBeDefined();
-  });
-}
+it.each([['without', []], ['with', ['--partitions']]])(
+  'clients of a cluster %s partitions commit while a node, a link or one direction is cut off',
+  (_, flags) => servesThroughFaults(flags), 300_000,
+);
