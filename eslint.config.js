@@ -107,4 +107,15 @@ export default tseslint.config(
       'max-len': ['error', { code: 10_000, comments: 100, ignoreUrls: true }],
     },
   },
+  {
+    files: tests,
+    // The first two test the guard against `Math.random`. The third stands in for `crypto`.
+    ignores: ['packages/sdk/src/{model/run/guard,open-replica}.test.ts', 'test/phones/hermes-globals.js'],
+    rules: {
+      'no-restricted-properties': [
+        'error',
+        { object: 'Math', property: 'random', message: 'A failure could not be repeated. Use `randomFor` of test/chance.ts.' },
+      ],
+    },
+  },
 );

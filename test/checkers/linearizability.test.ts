@@ -4,6 +4,7 @@
  * through all orders about thousands of small random histories.
  */
 import { describe, expect, test } from 'vitest';
+import { runs, SEED } from '../chance.js';
 import { Random } from '../sim/world/random.js';
 import { History, type Operation } from './history.js';
 import { checkLinearizable, type Verdict } from './linearizability.js';
@@ -189,9 +190,9 @@ function drawListHistory(random: Random): ListOperation[] {
 }
 
 test('the checker agrees with a search through all orders about random register histories', () => {
-  const random = new Random(1);
+  const random = new Random(SEED);
   const verdicts = { linearizable: 0, violation: 0 };
-  for (let i = 0; i < 6_000; i++) {
+  for (let i = 0; i < runs(6_000); i++) {
     const history = drawRegisterHistory(random);
     const parts = ['x', 'y'].map((part) => history.filter(({ input }) => input.key === part));
     const expected = parts.every((part) => isLinearizableByEnumeration(registers, part))
@@ -199,19 +200,19 @@ test('the checker agrees with a search through all orders about random register 
     expect(checkLinearizable(registers, history).kind, JSON.stringify(history)).toBe(expected);
     verdicts[expected]++;
   }
-  expect(Math.min(verdicts.linearizable, verdicts.violation)).toBeGreaterThan(1_000);
+  expect(Math.min(verdicts.linearizable, verdicts.violation)).toBeGreaterThan(runs(1_000));
 });
 
 test('the checker agrees with a search through all orders about random list histories', () => {
-  const random = new Random(2);
+  const random = new Random(SEED + 1);
   const verdicts = { linearizable: 0, violation: 0 };
-  for (let i = 0; i < 6_000; i++) {
+  for (let i = 0; i < runs(6_000); i++) {
     const history = drawListHistory(random);
     const expected = isLinearizableByEnumeration(lists, history) ? 'linearizable' : 'violation';
     expect(checkLinearizable(lists, history).kind, JSON.stringify(history)).toBe(expected);
     verdicts[expected]++;
   }
-  expect(Math.min(verdicts.linearizable, verdicts.violation)).toBeGreaterThan(500);
+  expect(Math.min(verdicts.linearizable, verdicts.violation)).toBeGreaterThan(runs(500));
 });
 
 /**
@@ -234,7 +235,7 @@ function drawRealHistory(random: Random, count: number): ListOperation[] {
 }
 
 test('the checker accepts long histories of a correct store in few steps', () => {
-  const random = new Random(3);
+  const random = new Random(SEED + 2);
   for (let i = 0; i < 20; i++) {
     const verdict = checkLinearizable(lists, drawRealHistory(random, 400));
     expect(verdict.kind).toBe('linearizable');
@@ -243,7 +244,7 @@ test('the checker accepts long histories of a correct store in few steps', () =>
 });
 
 test('the checker finds one stale read in a long history', () => {
-  const random = new Random(4);
+  const random = new Random(SEED + 3);
   for (let i = 0; i < 20; i++) {
     const history = drawRealHistory(random, 400);
     const reads = history.filter(({ input }) => input.kind === 'read');

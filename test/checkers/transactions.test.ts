@@ -3,6 +3,7 @@
  * thousands of small random ones, for which a plain search through all orders gives the verdict.
  */
 import { describe, expect, test } from 'vitest';
+import { runs, seeds } from '../chance.js';
 import { Random } from '../sim/world/random.js';
 import { checkTransactions, type Step, type Transaction } from './transactions.js';
 
@@ -103,13 +104,13 @@ test('a value that is appended twice is a mistake of the test', () =>
 describe('random histories', () => {
   test('get the same verdict as from a search through all orders', () => {
     const counts = { good: 0, bad: 0 };
-    for (let seed = 1; seed <= 3_000; seed++) {
+    for (const seed of seeds(runs(3_000))) {
       const history = randomHistory(new Random(seed), { count: 5, lists: 2, wrong: seed % 3 === 0 ? 0 : 0.4 });
       const isGood = hasOrder(history);
       expect(anomalyOf(...history) === sound, `seed ${seed}: ${JSON.stringify(history)}`).toBe(isGood);
       counts[isGood ? 'good' : 'bad']++;
     }
-    expect(Math.min(counts.good, counts.bad)).toBeGreaterThan(300);
+    expect(Math.min(counts.good, counts.bad)).toBeGreaterThan(runs(300));
   });
 
   test('of ten thousand transactions are checked, and a single old read is found', () => {

@@ -1,5 +1,4 @@
 /** Files on nodes that are real processes: damage, repair, and nodes that leave. */
-import { randomBytes } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
@@ -11,9 +10,11 @@ import {
   cutFile, FileClient, ticketOf, type CutFile,
 } from '../../packages/server/src/drivers/testing/file-client.js';
 import { RawClient } from '../../packages/server/src/drivers/testing/raw-client.js';
+import { bytesFrom, randomFor } from '../chance.js';
 import { Nodes } from './nodes.js';
 import { Served } from './served.js';
 
+const random = randomFor('files');
 const WAIT = { timeout: 60_000, interval: 200 };
 const [A, B, C] = [0, 1, 2];
 
@@ -69,8 +70,8 @@ test('files are read right and their copies come back, after a wiped folder and 
   await expect.poll(async () => (await nodes.status(A))?.voters, WAIT).toBe(3);
   const { ticket } = await filesAt(nodes.url(await nodes.mustLeader()), 'team');
   const at = (node: number): FileClient => new FileClient(nodes.url(node), ticket);
-  const video = cutFile(randomBytes(2.5 * 2 ** 20));
-  const files = [video, cutFile(randomBytes(1_000)), cutFile(randomBytes(2_000))];
+  const video = cutFile(bytesFrom(random, 2.5 * 2 ** 20));
+  const files = [video, cutFile(bytesFrom(random, 1_000)), cutFile(bytesFrom(random, 2_000))];
   for (const [node, file] of files.entries()) await upload(at(node), file);
   await expect.poll(() => nodes.numbers.map((node) => Object.keys(piecesIn(nodes.data(node))).length), WAIT)
     .toEqual([8, 8, 8]);
@@ -112,7 +113,7 @@ test('files follow their spaces to a second process, and come back before its fo
   onTestFinished(() => served.end());
   const second = join(served.data, 'processes', '2');
   const count = (data: string): number => Object.keys(piecesIn(data)).length;
-  const spaces = Array.from({ length: 8 }, (_, at) => ({ space: `team-${at}`, file: cutFile(randomBytes(1_000)) }));
+  const spaces = Array.from({ length: 8 }, (_, at) => ({ space: `team-${at}`, file: cutFile(bytesFrom(random, 1_000)) }));
   const readAll = async (): Promise<void> => {
     for (const { space, file } of spaces) {
       const files = await filesAt(served.url, space);

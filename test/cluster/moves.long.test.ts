@@ -11,6 +11,7 @@ import { afterEach, beforeEach, it } from 'vitest';
 import { adminTokenOf } from '../../packages/server/src/admin/admin-http.js';
 import type { ClusterStatus } from '../../packages/server/src/cluster/status/cluster-status.js';
 import type { MovesStatus } from '../../packages/server/src/cluster/placement/moves.js';
+import { SEED } from '../chance.js';
 import { bundledApp } from './bundled-app.js';
 import type { Fault } from './faults.js';
 import { nameOf, Nodes } from './nodes.js';
@@ -28,7 +29,7 @@ it('clients write while a node joins, another one is drained, and a lost one is 
     folder, app: await bundledApp(folder), flags: ['--partitions'], count: 5, founders: 3,
   });
   try {
-    await holdsThrough({ nodes, faults: changes, rounds: changes.length, seed: 1, spaces: SPACES });
+    await holdsThrough({ nodes, faults: changes, rounds: changes.length, seed: SEED, spaces: SPACES });
   } finally {
     await nodes.stop();
   }

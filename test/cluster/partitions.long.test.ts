@@ -10,13 +10,13 @@ import type { SpaceId } from '@oxbow/sdk/protocol';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { planTable } from '../../packages/server/src/cluster/placement/plan.js';
 import { partitionOf } from '../../packages/server/src/cluster/placement/space-hash.js';
+import { SEED } from '../chance.js';
 import { bundledApp } from './bundled-app.js';
 import { kills } from './faults.js';
 import { Nodes } from './nodes.js';
 import { holdsThrough } from './trial.js';
 
 const ROUNDS = Number(process.env.OXBOW_FAULT_ROUNDS ?? 4);
-const SEED = Number(process.env.OXBOW_FAULT_SEED ?? 1);
 /** `team-0` is in group 0. Each of the three other groups has some of the others. */
 const SPACES = ['team-0', 'hall', 'quay', 'harbour', 'mill', 'school'];
 

@@ -5,7 +5,7 @@
  * all updates must have one order.
  *
  * It runs one round. `OXBOW_FAULT_ROUNDS=30 npx vitest run test/cluster/transactions.test.ts` runs
- * more, and `OXBOW_FAULT_SEED` changes the random choices.
+ * more, and `SEED` changes the random choices.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { planTable } from '../../packages/server/src/cluster/placement/plan.js';
 import { partitionOf } from '../../packages/server/src/cluster/placement/space-hash.js';
-import { Random } from '../sim/world/random.js';
+import { randomFor, SEED } from '../chance.js';
 import { bundledApp } from './bundled-app.js';
 import { kills, type Fault } from './faults.js';
 import { nameOf, Nodes } from './nodes.js';
@@ -22,7 +22,6 @@ import { Books, Teller } from './teller.js';
 import { CLIENTS, underFire, urlsFor } from './trial.js';
 
 const ROUNDS = Number(process.env.OXBOW_FAULT_ROUNDS ?? 1);
-const SEED = Number(process.env.OXBOW_FAULT_SEED ?? 1);
 const ACCOUNTS = ['ann', 'cem', 'dia', 'bob', 'eve', 'fay'].map((person) => `account/${person}`);
 
 let folder = '';
@@ -37,7 +36,7 @@ it('updates over six accounts in three groups are whole and have one order, whil
     expect(ACCOUNTS.slice(0, 3).map((account) => leaderOf(account, nodes)).sort()).toEqual([0, 1, 2]);
     const books = new Books(ACCOUNTS);
     const tellers = await Promise.all(CLIENTS.map((name, i) =>
-      Teller.open(name, urlsFor(i, nodes.urls), { books, random: new Random(SEED).fork(name) })));
+      Teller.open(name, urlsFor(i, nodes.urls), { books, random: randomFor(name) })));
     await underFire({ nodes, faults: [killLeaders, ...kills], rounds: ROUNDS, seed: SEED }, tellers);
     const at = books.pasts[0]?.at ?? Date.now();
     for (const teller of tellers) await teller.readPast(at);

@@ -1,5 +1,4 @@
 /** A developer's project in a folder of its own, with an app that the tests edit. */
-import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -8,6 +7,9 @@ import { createLogger, createServer, type InlineConfig } from 'vite';
 import { expect, onTestFinished } from 'vitest';
 import { cutFile, FileClient, refusalOf, ticketOf } from '../../packages/server/src/drivers/testing/file-client.js';
 import { RawClient } from '../../packages/server/src/drivers/testing/raw-client.js';
+import { bytesFrom, randomFor } from '../chance.js';
+
+const random = randomFor('project');
 
 interface AppParts {
   readonly version?: number;
@@ -86,7 +88,7 @@ export async function mustPassFiles(url: string): Promise<void> {
   onTestFinished(() => link.close());
   await link.open('home');
   const client = new FileClient(url, await ticketOf(link, 'home'));
-  const file = cutFile(randomBytes(2 ** 20 + 1));
+  const file = cutFile(bytesFrom(random, 2 ** 20 + 1));
   await client.upload(file);
   expect((await client.download(file.id)).equals(file.bytes)).toBe(true);
   const forged = new FileClient(url, { ...client.ticket, key: 'wrong' });

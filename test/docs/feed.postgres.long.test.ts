@@ -1,6 +1,6 @@
 /** Runs the recipe of docs/feed.md as it is printed there, in processes of its own. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
-import { randomInt, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,6 +11,7 @@ import { transformSync } from 'esbuild';
 import { SignJWT } from 'jose';
 import { expect, onTestFinished, test } from 'vitest';
 import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { randomFor } from '../chance.js';
 import { Nodes } from '../cluster/nodes.js';
 import { sql } from '../postgres/tables.js';
 
@@ -75,11 +76,12 @@ test('the table of the recipe is equal to the spaces after kills, a freeze, a de
   const ids = Array.from({ length: 5 }, () => randomUUID());
   const teams = Array.from({ length: 12 }, (_, team) => `team/${team}`);
   /** Changes each of the spaces. */
+  const random = randomFor('notes');
   const write = async (spaces: readonly string[]): Promise<void> => {
     const writer = await connect();
     await Promise.all(spaces.map(async (name) => {
       const { mutate } = await writer.open(name);
-      const anyId = (): string => ids[randomInt(ids.length)] ?? '';
+      const anyId = (): string => random.pick(ids);
       mutate.remove({ id: anyId() });
       await mutate.write({ id: anyId(), text: `leaking pipes'); -- ${randomUUID()}` }).until('committed');
     }));

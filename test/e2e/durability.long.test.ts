@@ -8,12 +8,17 @@ import { join } from 'node:path';
 import type { Browser, BrowserContext, CDPSession, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { createServer, silentLogger, type OxbowServer } from '../../packages/server/src/index.js';
+import { randomFor } from '../chance.js';
 import { bundleForPage, chromiumFor, launchBrowser, launchProfile, servePage } from './browser.js';
 import type { PageServer } from './browser.js';
 import type { DurabilityPage } from './durability.page.js';
 import { notes } from './notes-app.js';
 
 declare const durability: DurabilityPage;
+
+const random = randomFor('durability');
+const randomText = (length: number): string =>
+  Array.from({ length }, () => random.int(0, 36).toString(36)).join('');
 
 const chromium = chromiumFor('a replica whose browser storage fails');
 
@@ -87,8 +92,7 @@ describe.runIf(chromium !== undefined)('a replica in a browser', () => {
     await tab.evaluate(() => durability.open('notes'));
     await tab.evaluate(() => durability.write(['a'], 'saved'));
     // Use random text, because Chromium compresses what it stores.
-    await tab.evaluate(() => durability.write(['b'], 'local',
-      Array.from({ length: 400_000 }, () => Math.random().toString(36).at(-1)).join('')));
+    await tab.evaluate((text) => durability.write(['b'], 'local', text), randomText(400_000));
     await tab.waitForFunction(() => durability.storage().status === 'failing');
     expect(await tab.evaluate(() => durability.storage())).toMatchObject({ code: 'store-full' });
     expect(await tab.evaluate(() => durability.stalled())).toBe('store-full');
@@ -217,8 +221,7 @@ describe.runIf(chromium !== undefined)('a replica in a browser', () => {
     await tab.evaluate(() => durability.write(['a'], 'saved'));
     // Browsers show this warning only if the user has clicked or typed in the page.
     await tab.mouse.click(5, 5);
-    await tab.evaluate(() => durability.write(['b'], 'local',
-      Array.from({ length: 400_000 }, () => Math.random().toString(36).at(-1)).join('')));
+    await tab.evaluate((text) => durability.write(['b'], 'local', text), randomText(400_000));
     await tab.waitForFunction(() => durability.unsaved() > 0);
     const asked = tab.waitForEvent('dialog');
     void tab.reload().catch(() => undefined);
@@ -242,8 +245,7 @@ describe.runIf(chromium !== undefined)('a replica in a browser', () => {
     const writer = await newTab(first);
     await writer.evaluate(() => durability.open('notes'));
     await writer.evaluate(() => durability.write(['a'], 'saved'));
-    await writer.evaluate(() => durability.write(['b'], 'saved',
-      Array.from({ length: 500_000 }, () => Math.random().toString(36).at(-1)).join('')));
+    await writer.evaluate((text) => durability.write(['b'], 'saved', text), randomText(500_000));
     await writer.evaluate(() => durability.write(['c'], 'saved'));
     await first.close();
     const files = readdirSync(place, { recursive: true, encoding: 'utf8', withFileTypes: true })
@@ -281,8 +283,7 @@ describe.runIf(chromium !== undefined)('a replica in a browser', () => {
       const two = await newTab();
       for (const tab of [one, two]) await openBeside(tab);
       await two.evaluate(() => durability.write(['a'], 'saved'));
-      await two.evaluate(() => durability.write(['b'], 'local',
-        Array.from({ length: 400_000 }, () => Math.random().toString(36).at(-1)).join('')));
+      await two.evaluate((text) => durability.write(['b'], 'local', text), randomText(400_000));
       for (const tab of [one, two]) {
         await tab.waitForFunction(() => durability.storage().status === 'failing');
         expect(await tab.evaluate(() => durability.storage())).toMatchObject({ code: 'store-full' });

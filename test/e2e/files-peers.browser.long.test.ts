@@ -1,5 +1,5 @@
 /** Tabs of a real browser and a program in the office pass files while the server is away. */
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,11 +9,14 @@ import { memory, nodePeers, openReplica, server } from '@oxbow/sdk/node';
 import { createServer } from '@oxbow/server';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
+import { bytesFrom, randomFor } from '../chance.js';
 import { album as app } from '../files/album-app.js';
 import { allowConnections, bundleForPage, chromiumFor, launchConnectable } from './browser.js';
 import { SceneServer } from './engines/scene-server.js';
 import type { FilesPage } from './files.page.js';
 import { freePort } from './processes.js';
+
+const random = randomFor('files peers');
 
 declare const album: FilesPage;
 
@@ -73,7 +76,7 @@ it.runIf(chromium !== undefined)('a second tab gives a photo to the office, and 
   await expect.poll(() => photos.state(id).hereBytes, PATIENCE).toBe(SIZE);
   expect(digestOf(new Uint8Array(await (await photos.blob(id)).arrayBuffer()))).toBe(digest);
 
-  const bytes = randomBytes(SIZE);
+  const bytes = bytesFrom(random, SIZE);
   const photo = await photos.add(bytes);
   team.mutate.put({ id: 'by the office', photo });
   expect(await second.evaluate((of) => album.digest(of), photo)).toBe(digestOf(bytes));

@@ -1,5 +1,4 @@
 /** Files in the IndexedDB of each browser engine, with tabs and a real server. */
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +7,7 @@ import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer } from '@oxbow/server';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { findBrowsers } from '../../scripts/browsers.mjs';
+import { bytesFrom, randomFor } from '../chance.js';
 import { album as app } from '../files/album-app.js';
 import { bundleForPage } from './browser.js';
 import { ENGINES, SCENE_MS } from './engines/engines.js';
@@ -15,6 +15,8 @@ import { launchFirefox } from './engines/firefox.js';
 import { SceneServer } from './engines/scene-server.js';
 import type { Profile, Tab } from './engines/tab.js';
 import type { FilesPage } from './files.page.js';
+
+const random = randomFor('files');
 
 declare const album: FilesPage;
 
@@ -26,7 +28,7 @@ const folder = mkdtempSync(join(tmpdir(), 'oxbow-files-'));
 const node = createServer({
   app, data: join(folder, 'server'), port: 0, auth: { devAuth: true }, logger: { log: () => undefined },
 });
-const videoBytes = randomBytes(16 * MIB + 1);
+const videoBytes = bytesFrom(random, 16 * MIB + 1);
 let [url, video] = ['', ''];
 let pages: SceneServer;
 

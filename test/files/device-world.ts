@@ -1,5 +1,4 @@
 /** A real server with small chunks, and devices whose requests for files a test can disturb. */
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,11 +9,14 @@ import {
 import { vi, type TestContext } from 'vitest';
 import { createNode } from '../../packages/server/src/host/create-server.js';
 import type { ServerOptions } from '../../packages/server/src/host/server-options.js';
+import { bytesFrom, randomFor } from '../chance.js';
 import { album, type Album } from './album-app.js';
+
+const random = randomFor('device world');
 
 export const CHUNK = 100;
 
-export const content = (size: number): Uint8Array<ArrayBuffer> => new Uint8Array(randomBytes(size));
+export const content = (size: number): Uint8Array<ArrayBuffer> => new Uint8Array(bytesFrom(random, size));
 export const bytesOf = async (blob: Blob | Promise<Blob>): Promise<Uint8Array> =>
   new Uint8Array(await (await blob).arrayBuffer());
 export const until = (check: () => unknown): Promise<unknown> =>

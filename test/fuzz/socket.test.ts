@@ -1,8 +1,7 @@
 /**
  * Sends bad input to a server: messages that are nearly right, random text, and bytes that are
  * neither HTTP nor WebSocket. The server runs in its own process. It must stay up, refuse all
- * access without a right, and keep serving a client that does nothing wrong. To repeat a run:
- * SEED=… npx vitest run test/fuzz/socket.test.ts
+ * access without a right, and keep serving a client that does nothing wrong.
  */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,17 +14,18 @@ import { encodeListQuestion, encodeMessage, type Message, type ReplicaId, type S
 import { startServer, type ServerProcess } from '../../packages/server/src/cli/testing/server-process.js';
 import { mintToken } from '../../packages/server/src/cli/token.js';
 import { RawClient } from '../../packages/server/src/drivers/testing/raw-client.js';
+import { bytesFrom, randomFor, runs } from '../chance.js';
+import type { Random } from '../sim/world/random.js';
 
-const FRAMES = 20_000;
-const HTTP_TRIES = 1_000;
+const FRAMES = runs(20_000);
+const HTTP_TRIES = runs(1_000);
 const FUZZERS = 8;
 /** The server closes a connection after a bad message, so open a new one after this many. */
 const FRAMES_PER_LINK = 6;
 
-const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31));
 const alphabet = ['{', '}', '[', ']', '"', ':', ',', '0', '-1', '1e999', 'null', 'true', '\\u0000', '\ud800', '9'.repeat(30), '😀', '__proto__'];
 
-test(`a server survives ${FRAMES} bad messages and ${HTTP_TRIES} bad handshakes, and still serves others (SEED=${seed})`, async () => {
+test(`a server survives ${FRAMES} bad messages and ${HTTP_TRIES} bad handshakes, and still serves others`, async () => {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-fuzz-'));
   const secretFile = join(data, 'secret');
   writeFileSync(secretFile, 'a secret of more than thirty-two bytes, for tests');
@@ -40,10 +40,9 @@ test(`a server survives ${FRAMES} bad messages and ${HTTP_TRIES} bad handshakes,
   const committed = commitUntil(good, run);
 
   const strangers = await token('mallory', 'fuzz/*');
-  const random = new Random(seed);
   const fuzzers = Array.from({ length: FUZZERS }, (_, index) =>
-    fuzz(server, { random: random.fork(), token: strangers, name: `fuzz-${index}` }));
-  await Promise.all([...fuzzers, knock(server, random.fork())]);
+    fuzz(server, { random: randomFor(`fuzz-${index}`), token: strangers, name: `fuzz-${index}` }));
+  await Promise.all([...fuzzers, knock(server, randomFor('handshakes'))]);
 
   run.isOver = true;
   const count = await committed;
@@ -90,7 +89,7 @@ async function fuzz({ url }: ServerProcess, { random, token, name }: Fuzzer): Pr
     const socket = new WebSocket(url, 'oxbow', { perMessageDeflate: false });
     socket.on('error', () => undefined);
     await once(socket, 'open');
-    const replica = `${name}-${random.below(5)}`;
+    const replica = `${name}-${random.int(0, 5)}`;
     if (random.chance(0.9)) {
       socket.send(encodeMessage(hello(replica, token)));
       // On most connections, wait for the answer to the first message, because the server refuses
@@ -107,7 +106,7 @@ async function fuzz({ url }: ServerProcess, { random, token, name }: Fuzzer): Pr
     const isBroken = random.chance(0.1);
     // These bytes may look like the beginning of a long message that never ends. The server then
     // waits for its end, and answers nothing.
-    if (isBroken) rawSocket(socket).write(random.bytes(40));
+    if (isBroken) rawSocket(socket).write(someBytes(random, 40));
     if (isBroken || random.chance(0.3)) socket.terminate();
     else await farewell(socket);
   }
@@ -140,10 +139,10 @@ async function knock({ url }: ServerProcess, random: Random): Promise<void> {
     socket.resume();
     await once(socket, 'connect');
     const text = random.chance(0.5) ? mutate(random, request) : request;
-    socket.write(random.chance(0.3) ? random.bytes(300) : text);
-    if (random.chance(0.7)) socket.write(random.bytes(100));
+    socket.write(random.chance(0.3) ? someBytes(random, 300) : text);
+    if (random.chance(0.7)) socket.write(someBytes(random, 100));
     // Some connections are closed before the answer can arrive, and some in the middle of it.
-    for (let turns = random.below(9); turns > 0; turns--) await turn();
+    for (let turns = random.int(0, 9); turns > 0; turns--) await turn();
     socket.destroy();
   }
 }
@@ -162,12 +161,12 @@ function open(space: string): Message {
 /** Returns a correct message. It usually comes at the wrong moment. */
 function valid(random: Random, replica: string): string {
   const space = random.pick(['fuzz/1', 'fuzz/2', 'team', 'secret']) as SpaceId;
-  const id = { replica: random.pick([replica, 'good', 'nobody']) as ReplicaId, seq: 1 + random.below(9) };
+  const id = { replica: random.pick([replica, 'good', 'nobody']) as ReplicaId, seq: 1 + random.int(0, 9) };
   const update = {
-    id, lamport: 1 + random.below(2 ** 40), context: { csn: random.below(9), vector: {} },
-    name: random.pick(['put', 'add', 'drop', '__proto__']), version: 1 + random.below(3),
+    id, lamport: 1 + random.int(0, 2 ** 40), context: { csn: random.int(0, 9), vector: {} },
+    name: random.pick(['put', 'add', 'drop', '__proto__']), version: 1 + random.int(0, 3),
     args: random.pick([{ id: 'a', text: 'b' }, null, [], 'x', { id: { id: 1 } }, { __proto__: null }]),
-    at: random.below(2 ** 40),
+    at: random.int(0, 2 ** 40),
   };
   if (random.chance(0.1)) {
     const question = { pattern: random.pick(['*', 'fuzz/*', space]), after: random.pick(['', space]), limit: 2 };
@@ -179,10 +178,10 @@ function valid(random: Random, replica: string): string {
     open(space),
     { kind: 'updates', space, updates: [update, update] },
     { kind: 'commits', space, history: replica, entries: [] },
-    { kind: 'have', space, csn: random.below(9), hashes: ['00'] },
+    { kind: 'have', space, csn: random.int(0, 9), hashes: ['00'] },
     { kind: 'transferred', space, csn: 1, pages: 0 },
     { kind: 'leave', space },
-    { kind: 'ack', received: random.below(2 ** 30) },
+    { kind: 'ack', received: random.int(0, 2 ** 30) },
     { kind: 'welcome', version: 1, replica: replica as ReplicaId, user: null },
     { kind: 'fail', code: 'x', message: 'y', space },
     { kind: 'ping' },
@@ -197,9 +196,9 @@ function mutated(random: Random, replica: string): string {
 /** Removes, repeats or replaces random parts of the text. */
 function mutate(random: Random, text: string): string {
   let result = text;
-  for (let n = 1 + random.below(4); n > 0; n--) {
-    const at = random.below(result.length);
-    const length = random.below(6);
+  for (let n = 1 + random.int(0, 4); n > 0; n--) {
+    const at = random.int(0, result.length);
+    const length = random.int(0, 6);
     const insert = random.pick([random.pick(alphabet), result.slice(at, at + 20), '']);
     result = result.slice(0, at) + insert + result.slice(at + length);
   }
@@ -215,45 +214,13 @@ function swapped(random: Random, replica: string): string {
 
 function noise(random: Random): string {
   if (random.chance(0.05)) return '['.repeat(50_000);
-  return Array.from({ length: random.below(40) }, () => random.pick(alphabet)).join('');
+  return Array.from({ length: random.int(0, 40) }, () => random.pick(alphabet)).join('');
 }
 
 function rawSocket(client: WebSocket): net.Socket {
   return (client as unknown as { _socket: net.Socket })._socket;
 }
 
-/** Random numbers from a seed (algorithm: mulberry32). */
-class Random {
-  #state: number;
-
-  constructor(start: number) {
-    this.#state = start >>> 0;
-  }
-
-  next(): number {
-    this.#state = (this.#state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(this.#state ^ (this.#state >>> 15), this.#state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  }
-
-  below(limit: number): number {
-    return Math.floor(this.next() * limit);
-  }
-
-  chance(probability: number): boolean {
-    return this.next() < probability;
-  }
-
-  pick<T>(from: readonly T[]): T {
-    return from[this.below(from.length)] as T;
-  }
-
-  bytes(max: number): Buffer {
-    return Buffer.from(Array.from({ length: this.below(max) }, () => this.below(256)));
-  }
-
-  fork(): Random {
-    return new Random(this.below(2 ** 32));
-  }
+function someBytes(random: Random, max: number): Buffer {
+  return bytesFrom(random, random.int(0, max));
 }

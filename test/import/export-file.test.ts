@@ -9,6 +9,7 @@ import { PageSite } from '../../packages/server/src/in-page/testing/page-site.js
 import { readExportLine } from '../../packages/server/src/space/import/export-lines.js';
 import { effectOfPlain } from '../../packages/server/src/space/import/plain-rows.js';
 import { rowLine } from '../../packages/server/src/space/import/row-line.js';
+import { runs } from '../chance.js';
 import { tripApp } from './trip-app.js';
 
 const PLAIN = '{"table":"room","row":{"id":"ä😀"}}\n{"table":"room","row":{"id":"b"}}\n';
@@ -89,7 +90,7 @@ it('the file of a group with any bytes cut out or changed is refused, or means t
     async (at, cut, put) => {
       const found = await read(Buffer.concat([bytes.subarray(0, at), put, bytes.subarray(at + cut)])).catch(refused);
       expect(found ?? expected).toEqual(expected);
-    }), { numRuns: 100 });
+    }), { numRuns: runs(100) });
 });
 
 it('any row comes back from its line, and any other JSON is a row or is refused', () => {
@@ -99,7 +100,7 @@ it('any row comes back from its line, and any other JSON is a row or is refused'
   ] });
   fc.assert(fc.property(fc.dictionary(key, value, { noNullPrototype: true }), (row) => {
     expect(readExportLine(rowLine('room', row as never), 1)).toEqual(expect.objectContaining({ row }));
-  }), { numRuns: 60 });
+  }), { numRuns: runs(60) });
   const path = fc.array(fc.constantFrom('days', 'from', 'length', 'constructor', 0, 1), { maxLength: 3 });
   const types = fc.array(fc.tuple(path, fc.constantFrom('Date', 'Set', 'Map', 'bigint', 'undefined', 'NaN', '-0')), { maxLength: 2 });
   const row = fc.dictionary(fc.constantFrom('id', 'days', 'from', 'beds', 'cents'), fc.jsonValue({ maxDepth: 2 }));
@@ -110,7 +111,7 @@ it('any row comes back from its line, and any other JSON is a row or is refused'
     } catch (error) {
       refused(error);
     }
-  }), { numRuns: 100 });
+  }), { numRuns: runs(100) });
 });
 
 const SHAPE = tripApp().shapes.get('stay');

@@ -6,9 +6,10 @@
 import { describe, expect, it } from 'vitest';
 import { byReplica } from '../../packages/sdk/src/protocol/index.js';
 import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
+import { runs, seeds } from '../chance.js';
 import { World, type Member } from './world.js';
 
-const SEEDS = 10;
+const SEEDS = runs(10);
 const STEPS = 60;
 
 /** Mulberry32: small, and the same on every machine. */
@@ -36,7 +37,7 @@ function mustBeOrdered(world: World): void {
 }
 
 describe('a mesh of replicas', () => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of seeds(SEEDS)) {
     it(`commits each update once, under its author, and converges (seed ${seed})`, () => {
       const random = randomOf(seed);
       const world = new World();

@@ -1,5 +1,4 @@
 /** Files over real WebRTC links, while a real server is away. */
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,8 +14,11 @@ import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { NodeWebRtc } from '../../packages/sdk/src/features/peers/drivers/node-webrtc.js';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
+import { bytesFrom, randomFor } from '../chance.js';
 import { freePort } from '../e2e/processes.js';
 import { album as app, type Album } from '../files/album-app.js';
+
+const random = randomFor('photos');
 
 // Its threads would keep the process alive.
 afterAll(() => cleanup());
@@ -73,7 +75,7 @@ it('a photo reaches a second tab through the office, and the server although its
 
   await node.close();
   await Promise.all([ann, keeper].map(({ replica }) => replica.peers.prepare()));
-  const [bytes, small] = [randomBytes(2_500_000), randomBytes(1_000)];
+  const [bytes, small] = [bytesFrom(random, 2_500_000), bytesFrom(random, 1_000)];
   const [photo, kept] = [await ann.photos.add(bytes), await ann.photos.add(small)];
   ann.team.mutate.put({ id: 'photo', photo });
   ann.team.mutate.put({ id: 'kept', photo: kept });

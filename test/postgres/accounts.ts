@@ -7,6 +7,7 @@ import { memory, openReplica, server, type Replica } from '@oxbow/sdk/node';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
 import { failureOf } from '../../packages/server/src/engine/postgres/sql/failures.js';
 import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { randomFor, SEED } from '../chance.js';
 import { findWrongSum } from '../checkers/snapshots.js';
 import { app, FIRST_EUROS } from '../cluster/account-app.js';
 import { bundledApp } from '../cluster/bundled-app.js';
@@ -14,12 +15,10 @@ import type { Fault } from '../cluster/faults.js';
 import { nameOf, Nodes, type NodesOptions } from '../cluster/nodes.js';
 import { Books, Teller } from '../cluster/teller.js';
 import { CLIENTS, underFire, urlsFor } from '../cluster/trial.js';
-import { Random } from '../sim/world/random.js';
 import { DatabaseProxy } from './database-proxy.js';
 import { evenlyShared, ownersOf, sql } from './tables.js';
 
 export const PATIENT = { timeout: 90_000, interval: 100 };
-const SEED = Number(process.env.OXBOW_FAULT_SEED ?? 1);
 const ACCOUNTS = 6;
 
 export type Client = Replica<typeof app>;
@@ -101,7 +100,7 @@ export class Accounts {
     const { nodes } = this;
     const books = new Books(this.names);
     const tellers = await Promise.all(CLIENTS.map((name, i) =>
-      forThisTest(Teller.open(name, urlsFor(i, nodes.urls), { books, random: new Random(SEED).fork(name) }))));
+      forThisTest(Teller.open(name, urlsFor(i, nodes.urls), { books, random: randomFor(name) }))));
     const sums: { name: string; money: Record<string, number> }[] = [];
     let isOver = false;
     const audit = async (): Promise<void> => {

@@ -1,6 +1,7 @@
 /** Updates that write to several spaces, between replicas and a server in one process. */
 import { describe, expect, it } from 'vitest';
 import { spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
+import { runs, seeds } from '../chance.js';
 import { runBank } from './run-bank.js';
 import { Device, pass, settle } from './world.js';
 
@@ -233,8 +234,8 @@ describe('an update over several spaces', () => {
 
   it('moves money between random clients, and the sum stays the same in everything that they show', () => {
     let given = 0;
-    for (let seed = 1; seed <= 10; seed++) given += runBank(seed).given;
-    expect(given).toBeGreaterThan(100);
+    for (const seed of seeds(runs(10))) given += runBank(seed).given;
+    expect(given).toBeGreaterThan(runs(100));
   });
 });
 

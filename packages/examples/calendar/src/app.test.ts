@@ -2,6 +2,7 @@ import { execute, inverseOf, parseArgs, Tables, type ArgsOf, type MutationName }
 import type { Effect, Outcome, ReplicaId } from '@oxbow/sdk/protocol';
 import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { runs } from '../../../../test/chance.js';
 import { calendar } from './app.js';
 import {
   LENGTH_MAX_MS, TIME_MAX, type Booking, type BookInput, type BookSeriesInput,
@@ -458,7 +459,7 @@ describe('the promise of the calendar', () => {
           expect(doubleBooked(mine.bookings())).toBeUndefined();
         }
       }),
-      { numRuns: 300 },
+      { numRuns: runs(300) },
     );
   });
 
@@ -478,7 +479,7 @@ describe('the promise of the calendar', () => {
         for (const effects of log) copy.apply(effects);
         expect([...copy.rows('booking')]).toEqual([...mine.tables.rows('booking')]);
       }),
-      { numRuns: 50 },
+      { numRuns: runs(50) },
     );
   });
 });

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../test/chance.js';
 import { changesIn, instantOf, instantsOf, isSameZone, isZone, offsetAt, wallAt, wallOfUtc, type Wall } from './zone.js';
 
 const wall = (text: string): Wall => wallOfUtc(Date.parse(`${text}Z`));
@@ -54,7 +55,7 @@ describe('local times and instants', () => {
       fc.property(instant, fc.constantFrom(...ZONES), (at, zone) => {
         expect(instantsOf(wallAt(at, zone), zone)).toContain(at);
       }),
-      { numRuns: 400 },
+      { numRuns: runs(400) },
     );
   });
 

@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../test/chance.js';
 import {
   encodeMessage, encodeRows, limits, OxbowError, pageHash,
   type CommitEntry, type Message, type PageRow, type ReplicaId, type SpaceId,
@@ -476,7 +477,7 @@ describe('the state machine of a replica', () => {
         machine.endTurn(at);
         machine.tick(at * 1_000);
       });
-    }), { numRuns: 500 });
+    }), { numRuns: runs(500) });
   });
 });
 

@@ -5,13 +5,14 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { runs } from '../../../../test/chance.js';
 import { bareEntry } from '../protocol/index.js';
 import type { CommitEntry, ReplicaId } from '../protocol/index.js';
 import { ComparedSpace } from './testing/compared-space.js';
 import { Primary } from './testing/primary.js';
 import { oldShelfApp, shelfApp } from './testing/shelf-app.js';
 
-const HISTORIES = 2_000;
+const HISTORIES = runs(2_000);
 
 /** What to do, and three numbers that decide the details. */
 type Step = readonly [kind: number, a: number, b: number, c: number];

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { CommitEntry, Summary } from '@oxbow/sdk/protocol';
+import { bytesFrom, randomFor } from '../../../../test/chance.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { runCommand, serveInto, startServer, type ServerProcess } from './testing/server-process.js';
 
@@ -20,6 +21,7 @@ afterEach(() => rmSync(data, { recursive: true, force: true }));
 
 test(`acknowledged updates survive SIGKILL at ${ROUNDS} random moments, also with garbage at the end of the log`, async () => {
   const history = new History();
+  const random = randomFor('kills');
   for (let round = 0; round < ROUNDS; round++) {
     const server = await startServer(data);
     await history.verify(server);
@@ -27,10 +29,10 @@ test(`acknowledged updates survive SIGKILL at ${ROUNDS} random moments, also wit
       Array.from({ length: WRITERS }, (_, index) => write(server, `writer-${round}-${index}`, history)),
     );
     const ended = Promise.all(writers.map((writer) => writer.ended));
-    await Promise.race([history.told(WRITERS + Math.floor(Math.random() * 300)), ended]);
+    await Promise.race([history.told(WRITERS + random.int(0, 300)), ended]);
     await server.end('SIGKILL');
     await ended;
-    if (round % 3 === 2) tearTail(join(data, 'log'));
+    if (round % 3 === 2) tearTail(join(data, 'log'), bytesFrom(random, 600));
   }
   const server = await startServer(data);
   await history.verify(server);
@@ -194,10 +196,11 @@ async function write(
   // Without `history.place`, the server would send all rows of the space, which this simple client
   // cannot read.
   await writer.open('team', history.place);
+  const random = randomFor(replica);
   const run = async (): Promise<void> => {
     for (;;) {
-      const args = { id: `${replica}-${Math.floor(Math.random() * 50)}`, text: 'x'.repeat(100) };
-      history.tell(await writer.commit('team', Math.random() < 0.5 ? 'put' : 'add', args));
+      const args = { id: `${replica}-${random.int(0, 50)}`, text: 'x'.repeat(100) };
+      history.tell(await writer.commit('team', random.chance(0.5) ? 'put' : 'add', args));
     }
   };
   const ended = run().catch((error: Error) => {
@@ -209,16 +212,15 @@ async function write(
 }
 
 /**
- * Writes random bytes after the last record of the log, as a power failure during a write can do.
+ * Writes the garbage after the last record of the log, as a power failure during a write can do.
  */
-function tearTail(folder: string): void {
+function tearTail(folder: string, garbage: Buffer): void {
   const path = join(folder, readdirSync(folder).filter((name) => !name.endsWith('.new')).sort().at(-1) ?? '');
   const bytes = readFileSync(path);
   let end = bytes.length;
   while (end > 0 && bytes[end - 1] === 0) end -= 1;
   const offset = Math.ceil((end + 1) / 8) * 8;
   const descriptor = openSync(path, 'r+');
-  const garbage = Buffer.from(Array.from({ length: 600 }, () => Math.floor(Math.random() * 256)));
   writeSync(descriptor, garbage, 0, Math.min(garbage.length, bytes.length - offset), offset);
   closeSync(descriptor);
 }

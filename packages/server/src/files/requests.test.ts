@@ -4,13 +4,14 @@ import { expect, test } from 'vitest';
 import {
   fileIdOf, fileTarget, isFileId, isSpaceId, signableFile, type SpaceId,
 } from '@oxbow/sdk/protocol';
+import { runs, SEED } from '../../../../test/chance.js';
 import { mutate, randomFrame, seededChance } from '../../../sdk/src/protocol/testing/mutate.js';
 import type { Grant } from '../space/file-orders.js';
 import { spaceKey, spaceOfKey } from './chunk-store.js';
 import { readRange, readTarget } from './requests.js';
 import { Tickets } from './tickets.js';
 
-const SEEDED = { seed: 1, numRuns: 500 };
+const RUNS = { numRuns: runs(500) };
 const id = fileIdOf(5, new Uint8Array(32));
 const hmac = (key: string, text: string): string => createHmac('sha256', key).update(text).digest('hex');
 
@@ -19,7 +20,7 @@ test('the address of a file is read as it was written, whatever its texts contai
   fc.assert(fc.property(fc.record({
     id: fc.constant(id), piece: fc.oneof(fc.constantFrom('list' as const, undefined), fc.nat()),
     grant: text, signature: text, type: fc.option(text, { nil: undefined }), name: text,
-  }), (request) => void expect(readTarget(fileTarget(request))).toEqual(request)), SEEDED);
+  }), (request) => void expect(readTarget(fileTarget(request))).toEqual(request)), RUNS);
 });
 
 test('a damaged address is refused, or it still has the file and the grant that were signed', () => {
@@ -27,7 +28,7 @@ test('a damaged address is refused, or it still has the file and the grant that 
   const granted: Grant = { space: 'team' as SpaceId, user: 'ann', right: 'r', endsAt: 1_000, csn: 3 };
   const { grant, key } = tickets.issue(granted, 0);
   const valid = fileTarget({ id, piece: 0, grant, signature: hmac(key, signableFile('GET', id)), name: 'a photo' });
-  const random = seededChance(1);
+  const random = seededChance(SEED);
   let admitted = 0;
   for (let run = 0; run < 5_000; run++) {
     const request = readTarget(run % 5 === 0 ? randomFrame(random) : mutate(random, valid));
@@ -59,7 +60,7 @@ test.each([
 });
 
 test('no header gives a range outside the file', () => {
-  const random = seededChance(2);
+  const random = seededChance(SEED + 1);
   for (let run = 0; run < 5_000; run++) {
     const size = run % 200;
     const range = readRange(mutate(random, run % 2 === 0 ? 'bytes=12-130' : 'bytes=-45'), size);
@@ -73,6 +74,6 @@ test('the folder of a space has a safe name, from which the space can be read', 
   fc.assert(fc.property(fc.stringMatching(/^[!-~]{1,128}$/, { size: 'max' }).filter(isSpaceId), (space) => {
     expect(spaceKey(space)).toMatch(/^[a-z2-7]{2,205}$/);
     expect(spaceOfKey(spaceKey(space))).toBe(space);
-  }), SEEDED);
+  }), RUNS);
   expect(['', 'lost+found', 'MZXW6YTBOI', 'mzxw6ytboj', '..'].flatMap((name) => spaceOfKey(name) ?? [])).toEqual([]);
 });

@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bareEntry, encodeEntry } from '@oxbow/sdk/protocol';
 import type { Update } from '@oxbow/sdk/protocol';
+import { runs } from '../../../../test/chance.js';
 import { HISTORY, replicaOf, spaceOf, TestServer } from './testing/test-server.js';
 import type { TestClient } from './testing/test-server.js';
 
@@ -154,7 +155,7 @@ describe('a server that is killed at random moments', () => {
           expect(new Set(slots).size).toBe(slots.length);
         }
       }),
-      { numRuns: 300 },
+      { numRuns: runs(300) },
     );
   });
 

@@ -5,20 +5,15 @@
 import { describe, expect, it } from 'vitest';
 import { encodeMessage, protocolVersions } from '@oxbow/sdk/protocol';
 import type { Message, Update } from '@oxbow/sdk/protocol';
+import { randomFor, runs } from '../../../../test/chance.js';
 import { HISTORY, replicaOf, spaceOf, TestServer } from './testing/test-server.js';
 import type { TestClient } from './testing/test-server.js';
 
-const FRAMES = 25_000;
+const FRAMES = runs(25_000);
 
-/** Returns random whole numbers from a seed (algorithm: mulberry32). */
-function randomFrom(seed: number): (below: number) => number {
-  let state = seed;
-  return (below) => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % below;
-  };
+function wholeNumbers(name: string): (below: number) => number {
+  const random = randomFor(name);
+  return (below) => random.int(0, below);
 }
 
 const space = spaceOf('team');
@@ -119,12 +114,11 @@ function insist(client: TestClient, update: Update, answered: number): number {
   return asked.length;
 }
 
-const CONTEXTS = 300;
+const CONTEXTS = runs(300);
 
 describe('updates that claim to depend on updates which do not exist', () => {
   it(`are refused with an error after the server has asked for the missing ones a few times (${CONTEXTS} random updates)`, () => {
-    const seed = 20_241_123;
-    const random = randomFrom(seed);
+    const random = wholeNumbers('contexts');
     const server = new TestServer({ limits: { silentMs: 1e9 } }).start();
     const control = server.client('r1', 'bob').open('team');
     for (let i = 0; i < CONTEXTS; i++) {
@@ -146,7 +140,7 @@ describe('updates that claim to depend on updates which do not exist', () => {
         liar.say({ kind: 'ack', received: Number.MAX_SAFE_INTEGER });
         control.say({ kind: 'ack', received: Number.MAX_SAFE_INTEGER });
       }
-      expect(liar.fails, `seed ${seed}, update ${JSON.stringify(told)}`).toEqual(['context-missing']);
+      expect(liar.fails, `update ${JSON.stringify(told)}`).toEqual(['context-missing']);
       expect(liar.all('open').length).toBeLessThanOrEqual(8);
       control.bring('team', control.update('add', { id: 'control', by: 1 }));
       server.settle();
@@ -160,8 +154,7 @@ describe('updates that claim to depend on updates which do not exist', () => {
 
 describe('random invalid messages at any time', () => {
   it(`do not disturb other clients (${FRAMES} messages)`, () => {
-    const seed = 20_240_601;
-    const random = randomFrom(seed);
+    const random = wholeNumbers('frames');
     const server = new TestServer({ limits: { keptEntriesMax: 20, helloMs: 1e9, silentMs: 1e9 } }).start();
     server.tokens.set('good', { user: 'ann', spaces: { team: 'rw', other: 'r' } });
     const control = server.client('r1', 'bob').open('team');
@@ -191,7 +184,7 @@ describe('random invalid messages at any time', () => {
         control.say({ kind: 'ack', received: Number.MAX_SAFE_INTEGER });
       }
       const bug = server.logged.find(({ event }) => event === 'internal-error');
-      expect(bug, `seed ${seed}, frame ${i}: ${frame}`).toBeUndefined();
+      expect(bug, `frame ${i}: ${frame}`).toBeUndefined();
       server.logged.length = 0;
       if (i % 500 === 0) {
         control.bring('team', control.update('add', { id: 'control', by: 1 }));
@@ -207,6 +200,6 @@ describe('random invalid messages at any time', () => {
     expect(total).toBe(FRAMES / 500);
     // Make sure that enough of the random messages were valid. Otherwise the test would never reach
     // the code that executes updates.
-    expect(server.store.stored(space)?.head.csn).toBeGreaterThan(FRAMES / 500 + 100);
+    expect(server.store.stored(space)?.head.csn).toBeGreaterThan(FRAMES / 500 + runs(100));
   });
 });

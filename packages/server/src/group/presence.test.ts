@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { unchecked } from '@oxbow/sdk/model';
 import { presenceLimits } from '@oxbow/sdk/protocol';
+import { runs } from '../../../../test/chance.js';
 import { nodeLimits } from '../clients/limits.js';
 import { TestRouter } from '../clients/router/testing/test-router.js';
 import { NodeBudgets } from './budgets.js';
@@ -164,7 +165,7 @@ describe('presence at the leader', () => {
       const eve = server.client('r3', 'eve').open('a');
       show(eve, '', 'a', more);
       expect([undefined, 'bad-message']).toContain(eve.closedWith);
-    }), { numRuns: 200 });
+    }), { numRuns: runs(200) });
     expect(ann.closedWith).toBeUndefined();
   });
 });

@@ -1,10 +1,10 @@
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { FILE_TABLE } from '@oxbow/sdk/model';
 import type { SpaceId } from '@oxbow/sdk/protocol';
+import { bytesFrom, randomFor } from '../../../../test/chance.js';
 import type { Claims } from '../clients/outputs.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { cutFile, FileClient, refusalOf, ticketOf } from '../drivers/testing/file-client.js';
@@ -13,10 +13,11 @@ import { app as plainApp } from '../drivers/testing/test-app.js';
 import { createNode, type NodeServer } from './create-server.js';
 import type { ServerOptions } from './server-options.js';
 
+const random = randomFor('files');
 const CHUNK = 100;
 const WAIT_MS = 20_000;
 const app = { ...plainApp, files: { bytesMax: 1_000, chunkBytes: CHUNK } };
-const photo = cutFile(randomBytes(250), CHUNK);
+const photo = cutFile(bytesFrom(random, 250), CHUNK);
 const RIGHTS: Readonly<Record<string, Claims['spaces']>> = {
   ann: { '*': 'rw' }, reader: { team: 'r' }, eve: { other: 'rw' }, guest: { '*': 'ask' },
 };
@@ -91,7 +92,7 @@ test('an upload goes on after a restart, with the same ticket, and others see it
 test('an empty file, and one with chunks of the real size, come back as they were', async (site) => {
   await site.serve({ app: { ...app, files: {} } });
   const { files } = await site.member('ann');
-  for (const file of [cutFile(Buffer.alloc(0)), cutFile(randomBytes(2 * 2 ** 20 + 1))]) {
+  for (const file of [cutFile(Buffer.alloc(0)), cutFile(bytesFrom(random, 2 * 2 ** 20 + 1))]) {
     await files.upload(file);
     expect((await files.download(file.id)).equals(file.bytes)).toBe(true);
   }
@@ -139,13 +140,13 @@ test('a wrong hash, a file that is too large and a used quota are refused, and n
   const { files } = await site.member('ann');
   const { id, list, chunks: [first, second] } = photo;
   expect(await refusalOf(files.post(id, 0, first))).toBe('404 file-missing');
-  expect(await refusalOf(files.post(id, 'list', randomBytes(list.length)))).toBe('422 file-hash-wrong');
+  expect(await refusalOf(files.post(id, 'list', bytesFrom(random, list.length)))).toBe('422 file-hash-wrong');
   await files.postList(photo);
-  for (const bytes of [second, first?.subarray(1), randomBytes(CHUNK + 1)]) {
+  for (const bytes of [second, first?.subarray(1), bytesFrom(random, CHUNK + 1)]) {
     expect(await refusalOf(files.post(id, 0, bytes))).toBe('422 file-hash-wrong');
   }
   expect(await refusalOf(files.post(id, 3, first))).toBe('400 bad-request');
-  const ofSize = (size: number): Promise<unknown> => files.postList(cutFile(randomBytes(size), CHUNK));
+  const ofSize = (size: number): Promise<unknown> => files.postList(cutFile(bytesFrom(random, size), CHUNK));
   await expect(ofSize(1_001)).rejects.toThrow('413 file-too-large');
   await expect(ofSize(51)).rejects.toThrow('507 files-quota-used');
   expect(site.onDisk()).toEqual([expect.stringMatching(/list$/)]);
@@ -156,7 +157,7 @@ test('a wrong hash, a file that is too large and a used quota are refused, and n
 test('a client that posts a whole chunk with an ended ticket learns why it is refused', async (site) => {
   await site.serve({ app: { ...app, files: {} }, limits: { fileTicketMs: 1 } });
   const { files } = await site.member('ann');
-  const file = cutFile(randomBytes(2 ** 20));
+  const file = cutFile(bytesFrom(random, 2 ** 20));
   await vi.waitFor(async () =>
     expect(await refusalOf(files.post(file.id, 0, file.bytes))).toBe('401 ticket-ended'), WAIT_MS);
 });
@@ -190,7 +191,7 @@ test('a file that no row names goes from the disk after the grace time, and a na
   await client.commit('team', 'put', { id: '1', text: `See ![it](${photo.id}).` });
   await files.upload(photo);
   const named = site.onDisk();
-  const other = cutFile(randomBytes(10), CHUNK);
+  const other = cutFile(bytesFrom(random, 10), CHUNK);
   await files.upload(other);
   await site.serve({ limits: { fileSearchMs: 50, fileGraceMs: 100 } });
   await vi.waitFor(() => expect(site.onDisk()).toEqual(named), WAIT_MS);

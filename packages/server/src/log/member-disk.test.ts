@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { runs } from '../../../../test/chance.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { PaxosRecord } from '../paxos/data/record.js';
 import { recover } from '../paxos/slots/recovery.js';
@@ -100,9 +101,9 @@ it('the log keeps a member\'s id, promise and accepted values through any series
     segments.crash(() => false);
     expect(essence(open(segments).records)).toEqual(essence(written));
     if (!segments.files.has('log-0000000001')) given += 1;
-  }), { numRuns: 100 });
+  }), { numRuns: runs(100) });
   // Segments must have been deleted in many of the runs, or the test has shown nothing.
-  expect(given).toBeGreaterThan(20);
+  expect(given).toBeGreaterThan(runs(20));
 });
 
 it('a member ignores the records of other Paxos groups in the same log', () => {

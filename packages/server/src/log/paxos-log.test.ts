@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../test/chance.js';
 import { baseToText } from '../paxos/codec/base-text.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import { paxosLimits } from '../paxos/data/limits.js';
@@ -332,7 +333,7 @@ describe('a PaxosLog group with one member', () => {
         const numbers = [...chosen].sort(([a], [b]) => a - b).map(([, text]) => parseInt(text, 10));
         expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
       }),
-      { numRuns: 200 },
+      { numRuns: runs(200) },
     );
   });
 });

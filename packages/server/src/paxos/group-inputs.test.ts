@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { runs, seeds } from '../../../../test/chance.js';
 import { paxosLimits } from './data/limits.js';
 import type { AcceptedValue, PaxosMessage } from './data/message.js';
 import type { PaxosRecord } from './data/record.js';
@@ -318,7 +319,7 @@ it('the vote of a member that has lost its tables counts, and the values that it
 
 describe('a member that receives any message', () => {
   it('throws no exception, even if the message contains nonsense or lies', () => {
-    for (let seed = 1; seed <= 60; seed++) {
+    for (const seed of seeds(runs(60))) {
       const talk = new Nonsense(seed);
       const bench = new Bench('a', ['a', 'b', 'c'], { windowSlotsMax: 8, aheadSlotsMax: 40, partBytesMax: 300 });
       if (seed % 3 === 0) bench.lead('b');

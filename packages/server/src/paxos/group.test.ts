@@ -1,14 +1,15 @@
 import { describe, expect, it } from 'vitest';
+import { runs, seeds } from '../../../../test/chance.js';
 import { RandomCluster } from './testing/random-cluster.js';
 
 // To run more seeds: node --conditions=oxbow-source --import tsx
 // packages/server/src/paxos/testing/cli.ts --seeds 1..5000
-const SEEDS = 320;
+const SEEDS = runs(320);
 
 describe('a group of servers with lost and reordered messages, crashes, broken connections and changes of its members', () => {
   it('never changes a committed log entry, keeps the order in which a leader proposed commands, and answers no read with old data', () => {
     const sum = { chosen: 0, leaderships: 0, configurations: 0, reads: 0, states: 0, statesLost: 0 };
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of seeds(SEEDS)) {
       const outcome = played(seed);
       for (const key of Object.keys(sum) as (keyof typeof sum)[]) sum[key] += outcome[key];
     }

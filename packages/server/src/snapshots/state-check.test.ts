@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodeBatch } from '@oxbow/sdk/protocol';
+import { runs } from '../../../../test/chance.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { Configuration } from '../paxos/data/configuration.js';
 import { checkLimits } from './limits.js';
@@ -205,5 +206,5 @@ test('any bytes are either a valid message of the check, or refused with the err
     } catch (error) {
       expect(error).toMatchObject({ code: 'bad-message' });
     }
-  }), { numRuns: 5_000 });
+  }), { numRuns: runs(5_000) });
 });

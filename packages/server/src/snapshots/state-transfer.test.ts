@@ -1,6 +1,7 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { runs } from '../../../../test/chance.js';
 import { play } from '../space/testing/travel-bench.js';
 import { checkTransferLimits, transferLimits } from './limits.js';
 import { StateFetch, type FetchOutputs } from './state-fetch.js';
@@ -50,7 +51,7 @@ const messages: fc.Arbitrary<StateMessage> = fc.oneof(
 test('a message is the same after encoding and decoding', () => {
   fc.assert(fc.property(messages, (message) => {
     expect(decodeStateMessage(encodeStateMessage(message))).toEqual(message);
-  }), { numRuns: 2_000 });
+  }), { numRuns: runs(2_000) });
 });
 
 test('any bytes are either a valid message, or refused with the error bad-message', () => {
@@ -65,7 +66,7 @@ test('any bytes are either a valid message, or refused with the error bad-messag
     } catch (error) {
       expect(error).toMatchObject({ code: 'bad-message' });
     }
-  }), { numRuns: 20_000 });
+  }), { numRuns: runs(20_000) });
 });
 
 test('whatever messages the other server sends, both sides keep to their limits', () => {
@@ -96,7 +97,7 @@ test('whatever messages the other server sends, both sides keep to their limits'
     }
     expect(opened).toBeLessThanOrEqual(2);
     expect(reading).toBeLessThanOrEqual(steps.length);
-  }), { numRuns: 500 });
+  }), { numRuns: runs(500) });
 });
 
 test('a copy that begins before the servers are connected is asked for again at once', () => {

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommitEntry, ReplicaId, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { limits } from '@oxbow/sdk/protocol';
+import { runs } from '../../../../test/chance.js';
 import { testApp } from '../group/testing/test-app.js';
 import { SpaceActor } from './actor.js';
 import type { Author, Intake } from './actor.js';
@@ -308,6 +309,6 @@ describe('a space that a server has open', () => {
         if (now % 2 === 0) rows.reverse();
         sleeper = actorOf({ head, ledger, rows, entries: kept === 'trimmed' ? [] : kept });
       }
-    }), { numRuns: 50 });
+    }), { numRuns: runs(50) });
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { runs, seeds } from '../../../../test/chance.js';
 import { seeded } from '../paxos/testing/random-cluster.js';
 import { timeLimits } from './limits.js';
 import { LoneTime, type Gap } from './lone-time.js';
@@ -30,7 +31,7 @@ function started({ wallAheadUs = 0, lastUs = 0, gaps = [] as Gap[] } = {}) {
 
 describe('the time of a single server', () => {
   it('stays right and never goes back, while the machine sleeps and its clock jumps for minutes', () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of seeds(runs(20))) {
       const random = seeded(seed);
       const { machine, read, rightUs } = started();
       let [lastUs, rightAtUs] = [0, 0];

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { isAtLength, runs, seeds } from '../../../../test/chance.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import { timeLimits } from './limits.js';
 import { TimeMachine, type TimeConfig } from './machine.js';
 import type { TimeMessage } from './message.js';
 import { RandomClocks } from './testing/random-clocks.js';
 
-const SEEDS = 40;
+const SEEDS = runs(40);
 const S = 1_000_000;
 const WALL = 1_700_000_000 * S;
 const DAY = 86_400 * S;
@@ -13,7 +14,7 @@ const DAY = 86_400 * S;
 describe('nodes that crash, sleep, change and have wrong clocks', () => {
   it('give a commit a higher timestamp than every commit that anybody had been told about', () => {
     const sum = { commits: 0, waited: 0, unbound: 0, changes: 0, lostDisks: 0, jumps: 0, wrongStarts: 0 };
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of seeds(SEEDS)) {
       const clocks = new RandomClocks(seed);
       expect(clocks.run(), `seed ${seed}`).toBeUndefined();
       for (const key of Object.keys(sum) as (keyof typeof sum)[]) sum[key] += clocks.tally[key];
@@ -22,6 +23,8 @@ describe('nodes that crash, sleep, change and have wrong clocks', () => {
     expect(sum.commits).toBeGreaterThan(SEEDS * 500);
     expect(sum.waited).toBeGreaterThan(SEEDS * 20);
     expect(sum.unbound).toBeLessThan(sum.commits / 3);
+    // The other events are so rare that a few seeds may have none of them.
+    if (!isAtLength) return;
     expect(sum.changes).toBeGreaterThan(SEEDS * 1.5);
     expect(sum.jumps).toBeGreaterThan(SEEDS / 4);
     expect(sum.wrongStarts).toBeGreaterThan(SEEDS / 10);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import { isAtLength, runs, seeds } from '../../../../test/chance.js';
 import { transactionLimits } from './limits.js';
 import type { TransactionWord } from './log-words.js';
 import type { CommitMessage } from './message.js';
@@ -9,7 +10,7 @@ import { TestWorld } from './testing/test-world.js';
 import { Transactions } from './transactions.js';
 import { Unsettled } from './unsettled.js';
 
-const SEEDS = 40;
+const SEEDS = runs(40);
 
 describe('updates over spaces of several groups', () => {
   it('are committed in all spaces or in none, in one order, while messages get lost and leaders are replaced', () => {
@@ -58,11 +59,12 @@ describe('updates over spaces of several groups', () => {
 
 describe('updates over lent spaces', () => {
   it('are committed in all spaces or in none, in one order, while loans are taken back and nodes are taken over', () => {
-    const seeds = SEEDS / 2;
-    const sum = playedAll(seeds, true);
-    expect(sum.overGroups).toBeGreaterThan(seeds * 20);
-    expect(sum.takenBack).toBeGreaterThan(seeds * 3);
-    expect(sum.fenced).toBeGreaterThan(seeds / 4);
+    const count = SEEDS / 2;
+    const sum = playedAll(count, true);
+    expect(sum.overGroups).toBeGreaterThan(count * 20);
+    expect(sum.takenBack).toBeGreaterThan(count * 3);
+    // Fences are so rare that a few seeds may have none.
+    if (isAtLength) expect(sum.fenced).toBeGreaterThan(count / 4);
   });
 
   it('leave no fence behind', () => {
@@ -132,9 +134,9 @@ it('a transaction gets its timestamp only after all earlier commits of its space
   expect(words).toMatchObject([{ word: 'committed', parts: { other: 4 } }]);
 });
 
-function playedAll(seeds: number, lends: boolean): Counts {
+function playedAll(count: number, lends: boolean): Counts {
   const sum = { updates: 0, overGroups: 0, reads: 0, newLeaders: 0, takenBack: 0, fenced: 0 };
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (const seed of seeds(count)) {
     const counts = played(seed, lends);
     for (const key of Object.keys(sum) as (keyof Counts)[]) sum[key] += counts[key];
   }

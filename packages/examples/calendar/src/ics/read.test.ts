@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { SERIES_MAX } from '../shapes.js';
 import { EVENTS_MAX, readCalendar, TEXT_MAX, type ReadResult } from './read.js';
 
@@ -359,7 +360,7 @@ describe('bad input', () => {
         const { events } = read(text.slice(0, at) + put + text.slice(at + cut));
         for (const { start, end } of events) expect(end).toBeGreaterThan(start);
       }),
-      { numRuns: 400 },
+      { numRuns: runs(400) },
     );
   });
 });

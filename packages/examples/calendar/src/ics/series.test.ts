@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { datesOf, type Every } from '../repeat.js';
 import type { Booking } from '../shapes.js';
 import { todoOf, type Todo } from './again.js';
@@ -93,7 +94,7 @@ it('a series can be read back unchanged, whatever was done to its dates', () => 
       .map((date, index) => later(date, (moved.find(({ at }) => at === index)?.minutes ?? 0) * 60_000))
       .filter((_, index) => index === 0 || index !== cancelled);
     comesBack(dates.toSorted((a, b) => a.start - b.start));
-  }), { numRuns: 150 });
+  }), { numRuns: runs(150) });
 });
 
 it('a series is recognised even if another calendar has removed the property that only our exports have', () => {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import type { Room } from '../shapes.js';
 import { days, planBookings } from './plan.js';
 import { readCalendar, type CalendarEvent } from './read.js';
@@ -142,7 +143,7 @@ describe('exporting a file', () => {
         );
         if (bookings.length > 0) expect(result.problems).toEqual([]);
       }),
-      { numRuns: 200 },
+      { numRuns: runs(200) },
     );
   });
 });

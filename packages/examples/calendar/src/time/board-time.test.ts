@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { dropped } from '../view/board-drag.js';
 import { boardTime, type BoardTime } from './board-time.js';
 import { Clock, HOUR_MS } from './clock.js';
@@ -86,6 +87,6 @@ it('the board gives back the time of each booking that it has drawn, except in a
       if (view === 'day' || !clock.isTwice(start)) expect(back).toBe(start);
       else expect([start, start - HOUR_MS, start - HOUR_MS / 2]).toContain(back);
     }),
-    { numRuns: 300 },
+    { numRuns: runs(300) },
   );
 });

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { fromBytes, toBytes } from './page-bytes.js';
 
 const texts = fc.string({ unit: 'grapheme', maxLength: 200 });
@@ -20,5 +21,5 @@ test('a page of rows with a changed bit or a missing end is decoded to an empty 
     bytes[place] = (bytes[place] ?? 0) ^ (1 << bit);
     expect(fromBytes(bytes)).toBe('');
     expect(fromBytes(toBytes(`${text}.`).slice(0, place))).toBe('');
-  }), { numRuns: 500 });
+  }), { numRuns: runs(500) });
 });

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import type { Replica } from '../../api/replica.js';
 import { INSPECTION, type Inspection } from '../../api/inspection.js';
 import { memory } from '../../drivers/storage/storage-memory.js';
@@ -144,7 +145,7 @@ describe('a query across spaces', () => {
         for (const opened of spaces) opened.close();
       }
       await Promise.all([mine.close(), other.close()]);
-    }), { numRuns: 8 });
+    }), { numRuns: runs(8) });
   });
 
   it('has the types of the app, and no rows before its code is loaded', () => {

@@ -1,5 +1,6 @@
 /** Compares the rows that the inspector shows for an earlier commit with those of that time. */
 import { expect, test } from 'vitest';
+import { seeds } from '../../../../../test/chance.js';
 import type { Effect, Row } from '../../protocol/index.js';
 import { seededRandom } from '../../replica/primitives/backoff.js';
 import { committed, foreign, OneSpace } from '../../replica/testing/one-space.js';
@@ -34,13 +35,13 @@ function at(one: OneSpace<typeof shelfApp>, csn: number): { rows: Shown; unknown
   return { rows, unknown };
 }
 
-test.each([1, 2, 3, 4, 5])('the rows shown for each commit are those that were there after it (seed %i)', (seed) => {
+test.each(seeds(5))('the rows shown for each commit are those that were there after it (seed %i)', (seed) => {
   const { one, shown } = randomHistory(seed, 40);
   expect(reach(one.space.insides.state)).toEqual({ from: 0, to: 40 });
   for (let csn = 0; csn <= 40; csn++) expect(at(one, csn)).toEqual({ rows: shown[csn], unknown: [] });
 });
 
-test.each([1, 2, 3])('after a restart, earlier rows are either shown correctly or reported as unknown (seed %i)', (seed) => {
+test.each(seeds(3))('after a restart, earlier rows are either shown correctly or reported as unknown (seed %i)', (seed) => {
   const { one, shown } = randomHistory(seed, 40);
   one.write();
   one.restart();

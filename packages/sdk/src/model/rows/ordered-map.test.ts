@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { firstAtOrAfter, OrderedMap } from './ordered-map.js';
 
 type Pair = readonly [key: string, value: number];
@@ -115,7 +116,7 @@ describe('an ordered map', () => {
         for (const [original, its] of others) expectSame(original, its);
         expectSame(map, naive);
       }),
-      { numRuns: 150 },
+      { numRuns: runs(150) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { defineApp, table } from '../index.js';
 import type { IndexHit, Range } from '../index.js';
 import { keyText } from '../values/key.js';
@@ -105,7 +106,7 @@ describe('tables', () => {
         }
         for (const { clone, contents: then } of clones) expect(contents(clone)).toEqual(then);
       }),
-      { numRuns: 400 },
+      { numRuns: runs(400) },
     );
   });
 
@@ -140,7 +141,7 @@ describe('tables', () => {
         expect(contents(tables)).toEqual(INDEXES.map((index) => naive.scan(index, { from: '', to: undefined }, false)));
         expect([...copy.rows('item')]).toHaveLength(items.length);
       }),
-      { numRuns: 400 },
+      { numRuns: runs(400) },
     );
   });
 
@@ -172,7 +173,7 @@ describe('tables', () => {
         expect(all.row('item', keyText(7))).toEqual({ id: 7, room: 'new' });
         expect(contents(one)).toEqual(before);
       }),
-      { numRuns: 200 },
+      { numRuns: runs(200) },
     );
   });
 

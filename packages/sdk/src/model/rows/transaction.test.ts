@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import type { ReadSet, TableTx } from '../index.js';
 import { keyText } from '../values/key.js';
 import * as modelLimits from '../values/limits.js';
@@ -84,7 +85,7 @@ describe('a transaction', () => {
         const naive = new NaiveItem(tablesOf(items));
         for (const step of steps) expect(step(tx)).toEqual(step(naive.tx));
       }),
-      { numRuns: 1500 },
+      { numRuns: runs(1500) },
     );
   });
 
@@ -100,7 +101,7 @@ describe('a transaction', () => {
         tables.apply(effects);
         expect([...tables.rows('item')].map(([, row]) => row)).toEqual(seen);
       }),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
   });
 
@@ -126,7 +127,7 @@ describe('a transaction', () => {
           expect(second.transaction.effects()).toEqual(first.transaction.effects());
         },
       ),
-      { numRuns: 2000 },
+      { numRuns: runs(2000) },
     );
   });
 });

@@ -1,6 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { copiedUnits, copyValue } from './copy.js';
 import { freezeValue } from './freeze.js';
 import { decodeValue, encodeValue } from '../../protocol/data/value.js';
@@ -28,7 +29,7 @@ describe('copyValue', () => {
         expect(sameValue(copy, value)).toBe(true);
         if (typeof value === 'object' && value !== null) expect(copy).not.toBe(value);
       }),
-      { numRuns: 1000 },
+      { numRuns: runs(1000) },
     );
   });
 
@@ -132,7 +133,7 @@ describe('sameValue', () => {
         expect(sameValue(wrapped[0], wrapped[1])).toBe(sameValue(a, b));
         if (!sameValue(a, b)) expect(Object.is(a, b)).toBe(false);
       }),
-      { numRuns: 1000 },
+      { numRuns: runs(1000) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { indexKey, keyText, keyValue, prefixText, afterPrefix } from './key.js';
 import type { Key } from './key.js';
 import * as modelLimits from './limits.js';
@@ -65,7 +66,7 @@ describe('key text', () => {
         expect(compareTexts(keyText(a), keyText(b))).toBe(expected);
         expect(compareBytes(keyText(a), keyText(b))).toBe(expected);
       }),
-      { numRuns: 5000 },
+      { numRuns: runs(5000) },
     );
   });
 
@@ -77,7 +78,7 @@ describe('key text', () => {
           expect(compareTexts(keyText(a), keyText(b))).toBe(sign(compareKeys(a, b)));
           expect(compareBytes(keyText(a), keyText(b))).toBe(sign(compareKeys(a, b)));
         }),
-        { numRuns: 3000 },
+        { numRuns: runs(3000) },
       );
     }
   });
@@ -87,7 +88,7 @@ describe('key text', () => {
       fc.property(anyKey, (key) => {
         expect(keyValue(keyText(key))).toStrictEqual(key === 0 ? 0 : key);
       }),
-      { numRuns: 5000 },
+      { numRuns: runs(5000) },
     );
   });
 
@@ -99,7 +100,7 @@ describe('key text', () => {
         expect(Buffer.from(text, 'utf8').toString('utf8')).toBe(text);
         expect(text).not.toBe('');
       }),
-      { numRuns: 5000 },
+      { numRuns: runs(5000) },
     );
   });
 
@@ -152,7 +153,7 @@ describe('key text', () => {
         }
         expect(keyValue(keyText(key))).toStrictEqual(key);
       }),
-      { numRuns: 3000 },
+      { numRuns: runs(3000) },
     );
   });
 });
@@ -177,7 +178,7 @@ describe('index key', () => {
           expected.find((difference) => difference !== 0) ?? 0,
         );
       }),
-      { numRuns: 3000 },
+      { numRuns: runs(3000) },
     );
   });
 
@@ -193,7 +194,7 @@ describe('index key', () => {
         if (prefix.length === 0) return;
         expect(place >= from && place < afterPrefix(from)).toBe(begins);
       }),
-      { numRuns: 5000 },
+      { numRuns: runs(5000) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { readBundle, readBundleHeader, writeBundle } from './bundle.js';
 import { OxbowError, type Summary } from '../index.js';
 import { SPACE } from '../testing/exchange-pair.js';
@@ -140,7 +141,7 @@ describe('a bundle', () => {
         expect(code(() => readBundle(damaged, to))).toBe('bad-bundle');
         expect(to.log).toEqual([]);
       },
-    ), { numRuns: 1000 });
+    ), { numRuns: runs(1000) });
   });
 
   it('is refused if the file is something else', () => {

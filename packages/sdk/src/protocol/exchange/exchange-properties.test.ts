@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { PAGE_BOUNDS } from '../wire/page.js';
 import { ExchangePair, side, type Side } from '../testing/exchange-pair.js';
 import { NaiveHolder } from '../testing/naive-holder.js';
@@ -119,7 +120,7 @@ describe('the exchange of updates and commits', () => {
         expect(world.states().size).toBe(1);
       },
     ), {
-      numRuns: 300,
+      numRuns: runs(300),
       // An old question overtook a newer one here.
       examples: [[-632513841, 'chain', 3, { loss: 0.4, copies: 0.3, swaps: 0.6 }]],
     });
@@ -134,7 +135,7 @@ describe('the exchange of updates and commits', () => {
         for (const pair of world.pairs) pair.news();
       }
       expect(world.states().size).toBe(1);
-    }), { numRuns: 100 });
+    }), { numRuns: runs(100) });
   });
 
   it('ends: two sides with the same data send nothing more, not even when lost messages would be repeated', () => {
@@ -150,7 +151,7 @@ describe('the exchange of updates and commits', () => {
         pair.beat();
         expect(pair.messages).toBe(0);
       }
-    }), { numRuns: 100 });
+    }), { numRuns: runs(100) });
   });
 
   it.each([['small', 1], ['large', 2_000]])('continues after a cut at any message, with %s pages', (_, chars) => {

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { SEED } from '../../../../../test/chance.js';
 import { mutate, seededChance } from '../testing/mutate.js';
 import { readPastQuestion } from '../wire/past.js';
 import {
@@ -20,7 +21,7 @@ test('the id of a file has its size and the hash of its list', () => {
 });
 
 test('an id is found in any text, and all that is found is an id', () => {
-  const random = seededChance(1);
+  const random = seededChance(SEED);
   for (let run = 0; run < 2_000; run++) {
     const found = fileIdsIn(`${mutate(random, id)}${id}${mutate(random, id)}`);
     expect(found).toContain(id);

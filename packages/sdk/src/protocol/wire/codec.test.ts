@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { SuperJSON } from 'superjson';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import {
   bareEntry, decodeBatch, decodeEntry, decodeMessage, decodeUpdate, encodeBatch, encodeEntry,
   encodeMessage, encodeUpdate, isWellFormed, limits, OxbowError, valueForm, type Message,
@@ -206,7 +207,7 @@ describe('updates and entries as text', () => {
       const text = encodeUpdate(update);
       expect(decodeUpdate(text)).toEqual(update);
       expect(encodeUpdate(decodeUpdate(text))).toBe(text);
-    }), { numRuns: 2000 });
+    }), { numRuns: runs(2000) });
   });
 
   const cycle: unknown[] = [];

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import {
   appliedEntry, bareEntry, decodeBatch, decodeEntry, decodeRows, encodeBatch, encodeEntry, encodeRow, isWellFormed, limits, MadeEntry, OxbowError, readBatch,
   type AppliedEntry, type CommitEntry, type Row,
@@ -88,7 +89,7 @@ describe('a commit that is read from its text', () => {
         expect(appliedEntry(found)).toEqual(expected(text));
         expect({ ...decodeEntry(encodeEntry(found)) }).toEqual(decodeEntry(text));
       },
-    ), { numRuns: 300 });
+    ), { numRuns: runs(300) });
   });
 
   it('is decoded in the ordinary way if it lacks a newer field, or has its fields in another order', () => {

@@ -1,9 +1,9 @@
 /**
  * Whatever a decoder gets, it throws nothing but an `OxbowError`, does not take long, and changes
- * nothing outside of the message. To replay a failure: FUZZ_SEED=… npx vitest run
- * packages/sdk/src/protocol/wire/fuzz.test.ts
+ * nothing outside of the message.
  */
 import { describe, expect, it } from 'vitest';
+import { runs, SEED } from '../../../../../test/chance.js';
 import { readBundle, writeBundle } from '../exchange/bundle.js';
 import {
   appliedEntry, checksum, decodeBatch, decodeCertificate, decodeEntry, decodeMessage,
@@ -26,8 +26,6 @@ import {
   decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion,
 } from './listing.js';
 import { decodeNote } from './snapshot-note.js';
-
-const seed = Number(process.env.FUZZ_SEED ?? 20_260_101);
 
 interface Target {
   readonly name: string;
@@ -231,7 +229,7 @@ function strayHolder(): NaiveHolder {
 /** Randomly changed messages that can still be decoded. */
 function strayMessages(random: () => number): Message[] {
   const strays = [...messages];
-  for (let i = 0; strays.length < 3000; i++) {
+  for (let i = 0; strays.length < runs(3000); i++) {
     try {
       const valid = encodeMessage(messages[i % messages.length] ?? { kind: 'ping' });
       strays.push(decodeMessage(mutate(random, valid)));
@@ -245,7 +243,7 @@ function strayMessages(random: () => number): Message[] {
 function fuzz(
   target: Target, inputs: number, make: (random: () => number, valid: string) => string,
 ): { refused: number; understood: number } {
-  const random = seededChance(seed);
+  const random = seededChance(SEED);
   const counts = { refused: 0, understood: 0 };
   for (let i = 0; i < inputs; i++) {
     const valid = target.seeds[i % target.seeds.length] ?? '';
@@ -253,7 +251,7 @@ function fuzz(
     try {
       counts[outcome(target, text)] += 1;
     } catch (error) {
-      throw new Error(`seed ${seed}, input ${i}: ${text.slice(0, 2000)}`, { cause: error });
+      throw new Error(`input ${i}: ${text.slice(0, 2000)}`, { cause: error });
     }
   }
   return counts;
@@ -263,7 +261,7 @@ describe('decoders with random input', () => {
   const before = shapeOf();
 
   for (const target of targets) {
-    const inputs = target.name === 'decodeMessage' ? 40_000 : 7_000;
+    const inputs = runs(target.name === 'decodeMessage' ? 40_000 : 7_000);
     it(`${target.name} reads ${inputs} damaged inputs and throws only proper errors`, () => {
       const counts = fuzz(target, inputs, mutate);
       expect(counts.refused).toBeGreaterThan(inputs / 4);
@@ -271,24 +269,24 @@ describe('decoders with random input', () => {
       expect(shapeOf()).toBe(before);
     });
 
-    it(`${target.name} reads 2000 inputs of noise and throws only proper errors`, () => {
-      fuzz(target, 2000, randomFrame);
+    it(`${target.name} reads ${runs(2000)} inputs of noise and throws only proper errors`, () => {
+      fuzz(target, runs(2000), randomFrame);
       expect(shapeOf()).toBe(before);
     });
   }
 
-  it('readBundle returns 7000 damaged bundles or refuses them with an error code', () => {
+  it(`readBundle returns ${runs(7000)} damaged bundles or refuses them with an error code`, () => {
     const target = targets.find(({ name }) => name === 'readBundle');
     if (target === undefined) throw new Error('no such target');
-    const counts = fuzz(target, 7000, resealed);
-    expect(counts.refused).toBeGreaterThan(1000);
-    expect(counts.understood).toBeGreaterThan(100);
+    const counts = fuzz(target, runs(7000), resealed);
+    expect(counts.refused).toBeGreaterThan(runs(1000));
+    expect(counts.understood).toBeGreaterThan(runs(100));
   });
 
-  it('an exchange survives 10000 messages that do not fit its state', () => {
-    const random = seededChance(seed);
+  it(`an exchange survives ${runs(200) * 50} messages that do not fit its state`, () => {
+    const random = seededChance(SEED);
     const strays = strayMessages(random);
-    for (let round = 0; round < 200; round++) {
+    for (let round = 0; round < runs(200); round++) {
       const wants: Wants = round % 2 === 0 ? 'all' : 'updates';
       const exchange = new Exchange({
         space: S, holder: strayHolder(), wants, out: (message) => encodeMessage(message).length,
@@ -308,7 +306,7 @@ describe('decoders with random input', () => {
 
   it('the same seed gives the same inputs', () => {
     const inputs = (): string[] => {
-      const random = seededChance(seed);
+      const random = seededChance(SEED);
       return messages.map((message) => mutate(random, encodeMessage(message)));
     };
     expect(inputs()).toEqual(inputs());

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import {
   checksum, cutPages, decodeRows, encodeRows, isForbiddenKey, ledgerPages, limits, pageHash,
   valueForm, type PageRow,
@@ -84,7 +85,7 @@ describe('pages', () => {
     fc.assert(fc.property(fc.array(row), (all) => {
       const text = encodeRows(all.map((one, i): PageRow => [`k${i}`, one]));
       expect(encodeRows(decodeRows(text))).toBe(text);
-    }), { numRuns: 200 });
+    }), { numRuns: runs(200) });
   });
 
   it('can contain the ledger (the last update of each replica), sorted by replica', () => {

@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { defineApp, keyText, table, Tables } from '../../model/index.js';
 import type { PageRow, Row } from '../../protocol/index.js';
 import { rowLines } from '../../protocol/wire/record-codec.js';
@@ -38,7 +39,7 @@ describe('a page of rows that is still kept as text', () => {
       const all = new Map<string, Row | null>([...under, ...laid]);
       const left = [...all].flatMap(([key, row]): PageRow[] => (row === null ? [] : [[key, row]]));
       expect(page.pairs()).toEqual(sorted(left));
-    }), { numRuns: 500 });
+    }), { numRuns: runs(500) });
   });
 });
 
@@ -106,7 +107,7 @@ describe('a table with pages that are still kept as text', () => {
         expect(one.size('item')).toBe(expected.size('item'));
       }
       for (const [key] of list) expect(both[0].row('item', key)).toEqual(both[1].row('item', key));
-    }), { numRuns: 1_500 });
+    }), { numRuns: runs(1_500) });
   });
 
   test('creates each row once, so that all readers get the same object', () => {

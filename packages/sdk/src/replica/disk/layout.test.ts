@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { defineApp, Tables } from '../../model/index.js';
 import {
   cutPages, ledgerLineOf, OxbowError, updateKey,
@@ -361,7 +362,7 @@ describe('a space on disk', () => {
   test('is read back as it was written, also after a crash or after its pages were rewritten', () => {
     fc.assert(fc.property(history, (steps) => {
       play(steps);
-    }), { numRuns: 200 });
+    }), { numRuns: runs(200) });
   });
 
   test('loses no waiting updates and no conflicts if one of its pages of committed rows is damaged', () => {
@@ -392,7 +393,7 @@ describe('a space on disk', () => {
       const again = rig.restore();
       expect(again.damage).toBeUndefined();
       expect(again.stored).toEqual({ ...stored, tables: expect.anything() });
-    }), { numRuns: 150 });
+    }), { numRuns: runs(150) });
   });
 });
 

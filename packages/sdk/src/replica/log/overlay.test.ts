@@ -5,6 +5,7 @@
  */
 import fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { ALL, keyText, placeOf, prefixText, Tables } from '../../model/index.js';
 import type { Hits } from '../../model/index.js';
 import { app } from '../../model/testing/item-app.js';
@@ -93,7 +94,7 @@ test('an update in the middle of the log finds only rows that earlier updates ha
       const hits = overlay.readerAt(step.rank).scan('item', 'bySlot', range, step.reverse);
       expect(idsOf(hits)).toEqual(step.reverse ? truth.reverse() : truth);
     }
-  }), { numRuns: 500 });
+  }), { numRuns: runs(500) });
 });
 
 test('a query that runs while another query is still reading does not change what that one finds', () => {

@@ -3,6 +3,7 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { SortedPlaces } from './sorted-places.js';
 
 interface Item {
@@ -47,5 +48,5 @@ test('reading a range of the sorted list returns each valid item once, in order 
       expect(scanned(sorted, range, false)).toEqual(truth);
       expect(scanned(sorted, range, true)).toEqual(truth.reverse());
     }
-  }), { numRuns: 200 });
+  }), { numRuns: runs(200) });
 });

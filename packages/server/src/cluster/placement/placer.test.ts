@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { MOVES_AT_ONCE } from './placer.js';
 import { COPIES, LED_MAX } from './plan.js';
 import { MovingGroups } from './testing/moving-groups.js';
@@ -155,6 +156,6 @@ describe('the placer', () => {
       if (mayRegroup) expect(Math.max(...led.map(({ length }) => length))).toBeLessThanOrEqual(LED_MAX);
       expect(world.planned).toBe(0);
       expect(world.sent).toBeLessThanOrEqual(2 * needed);
-    }), { numRuns: 60, seed: 1 });
+    }), { numRuns: runs(60) });
   });
 });

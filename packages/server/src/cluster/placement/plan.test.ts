@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import {
   copiesOn, LED_MAX, movesBetween, planGroups, type PlacedNode, type PlannedGroup,
 } from './plan.js';
@@ -109,6 +110,6 @@ describe('a plan', () => {
         last = planGroups({ ...OPTIONS, nodes, last });
         expectSound(last, nodes);
       }
-    }), { numRuns: 100, seed: 1 });
+    }), { numRuns: runs(100) });
   });
 });

@@ -1,5 +1,4 @@
 /** The routes on a real port and a real folder. The leader runs in virtual time. */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -7,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
+import { bytesFrom, randomFor } from '../../../../../test/chance.js';
 import { listenHttp } from '../../admin/http.js';
 import type { ChunkStore } from '../../files/chunk-store.js';
 import { testApp } from '../../group/testing/test-app.js';
@@ -17,11 +17,12 @@ import { cutFile, FileClient, refusalOf, type Wanted } from '../testing/file-cli
 import { FilesHttp, type FilesHttpOptions } from './files-http.js';
 import { FolderStore } from './folder-store.js';
 
+const random = randomFor('files http');
 const CHUNK = 100;
 const WAIT_MS = 30_000;
 const GIB = 2 ** 30;
 const TEAM = spaceOf('team');
-const photo = cutFile(randomBytes(250), CHUNK);
+const photo = cutFile(bytesFrom(random, 250), CHUNK);
 const ends: (() => unknown)[] = [];
 afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
@@ -126,7 +127,7 @@ test('only pages of the allowed origins can use the routes', async () => {
 
 test('a copied URL opens one file, and only for reading', async () => {
   const { ann } = await serve();
-  const other = cutFile(randomBytes(10), CHUNK);
+  const other = cutFile(bytesFrom(random, 10), CHUNK);
   await ann.upload(other);
   const copied = ann.url({ id: photo.id, piece: 'list' });
   expect(await refusalOf(fetch(copied.replace(photo.id, other.id)))).toBe('401 ticket-invalid');

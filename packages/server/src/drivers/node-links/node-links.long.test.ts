@@ -1,9 +1,11 @@
-import { randomBytes } from 'node:crypto';
+import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { bytesFrom, randomFor } from '../../../../../test/chance.js';
+import type { Random } from '../../../../../test/sim/world/random.js';
 import { nodeChannels } from '../../cluster/node-links.js';
 import { bufferedBytes, listen, nodeLinksLaws, stopped, type LinksBench, type LinksEnd } from '../../cluster/testing/node-links-laws.js';
 import type { Logger } from '../process/log.js';
@@ -35,7 +37,8 @@ nodeLinksLaws('mTLS', () => {
 
 /** A node keeps its port after a restart, as in a real configuration. */
 function bench(trustOf: (name: string) => NodeTrust): LinksBench {
-  const first = 20_000 + Math.floor(Math.random() * 12_000);
+  // The ports do not follow the seed, because two runs at the same time need different ones.
+  const first = randomInt(20_000, 32_000);
   const port = (name: string): number => first + name.charCodeAt(0);
   return {
     open: (node) => listenNodeLinks({
@@ -325,8 +328,9 @@ test('random bytes that strangers send disturb no link, and no secret is logged'
   want(b, 'a', proxy.address);
   await expect.poll(() => a.isUp('b') && b.isUp('a'), WAIT).toBe(true);
   const greeting = Buffer.concat(recorded);
+  const random = randomFor('noise');
   for (let round = 0; round < 20; round++) {
-    await Promise.all(Array.from({ length: 10 }, () => talk(a.address, [noise(greeting)])));
+    await Promise.all(Array.from({ length: 10 }, () => talk(a.address, [noise(random, greeting)])));
   }
   expect(a.told).toHaveLength(2);
   b.links.send('a', 'control', Buffer.from('undisturbed'));
@@ -359,13 +363,13 @@ describe('nodes can connect although strangers open many silent connections agai
 });
 
 /** Random bytes, or a real greeting with some bytes changed, cut off or doubled. */
-function noise(greeting: Buffer): Buffer {
-  const size = Math.floor(Math.random() * 300);
-  if (Math.random() < 0.3) return randomBytes(size);
-  if (Math.random() < 0.2) return Buffer.concat([frameHeader(frameKind.hello, size), randomBytes(size)]);
-  const bytes = Buffer.from(greeting.subarray(0, Math.ceil(Math.random() * greeting.length)));
-  for (let i = 0; i < 3; i++) bytes[Math.floor(Math.random() * bytes.length)] = Math.floor(Math.random() * 256);
-  return Math.random() < 0.5 ? bytes : Buffer.concat([bytes, bytes]);
+function noise(random: Random, greeting: Buffer): Buffer {
+  const size = random.int(0, 300);
+  if (random.chance(0.3)) return bytesFrom(random, size);
+  if (random.chance(0.2)) return Buffer.concat([frameHeader(frameKind.hello, size), bytesFrom(random, size)]);
+  const bytes = Buffer.from(greeting.subarray(0, 1 + random.int(0, greeting.length)));
+  for (let i = 0; i < 3; i++) bytes[random.int(0, bytes.length)] = random.int(0, 256);
+  return random.chance(0.5) ? bytes : Buffer.concat([bytes, bytes]);
 }
 
 /**

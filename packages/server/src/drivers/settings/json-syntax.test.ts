@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { runs, SEED } from '../../../../../test/chance.js';
 import { seededChance } from '../../../../sdk/src/protocol/testing/mutate.js';
 import { parseJson } from './json-syntax.js';
 
@@ -37,11 +38,11 @@ it('a field called __proto__ is an ordinary field', () => {
 it('damaged files are read as JSON.parse reads them, or refused without showing a secret', () => {
   const secret = 'S3CRET'.repeat(7);
   const valid = JSON.stringify({ keys: [{ secret }, {}], days: -1.5e-7, more: [true, null, 'ü\\"\n', [], 0] }, undefined, 1);
-  const random = seededChance(31);
+  const random = seededChance(SEED);
   const below = (count: number): number => Math.floor(random() * count);
   const pieces = ['', ...'{}[]",:\\ \n\t01.e-+u/\u2028\0'];
   let accepted = 0;
-  for (let round = 0; round < 1_500; round++) {
+  for (let round = 0; round < runs(1_500); round++) {
     let text = valid;
     for (let changes = 1 + below(3); changes > 0; changes--) {
       const at = below(text.length);
@@ -52,5 +53,5 @@ it('damaged files are read as JSON.parse reads them, or refused without showing 
     if (ours.error === undefined) accepted++;
     else expect(ours.error).toMatchObject({ code: 'config-invalid', message: expect.not.stringContaining('S3C') as string });
   }
-  expect(accepted).toBeGreaterThan(150);
+  expect(accepted).toBeGreaterThan(runs(150));
 });

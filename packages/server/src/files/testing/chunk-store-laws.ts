@@ -1,9 +1,11 @@
 /** What every `ChunkStore` must do. Each test gets an empty store. */
-import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { Piece, SpaceId } from '@oxbow/sdk/protocol';
+import { bytesFrom, randomFor } from '../../../../../test/chance.js';
 import { called, changed } from '../../backup/file-copying.js';
 import type { ChunkStore, Folder } from '../chunk-store.js';
+
+const random = randomFor('chunk store laws');
 
 export const folderOf = (space: string, place = '1-ab'): Folder => ({ space: space as SpaceId, place });
 
@@ -38,7 +40,7 @@ export function chunkStoreLaws(open: () => ChunkStore | Promise<ChunkStore>): vo
 
   test('a store returns the bytes that it got, also none and a whole chunk', async () => {
     const store = promised(await open());
-    const chunk = randomBytes(2 ** 20);
+    const chunk = bytesFrom(random, 2 ** 20);
     await Promise.all([store.put(folder, 'list', ''), store.put(folder, 0, chunk), store.put(folder, 10, 'old')]);
     await store.put(folder, 10, 'new');
     expect(await store.get(folder, 'list')).toHaveLength(0);

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { groupOfRecord } from '../../paxos/codec/record-codec.js';
 import type { MemberId } from '../../paxos/data/ballot.js';
 import { paxosLimits } from '../../paxos/data/limits.js';
@@ -96,8 +97,8 @@ describe('a shared log', () => {
         settle(disk);
       }
       if (!disk.files.has('log-0000000001')) deleted += 1;
-    }), { numRuns: 200 });
-    expect(deleted).toBeGreaterThan(20);
+    }), { numRuns: runs(200) });
+    expect(deleted).toBeGreaterThan(runs(20));
   });
 
   it('keeps the records of a group that has not started', () => {

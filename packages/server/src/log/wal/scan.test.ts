@@ -1,6 +1,7 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { crc32 } from './crc32.js';
 import {
   CHAIN_START, MARK_BYTES, bytesOf, draftLink, draftMark, recordBytes, sealLink,
@@ -106,7 +107,7 @@ describe('scanSegment', () => {
         const scan = scanSegment(bytes, CHAIN_START);
         expect(scan.offset).toBeLessThanOrEqual(bytes.length);
       }),
-      { numRuns: 2_000 },
+      { numRuns: runs(2_000) },
     );
   });
 });

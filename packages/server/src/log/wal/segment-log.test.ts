@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { runs } from '../../../../../test/chance.js';
 import { openSegmentDirectory } from '../../drivers/disk/segment-file.js';
 import { MARK_BYTES, bytesOf, readLink, recordBytes } from './record.js';
 import type { ChainPlace } from './record.js';
@@ -427,7 +428,7 @@ describe('SegmentLog', () => {
           else disk.kill();
         }
       }),
-      { numRuns: 1_000 },
+      { numRuns: runs(1_000) },
     );
   });
 });

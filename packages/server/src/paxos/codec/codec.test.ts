@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { runs } from '../../../../../test/chance.js';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import type { Member } from '../data/configuration.js';
 import type { PaxosMessage } from '../data/message.js';
@@ -111,7 +112,7 @@ describe('records that a server writes to its log', () => {
   it('are refused with the error log-unreadable if the bytes are garbage', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       expect([undefined, 'log-unreadable']).toContain(codeOf(() => readRecord(bytes)));
-    }), { numRuns: 2_000 });
+    }), { numRuns: runs(2_000) });
   });
 });
 
@@ -137,13 +138,13 @@ describe('messages between the servers of a group', () => {
   it('have the same content when they are read again', () => {
     fc.assert(fc.property(group, message, (of, sent) => {
       expect(decodeMessage(encodeMessage(of, sent))).toEqual({ group: of, message: sent });
-    }), { numRuns: 1_000 });
+    }), { numRuns: runs(1_000) });
   });
 
   it('are refused with the error bad-peer-message if the bytes are garbage', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       expect([undefined, 'bad-peer-message']).toContain(codeOf(() => decodeMessage(bytes)));
-    }), { numRuns: 2_000 });
+    }), { numRuns: runs(2_000) });
   });
 
   it('never crash the decoder if bytes were cut off, added or changed', () => {
@@ -155,7 +156,7 @@ describe('messages between the servers of a group', () => {
       expect(codeOf(() => decodeMessage(longer))).toBe('bad-peer-message');
       frame[at] = byte;
       expect([undefined, 'bad-peer-message']).toContain(codeOf(() => decodeMessage(frame)));
-    }), { numRuns: 2_000 });
+    }), { numRuns: runs(2_000) });
   });
 
   it('from older servers, which send another number in place of `canLead`, mean that the sender can lead', () => {

@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
+import { runs, seeds } from '../../../../../test/chance.js';
 import { ballot, command } from '../testing/bench.js';
 import { seeded } from '../testing/random-cluster.js';
 import { AcceptedLog, valueBytes } from './accepted-log.js';
 import type { Entry } from './accepted-log.js';
 
 it('after random writes and deletions, the log in memory has the same entries as a plain map', () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  for (const seed of seeds(runs(20))) {
     const random = seeded(seed);
     const log = new AcceptedLog(7);
     const naive = new Map<number, Entry>();

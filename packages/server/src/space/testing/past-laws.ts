@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Effect, Row, SpaceId } from '@oxbow/sdk/protocol';
+import { runs } from '../../../../../test/chance.js';
 import type { SpaceEntries, StateStore } from '../state-store.js';
 import type { StateChunk, StateExport, StateImport } from '../../snapshots/state-transfer.js';
 import {
@@ -57,7 +58,7 @@ export function pastLaws(name: string, make: () => PastStoreUnderTest, isTimed =
         } finally {
           tested.destroy();
         }
-      }), { numRuns: 25 });
+      }), { numRuns: runs(25) });
     }, 60_000);
 
     test('a large space is read page by page', async () => {

@@ -5,6 +5,7 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Effect, Row, SpaceId } from '@oxbow/sdk/protocol';
+import { runs } from '../../../../../test/chance.js';
 import type { Erased } from '../erasure.js';
 import {
   SpaceTooLarge, type GroupStore, type SpaceEntries, type StateStore, type StoredSpace,
@@ -318,7 +319,7 @@ export function groupStoreLaws(
           under = make({ keptEntriesMax: 5, keptCharsMax: 100_000 });
           await compare(under, steps);
         }),
-        { numRuns: 40 },
+        { numRuns: runs(40) },
       );
     });
   });

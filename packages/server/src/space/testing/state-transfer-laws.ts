@@ -4,6 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { runs } from '../../../../../test/chance.js';
 import { decodeLogEntry, encodeLogEntry } from '../../transactions/log-words.js';
 import type { StateStore } from '../state-store.js';
 import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';
@@ -326,7 +327,7 @@ export function stateTransferLaws(
           expect(await digestNow(target)).toBe(await digestNow(source));
           expect(sorted(await mustLoad(target, SPACE))).toEqual(sorted(await mustLoad(source, SPACE)));
         }),
-        { numRuns: 15 },
+        { numRuns: runs(15) },
       );
     });
   });

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { SEED } from '../../../../../../test/chance.js';
 import { OxbowError } from '../../../protocol/index.js';
 import { seededRandom } from '../../../replica/primitives/backoff.js';
 import { decodeGroupMessage, encodeGroupMessage, type GroupMessage } from './frames.js';
@@ -29,7 +30,7 @@ describe('the texts of a group', () => {
   });
 
   it('fail only with their own code, however they are damaged', () => {
-    const random = seededRandom(1);
+    const random = seededRandom(SEED);
     const pieces = ['', ' ', '%', '"', '{', '}', 'null', '1e999', '\ud800', '__proto__', ','];
     const below = (count: number): number => Math.floor(random() * count);
     const cases: (readonly [text: string, read: (text: string) => unknown])[] = [

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { runs, SEED } from '../../../../../../test/chance.js';
 import { OxbowError } from '../../../protocol/index.js';
 import { mutate, randomFrame, seededChance } from '../../../protocol/testing/mutate.js';
 import {
@@ -73,10 +74,10 @@ describe('views', () => {
   });
 
   test('devices that meet the same views in any order never leave their line of descent', () => {
-    const random = seededChance(1);
+    const random = seededChance(SEED);
     const pick = (all: readonly SignedView[]): SignedView =>
       all[Math.floor(random() * all.length)] ?? first;
-    for (let run = 0; run < 50; run++) {
+    for (let run = 0; run < runs(50); run++) {
       const all = [first];
       const reach = new Map([[first, new Set([first])]]);
       for (let i = 0; i < 7; i++) {
@@ -98,10 +99,10 @@ describe('views', () => {
   });
 
   test('a damaged text is read as a view, or refused with a code', () => {
-    const random = seededChance(2);
+    const random = seededChance(SEED + 1);
     const valid = later(first, 2).signed.text;
     let refused = 0;
-    for (let i = 0; i < 2000; i++) {
+    for (let i = 0; i < runs(2000); i++) {
       const text = i % 5 === 0 ? randomFrame(random) : mutate(random, valid);
       try {
         const { view } = readView({ text, signature: '' });
@@ -111,6 +112,6 @@ describe('views', () => {
         refused++;
       }
     }
-    expect(refused).toBeGreaterThan(1000);
+    expect(refused).toBeGreaterThan(runs(1000));
   });
 });

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
+import { bytesFrom, randomFor } from '../../../../../../test/chance.js';
 import { cutFile, FileClient, ticketOf, type CutFile } from '../../../drivers/testing/file-client.js';
 import { RawClient } from '../../../drivers/testing/raw-client.js';
 import { app as plainApp } from '../../../drivers/testing/test-app.js';
@@ -11,10 +12,11 @@ import { createServer } from '../../../host/create-server.js';
 import type { ServerOptions } from '../../../host/server-options.js';
 import { main } from '../../main.js';
 
+const random = randomFor('files site');
 const CHUNK = 100;
 const TOKEN = 'a-token-for-the-operators-of-this-test';
 
-export const newFile = (size = 250): CutFile => cutFile(randomBytes(size), CHUNK);
+export const newFile = (size = 250): CutFile => cutFile(bytesFrom(random, size), CHUNK);
 
 /** The paths of all files below a folder. */
 export const filesBelow = (folder: string): string[] => (!existsSync(folder) ? []

@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { runs } from '../../../../../../test/chance.js';
 import { readDatabaseUrl, type DatabaseUrl } from './url.js';
 
 const read = (text: string, env = {}): DatabaseUrl => readDatabaseUrl(text, env);
@@ -90,5 +91,5 @@ test('no part of a password that was pasted as it is shows in an error or in the
       shown = inspect(error);
     }
     expect(shown).not.toContain('s3cret');
-  }), { numRuns: 1000, seed: 1, examples: [['@', '', '?password=']] });
+  }), { numRuns: runs(1000), examples: [['@', '', '?password=']] });
 });
