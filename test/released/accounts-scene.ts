@@ -13,9 +13,12 @@ import { ACCOUNTS, type Bank } from './payments.js';
 
 export const WAIT = { timeout: 60_000, interval: 50 };
 
+/** The released builds that have stored this file. */
+export const buildsWith = (file: string): string[] =>
+  readdirSync(import.meta.dirname).filter((name) => existsSync(join(import.meta.dirname, name, file)));
+
 /** The released builds that can write to several spaces. */
-export const buildsWithAccounts = readdirSync(import.meta.dirname)
-  .filter((name) => existsSync(join(import.meta.dirname, name, 'accounts.json')));
+export const buildsWithAccounts = buildsWith('accounts.json');
 
 export interface ClientOptions {
   /** True: the SDK of the released build. Default: today's. */
@@ -40,7 +43,7 @@ export class Scene {
     this.times = JSON.parse(readFileSync(this.stored('accounts.json'), 'utf8')) as Times;
     onTestFinished(async () => {
       for (const end of this.#ends.reverse()) await end();
-      rmSync(this.folder, { recursive: true, force: true });
+      rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
     });
   }
 
@@ -49,8 +52,13 @@ export class Scene {
    * `transact` and certificates would have ended.
    */
   soonAfter(): this {
+    return this.after(3_600_000);
+  }
+
+  /** Sets the date of this process to so long after the data was written. */
+  after(ms: number): this {
     const real = Date.now;
-    const shiftMs = this.times.writtenAt + 3_600_000 - real();
+    const shiftMs = this.times.writtenAt + ms - real();
     Date.now = () => real() + shiftMs;
     this.atEnd(() => (Date.now = real));
     return this;
@@ -67,9 +75,9 @@ export class Scene {
   }
 
   /** The command `oxbow` of the released build, and the app built with its SDK. */
-  releasedProgram(): { readonly command: string; readonly app: string } {
+  releasedProgram(name: 'accounts' | 'office' = 'accounts'): { readonly command: string; readonly app: string } {
     const app = join(this.folder, 'released-app.mjs');
-    writeFileSync(app, `export { accounts as default } from '${pathToFileURL(this.stored('client.mjs')).href}';\n`);
+    writeFileSync(app, `export { ${name} as default } from '${pathToFileURL(this.stored('client.mjs')).href}';\n`);
     return { command: this.stored('server.mjs'), app };
   }
 

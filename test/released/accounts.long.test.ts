@@ -1,19 +1,24 @@
 /**
  * Today's servers go on with the data of released builds that had partitions: with transactions
- * that are not settled, in the middle of a division, and with `--processes`.
+ * that are not settled, in the middle of a division, with `--processes`, after regrouping, and with
+ * kept updates.
  */
 import { execFile } from 'node:child_process';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Nodes } from '../cluster/nodes.js';
 import { Served } from '../cluster/served.js';
-import { buildsWithAccounts, Scene, settled, WAIT } from './accounts-scene.js';
+import { buildsWith, buildsWithAccounts, Scene, settled, WAIT } from './accounts-scene.js';
 import { ACCOUNTS_SERVER, bundledAccounts, heldSpaces, HISTORY_DAYS } from './accounts-servers.js';
 import { unpackFolder } from './packed-folder.js';
 import {
-  balancesAfter, balancesAt, commit, COMMITTED, DECIDED, EARNED, fill, grant, make, round, UNDECIDED, WAITING,
+  balancesAfter, balancesAt, commit, COMMITTED, DECIDED, EARNED, fill, grant, KEPT, make, round, UNDECIDED, WAITING,
 } from './payments.js';
 import { startCluster, statusOf } from './servers.js';
+
+/** What each build calls itself, as a pattern. */
+const VERSIONS: Readonly<Record<string, string>> = { '4166b556': '0\\.1\\.0', c37881b0: '0\\.3\\.0\\+\\w+' };
 
 /** What `oxbow cluster doctor` prints about the first node, whatever its exit code is. */
 const doctor = (nodes: Nodes): Promise<string> => new Promise((resolve) => execFile(process.execPath, [
@@ -45,8 +50,10 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
     const bank = await scene.client(servers.urls);
     expect(await grant(bank)).toBe('repeated');
     expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...round('dividing'), ...round('later')]));
-    // The past of a space begins again when it moves. That build has moved the first account.
-    await expect(balancesAt(bank, scene.times.earnedAt.dividing)).rejects.toMatchObject({ code: 'history-missing' });
+    // Version 0.2 began the past of a space again when it moved, and it has moved the first account.
+    const past = balancesAt(bank, scene.times.earnedAt.dividing);
+    if (build === '4166b556') await expect(past).rejects.toMatchObject({ code: 'history-missing' });
+    else expect(await past).toEqual(balancesAfter(EARNED));
     const notes = await bank.read(['account/0'], (tx) => tx.in('account/0').account.get('money')?.notes, { at: scene.times.writtenAt });
     expect(notes).toEqual(['earned', 'paid-0', 'paid-11', 'dividing-0', 'dividing-11']);
   });
@@ -80,7 +87,7 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
       await nodes.ready();
       await commit(old, round(`old-${node}`));
       const findings = await doctor(nodes);
-      if (node < 2) expect(findings).toMatch(/Versions differ: a \d+\.\d+\.\d+\+\w+, .*c 0\.1\.0\./);
+      if (node < 2) expect(findings).toMatch(new RegExp(`Versions differ: a \\d+\\.\\d+\\.\\d+\\+\\w+, .*c ${VERSIONS[build]}\\.`));
       else expect(findings).toMatch(/^'a' runs Oxbow (?![^]*versions-differ)/);
       // The new client is connected to each kind of node in turn, and sends all updates at once.
       const passing = await scene.client([nodes.url((node + 1) % 3)], { offline: true });
@@ -96,4 +103,32 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
       expect(await balancesAt(bank, earnedAt)).toEqual(balancesAfter(EARNED));
     }
   }, 300_000);
+});
+
+test.each(buildsWith('regrouped.gz'))('a cluster that build %s has regrouped has its rows and its past, and goes on without a node', async (build) => {
+  const scene = new Scene(build).soonAfter();
+  const servers = await scene.running(startCluster(scene.unpack('regrouped.gz'), true, ['a', 'b', 'c', 'd'], ACCOUNTS_SERVER));
+  const bank = await scene.client(servers.urls);
+  const stored = [...COMMITTED, DECIDED, ...round('regrouped')];
+  expect(await balancesAt(bank)).toEqual(balancesAfter(stored));
+  // The cluster began with the data of version 0.2.
+  expect(await balancesAt(bank, new Scene('4166b556').times.earnedAt.partitions)).toEqual(balancesAfter(EARNED));
+  await expect.poll(async () => (await statusOf(servers)).partitions?.moves, WAIT)
+    .toMatchObject({ isAtRest: true, nodes: Array.from({ length: 4 }, () => ({ leads: 64 })) });
+
+  await servers.all[1]?.close();
+  await commit(bank, round('later'));
+  expect(await balancesAt(bank)).toEqual(balancesAfter([...stored, ...round('later')]));
+});
+
+test.each(buildsWith('kept.gz'))('updates that a node of build %s has kept are committed without their author', async (build) => {
+  const scene = new Scene(build).soonAfter();
+  const folder = scene.unpack('kept.gz');
+  const keptFiles = (): string[] => readdirSync(join(folder, 'c', 'kept'));
+  expect(keptFiles()).not.toEqual([]);
+  const { urls } = await scene.running(startCluster(folder, false, undefined, {
+    ...ACCOUNTS_SERVER, peers: { file: scene.stored('peers.json') }, keep: {},
+  }));
+  await expect.poll(keptFiles, WAIT).toEqual([]);
+  expect(await balancesAt(await scene.client(urls, { user: 'bob' }))).toEqual(balancesAfter([...EARNED, ...KEPT]));
 });

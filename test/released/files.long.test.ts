@@ -1,4 +1,4 @@
-/** Files beside the clients and nodes of released builds, which know none. */
+/** Files beside the clients and nodes of versions 0.1 and 0.2, which know none. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,8 +18,7 @@ import { startNode } from './servers.js';
 
 const WAIT = { timeout: 30_000, interval: 50 };
 const photo = cutFile(randomBytes(100));
-const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
+const builds = ['a0870e5', '4166b556'];
 
 async function opened(url: string): Promise<RawClient> {
   const client = await RawClient.connect({ url, app: app.name, replica: 'raw', token: 'dev:bob' });

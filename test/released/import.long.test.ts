@@ -1,4 +1,4 @@
-/** `oxbow space import` with the files, clients and nodes of the last released build. */
+/** `oxbow space import` with the files, clients and nodes of version 0.2. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

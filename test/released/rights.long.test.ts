@@ -1,5 +1,5 @@
-/** `replica.spaces` and `reauthorize` beside the clients and nodes of released builds. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+/** `replica.spaces` and `reauthorize` beside the clients and nodes of versions 0.1 and 0.2, which know neither. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -12,8 +12,7 @@ import { app } from './app.js';
 import { startNode } from './servers.js';
 
 const WAIT = { timeout: 30_000, interval: 20 };
-const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
+const builds = ['a0870e5', '4166b556'];
 
 describe.concurrent.each(builds)('build %s:', (build) => {
   const client = pathToFileURL(join(import.meta.dirname, build, 'client.mjs')).href;

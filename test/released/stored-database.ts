@@ -3,7 +3,13 @@
  * page and with `fake-indexeddb`. Each record is a text, or bytes that are written as base64.
  */
 
-type StoredRecord = readonly [key: string, value: string | { readonly base64: string }];
+type StoredRecord = readonly [key: string, value: string | StoredBytes];
+
+interface StoredBytes {
+  readonly base64: string;
+  /** True: an `ArrayBuffer`, like the chunks of files. Otherwise a `Uint8Array`. */
+  readonly isBuffer?: true;
+}
 
 export interface StoredDatabase {
   readonly name: string;
@@ -41,12 +47,18 @@ export async function writeDatabase({ name, version, stores }: StoredDatabase): 
 
 function asJson(value: unknown): StoredRecord[1] {
   if (typeof value === 'string') return value;
+  if (value instanceof ArrayBuffer) return { base64: base64Of(new Uint8Array(value)), isBuffer: true };
   if (!(value instanceof Uint8Array)) throw new Error(`cannot write ${String(value)} into a dump`);
-  return { base64: btoa(Array.from(value, (byte) => String.fromCharCode(byte)).join('')) };
+  return { base64: base64Of(value) };
 }
 
-const fromJson = (value: StoredRecord[1]): string | Uint8Array =>
-  typeof value === 'string' ? value : Uint8Array.from(atob(value.base64), (char) => char.charCodeAt(0));
+const base64Of = (bytes: Uint8Array): string => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+
+function fromJson(value: StoredRecord[1]): string | Uint8Array | ArrayBuffer {
+  if (typeof value === 'string') return value;
+  const bytes = Uint8Array.from(atob(value.base64), (char) => char.charCodeAt(0));
+  return value.isBuffer === true ? bytes.buffer : bytes;
+}
 
 function mustBeText(key: IDBValidKey): string {
   if (typeof key !== 'string') throw new Error(`the key ${String(key)} is no text`);

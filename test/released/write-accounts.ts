@@ -1,8 +1,8 @@
 /**
  * The part of `npm run fixtures` that uses accounts-app.ts: updates over several spaces, ids of
- * `transact`, the past, peers, partitions and processes.
+ * `transact`, the past, peers, partitions, processes, regrouping, kept updates and a group.
  */
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { file, keysFile, memory, openReplica, server } from '@oxbow/sdk/node';
@@ -12,14 +12,17 @@ import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.
 import { Coordinator } from '../../packages/server/src/resharding/coordinator.js';
 import { Home } from '../../packages/server/src/transactions/home.js';
 import { Participant } from '../../packages/server/src/transactions/participant.js';
+import { Nodes } from '../cluster/nodes.js';
 import { Served } from '../cluster/served.js';
 import { accounts } from './accounts-app.js';
 import { ACCOUNTS_SERVER, bundledAccounts, HISTORY_DAYS, type Times } from './accounts-servers.js';
-import { packFolder } from './packed-folder.js';
+import { admit, GroupDevices } from './group-devices.js';
+import { packFolder, unpackFolder } from './packed-folder.js';
 import {
-  ACCOUNTS, balancesAt, CARRIED, commit, DECIDED, fill, make, round, SIGNED, UNDECIDED, WAITING, type Bank,
+  ACCOUNTS, balancesAt, CARRIED, commit, DECIDED, EARNED, fill, KEPT, make, round, SIGNED, UNDECIDED, WAITING,
+  type Bank,
 } from './payments.js';
-import { startCluster, startNode, statusOf } from './servers.js';
+import { CLUSTER_SECRET, oxbow, startCluster, startNode, statusOf } from './servers.js';
 
 /** `folder` is for temporary files. */
 export async function writeAccounts(folder: string, into: string): Promise<void> {
@@ -29,6 +32,9 @@ export async function writeAccounts(folder: string, into: string): Promise<void>
     dividing: await writeDividing(join(folder, 'dividing'), into),
     processes: await writeProcesses(into),
   };
+  await writeRegrouped(join(folder, 'regrouped'), into);
+  await writeKept(join(folder, 'kept'), into);
+  await writeGroup(join(folder, 'group'), into);
   const times: Times = { writtenAt: Date.now(), earnedAt };
   writeFileSync(join(into, 'accounts.json'), `${JSON.stringify(times, null, 1)}\n`);
 }
@@ -83,7 +89,9 @@ async function leave(bank: Bank): Promise<void> {
  * so the leaders lose the messages that would end it. The author's store is packed, too.
  */
 async function writePartitions(folder: string, into: string): Promise<number> {
-  const nodes = await startCluster(folder, true, undefined, ACCOUNTS_SERVER);
+  // The hashes of these four accounts are in one group, where a payment needs no two-phase commit.
+  const together = [DECIDED.from ?? '', UNDECIDED.to];
+  const nodes = await startCluster(folder, true, undefined, { ...ACCOUNTS_SERVER, together });
   const bank = await open(nodes.urls, file(join(folder, 'replica')));
   const earnedAt = await fill(bank);
   await balancesAt(bank);
@@ -145,6 +153,85 @@ async function writeProcesses(into: string): Promise<number> {
   } finally {
     await served.end();
   }
+}
+
+/**
+ * The 256 groups of version 0.2 are merged. Then a fourth node joins, for which groups are split and
+ * moved. Needs the built packages.
+ */
+async function writeRegrouped(folder: string, into: string): Promise<void> {
+  const data = join(folder, 'data');
+  unpackFolder(join(import.meta.dirname, '4166b556/partitions.gz'), data);
+  rmSync(join(data, 'replica'), { recursive: true });
+  const nodes = await Nodes.start({
+    folder: data, secret: CLUSTER_SECRET, count: 4, founders: 3, app: await bundledAccounts(folder),
+    flags: ['--partitions', '--history', `${HISTORY_DAYS}d`],
+  });
+  const order = (...args: readonly string[]): Promise<unknown> =>
+    oxbow('cluster', ...args, '--url', nodes.url(0), '--cluster-secret-file', nodes.secretFile);
+  const partitions = async () => (await nodes.status(0))?.partitions;
+  const restsWith = (leads: RegExp): Promise<void> => until(async () => {
+    const { groups = 256, moves, regroupings } = await partitions() ?? {};
+    return groups <= 8 && regroupings?.length === 0 && moves?.isAtRest === true
+      && leads.test(moves.nodes.map((node) => node.leads).join());
+  });
+  try {
+    await until(async () => (await partitions())?.leaderless === 0);
+    const bank = await open(nodes.urls.slice(0, 3));
+    await balancesAt(bank);
+    await order('regroup');
+    await restsWith(/^8\d,8\d,8\d$/);
+    nodes.spawn(3);
+    await until(() => order('add', 'd').then(() => true, () => false));
+    await restsWith(/^64,64,64,64$/);
+    await commit(bank, round('regrouped'));
+    await bank.close();
+    await Promise.all(nodes.numbers.map((node) => nodes.signal(node, 'SIGTERM')));
+    packFolder(data, join(into, 'regrouped.gz'));
+  } finally {
+    await nodes.stop();
+  }
+}
+
+/** A cluster whose last node has kept updates. The store of their author is not packed. */
+async function writeKept(folder: string, into: string): Promise<void> {
+  const data = join(folder, 'data');
+  const nodes = await startCluster(data, false, undefined, {
+    ...ACCOUNTS_SERVER, peers: { file: join(into, 'peers.json') }, keep: {},
+  });
+  const bank = await openReplica({
+    app: accounts, storage: memory(), user: 'ann',
+    sync: [server(nodes.urls, { token: 'dev:ann' }), peers({ keys: keysFile(join(folder, 'keys')) })],
+  });
+  await commit(bank, EARNED);
+  await until(() => bank.peers.isCertified);
+  // The followers learn a little later what is chosen.
+  await sleep(1_000);
+  await Promise.all(nodes.all.slice(0, 2).map((node) => node.close()));
+  for (const payment of KEPT) await (await make(bank, payment)).until('shared');
+  for (const one of [bank, nodes]) await one.close();
+  packFolder(data, join(into, 'kept.gz'));
+}
+
+/** Ann is the primary. Bob is her deputy, and has updates that she has not seen. */
+async function writeGroup(folder: string, into: string): Promise<void> {
+  const devices = new GroupDevices(folder);
+  const [ann, bob] = [await devices.open('ann'), await devices.open('bob')];
+  await ann.group.found({ user: 'ann' });
+  await commit(ann.bank, EARNED);
+  await admit(ann, bob, 'bob');
+  await commit(bob.bank, round('paid'));
+  await ann.group.nameDeputy('bob');
+  for (const name of ACCOUNTS) await (await bob.bank.open(name)).read(() => undefined);
+  await ann.close();
+  for (const payment of WAITING) await (await make(bob.bank, payment)).until('saved');
+  await bob.close();
+  packFolder(folder, join(into, 'group.gz'));
+
+  // An export stops the primary, so it comes after the packing.
+  const again = await devices.open('ann');
+  writeFileSync(join(into, 'group.jsonl'), await again.group.export());
+  await again.close();
 }
 
 interface Silenced {

@@ -1,7 +1,8 @@
 /**
  * `npm run fixtures` stores sample data of this build, and its client and server programs, in a
  * folder that is named after the commit. Run it on the commit of a release, after `npm run build`.
- * The tests in this folder then check that later builds can open the data.
+ * `npm run fixtures -- COMMIT` names an earlier commit that has the same product. The tests in this
+ * folder then check that later builds can open the data.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,10 +19,18 @@ import { packFolder } from './packed-folder.js';
 import type { ReleasedPage } from './released.page.js';
 import { startCluster, startNode } from './servers.js';
 import { writeAccounts } from './write-accounts.js';
+import { writeOffice } from './write-office.js';
 
 declare const releasedPage: ReleasedPage;
 
-const commit = execFileSync('git', ['rev-parse', '--short=8', 'HEAD']).toString().trim();
+const git = (...args: readonly string[]): string => execFileSync('git', args).toString().trim();
+
+const commit = git('rev-parse', '--short=8', process.argv[2] ?? 'HEAD');
+const changed = git(
+  'diff', '--name-only', commit, '--',
+  ...['sdk', 'server'].flatMap((name) => [`packages/${name}/src`, `packages/${name}/package.json`]),
+  ':!*.test.ts', ':!*.test-d.ts', ':!*/testing/*');
+if (changed !== '') throw new Error(`The product is not that of ${commit}. These files differ:\n${changed}`);
 const into = join(import.meta.dirname, commit);
 const folder = mkdtempSync(join(tmpdir(), 'oxbow-released-'));
 
@@ -116,7 +125,10 @@ async function writeClient(): Promise<void> {
     stdin: {
       contents: [
         "export * from '@oxbow/sdk/node';", "export { peers } from '@oxbow/sdk/peers';",
+        "export * from '@oxbow/sdk/backend';", "export { files } from '@oxbow/sdk/files';",
+        "export { group } from '@oxbow/sdk/group';", "export { sqlite } from '@oxbow/sdk/sqlite';",
         "export { app } from './app.ts';", "export { accounts } from './accounts-app.ts';",
+        "export { office } from './office-app.ts';",
       ].join('\n'),
       resolveDir: import.meta.dirname, loader: 'ts',
     },
@@ -159,6 +171,7 @@ try {
   await writeNode();
   await writeCluster();
   await writeAccounts(folder, into);
+  await writeOffice(folder, into);
   await writeClient();
   await writeServer();
   process.stdout.write(`${into}\n`);
