@@ -1,6 +1,6 @@
 /**
  * Names this build, for operators and other servers: the version of the package, and a hash of the
- * source, as in `0.3.0+1a2b3c4d`. Two builds from git may have the same version, and then only the
+ * source, as in `0.4.0+1a2b3c4d`. Two builds from git may have the same version, and then only the
  * hash shows that a cluster is half updated. A commit would not do, because an installed package
  * does not know its commit.
  */
