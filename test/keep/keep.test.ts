@@ -1,5 +1,6 @@
 /** What devices and nodes do with `--keep`, in virtual time (world.ts). */
 import { describe, expect, test, vi } from 'vitest';
+import { SEED } from '../chance.js';
 import { encodeKeepFrame, type KeptAnswer, type Revocation } from '../../packages/sdk/src/protocol/index.js';
 import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
 import type { Member } from '../peers/world.js';
@@ -373,7 +374,7 @@ describe('a node that keeps files', () => {
     const [ann, bob] = [world.member('ann'), world.device('bob')];
     ann.add(1);
     const put = world.putOf(ann);
-    const random = new Random(1);
+    const random = new Random(SEED);
     world.hasLeader = true;
     for (let i = 1; i <= 90; i++) {
       const frame = encodeKeepFrame({ ...put, version: i });

@@ -3,6 +3,7 @@
  * here, because greetings and signatures would take a hundred times as long.
  */
 import { describe, expect, it } from 'vitest';
+import { seeds } from '../chance.js';
 import { Meetings } from '../../packages/sdk/src/features/peers/machine/meetings.js';
 import * as limits from '../../packages/sdk/src/protocol/data/limits.js';
 import type { ReplicaId, Signal } from '../../packages/sdk/src/protocol/index.js';
@@ -127,8 +128,6 @@ function hopsIn(devices: readonly Device[]): number {
   for (const [{ links }, count] of hops) for (const other of links) if (!hops.has(other)) hops.set(other, count + 1);
   return hops.size < devices.length ? Infinity : Math.max(...hops.values());
 }
-
-const seeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
 
 describe('a large group', () => {
   it.each([['a server', true], ['an older server that names no fingers', false]])('stays whole if 10 of 100 members vanish with %s', (_, hasFingers) => {

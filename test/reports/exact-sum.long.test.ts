@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { liveReport, runReport, type ReportResult } from '@oxbow/sdk/backend';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
+import { SEED } from '../chance.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { Nodes } from '../cluster/nodes.js';
 import { urlsFor } from '../cluster/trial.js';
@@ -46,7 +47,7 @@ it('a report over 1,000 spaces gives the exact sum while money moves and a node 
   await clerk.close();
 
   let [gifts, isOver] = [0, false];
-  const random = new Random(1);
+  const random = new Random(SEED);
   const giving = ACCOUNTS.slice(0, GIVERS).map(async (name) => {
     const home = await teller.open(name);
     while (!isOver) {

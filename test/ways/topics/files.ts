@@ -1,17 +1,17 @@
 /** Files in rows. Each request of a device may reach another node or process. */
-import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { files } from '@oxbow/sdk/files';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { expect, it } from 'vitest';
+import { bytesFrom, randomFor } from '../../chance.js';
 import { spaceKey } from '../../../packages/server/src/files/chunk-store.js';
 import { PATIENT, put, type Site } from '../site.js';
 
 export function filesInRows(site: Site): void {
   it('takes a file at one node, gives it to a reader at each node, and to nobody else', async () => {
     const [team, other] = [site.own('photos'), site.own('other-photos')];
-    const bytes = randomBytes(2 ** 20 + 1);
+    const bytes = bytesFrom(randomFor('two chunks'), 2 ** 20 + 1);
     const timeoutMs = PATIENT.timeout;
     const ann = await site.device('ann', { urls: site.nodes.urls.slice(-1) });
     const photos = files(await ann.open(team));
@@ -39,7 +39,7 @@ export function filesInRows(site: Site): void {
       : site.nodes.numbers.flatMap((node) => below(site.nodes.data(node))));
     const ann = await site.device('ann');
     const photos = files(await ann.open(team));
-    const id = await photos.add(new Blob([randomBytes(100)]));
+    const id = await photos.add(new Blob([bytesFrom(randomFor('small file'), 100)]));
     await put(ann, team, 'card', id);
     await photos.stored(id);
     await expect.poll(async () => chunksIn(await kept()), PATIENT).toHaveLength(site.way.copies);

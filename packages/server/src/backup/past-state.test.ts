@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { CommitEntry, Effect, SpaceId } from '@oxbow/sdk/protocol';
+import { randomFor } from '../../../../test/chance.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import type { SpaceEntries, StateStore } from '../space/state-store.js';
 import {
@@ -97,8 +98,8 @@ test('a backup of a moment has the rows, ledgers and commits that the groups had
   const names = ['a', 'b', 'c', 'late', 'later'].map(space);
   const groupOf = (name: SpaceId): Group => (names.indexOf(name) % 2 === 0 ? groups[0] : groups[1]);
   const keys = ['k', 'k1', 'k2', 'é', 'x'.repeat(2_000), `${'x'.repeat(2_000)}y`];
-  let seed = 7;
-  const random = (count: number): number => (seed = seed * 48_271 % 0x7fff_ffff) % count;
+  const draws = randomFor('past');
+  const random = (count: number): number => draws.uint32() % count;
   const seen = new Map<number, unknown[]>();
   for (let step = 1; step <= 90; step++) {
     const name = names[random(Math.min(names.length, 1 + Math.floor(step / 12)))] ?? TEAM;

@@ -1,4 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import { randomFor } from '../../../../test/chance.js';
 import { momentText } from '../backup/past-state.js';
 import { readMoment } from './moment.js';
 
@@ -41,8 +42,8 @@ test.each([
 
 test('any text is refused, or gives a moment that --at reads back from its own messages', () => {
   const samples = ['2026-03-01T14:30:15.123456+05:30', '1772366400123.456', '15 min ago'];
-  let seed = 1;
-  const random = (count: number): number => (seed = seed * 48_271 % 0x7fff_ffff) % count;
+  const draws = randomFor('moments');
+  const random = (count: number): number => draws.uint32() % count;
   let accepted = 0;
   for (let round = 0; round < 5_000; round++) {
     const chars = [...samples[round % samples.length] ?? ''];

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { endianness, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { SEED } from '../../../../../test/chance.js';
 import { seeded } from '../../paxos/testing/random-cluster.js';
 import { Chrony, errorInTracking } from './chrony.js';
 import { clockBoundError, errorInClockBound } from './clock-bound.js';
@@ -43,7 +44,7 @@ describe('an answer of chronyc', () => {
   });
 
   it('never gives anything but a duration, whatever the line contains', () => {
-    const random = seeded(7);
+    const random = seeded(SEED);
     let read = 0;
     for (let i = 0; i < 5_000; i++) {
       const line = spoiled(TRACKING, random);
@@ -122,7 +123,7 @@ describe('the file of ClockBound', () => {
   });
 
   it('never gives anything but a duration, whatever the file contains', () => {
-    const random = seeded(9);
+    const random = seeded(SEED);
     for (let i = 0; i < 5_000; i++) {
       const bytes = file(500n * S);
       for (let left = 3; left > 0; left--) bytes[Math.floor(random() * 80)] = Math.floor(random() * 256);

@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { seeds } from '../../../../../test/chance.js';
 import { apply, close, entry, gone, put, space } from '../../space/testing/store-calls.js';
 import { describeStore, END, SPACES } from './testing/rotten-store.js';
 import { KINDS, openStore } from './testing/file-kinds.js';
@@ -94,7 +95,7 @@ describe.each(KINDS)('the file %j', (kind) => {
 
   afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
 
-  const SEEDS = 160;
+  const SEEDS = 300;
   const isFine = (found: string): boolean => right.has(found) || found === 'code store-damaged';
 
   test('an undamaged state store opens with the newer of the two states in its file', async () => {
@@ -105,7 +106,7 @@ describe.each(KINDS)('the file %j', (kind) => {
 
   test('a start that checks the whole file finds the right data or reports the damage', async () => {
     let damagedCount = 0;
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of seeds(SEEDS)) {
       const path = edited('case', seed);
       const found = await describeStore(kind, path, Infinity);
       if (!isFine(found)) throw new Error(`seed ${seed}: ${found.slice(0, 200)}`);
@@ -113,10 +114,10 @@ describe.each(KINDS)('the file %j', (kind) => {
     }
     // Damage in unused parts of the file does no harm. Most other damage must be found.
     expect(damagedCount).toBeGreaterThan(SEEDS / 3);
-  }, 120_000);
+  });
 
   test('if the file is not checked, damage may crash LMDB, and the next start finds it', async () => {
-    const paths = Array.from({ length: SEEDS / 2 }, (_, index) => edited(`open-${index}`, 1_000 + index));
+    const paths = seeds(SEEDS / 2).map((seed, index) => edited(`open-${index}`, 999 + seed));
     let crashes = 0;
     let waiting = paths;
     while (waiting.length > 0) {

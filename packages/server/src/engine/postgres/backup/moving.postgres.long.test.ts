@@ -144,7 +144,7 @@ test('a backup goes from LMDB into the database and back, with equal rows, ledge
     .toEqual({ ...detailsOf(space('Zebra'), zebra), keptBytes: expect.any(Number) as number });
 }, 30_000);
 
-test.each(['a0870e5/node.backup', '4166b556/node.backup', '4166b556/accounts.backup'])(
+test.each(['a0870e5/node.backup', '4166b556/node.backup', '4166b556/accounts.backup', 'c37881b0/accounts.backup'])(
   'the released backup %s goes into the database and back', async (name) => {
     const file = join(RELEASED, name);
     await restoreDatabase(file, url);
