@@ -2,6 +2,8 @@
  * npm run sim -- --seed N        replays one random seed. Prints its trace if a guarantee is broken
  *                                (--trace: always)
  * npm run sim -- --seeds A..B    runs seeds until one breaks a guarantee, and says how to replay it
+ * npm run sim -- --for 20m       runs fresh seeds of all worlds for that long, or those of --world.
+ *                                It goes on after a failure, and prints each one as a command
  * npm run sim -- --bugs          checks that the simulation finds each planted bug, and notes the
  *                                seeds that do. --part 1/2: only every second bug, for two cores
  * npm run sim -- --bug NAME      does the same for one planted bug, or for several: A,B
@@ -33,20 +35,23 @@
  * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1),
  * --world members (programs and one server, with --members 1), --world regrouping
  * (--regrouping 1), --world backends (--backends 1), --world presence, --world files (--uploads 1),
- * --world serverless (--serverless 1).
+ * --world serverless (--serverless 1), --world main (the seed draws everything).
  */
+import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { inPart, partOf } from '../rotation.js';
 import { ROLE_NAMES } from './backends/draw.js';
 import { ALL_BUGS, noteSeeds, seedsByBug } from './bugs/all.js';
 import { endHunts, hunt, SEEDS_TO_CATCH } from './bugs/planted.js';
 import { DATABASE_OUTAGES } from './database.js';
-import { HEALING } from './healing.js';
 import { OUTAGES } from './outage.js';
 import { STEPS } from './regrouping.js';
 import { runSeed, type RunResult } from './run.js';
+import { durationMs, soak } from './soak.js';
 import type { Scene } from './swarm.js';
+import { WORLDS } from './worlds.js';
 
-const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --bugs [--part I/N] | --bug NAME ' +
+const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--regrouping N] ' +
   '[--backends N] [--presence N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
@@ -59,27 +64,6 @@ const COUNTS = [
   ['serverless', 0, 1],
 ] as const;
 
-const WORLDS: Readonly<Record<string, Scene>> = {
-  node: { servers: 1, browsers: 0 },
-  tabs: { servers: 1, programs: 0 },
-  mesh: { servers: 1, browsers: 0, peers: 1 },
-  healing: HEALING,
-  sharing: { servers: 1, browsers: 0, sharing: 1 },
-  members: { servers: 1, browsers: 0, members: 1 },
-  cluster: { servers: 3, browsers: 0, partitions: 0 },
-  partitions: { servers: 3, browsers: 0, partitions: 4 },
-  clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },
-  past: { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1 },
-  postgres: { postgres: 1 },
-  regrouping: { regrouping: 1 },
-  backends: { backends: 1 },
-  presence: { presence: 1 },
-  snapshots: { snapshots: 1 },
-  files: { uploads: 1 },
-  keep: { keep: 1 },
-  serverless: { serverless: 1 },
-};
-
 function misused(problem: string): never {
   console.error(`${problem}\n${USAGE}`);
   process.exit(2);
@@ -91,6 +75,7 @@ function parsed() {
       options: {
         seed: { type: 'string' },
         seeds: { type: 'string' },
+        for: { type: 'string' },
         postgres: { type: 'string' },
         servers: { type: 'string' },
         partitions: { type: 'string' },
@@ -186,22 +171,47 @@ function sweep(from: number, to: number): void {
   if (scene.regrouping === 1) console.log(`kills: ${[...kills].map(([step, count]) => `${count} at ${step}`).join(', ')}`);
 }
 
+function replayCommand(seed: number, world: string | undefined): string {
+  const flags = Object.entries({ ...(world && { world }), ...given }).map(([name, count]) => ` --${name} ${count}`).join('');
+  return `npm run sim -- --seed ${seed}${flags}`;
+}
+
 function failed({ seed, violation }: RunResult): never {
-  const flags = Object.entries({ ...(values.world && { world: values.world }), ...given }).map(([name, count]) => ` --${name} ${count}`).join('');
-  console.error(`\nseed ${seed}: ${violation}\nreplay: npm run sim -- --seed ${seed}${flags}`);
+  console.error(`\nseed ${seed}: ${violation}\nreplay: ${replayCommand(seed, values.world)}`);
   process.exit(1);
+}
+
+/** Returns whether all seeds have held. */
+function soakFor(duration: string): boolean {
+  const ms = durationMs(duration) ?? misused(`--for is a time such as 90s, 20m or 8h, not '${duration}'.`);
+  if (values.seed !== undefined || values.seeds !== undefined) misused('--for draws its own seeds: leave out --seed and --seeds.');
+  // The flags were checked against one world, and need not fit the others.
+  const isOneWorld = values.world !== undefined || Object.keys(given).length > 0;
+  const worlds = isOneWorld ? { [values.world ?? 'main']: scene } : WORLDS;
+  const firstSeed = randomInt(1_000_000, 2_000_000_000);
+  console.log(`Running seeds from ${firstSeed} on, for ${duration}.`);
+  const seeds = new Map(Object.keys(worlds).map((name) => [name, 0]));
+  const commands: string[] = [];
+  const run = (seed: number, scene: Scene): string | undefined => runSeed(seed, { scene }).violation;
+  for (const { world, seed, violation } of soak({ worlds, firstSeed, ms, run, nowMs: () => performance.now() })) {
+    seeds.set(world, (seeds.get(world) ?? 0) + 1);
+    if (violation === undefined) continue;
+    commands.push(replayCommand(seed, world));
+    console.log(`${commands.at(-1)}\n  ${violation.split('\n')[0]?.slice(0, 300)}`);
+  }
+  const total = [...seeds.values()].reduce((sum, count) => sum + count, 0);
+  console.log(`seeds: ${[...seeds].map(([name, count]) => `${count} ${name}`).join(', ')}`);
+  console.log([`${total - commands.length} seeds hold, ${commands.length} fail`, ...commands].join('\n'));
+  return commands.length === 0;
 }
 
 async function huntAll(): Promise<boolean> {
   const bugs = ALL_BUGS.filter(({ name }) => values.bug === undefined || values.bug.split(',').includes(name));
   if (bugs.length === 0) misused(`There is no planted bug ${values.bug}.`);
-  const [part = 0, parts = 0] = values.part.split('/').map(Number);
-  if (!Number.isInteger(part) || !Number.isInteger(parts) || part < 1 || part > parts) {
-    misused(`A part is I/N, with I from 1 to N, not '${values.part}'.`);
-  }
+  const part = partOf(values.part) ?? misused(`A part is I/N, with I from 1 to N, not '${values.part}'.`);
   const known = seedsByBug();
   let areAllCaught = true;
-  for (const bug of bugs.filter((_, index) => index % parts === part - 1)) {
+  for (const bug of inPart(bugs, part)) {
     const since = performance.now();
     const found = await hunt(bug, known[bug.name]);
     const seconds = ((performance.now() - since) / 1_000).toFixed(1);
@@ -218,6 +228,8 @@ async function huntAll(): Promise<boolean> {
 
 if (values.bugs || values.bug !== undefined) {
   if (!(await huntAll())) process.exit(1);
+} else if (values.for !== undefined) {
+  if (!soakFor(values.for)) process.exit(1);
 } else if (values.seed !== undefined) {
   const seed = Number(values.seed);
   if (values.seed === '' || !Number.isSafeInteger(seed)) misused(`A seed is a whole number, not '${values.seed}'.`);

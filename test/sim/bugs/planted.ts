@@ -42,8 +42,16 @@ export const placesOf = ({ file, find }: Patch): number => {
 export async function hunt(bug: PlantedBug, known?: number): Promise<Catch | undefined> {
   const others = Array.from({ length: SEEDS_TO_CATCH }, (_, index) => index + 1).filter((seed) => seed !== known);
   const hunter = await start(entryOf(bug.home), patchesOf(bug));
-  const found = await ask(hunter, bug.home, known === undefined ? others : [known, ...others])
-    .finally(() => hunter.terminate());
+  const search = async (): Promise<Catch | undefined> => {
+    const again = known === undefined ? undefined : await ask(hunter, bug.home, [known]);
+    if (again !== undefined) return again;
+    process.stderr.write(
+      `seeds.json has no seed that catches ${bug.name}, so up to ${SEEDS_TO_CATCH} are tried. ` +
+      `To note one: npm run sim -- --bug ${bug.name}\n`,
+    );
+    return ask(hunter, bug.home, others);
+  };
+  const found = await search().finally(() => hunter.terminate());
   const other = found && await searchUnchanged(bug.home, [found.seed]);
   if (other === undefined) return found;
   throw new Error(`Seed ${other.seed} says nothing about ${bug.name}. Without the bug: ${other.violation}`);

@@ -1,0 +1,25 @@
+/** The named scenes of the simulation, for `--world`. cli.ts says what each of them contains. */
+import { HEALING } from './healing.js';
+import type { Scene } from './swarm.js';
+
+export const WORLDS: Readonly<Record<string, Scene>> = {
+  main: {},
+  node: { servers: 1, browsers: 0 },
+  tabs: { servers: 1, programs: 0 },
+  mesh: { servers: 1, browsers: 0, peers: 1 },
+  healing: HEALING,
+  sharing: { servers: 1, browsers: 0, sharing: 1 },
+  members: { servers: 1, browsers: 0, members: 1 },
+  cluster: { servers: 3, browsers: 0, partitions: 0 },
+  partitions: { servers: 3, browsers: 0, partitions: 4 },
+  clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },
+  past: { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1 },
+  postgres: { postgres: 1 },
+  regrouping: { regrouping: 1 },
+  backends: { backends: 1 },
+  presence: { presence: 1 },
+  snapshots: { snapshots: 1 },
+  files: { uploads: 1 },
+  keep: { keep: 1 },
+  serverless: { serverless: 1 },
+};
