@@ -1,15 +1,24 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { testsLeftOut } from './scripts/programs.mjs';
+import { inPart, partOfThisRun, ROTATING_FILES } from './test/rotation.js';
 
 /** Long tests run with `npm test -- --all`, and when one of them is named. */
 const withLong = process.env.OXBOW_TESTS === 'all' || process.argv.some((arg) => arg.includes('.long'));
+const inTurn = inPart(ROTATING_FILES, partOfThisRun());
 const exclude = [
   '**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts']),
-  ...testsLeftOut().map(({ files }) => files),
+  // Where CI is set, a test that lacks its program runs and fails.
+  ...(process.env.CI ? [] : testsLeftOut().map(({ files }) => files)),
+  ...ROTATING_FILES.filter((file) => !inTurn.includes(file)),
 ];
-/** They run last: Chromium cancels its requests when another test adds a network interface. */
+/**
+ * These disturb other tests. The first ones add network interfaces, which makes Chromium cancel its
+ * requests. The other one keeps every core busy.
+ */
+const last = ['test/**/*.{netns,containers}.long.test.ts', 'test/cluster/busy.long.test.ts'];
 const inBrowsers = ['test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/creating.long.test.ts'];
 const simulated = ['test/sim/**/*.test.ts'];
 /**
@@ -22,6 +31,24 @@ const pure = [
   'packages/examples/calendar/src/{ics,time}/**/*.test.ts',
   'test/checkers/*.test.ts',
 ];
+/**
+ * The other short tests in these folders share processes, too, unless they change what the whole
+ * process sees. Loading the SDK and the server anew would take longer than most of them. The tests
+ * of the LMDB store do not share: after 5,000 commits a process writes in another thread.
+ */
+const SHARING_FOLDERS = [
+  'packages/sdk/src', 'packages/server/src', 'packages/examples/calendar/src',
+  'test/backends', 'test/import', 'test/in-page', 'test/keep', 'test/peers', 'test/presence', 'test/reports', 'test/spaces',
+];
+const NEEDS_OWN_PROCESS = new RegExp([
+  'vi\\.(mock|stub|useFakeTimers)', '@vitest-environment', 'globalThis', 'process\\.(env|chdir|on)', '(Object|Array)\\.prototype',
+  'fake-browser', 'kept-in-session', 'node-datachannel',
+].join('|'), 'u');
+const inRoot = (path: string): URL => new URL(path, import.meta.url);
+const sharing = SHARING_FOLDERS
+  .flatMap((folder) => readdirSync(inRoot(folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file.replaceAll('\\', '/')}`))
+  .filter((file) => /(?<!fuzz|\.long)\.test\.ts$/u.test(file) && !file.includes('/store/lmdb/'))
+  .filter((file) => !NEEDS_OWN_PROCESS.test(readFileSync(inRoot(file), 'utf8')));
 /**
  * By default there is one worker fewer than there are cores. Long tests get one more than there are
  * cores, because they mostly wait for elections and timeouts.
@@ -52,6 +79,7 @@ export default defineConfig({
     hookTimeout: 300_000,
     // `expect.poll` would give up after one second, which is too short for a page on a busy machine.
     expect: { poll: { timeout: 30_000 } },
+    setupFiles: ['test/setup.ts'],
     sequence: { sequencer: SlowFirst },
     projects: [
       { extends: true, test: { name: 'simulation', include: simulated, exclude, ...computing } },
@@ -62,18 +90,23 @@ export default defineConfig({
       },
       {
         extends: true,
+        test: { name: 'shared', include: sharing, exclude: [...exclude, ...pure], isolate: false, restoreMocks: true, ...inParallel },
+      },
+      {
+        extends: true,
         test: {
           name: 'node',
           include: ['packages/*/src/**/*.test.ts', 'packages/examples/*/src/**/*.test.ts', 'test/**/*.test.ts'],
-          exclude: [...exclude, ...simulated, ...pure, ...inBrowsers],
+          exclude: [...exclude, ...simulated, ...pure, ...sharing, ...inBrowsers, ...last],
           ...inParallel,
         },
       },
       {
         extends: true,
         // A browser keeps several cores busy, and some of these tests follow the mouse.
-        test: { name: 'browsers', include: inBrowsers, exclude, maxWorkers: 1, sequence: { groupOrder: 1 } },
+        test: { name: 'browsers', include: inBrowsers, exclude: [...exclude, ...last], maxWorkers: 1, sequence: { groupOrder: 1 } },
       },
+      { extends: true, test: { name: 'last', include: last, exclude, ...inParallel, sequence: { groupOrder: 2 } } },
     ],
   },
 });

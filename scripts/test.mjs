@@ -1,9 +1,10 @@
 // npm test: installs the packages, builds the project, finds the browsers, runs the tests, and
-// prints how many have passed. Files that end with .long.test.ts run only with --all, or if they
-// are named.
+// prints how many have passed. Each kind of test runs briefly. With --all they run at length, and so
+// do the files that end with .long.test.ts. --part 2/4 leaves out what test/rotation.ts gives to the
+// other parts. All other arguments go to vitest.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { build } from './build.mjs';
@@ -15,13 +16,13 @@ import { ensureInstalled } from './setup.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const args = process.argv.slice(2).filter((arg) => arg !== '--all');
 const isAll = args.length < process.argv.length - 2;
+const part = args.includes('--part') ? args.splice(args.indexOf('--part'), 2)[1] ?? '' : undefined;
 ensureInstalled(root);
 mkdirSync(`${root}/.tmp`, { recursive: true });
 // The build uses one core, and most tests wait much of their time, for timers, disks and browsers.
 // The tests of these projects only compute, and no delay changes their results. So they run beside
 // everything else, with a lower priority.
-const COMPUTING = ['simulation', 'pure'];
-const behind = args.length > 0 ? [] : [vitest('computing', COMPUTING.map((name) => `--project=${name}`), { isBehind: true })];
+const behind = args.length > 0 ? [] : [vitest('computing', projects('simulation', 'pure'), { isQuiet: true, isBehind: true })];
 build();
 const missing = ensureBrowsers();
 if (findNode24() === undefined) missing.push('Node 24');
@@ -32,50 +33,60 @@ if (absent.length > 0 && process.env.CI) {
   console.log('0 passed, 1 failed');
   process.exit(1);
 }
-const runs = await Promise.all([vitest('test', args.length > 0 ? args : ['--project=node', '--project=browsers']), ...behind]);
+// One vitest would start the browsers only after the other projects, since they have fewer workers.
+const runs = await Promise.all(args.length > 0
+  ? [vitest('test', args)]
+  : [vitest('test', projects('node', 'shared')), vitest('browsers', projects('browsers'), { isQuiet: true })]);
+if (isAll && args.length === 0) runs.push(await vitest('last', [...projects('last'), '--passWithNoTests']));
+runs.push(...await Promise.all(behind));
 for (const { output } of runs) process.stdout.write(output);
-const passed = runs.reduce((sum, run) => sum + run.passed, 0);
-const failed = runs.reduce((sum, run) => sum + run.failed, 0);
+
+const files = runs.flatMap((run) => run.files);
+const failures = files.flatMap((file) => file.failures);
+const isFiltered = args.some((arg) => /^(-t|--test-?name-?pattern)/i.test(arg) || /:\d+$/.test(arg));
+const skipped = isFiltered ? [] : files.flatMap((file) => file.skipped);
+if (process.env.CI) failures.push(...skipped.map((name) => `FAILED: ${name}\nWhere CI is set, no test may be skipped.`));
+console.log('The slowest files:');
+for (const { file, ms } of [...files].sort((a, b) => b.ms - a.ms).slice(0, 20)) {
+  console.log(`${(ms / 1000).toFixed(1).padStart(8)} s  ${file}`);
+}
 // Whoever reads only the end of a long log must learn what has failed.
-for (const failure of runs.flatMap((run) => run.failures).slice(0, 10)) console.log(failure);
+for (const failure of failures.slice(0, 10)) console.log(failure);
+for (const name of skipped) console.log(`*** NOT RUN: ${name} ***`);
 for (const engine of missing) {
   console.log(`*** NOT RUN: the tests in ${engine}, which is not installed on this machine. ***`);
 }
 for (const tests of leftOut) {
   console.log(`*** NOT RUN: ${tests.files}, because this machine has no ${tests.missing.join(', no ')}. ***`);
 }
-if (!isAll && args.length === 0) console.log('Long tests were left out: npm test -- --all runs them too.');
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+if (!isAll && args.length === 0) console.log('The tests ran briefly: npm test -- --all runs them at length, and the long ones too.');
+if (part !== undefined) console.log(`Of the tests that take turns, part ${part} has run: without --part, all of them do.`);
+console.log(`${files.reduce((sum, file) => sum + file.passed, 0)} passed, ${failures.length} failed`);
+process.exitCode = failures.length === 0 ? 0 : 1;
 
-/** Runs vitest to its end. A run that `isBehind` prints nothing, and returns its output. */
-async function vitest(name, flags, { isBehind = false } = {}) {
-  const [report, log] = [`${root}/.tmp/${name}-report.json`, `${root}/.tmp/${name}.log`];
-  rmSync(report, { force: true });
-  const out = isBehind ? openSync(log, 'w') : 'inherit';
+function projects(...names) {
+  return names.map((name) => `--project=${name}`);
+}
+
+/** Runs vitest to its end. A run that `isQuiet` prints nothing, and returns its output. */
+async function vitest(name, flags, { isQuiet = false, isBehind = false } = {}) {
+  const [report, log] = [`${root}/.tmp/${name}-report.jsonl`, `${root}/.tmp/${name}.log`];
+  writeFileSync(report, '');
+  const out = isQuiet ? openSync(log, 'w') : 'inherit';
+  const env = { ...process.env, OXBOW_REPORT: report, OXBOW_PART: part, ...(isAll && { OXBOW_TESTS: 'all' }) };
   const child = spawn(
     process.execPath,
-    ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '--reporter=json', `--outputFile.json=${report}`, ...flags],
-    { cwd: root, stdio: ['ignore', out, out], env: { ...process.env, ...(isAll && { OXBOW_TESTS: 'all' }) } },
+    ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '--reporter=./scripts/test-report.mjs', ...flags],
+    { cwd: root, stdio: ['ignore', out, out], env },
   );
   if (isBehind) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
   // If the build fails, this process ends early.
   process.once('exit', () => child.kill());
-  const [status] = await once(child, 'exit');
-  const output = isBehind ? readFileSync(log, 'utf8') : '';
-  if (!existsSync(report)) return { output, passed: 0, failed: 1, failures: [`FAILED: vitest wrote no ${report}`] };
-  const totals = JSON.parse(readFileSync(report, 'utf8'));
-  const failedFiles = totals.testResults.filter((file) => file.status === 'failed' && file.assertionResults.length === 0).length;
-  // An error outside of any test makes the run fail, but vitest does not count it as a failed test.
-  const failed = totals.numFailedTests + failedFiles || Number(status !== 0);
-  return { output, passed: totals.numPassedTests, failed, failures: totals.testResults.flatMap(failuresIn) };
-}
-
-/** For each failed test of a file in vitest's report: its name, and the start of its message. */
-function failuresIn(file) {
-  const described = (name, message) =>
-    `FAILED: ${file.name.replace(root, '')}${name}\n${message.split('\n').slice(0, 12).join('\n').slice(0, 1500)}`;
-  const tests = file.assertionResults.filter((test) => test.status === 'failed');
-  if (tests.length === 0) return file.status === 'failed' ? [described('', file.message)] : [];
-  return tests.map((test) => described(` > ${test.fullName} (${Math.round(test.duration)} ms)`, test.failureMessages.join('\n')));
+  const [status, signal] = await once(child, 'exit');
+  const files = readFileSync(report, 'utf8').split('\n').filter((line) => line !== '').map((line) => JSON.parse(line));
+  if (status !== 0 && files.every((file) => file.failures.length === 0)) {
+    const failure = `FAILED: vitest ${flags.join(' ')} has ended with ${status ?? signal}. Its output above says why.`;
+    files.push({ file: 'vitest', ms: 0, passed: 0, failures: [failure], skipped: [] });
+  }
+  return { output: isQuiet ? readFileSync(log, 'utf8') : '', files };
 }

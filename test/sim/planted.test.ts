@@ -1,6 +1,6 @@
 /**
- * Breaks our sources on purpose, and checks that the simulation notices: one planted bug for each
- * of several guarantees. planted.long.test.ts does the same with all other planted bugs.
+ * Breaks our sources on purpose, and checks that the simulation notices. planted.long.test.ts does
+ * the same with all other planted bugs.
  */
 import { afterAll, describe, expect, test } from 'vitest';
 import { seedsByBug, QUICK_BUGS } from './bugs/all.js';

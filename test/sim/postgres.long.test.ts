@@ -5,9 +5,9 @@
 import { describe, test } from 'vitest';
 import { mustHold } from './sweep.js';
 
-const CHUNK = 25;
+const CHUNK = 10;
 const FIRST = 11;
-const LAST = 60;
+const LAST = 200;
 
 describe('a simulation of nodes on a database with faults', () => {
   const chunks = Array.from({ length: (LAST - FIRST + 1) / CHUNK }, (_, index) => FIRST + index * CHUNK);

@@ -8,7 +8,7 @@ import { mustHold } from './sweep.js';
 const NEVER: Partial<Record<Change, Step>> = { merge: 'old-copies-deleted', divide: 'partition-left' };
 
 describe('a simulation of a cluster that regroups', () => {
-  test.each([1, 16])('keeps every guarantee with the 15 random seeds from %i on', async (from) => {
+  test.each([1, 16, 31, 46])('keeps every guarantee with the 15 random seeds from %i on', async (from) => {
     await mustHold(from, from + 14, { regrouping: 1 });
   });
 

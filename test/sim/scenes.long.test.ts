@@ -10,15 +10,15 @@ describe('a simulation of servers and clients with faults', () => {
     for (const partitions of [0, 4]) await mustHold(1, 2, { ...scene, partitions });
   });
 
-  test.each([1, 11])('keeps every guarantee in a mesh of peers with the ten seeds from %i on', async (from) => {
+  test.each([1, 11, 21])('keeps every guarantee in a mesh of peers with the ten seeds from %i on', async (from) => {
     await mustHold(from, from + 9, { servers: 1, browsers: 0, peers: 1 });
   });
 
   test('heals a group of peers whose links fall silent, for 5 seeds', () => mustHold(1, 5, HEALING));
 
   test.each([
-    ['one server', 20, { servers: 1, browsers: 0 }],
-    ['tabs', 10, { servers: 1, programs: 0 }],
+    ['one server', 40, { servers: 1, browsers: 0 }],
+    ['tabs', 20, { servers: 1, programs: 0 }],
     ['partitions', 10, { servers: 3, browsers: 0, partitions: 4 }],
     ['peers', 10, { servers: 1, programs: 4, browsers: 0, peers: 1 }],
   ])('keeps every guarantee across shared spaces with %s, for %i seeds', async (_, seeds, scene) => {

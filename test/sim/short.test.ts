@@ -1,19 +1,21 @@
 /** A short simulation, for every test run. `npm run sim -- --seeds A..B` runs more seeds. */
 import { describe, expect, test } from 'vitest';
+import { isAtLength, runs } from '../chance.js';
 import { onDatabase } from './bugs/postgres.js';
 import { NO_MONEY } from './money.js';
 import { runSeed } from './run.js';
 import { mustHold } from './sweep.js';
+import { WORLDS } from './worlds.js';
 
 describe('a simulation of servers and clients with faults', () => {
-  test.each([1, 11])('keeps every guarantee with the ten random seeds from %i on', async (from) => {
-    await mustHold(from, from + 9);
-  });
+  test('keeps every guarantee with the first random seeds', () => mustHold(1, isAtLength ? 20 : 5));
+
+  test.each(Object.entries(WORLDS))('keeps every guarantee with one seed of the world %s', (_, scene) => mustHold(1, 1, scene));
 
   test('shows the same past to everybody, while servers crash and partitions move', () => {
     let pastReads = 0;
     // Some seeds have so many faults that no read is answered.
-    for (let seed = 2; pastReads < 5; seed++) {
+    for (let seed = 2; pastReads < runs(5); seed++) {
       expect(seed, 'all reads of the past fail').toBeLessThan(20);
       const money = { gifts: 0.5, appends: 0.5, swapEveryMs: 0, countEveryMs: 150, few: 0 };
       const scene = { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1, faults: { money } };
@@ -25,21 +27,21 @@ describe('a simulation of servers and clients with faults', () => {
 
   test('keeps every guarantee while clients sync with each other, and has the same trace again', () => {
     const scene = { servers: 1, programs: 4, peers: 1 };
-    const [first, ...others] = [1, 1, 2, 3].map((seed) => runSeed(seed, { scene }));
-    expect([first, ...others].map((result) => result?.violation)).toEqual([undefined, undefined, undefined, undefined]);
+    const [first, ...others] = (isAtLength ? [1, 1, 2, 3] : [1, 1]).map((seed) => runSeed(seed, { scene }));
+    for (const result of [first, ...others]) expect(result?.violation, `seed ${result?.seed}`).toBeUndefined();
     expect(others[0]?.traceHash).toBe(first?.traceHash);
   });
 
   test('keeps every guarantee while spaces are closed or deleted, rights end and files travel', async () => {
-    await mustHold(1, 6, { servers: 1, browsers: 0, sharing: 1, rights: 2, erasure: 1, files: 1, closing: 1 });
+    await mustHold(1, runs(6), { servers: 1, browsers: 0, sharing: 1, rights: 2, erasure: 1, files: 1, closing: 1 });
   });
 
   test('keeps every guarantee while members change, rows move and spaces are forgotten', async () => {
-    await mustHold(1, 3, { servers: 1, browsers: 0, members: 1 });
+    await mustHold(1, runs(3), { servers: 1, browsers: 0, members: 1 });
   });
 
   test('has the same trace when a seed runs twice', () => {
-    for (const seed of [3, 7, 11]) {
+    for (const seed of [3, 7, 11].slice(0, runs(3))) {
       const [first, second] = [runSeed(seed, { keepLog: true }), runSeed(seed, { keepLog: true })];
       expect(first.mutations).toBeGreaterThan(0);
       expect(second.log).toEqual(first.log);
@@ -49,8 +51,8 @@ describe('a simulation of servers and clients with faults', () => {
 });
 
 describe('a simulation of nodes on a database', () => {
-  test('keeps every guarantee with ten random seeds', async () => {
-    await mustHold(1, 10, { postgres: 1 });
+  test('keeps every guarantee with the first random seeds', async () => {
+    await mustHold(1, runs(10), { postgres: 1 });
   });
 
   // A run ends only when the shares are even, and all updates are committed.

@@ -4,7 +4,7 @@ import { mustHold } from './sweep.js';
 
 const CHUNK = 20;
 const FIRST = 21;
-const LAST = 120;
+const LAST = 400;
 
 describe('a simulation of servers and clients with faults', () => {
   const chunks = Array.from({ length: (LAST - FIRST + 1) / CHUNK }, (_, index) => FIRST + index * CHUNK);

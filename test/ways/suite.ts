@@ -4,6 +4,8 @@
  * users of its own, and finds all nodes running, whatever the test before has done to them.
  */
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
+import { isLeftOut } from '../../scripts/programs.mjs';
+import { isAtLength } from '../chance.js';
 import { Site } from './site.js';
 import { access } from './topics/access.js';
 import { backups } from './topics/backups.js';
@@ -31,9 +33,11 @@ const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   import: importing, presence, jobs, changeFeed, reports, files: filesInRows, keep, damage, backups,
 };
+/** These restart their nodes so often that they take as long as all others together. */
+const ONLY_AT_LENGTH: readonly unknown[] = [erasure, damage, backups];
 
 export function suite(way: Way): void {
-  describe(`on ${way.name}`, () => {
+  describe.skipIf(way.database === 'through PgBouncer' && isLeftOut('pgbouncer'))(`on ${way.name}`, () => {
     const site = new Site(way);
     beforeAll(() => site.install());
     beforeEach(async ({ onTestFailed }) => {
@@ -42,6 +46,8 @@ export function suite(way: Way): void {
     });
     afterEach(() => site.endTest());
     afterAll(() => site.remove());
-    for (const [name, topic] of Object.entries(topics)) describe(name, () => topic(site));
+    for (const [name, topic] of Object.entries(topics)) {
+      if (isAtLength || !ONLY_AT_LENGTH.includes(topic)) describe(name, () => topic(site));
+    }
   });
 }

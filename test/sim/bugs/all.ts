@@ -42,10 +42,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
  * The planted bugs that every test run looks for. The simulation finds each of them quickly, and
  * each breaks another guarantee.
  */
-const QUICK: ReadonlySet<string> = new Set([
-  'skip-the-fsync', 'drop-the-dedupe', 'saved-too-early', 'hole-in-the-vector', 'overlay-ignores-ranges',
-  'ledger-left-behind', 'tabs-no-fence', 'lower-ballot-accepted',
-]);
+const QUICK: ReadonlySet<string> = new Set(['skip-the-fsync', 'drop-the-dedupe']);
 export const QUICK_BUGS: readonly PlantedBug[] = ALL_BUGS.filter(({ name }) => QUICK.has(name));
 
 const file = fileURLToPath(new URL('seeds.json', import.meta.url));

@@ -1,0 +1,55 @@
+// The reporter from which `npm test` makes its last lines. Vitest's JSON report would not do: its
+// times leave out imports and `beforeAll`, and it has no errors from outside of the tests.
+import { appendFileSync } from 'node:fs';
+
+/**
+ * @typedef {object} FileReport
+ * @property {string} file
+ * @property {number} ms
+ * @property {number} passed
+ * @property {string[]} failures each with its name and the start of its message
+ * @property {string[]} skipped
+ */
+
+/** Appends one `FileReport` to OXBOW_REPORT for each test file, as a line of JSON. */
+export default class TestReport {
+  /** @param {import('vitest/node').TestModule} module */
+  onTestModuleEnd(module) {
+    const file = module.relativeModuleId;
+    const tests = (state) => [...module.children.allTests(state)];
+    const { prepareDuration, setupDuration, collectDuration, duration } = module.diagnostic();
+    const failedSuites = [module, ...module.children.allSuites()].filter((suite) => suite.errors().length > 0);
+    write({
+      file,
+      ms: Math.round(prepareDuration + setupDuration + collectDuration + duration),
+      passed: tests('passed').length,
+      failures: [
+        ...failedSuites.map((suite) => described(suite === module ? file : `${file} > ${suite.fullName}`, suite.errors())),
+        ...tests('failed').map((test) =>
+          described(`${file} > ${test.fullName} (${Math.round(test.diagnostic()?.duration ?? 0)} ms)`, test.result().errors)),
+      ],
+      // Vitest skips the tests of a suite whose `beforeAll` has failed.
+      skipped: failedSuites.length > 0 ? [] : tests('skipped').map((test) => `${file} > ${test.fullName}`),
+    });
+  }
+
+  /** @param {readonly import('vitest/node').SerializedError[]} errors */
+  onTestRunEnd(_modules, errors) {
+    for (const error of errors) {
+      const file = String(error.VITEST_TEST_PATH ?? 'vitest');
+      write({ file, ms: 0, passed: 0, failures: [described(`${file}, outside of its tests`, [error])], skipped: [] });
+    }
+  }
+}
+
+/** @param {FileReport} report */
+const write = (report) => appendFileSync(process.env.OXBOW_REPORT, `${JSON.stringify(report)}\n`);
+
+/**
+ * @param {string} name
+ * @param {readonly { message: string, stack?: string }[]} errors
+ */
+function described(name, errors) {
+  const text = errors.map(({ message, stack = '' }) => (stack.includes(message) ? stack : `${message}\n${stack}`)).join('\n');
+  return `FAILED: ${name}\n${text.split('\n').slice(0, 12).join('\n').slice(0, 1500)}`;
+}
