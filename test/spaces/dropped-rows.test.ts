@@ -72,7 +72,7 @@ test.each(['file', 'indexedDb'] as const)('a removed member keeps only own updat
     .toEqual([{ replica: before.id, seq: 2 }, ['later', 'old', 'theirs', 'waiting']]);
 });
 
-test.each(['a0870e5', '4166b556'])('build %s fetches a forgotten space again, and sends its waiting update once', async (build) => {
+test.each(['a0870e5', '4166b556', 'c37881b0'])('build %s fetches a forgotten space again, and sends its waiting update once', async (build) => {
   const servers = await startNode(join(folder, 'server'));
   started.push(servers);
   const [url = ''] = servers.urls;
