@@ -50,7 +50,7 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
     const bank = await scene.client(servers.urls);
     expect(await grant(bank)).toBe('repeated');
     expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...round('dividing'), ...round('later')]));
-    // Version 0.2 began the past of a space again when it moved, and it has moved the first account.
+    // Version 0.2 began the past of a space again when it moved. It has moved the first account.
     const past = balancesAt(bank, scene.times.earnedAt.dividing);
     if (build === '4166b556') await expect(past).rejects.toMatchObject({ code: 'history-missing' });
     else expect(await past).toEqual(balancesAfter(EARNED));

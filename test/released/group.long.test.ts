@@ -1,4 +1,4 @@
-/** Today's code goes on with the devices of a group that a released build has stored, and with its export. */
+/** Today's code goes on with the devices and the export of a group of a released build. */
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { importFile } from '../../packages/server/src/cli/import/import-file.js';

@@ -33,7 +33,7 @@ export interface OfficeFacts {
 /** The contents of `office.json`. */
 export type StoredFacts = Readonly<Record<'node' | 'postgres', OfficeFacts>>;
 
-/** The photo on the server has two chunks. All photos repeat a text, so they are small when packed. */
+/** The photo on the server has two chunks. Each photo repeats a text, so it packs well. */
 export const photoOf = (name: string): Buffer =>
   Buffer.alloc(name === 'stored' ? 2 ** 20 + 100 : 300, `${name} photo `);
 

@@ -52,7 +52,7 @@ export const DECIDED: Payment = { from: account(4), to: account(5), euros: 40, n
 /** The other space is prepared for this payment, but its home has not heard the vote. */
 export const UNDECIDED: Payment = { from: account(6), to: account(7), euros: 50, note: 'undecided' };
 
-/** A node without a majority has kept these updates. The second one needs the money of the first. */
+/** A node without a majority has kept these updates. The second needs the first one's money. */
 export const KEPT: readonly Payment[] = [
   { to: account(8), euros: 900, note: 'kept' }, { from: account(8), to: account(9), euros: 800, note: 'kept-too' },
 ];

@@ -1,4 +1,4 @@
-/** `replica.spaces` and `reauthorize` beside the clients and nodes of versions 0.1 and 0.2, which know neither. */
+/** `replica.spaces` and `reauthorize` beside the clients and nodes of versions 0.1 and 0.2. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

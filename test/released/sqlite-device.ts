@@ -1,4 +1,4 @@
-/** Cem's device in the office, with a `sqlite()` store. It is a program, because it needs Node 24. */
+/** Cem's device, with a `sqlite()` store. It is a program, because it needs Node 24. */
 import { createRequire } from 'node:module';
 import { sqlite, type SqliteDatabase } from '@oxbow/sdk/sqlite';
 import { leaveWaiting, sendWaiting, signIn } from './office.js';

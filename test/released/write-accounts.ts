@@ -156,8 +156,8 @@ async function writeProcesses(into: string): Promise<number> {
 }
 
 /**
- * The 256 groups of version 0.2 are merged. Then a fourth node joins, for which groups are split and
- * moved. Needs the built packages.
+ * The 256 groups of version 0.2 are merged. Then a fourth node joins, for which groups are split
+ * and moved. Needs the built packages.
  */
 async function writeRegrouped(folder: string, into: string): Promise<void> {
   const data = join(folder, 'data');

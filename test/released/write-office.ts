@@ -1,6 +1,6 @@
 /**
- * The part of `npm run fixtures` that uses office-app.ts: files, jobs, locks, a feed and rights from
- * rows, in a data directory and in PostgreSQL. It needs PostgreSQL and Node 24.
+ * The part of `npm run fixtures` that uses office-app.ts: files, jobs, locks, a feed and rights
+ * from rows, in a data directory and in PostgreSQL. It needs PostgreSQL and Node 24.
  */
 import 'fake-indexeddb/auto';
 import { execFileSync } from 'node:child_process';
@@ -122,7 +122,7 @@ async function fillOffice(urls: readonly string[], hasFiles: boolean): Promise<O
   return { jobKeys, lockToken, feedCsn };
 }
 
-/** Runs the feed until it has got this commit. Returns the number of the last one that it has got. */
+/** Runs the feed until it has got this commit. Returns the number of its last commit. */
 async function followUpTo(backend: Office, csn: number): Promise<number> {
   const stop = new AbortController();
   let last = 0;
