@@ -79,6 +79,8 @@ export default defineConfig({
     hookTimeout: 300_000,
     // `expect.poll` would give up after one second, which is too short for a page on a busy machine.
     expect: { poll: { timeout: 30_000 } },
+    // Without this, each project transforms all sources again.
+    experimental: { fsModuleCache: true },
     setupFiles: ['test/setup.ts'],
     sequence: { sequencer: SlowFirst },
     projects: [

@@ -6,10 +6,11 @@ import { ensureInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-export function build() {
+/** `npm test` leaves the types to `npm run check`: checking them is two thirds of the time. */
+export function build({ checksTypes = true } = {}) {
   ensureInstalled(root);
   console.error('Building the SDK and the server …');
-  step('tsc', ['node_modules/typescript/bin/tsc', '-b']);
+  step('tsc', ['node_modules/typescript/bin/tsc', '-b', ...(checksTypes ? [] : ['--noCheck'])]);
   console.error('Building the calendar and the demo …');
   step('calendar', [process.env.npm_execpath ?? '', 'run', 'build', '-w', 'packages/examples/calendar', '--silent']);
 }

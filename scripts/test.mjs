@@ -23,7 +23,7 @@ mkdirSync(`${root}/.tmp`, { recursive: true });
 // The tests of these projects only compute, and no delay changes their results. So they run beside
 // everything else, with a lower priority.
 const behind = args.length > 0 ? [] : [vitest('computing', projects('simulation', 'pure'), { isQuiet: true, isBehind: true })];
-build();
+build({ checksTypes: false });
 const missing = ensureBrowsers();
 if (findNode24() === undefined) missing.push('Node 24');
 const leftOut = testsLeftOut();

@@ -4,7 +4,7 @@
  * node of a0870e5 could not read such an update in the log, so the call must wait until the last of
  * them is updated. All other updates are committed without waiting.
  */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -15,13 +15,12 @@ import { expect, test } from 'vitest';
 import { runCommand } from '../../packages/server/src/cli/testing/server-process.js';
 import { app } from '../released/app.js';
 import { Author } from '../released/author.js';
+import { builds } from '../released/builds.js';
 import { rowsOf } from '../released/contents.js';
 import { Nodes } from './nodes.js';
 import { stateDigest } from './state-digest.js';
 
 const RELEASED = join(import.meta.dirname, '../released');
-const builds = readdirSync(RELEASED, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
 const WAIT = { timeout: 60_000, interval: 50 };
 
 /**

@@ -1,4 +1,3 @@
-import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as sdk from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
@@ -10,13 +9,12 @@ import { buildsWithAccounts, Scene, settled } from '../released/accounts-scene.j
 import { bundledAccounts } from '../released/accounts-servers.js';
 import type { app } from '../released/app.js';
 import { Author } from '../released/author.js';
+import { builds } from '../released/builds.js';
 import { rowsOf } from '../released/contents.js';
 import { balancesAfter, balancesAt, COMMITTED, EARNED, fill, grant, make, WAITING } from '../released/payments.js';
 import { Accounts, forThisTest, PATIENT, startDatabase, temporaryFolder } from './accounts.js';
 
 const RELEASED = join(import.meta.dirname, '../released');
-const builds = readdirSync(RELEASED, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
 
 test('20 nodes start at once on an empty database, share the partitions evenly, and commit', async () => {
   const database = await forThisTest(PostgresServer.start({ settings: { max_connections: 200 } }));

@@ -1,5 +1,5 @@
 /** What the tests of the data of accounts-app.ts share: a folder, the date, and clients. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -8,6 +8,7 @@ import { peers } from '@oxbow/sdk/peers';
 import { expect, onTestFinished } from 'vitest';
 import { accounts } from './accounts-app.js';
 import type { Times } from './accounts-servers.js';
+import { builds } from './builds.js';
 import { unpackFolder } from './packed-folder.js';
 import { ACCOUNTS, type Bank } from './payments.js';
 
@@ -15,7 +16,7 @@ export const WAIT = { timeout: 60_000, interval: 50 };
 
 /** The released builds that have stored this file. */
 export const buildsWith = (file: string): string[] =>
-  readdirSync(import.meta.dirname).filter((name) => existsSync(join(import.meta.dirname, name, file)));
+  builds.filter((name) => existsSync(join(import.meta.dirname, name, file)));
 
 /** The released builds that can write to several spaces. */
 export const buildsWithAccounts = buildsWith('accounts.json');

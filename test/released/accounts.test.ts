@@ -14,11 +14,12 @@ import {
   balancesAfter, balancesAt, balancesShown, CARRIED, commit, COMMITTED, EARNED, fill, grant, make, round, SIGNED,
   WAITING,
 } from './payments.js';
+import { isInThisRun } from './builds.js';
 import { startNode } from './servers.js';
 
 const CLIENTS = [['today\'s client', false], ['a client of that build', true]] as const;
 
-describe.each(buildsWithAccounts)('the accounts that build %s stored:', (build) => {
+describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %s stored:', (build) => {
   async function withServer() {
     const scene = new Scene(build).soonAfter();
     const peers = { file: scene.stored('peers.json') };

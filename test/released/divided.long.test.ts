@@ -2,7 +2,7 @@
  * Servers with partitions are started on data that released builds have stored. The spaces must
  * move into their partitions while a client of that build goes on writing.
  */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type * as sdk from '@oxbow/sdk/node';
@@ -13,13 +13,12 @@ import type { StateStore } from '../../packages/server/src/space/state-store.js'
 import type { StateExport } from '../../packages/server/src/snapshots/state-transfer.js';
 import type { app } from './app.js';
 import { Author } from './author.js';
+import { builds } from './builds.js';
 import { unpackFolder } from './packed-folder.js';
 import { startCluster, statusOf } from './servers.js';
 
 const WAIT = { timeout: 60_000, interval: 100 };
 const SPACES = ['team', ...Array.from({ length: 8 }, (_, i) => `home/${i}`)];
-const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
 
 let folder = '';
 let started: { close(): Promise<void> }[] = [];

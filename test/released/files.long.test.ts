@@ -1,6 +1,5 @@
 /** Files beside the clients and nodes of versions 0.1 and 0.2, which know none. */
 import { execFile } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -11,13 +10,14 @@ import type { Effect } from '@oxbow/sdk/protocol';
 import { describe, test, vi } from 'vitest';
 import { cutFile, FileClient, ticketOf } from '../../packages/server/src/drivers/testing/file-client.js';
 import { RawClient } from '../../packages/server/src/drivers/testing/raw-client.js';
+import { bytesFrom, randomFor } from '../chance.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { nameOf, Nodes } from '../cluster/nodes.js';
 import { app } from './app.js';
 import { startNode } from './servers.js';
 
 const WAIT = { timeout: 30_000, interval: 50 };
-const photo = cutFile(randomBytes(100));
+const photo = cutFile(bytesFrom(randomFor('photo'), 100));
 const builds = ['a0870e5', '4166b556'];
 
 async function opened(url: string): Promise<RawClient> {
@@ -133,7 +133,7 @@ test('a cluster with one released node takes no file until it is updated, and ke
   await soon(() => client.upload(photo));
 
   await restart(2, old);
-  const second = cutFile(randomBytes(100));
+  const second = cutFile(bytesFrom(randomFor('second'), 100));
   await soon(() => client.upload(second));
   await lead(2);
   await expect(client.download(photo.id)).rejects.toThrow(/^503 /);

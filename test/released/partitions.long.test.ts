@@ -2,7 +2,7 @@
  * Released builds and clusters with partitions: clients of these builds work with such a cluster,
  * and their backups can be restored into one. Data directories are in divided.long.test.ts.
  */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type * as sdk from '@oxbow/sdk/node';
@@ -10,6 +10,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { restoreData } from '../../packages/server/src/backup/backup-data.js';
 import type { app } from './app.js';
 import { Author } from './author.js';
+import { builds } from './builds.js';
 import { rowsOf } from './contents.js';
 import { committedRows } from './expected.js';
 import { startCluster, statusOf, type Servers } from './servers.js';
@@ -17,8 +18,6 @@ import { startCluster, statusOf, type Servers } from './servers.js';
 type Replica = sdk.Replica<typeof app>;
 
 const WAIT = { timeout: 60_000, interval: 50 };
-const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
 
 let folder = '';
 let started: { close(): Promise<void> }[] = [];

@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { expect, test } from 'vitest';
 import type { PartitionsStatus } from '../../packages/server/src/cluster/status/partitions-status.js';
+import { SEED } from '../chance.js';
 import { History } from '../checkers/history.js';
 import { checkLinearizable } from '../checkers/linearizability.js';
 import { lists } from '../checkers/model.js';
@@ -90,7 +91,7 @@ async function holdsThroughKills(scene: Scene, nodes: Nodes, regrouping: Regroup
   const payers = await Promise.all(['old', 'new'].map(async (name, at) => new Payer(name, history,
     await scene.client(urlsFor(at, nodes.urls.slice(0, 3)), { isReleased: name === 'old' }))));
   const fault = { name: 'a kill at each step', run: () => killAtEachStep(scene, nodes, regrouping) };
-  await underFire({ nodes, faults: [fault], rounds: 1, seed: 1, spaces: ACCOUNTS }, payers);
+  await underFire({ nodes, faults: [fault], rounds: 1, seed: SEED, spaces: ACCOUNTS }, payers);
 
   for (const payer of payers) await payer.readAll();
   expect(checkLinearizable(lists, history.operations())).toMatchObject({ kind: 'linearizable' });

@@ -2,12 +2,13 @@
  * Today's code opens the databases that released builds left in IndexedDB, in a real Chromium, with
  * and without `tabs()`.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { bundleForPage, chromiumFor, launchBrowser, servePage, type PageServer } from '../e2e/browser.js';
+import { builds, isInThisRun } from './builds.js';
 import { COMMITS, committedRows, conflictsOf, storedContents } from './expected.js';
 import { unpackFolder } from './packed-folder.js';
 import type { ReleasedPage, StoredSite } from './released.page.js';
@@ -16,10 +17,8 @@ import { startNode } from './servers.js';
 declare const releasedPage: ReleasedPage;
 
 const chromium = chromiumFor('stores of released builds');
-const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
 
-describe.runIf(chromium !== undefined).each(builds)('in Chromium, the data that build %s stored:', (build) => {
+describe.runIf(chromium !== undefined).each(builds.filter(isInThisRun))('in Chromium, the data that build %s stored:', (build) => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-released-'));
   let browser: Browser;
   let pages: PageServer;

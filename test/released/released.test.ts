@@ -15,6 +15,7 @@ import { restoreData } from '../../packages/server/src/backup/backup-data.js';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { app } from './app.js';
 import { Author } from './author.js';
+import { builds, isInThisRun } from './builds.js';
 import { contentsOf, rowsOf } from './contents.js';
 import { COMMITS, committedRows, conflictsOf, homeRows, storedContents } from './expected.js';
 import { unpackFolder } from './packed-folder.js';
@@ -26,8 +27,6 @@ type Replica = sdk.Replica<typeof app>;
 
 const WAIT = { timeout: 20_000, interval: 20 };
 const ALL = ['ann', 'bob', 'cem'];
-const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
 
 let folder = '';
 /**
@@ -47,7 +46,7 @@ afterEach(async () => {
   expect(reports).toEqual([]);
 });
 
-describe.each(builds)('the data that build %s stored:', (build) => {
+describe.each(builds.filter(isInThisRun))('the data that build %s stored:', (build) => {
   const stored = (name: string): string => join(import.meta.dirname, build, name);
 
   async function browserStore(dump: string): Promise<sdk.Storage> {

@@ -10,27 +10,30 @@ import { WORLDS } from './worlds.js';
 describe('a simulation of servers and clients with faults', () => {
   test('keeps every guarantee with the first random seeds', () => mustHold(1, isAtLength ? 20 : 5));
 
-  test.each(Object.entries(WORLDS))('keeps every guarantee with one seed of the world %s', (_, scene) => mustHold(1, 1, scene));
+  test.each(Object.entries(WORLDS))('keeps every guarantee with one seed of the world %s', (_, scene) =>
+    mustHold(1, 1, scene));
 
-  test('shows the same past to everybody, while servers crash and partitions move', () => {
-    let pastReads = 0;
-    // Some seeds have so many faults that no read is answered.
-    for (let seed = 2; pastReads < runs(5); seed++) {
-      expect(seed, 'all reads of the past fail').toBeLessThan(20);
-      const money = { gifts: 0.5, appends: 0.5, swapEveryMs: 0, countEveryMs: 150, few: 0 };
-      const scene = { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1, faults: { money } };
-      const result = runSeed(seed, { scene });
-      expect(result.violation, `seed ${seed}`).toBeUndefined();
-      pastReads += result.pastReads;
-    }
-  });
+  if (isAtLength) {
+    test('shows the same past to everybody, while servers crash and partitions move', () => {
+      let pastReads = 0;
+      // Some seeds have so many faults that no read is answered.
+      for (let seed = 2; pastReads < 5; seed++) {
+        expect(seed, 'all reads of the past fail').toBeLessThan(20);
+        const money = { gifts: 0.5, appends: 0.5, swapEveryMs: 0, countEveryMs: 150, few: 0 };
+        const scene = { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1, faults: { money } };
+        const result = runSeed(seed, { scene });
+        expect(result.violation, `seed ${seed}`).toBeUndefined();
+        pastReads += result.pastReads;
+      }
+    });
 
-  test('keeps every guarantee while clients sync with each other, and has the same trace again', () => {
-    const scene = { servers: 1, programs: 4, peers: 1 };
-    const [first, ...others] = (isAtLength ? [1, 1, 2, 3] : [1, 1]).map((seed) => runSeed(seed, { scene }));
-    for (const result of [first, ...others]) expect(result?.violation, `seed ${result?.seed}`).toBeUndefined();
-    expect(others[0]?.traceHash).toBe(first?.traceHash);
-  });
+    test('keeps every guarantee while clients sync with each other, and has the same trace again', () => {
+      const scene = { servers: 1, programs: 4, peers: 1 };
+      const [first, ...others] = [1, 1, 2, 3].map((seed) => runSeed(seed, { scene }));
+      for (const result of [first, ...others]) expect(result?.violation, `seed ${result?.seed}`).toBeUndefined();
+      expect(others[0]?.traceHash).toBe(first?.traceHash);
+    });
+  }
 
   test('keeps every guarantee while spaces are closed or deleted, rights end and files travel', async () => {
     await mustHold(1, runs(6), { servers: 1, browsers: 0, sharing: 1, rights: 2, erasure: 1, files: 1, closing: 1 });
