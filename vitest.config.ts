@@ -15,10 +15,14 @@ const exclude = [
   ...ROTATING_FILES.filter((file) => !inTurn.includes(file)),
 ];
 /**
- * These disturb other tests. The first ones add network interfaces, which makes Chromium cancel its
- * requests. The other one keeps every core busy.
+ * These must not run beside the browsers. The first ones add network interfaces, which makes Chromium
+ * cancel its requests. The others need whole cores: `busy` burns them, and the rest run clusters of
+ * version 0.2, whose 256 groups elect leaders without end if they get too little time.
  */
-const last = ['test/**/*.{netns,containers}.long.test.ts', 'test/cluster/busy.long.test.ts'];
+const last = [
+  'test/**/*.{netns,containers}.long.test.ts',
+  'test/cluster/{busy,released}.long.test.ts', 'test/released/{accounts,merged,regrouping}.long.test.ts',
+];
 const inBrowsers = ['test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/creating.long.test.ts'];
 const simulated = ['test/sim/**/*.test.ts'];
 /**
@@ -49,11 +53,8 @@ const sharing = SHARING_FOLDERS
   .flatMap((folder) => readdirSync(inRoot(folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file.replaceAll('\\', '/')}`))
   .filter((file) => /(?<!fuzz|\.long)\.test\.ts$/u.test(file) && !file.includes('/store/lmdb/'))
   .filter((file) => !NEEDS_OWN_PROCESS.test(readFileSync(inRoot(file), 'utf8')));
-/**
- * By default there is one worker fewer than there are cores. Long tests get one more than there are
- * cores, because they mostly wait for elections and timeouts.
- */
-const inParallel = { maxWorkers: availableParallelism() + (withLong ? 1 : 0), sequence: { groupOrder: 0 } };
+/** By default there is one worker fewer than there are cores, but most tests wait much of their time. */
+const inParallel = { maxWorkers: availableParallelism(), sequence: { groupOrder: 0 } };
 /** `npm test` gives these tests only the processor time that the others leave (scripts/test.mjs). */
 const computing = { ...inParallel, testTimeout: 3_600_000 };
 
