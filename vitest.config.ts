@@ -15,9 +15,9 @@ const exclude = [
   ...ROTATING_FILES.filter((file) => !inTurn.includes(file)),
 ];
 /**
- * These must not run beside the browsers. The first ones add network interfaces, which makes Chromium
- * cancel its requests. The others need whole cores: `busy` burns them, and the rest run clusters of
- * version 0.2, whose 256 groups elect leaders without end if they get too little time.
+ * These must not run beside the browsers. The first ones add network interfaces, which makes
+ * Chromium cancel its requests. The others need whole cores: `busy` burns them, and the rest run
+ * clusters of version 0.2, whose 256 groups lose their leaders if they get too little time.
  */
 const last = [
   'test/**/*.{netns,containers}.long.test.ts',
@@ -65,8 +65,9 @@ const computing = { ...inParallel, testTimeout: 3_600_000 };
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const isSlow = ({ moduleId }: TestSpecification): boolean => /\/test\/(sim|ways|cluster)\/|\.long\./u.test(moduleId);
-    return [...sorted.filter(isSlow), ...sorted.filter((file) => !isSlow(file))];
+    const ranks = [/\/(sweep|planted|ways(\.s3)?|installing)\.long\./u, /\/test\/(sim|ways|cluster)\/|\.long\./u, /./u];
+    const rankOf = ({ moduleId }: TestSpecification): number => ranks.findIndex((rank) => rank.test(moduleId));
+    return sorted.sort((a, b) => rankOf(a) - rankOf(b));
   }
 }
 

@@ -7,4 +7,4 @@ if (part === undefined) throw new Error('Name a part, such as 2/4.');
 const bugs = inPart(ALL_BUGS, part).map(({ name }) => name);
 const files = inPart(ROTATING_FILES, part);
 process.stdout.write(`${bugs.length} of ${ALL_BUGS.length} planted bugs: ${bugs.join(', ')}\n`);
-process.stdout.write(`${files.length} of ${ROTATING_FILES.length} files of the calendar: ${files.join(', ')}\n`);
+process.stdout.write(`${files.length} of ${ROTATING_FILES.length} files: ${files.join(', ')}\n`);

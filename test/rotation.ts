@@ -1,8 +1,8 @@
 /**
- * Tests that take turns in CI, because all of them together would take too long. Planted bugs test
- * the simulation, and the files below test details of an example. What tests the product runs each
- * time. `npm test -- --all --part 2/4` runs the second quarter, and `.ci/run` picks the part by the
- * commit's hash.
+ * Tests that take turns in CI, because all of them together would take too long. They are the
+ * planted bugs, which test the simulation and not the product, and the files below. No seed of a
+ * sweep takes turns. `npm test -- --all --part 2/4` runs the second quarter, and `.ci/run` picks
+ * the part by the commit's hash.
  */
 
 /** The `index`th of `count` equal parts. The first has the index 1. */
@@ -28,8 +28,15 @@ export function partOfThisRun(): Part {
   return part;
 }
 
-/** The calendar's lesser browser files. Its other files, and each new one, run every time. */
+/** All other files, and each new one, run every time. */
 export const ROTATING_FILES: readonly string[] = [
-  'board', 'demo', 'drag', 'import', 'installed', 'invitations', 'month', 'office', 'presence',
-  'restored', 'rights', 'series', 'undo',
-].map((name) => `test/e2e/calendar-${name}.long.test.ts`);
+  // These spend minutes in the tools of others. test/install/creating.long.test.ts and
+  // test/phones/sqlite.test.ts cover the usual cases in each run.
+  'test/install/installing.long.test.ts', 'test/phones/hermes.long.test.ts', 'test/phones/libraries.long.test.ts',
+  // test/released/accounts.long.test.ts updates released clusters node by node in each run.
+  'test/cluster/released.long.test.ts',
+  ...[
+    'board', 'demo', 'drag', 'installed', 'import', 'invitations', 'month', 'office', 'presence',
+    'restored', 'series', 'rights', 'undo',
+  ].map((name) => `test/e2e/calendar-${name}.long.test.ts`),
+];

@@ -16,6 +16,15 @@ test('package-lock.json does not say from which server the packages were downloa
   expect(read('package-lock.json')).not.toMatch(/"resolved": *"https?:/);
 });
 
+test('the root package.json lists everything that the packages need, for installations from git', () => {
+  const listsOf = (folder: string) => JSON.parse(read(`${folder}/package.json`)) as Record<string, object | undefined>;
+  const needed = ['packages/sdk', 'packages/server'].map(listsOf)
+    .flatMap(({ dependencies, optionalDependencies }) => Object.entries({ ...dependencies, ...optionalDependencies }));
+  expect(listsOf('.').dependencies).toEqual({
+    '@oxbow/sdk': 'file:packages/sdk', '@oxbow/server': 'file:packages/server', ...Object.fromEntries(needed),
+  });
+});
+
 test('no file contains a path of the machine on which it was written', () => {
   const places = new RegExp(['/wor' + 'k/', '/roo' + 't/', '/home/[a-z]+/'].join('|'));
   const guilty = tracked.filter((file) => !/\.(png|ico|lock)$/.test(file) && places.test(read(file)));

@@ -76,17 +76,6 @@ test.each(['npm', 'pnpm'] as const)('%s installs both packages and the command f
   await mustWork(project, manager);
 }, INSTALL_MS);
 
-test('the root package.json lists everything that the packages need', () => {
-  const read = (path: string): Record<string, Record<string, string> | undefined> =>
-    // reason: the file is a package.json. Only its lists of packages are read here.
-    JSON.parse(readFileSync(join(root, path, 'package.json'), 'utf8')) as ReturnType<typeof read>;
-  const needed = ['packages/sdk', 'packages/server'].map(read)
-    .flatMap(({ dependencies, optionalDependencies }) => Object.entries({ ...dependencies, ...optionalDependencies }));
-  expect(read('.').dependencies).toEqual({
-    '@oxbow/sdk': 'file:packages/sdk', '@oxbow/server': 'file:packages/server', ...Object.fromEntries(needed),
-  });
-});
-
 /**
  * Creates a git repository with one commit. It contains all files of this repository, including
  * changes that are not committed, and the `built` folders.
