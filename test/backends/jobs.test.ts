@@ -3,8 +3,8 @@ import {
   discard, enqueue, failedJobs, holderOf, retry, work,
   type Handler, type Job, type ScheduledRun, type WorkOptions,
 } from '@oxbow/sdk/backend';
-import type { Space } from '@oxbow/sdk/node';
-import { expect, test, vi } from 'vitest';
+import type { Replica, Space } from '@oxbow/sdk/node';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { app, Booking } from './rooms-app.js';
 import { gate, never, roomsServer, SOON } from './rooms-server.js';
 
@@ -49,6 +49,23 @@ test('each applied update makes one job, and its author cannot read or end it', 
   await expect.poll(() => jobsIn(space), SOON).toBe(0);
   await stop();
   expect(new Set(mails.values())).toEqual(new Set([{ id: 'team/a', by: 'ann' }, { id: 'team/b', by: 'ann' }]));
+});
+
+test('the keys of jobs from `transact` differ between calls, and stay the same if a server has lost the work', async () => {
+  async function keysOf(replica: Replica<typeof app>, name: string, id: string, kinds: readonly string[]) {
+    await replica.transact([name], { id }, (tx) => {
+      for (const kind of kinds) enqueue(tx.in(name), kind, { id, row: tx.in(name).id(), at: tx.in(name).now });
+    });
+    return replica.read([name], (tx) => tx.in(name).oxbowJob.all().filter(({ kind }) => kind === 'pay').map(({ key }) => key));
+  }
+  const [backend, restored] = [await signIn('backend'), await small.signIn('backend')];
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now());
+  onTestFinished(() => clock.mockRestore());
+  const [first, second] = await Promise.all(['keys/a', 'keys/b'].map((name) => keysOf(backend, name, 'may', ['pay', 'pay'])));
+  clock.mockRestore();
+  const withJune = await keysOf(backend, 'keys/b', 'june', ['pay']);
+  expect([first?.length, second?.length, new Set([...first ?? [], ...withJune]).size]).toEqual([2, 2, 5]);
+  expect(await keysOf(restored, 'keys/a', 'may', ['mail', 'pay', 'pay'])).toEqual(first);
 });
 
 test('handlers that throw, hang or are missing fail with their codes, and other jobs go on', async () => {

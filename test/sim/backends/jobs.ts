@@ -1,8 +1,9 @@
 /**
  * The backends place orders in two shops, some of which are rejected, and work off the jobs of
- * these orders and of a schedule. While the faults last, handlers also throw and hang.
+ * these orders and of a schedule. Some orders get a bill: a second job, which the first one adds by
+ * `transact`. While the faults last, handlers also throw and hang.
  */
-import { failedJobs, type ScheduledRun } from '@oxbow/sdk/backend';
+import { enqueue, failedJobs, type ScheduledRun } from '@oxbow/sdk/backend';
 import { OxbowError, type CommitEntry } from '@oxbow/sdk/protocol';
 import type { BackendSpace } from '../../../packages/sdk/src/features/backend/backend-space.js';
 import { Timetable } from '../../../packages/sdk/src/features/backend/jobs/timetable.js';
@@ -18,6 +19,8 @@ import type { SimBackend } from './sim-backend.js';
 const SHOPS = ['shop-a', 'shop-b'];
 const ORDER_EVERY_MS = 900;
 const SLOTS = 20;
+/** The orders whose ids begin like this get a bill. */
+const BILLED = /^[0-3]/;
 const ONE_KEY = 'a job has one key, which no other job has';
 
 // reason: a row of this table.
@@ -76,22 +79,27 @@ export class JobsRole implements Role {
     });
   }
 
-  #run({ name, process }: SimBackend, job: BegunJob, done: (error?: OxbowError) => void): void {
+  #run(backend: SimBackend, job: BegunJob, done: (error?: OxbowError) => void): void {
+    const { name, process } = backend;
     const { setting: { world }, random, turmoil } = this.#parts;
-    // reason: the arguments of the two kinds of jobs.
+    // reason: the arguments of all kinds of jobs.
     const { id, at } = job.args as Partial<Order & ScheduledRun>;
-    const work = id ?? `tick ${at}`;
+    const work = job.kind === 'bill' ? `bill ${id}` : id ?? `tick ${at}`;
     world.trace(`${name} runs ${work}, attempt ${job.attempt}`);
     if (id !== undefined && !this.#applied.has(id)) throw new Violation('only an applied update makes a job', id);
     this.#mustKeepKey(work, job.key);
     this.#mustBeCounted(job);
     const fate = turmoil.isOn ? random.pick(['works', 'works', 'works', 'throws', 'hangs']) : 'works';
     if (fate === 'hangs') return;
-    process.clock.after(random.exponential(turmoil.isOn ? 150 : 10), () => {
-      if (fate === 'throws') return done(new OxbowError('job-failed', 'It threw.'));
+    const succeed = (): void => {
       this.#succeeded.add(work);
       this.#hasTicked ||= id === undefined && !turmoil.isOn;
-      return done();
+      done();
+    };
+    process.clock.after(random.exponential(turmoil.isOn ? 150 : 10), () => {
+      if (fate === 'throws') return done(new OxbowError('job-failed', 'It threw.'));
+      if (job.kind !== 'deliver' || !BILLED.test(work)) return succeed();
+      return backend.transact('jobs', job.key, (tx) => enqueue(tx, 'bill', { id }), succeed);
     });
   }
 
@@ -121,7 +129,8 @@ export class JobsRole implements Role {
   /** The orders whose jobs must still succeed. */
   get #open(): readonly string[] {
     return SHOPS.flatMap((shop) => truthOf(this.#parts.setting, shop).entries)
-      .flatMap((entry) => orderIn(entry)?.id ?? []).filter((id) => !this.#succeeded.has(id));
+      .flatMap((entry) => orderIn(entry)?.id ?? [])
+      .flatMap((id) => (BILLED.test(id) ? [id, `bill ${id}`] : id)).filter((id) => !this.#succeeded.has(id));
   }
 
   /** Meanwhile an operator tries the failed jobs again. */

@@ -1,12 +1,15 @@
 /** One backend process, with a real replica on its own disk, clock and network. */
 import { Guard } from '@oxbow/sdk/guard';
+import type { Tx } from '@oxbow/sdk/model';
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import { BackendSpace } from '../../../packages/sdk/src/features/backend/backend-space.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
+import { begin, reserveSpace } from '../../../packages/sdk/src/features/multi-space/transact.js';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { Violation } from '../checks/checkers.js';
 import { backendApp } from '../clients/app.js';
+import { spaceId } from '../clients/open-space.js';
 import { ProgramDisk } from '../clients/program-disk.js';
 import type { Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
@@ -75,6 +78,24 @@ export class SimBackend {
   mutate(space: string, name: string, args: unknown): void {
     if (this.process.isPaused) return;
     this.open(space, (_, replica) => replica.mutate(name, args, this.process.clock.now()));
+  }
+
+  /** `replica.transact` in one space. Calls `done` when the work is done, now or earlier. */
+  transact(name: string, id: string, fn: (tx: Tx<BackendApp>) => void, done: () => void): void {
+    const { process, host } = this;
+    const space = spaceId(name);
+    const replica = host?.machine.space(space);
+    if (host === undefined || replica === undefined) throw new Error(`${name} is not open`);
+    begin({
+      spaces: [space], replicaOf: () => replica, app: backendApp, user: this.name, clock: process.clock,
+      whenCurrent: (_, ready) => host.machine.read(space, process.bound(ready)),
+      reserve: (_, reserves) => reserveSpace(host.machine, space, reserves),
+    }, {
+      id,
+      fn: (tx) => fn(tx.in(name)),
+      onDone: process.bound(done),
+      onFailed: (error) => { throw new Violation('the work of `transact` is done', `${id}: ${String(error)}`); },
+    });
   }
 
   /** How many own updates wait for the server. */

@@ -100,8 +100,16 @@ const bugs: readonly ListedBug[] = [
     what: 'jobs from two spaces get the same key',
     faults: onlyBackends({ roles: ['jobs'] }, 80),
     file: `${folder}/rows/jobs.ts`,
-    find: 'do key = keyOf(`${space} ${tx.id()}`); while (tx.oxbowJob.has(key));',
+    find: 'do key = keyOf(nameJob?.(kind) ?? `${space} ${tx.id()}`); while (tx.oxbowJob.has(key));',
     put: 'key = tx.id();',
+  },
+  {
+    name: 'key-from-time',
+    what: 'a job of `transact` gets another key when the work is done again after a restore',
+    faults: { ...onlyBackends({ roles: ['jobs'] }), turmoilMs: 8_000, restore: { backupAtMs: 1_500, restoreAfterMs: 3_000, deaf: 0 } },
+    file: `${folder}/rows/jobs.ts`,
+    find: 'nameJob?.(kind) ?? ',
+    put: '',
   },
 ];
 

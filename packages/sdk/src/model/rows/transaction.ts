@@ -18,6 +18,11 @@ export interface Call {
   readonly update: Pick<Update, 'id' | 'at' | 'formerly'>;
   readonly user: string | null;
   readonly isBehind?: boolean | undefined;
+  /**
+   * Only in `transact`. Returns a name for the next job of this kind. Other work never gets that
+   * name, and the same work gets it again whenever it runs.
+   */
+  readonly nameJob?: (kind: string) => string;
 }
 
 /** Finds the transactions of other spaces that belong to the same execution. */

@@ -98,7 +98,7 @@ export function work<A extends AppDefinition, R>(
   // reason: any text can be a replica id.
   const update = { id: { replica: `transact/${id}` as ReplicaId, seq: 1 }, at };
   const others = new OtherSpaces({ home, rowsOf: (space) => rows.get(space) });
-  const transaction = new Transaction(reader, { update, user }, dev);
+  const transaction = new Transaction(reader, { update, user, nameJob: jobNames(home, id) }, dev);
   transaction.others = others;
   others.name(transaction, () => spaces, undefined);
   transaction.enter('writing');
@@ -115,6 +115,19 @@ export function work<A extends AppDefinition, R>(
       workIn(space, part, rows.get(space) ?? reader, isDeclined)),
   };
   return { result, args };
+}
+
+/**
+ * The home and the id identify the work. `tx.id()` would not do: it lacks the home, and it depends
+ * on the time, which is another one when the work is done again after a restore.
+ */
+function jobNames(home: SpaceId, id: string): (kind: string) => string {
+  const counts = new Map<string, number>();
+  return (kind) => {
+    const count = counts.get(kind) ?? 0;
+    counts.set(kind, count + 1);
+    return JSON.stringify([home, id, kind, count]);
+  };
 }
 
 function resultOf<A extends AppDefinition, R>(

@@ -134,11 +134,11 @@ export function enqueue(
   if (!isKind(kind) || Number.isNaN(dueAt)) {
     throw new OxbowError('bad-job', 'A job needs a kind of 1 to 64 characters. `at` must be a date.');
   }
-  const { space, serverContext, update } = callOf(tx);
+  const { space, serverContext, update, nameJob } = callOf(tx);
   // Each space numbers its updates by itself, so two homes can give the same `tx.id()`. And an
   // author has some influence on that id, so it must never replace another job.
   let key: string;
-  do key = keyOf(`${space} ${tx.id()}`); while (tx.oxbowJob.has(key));
+  do key = keyOf(nameJob?.(kind) ?? `${space} ${tx.id()}`); while (tx.oxbowJob.has(key));
   const state = dueAt === undefined ? 'ready' : 'planned';
   add(tx, { key, kind, state, dueAt: dueAt ?? serverContext?.serverNow ?? update.at }, args);
 }
