@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Transport } from '@oxbow/sdk';
 import { coordination, feed, type Change, type FeedCall, type FeedOptions } from '@oxbow/sdk/backend';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked, type AppDefinition } from '@oxbow/sdk/model';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer, silentLogger, type Claims, type OxbowServer } from '@oxbow/server';
 import { afterEach, beforeEach, expect, expectTypeOf, it } from 'vitest';
@@ -30,6 +30,10 @@ const appOf = (version: 1 | 2) => defineApp({
   },
   access: { from: (space) => space.split('/')[0] ?? space, right: (tx, user) => (tx.card.has(user) ? 'r' : undefined) },
 });
+/** Version 1 with one more table. */
+const withTags = defineApp({
+  name: 'cards', version: 1, tables: { ...appOf(1).tables, tag: table<Card>()({ key: 'id' }) }, mutations: coordination.mutations,
+});
 type CardChange = Change<ReturnType<typeof appOf>>;
 
 const WAIT = { timeout: 20_000, interval: 10 };
@@ -39,16 +43,17 @@ let node: OxbowServer;
 let rights: Record<string, Claims['spaces']>;
 let started: { close(): Promise<void> }[] = [];
 
-async function serve(version: 1 | 2, port = 0): Promise<void> {
-  const authorize = (user = '') => ({ user, spaces: rights[user] ?? { '*': 'all' as const } });
-  node = createServer({ app: appOf(version), data, port, auth: { authorize }, logger: silentLogger });
+async function serve(app: AppDefinition, port = 0): Promise<void> {
+  // A token is the name of its user. After a colon, it may have more.
+  const authorize = (token = '') => ({ user: token.replace(/:.*/, ''), spaces: rights[token] ?? { '*': 'all' as const } });
+  node = createServer({ app, data, port, auth: { authorize }, logger: silentLogger });
   ({ url } = await node.listen());
   started.push(node);
 }
 
 beforeEach(() => {
   [data, rights, started] = [mkdtempSync(join(tmpdir(), 'oxbow-feed-')), {}, []];
-  return serve(1);
+  return serve(appOf(1));
 });
 afterEach(async () => {
   for (const one of started.reverse()) await one.close();
@@ -57,14 +62,15 @@ afterEach(async () => {
 
 interface Backend {
   readonly user?: string;
+  readonly token?: () => string;
   readonly version?: 1 | 2;
   /** May change each frame that the server sends. */
   readonly hear?: (frame: string) => string;
 }
 
-async function connect({ user = 'boss', version = 1, hear = (frame) => frame }: Backend = {}) {
+async function connect({ user = 'boss', token, version = 1, hear = (frame) => frame }: Backend = {}) {
   const reports: string[] = [];
-  const direct = server(url, { token: user });
+  const direct = server(url, { token: token ?? user });
   const transport: Transport = {
     ...direct,
     connect: (events, address) => direct.connect({ ...events, received: (frame) => events.received(hear(frame)) }, address),
@@ -160,6 +166,40 @@ it('a feed hears only of spaces that its token or `access` lets it read, also af
   expect(reports).toEqual([]);
 });
 
+it('a feed gets a space that a new token adds, also if only its list of heads has that token', async () => {
+  const { put } = await connect();
+  await Promise.all([put('a', 1), put('b', 2)]);
+  rights['ann:old'] = { 'feeds/*': 'all', a: 'r' };
+  rights['ann:new'] = { ...rights['ann:old'], b: 'r' };
+  // The replica's link asks first, and the feed's own link second.
+  const tokens = ['ann:new', 'ann:old'];
+  const { lines, reports } = await follow({ token: () => tokens.shift() ?? 'ann:new' });
+  await expect.poll(() => lines.toSorted(), WAIT).toEqual(['restore a,b', 'rows a 1=x', 'rows b 2=x']);
+  expect(reports).toEqual([]);
+});
+
+it('a backend that knows a new table gets the rows that an older one has left out', async () => {
+  const port = node.address?.port;
+  await node.close();
+  await serve(withTags, port);
+  const replica = await openReplica({ app: withTags, storage: memory(), sync: [server(url, { token: 'boss' })] });
+  started.push(replica);
+  await replica.transact(['a'], { id: 'both' }, (tx) => {
+    tx.in('a').card.put({ id: 1, title: 'card' });
+    tx.in('a').tag.put({ id: 2, title: 'tag' });
+  });
+  const old = await follow();
+  await expect.poll(() => old.lines, WAIT).toEqual(['restore a', 'rows a 1=card']);
+  await old.close();
+  const tables: string[] = [];
+  const end = new AbortController();
+  await feed(replica, { name: 'test', spaces: '*', signal: end.signal }, (change) => {
+    if (change.kind === 'rows') tables.push(...change.rows.map((row) => row.table));
+    end.abort();
+  });
+  expect(tables.toSorted()).toEqual(['card', 'tag']);
+});
+
 it('after an update of the server, an old backend waits, and a new one gets migrated rows', async () => {
   const { put } = await connect();
   await Promise.all([put('busy', 1, 'one'), put('idle', 1, 'one')]);
@@ -167,7 +207,7 @@ it('after an update of the server, an old backend waits, and a new one gets migr
   await expect.poll(() => old.lines, WAIT).toHaveLength(3);
   const port = node.address?.port;
   await node.close();
-  await serve(2, port);
+  await serve(appOf(2), port);
   await (await connect({ version: 2 })).put('busy', 2, 'TWO');
   await expect.poll(() => old.reports, WAIT).toContain('app-outdated');
   await old.close();

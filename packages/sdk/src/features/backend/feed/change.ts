@@ -54,6 +54,10 @@ export type AnyChange = FeedChange<AnyWrite, AnyWrite>;
 const isFed = (app: AppDefinition, table: string): boolean =>
   app.shapes.has(table) && !Object.hasOwn(coordination.tables, table);
 
+/** The cursors pass the rows of all other tables, so they count only for these. */
+export const fedTables = (app: AppDefinition): string =>
+  [...app.shapes.keys()].filter((table) => isFed(app, table)).sort().join(' ');
+
 /** Undefined: these commits migrate the space, so the handler needs all rows. */
 export function commitsOf(
   app: AppDefinition, entries: readonly CommitEntry[],

@@ -18,10 +18,12 @@ export class Cursors {
   /** Set while an update is under way. */
   #waiting: (() => void)[] | undefined;
 
-  constructor(space: BackendSpace, lease: Lease) {
+  /** A stored round that names no tables is taken to have had `tables`. */
+  constructor(space: BackendSpace, lease: Lease, tables: string) {
     this.#space = space;
     this.#lease = lease;
-    this.round = space.query((tx) => tx.oxbowRound.get(ROUND_ID));
+    const stored = space.query((tx) => tx.oxbowRound.get(ROUND_ID));
+    this.round = stored && { tables, ...stored };
     for (let from: string | undefined = ''; from !== undefined;) {
       const first: string = from;
       const rows = space.query((tx) =>
@@ -44,7 +46,7 @@ export class Cursors {
     this.#unsaved.add(space);
   }
 
-  nextRound(round: Pick<RoundRow, 'history' | 'appVersion' | 'pattern'>): void {
+  nextRound(round: Omit<RoundRow, 'id' | 'number' | 'isBegun'>): void {
     for (const space of this.#csns.keys()) this.#unsaved.add(space);
     this.#csns.clear();
     this.round = { ...round, id: ROUND_ID, number: (this.round?.number ?? 0) + 1, isBegun: false };

@@ -13,7 +13,7 @@ import { HeadWatch, serverOutdated, type WatchHost } from '../../heads/head-watc
 import type { BackendSpace } from '../backend-space.js';
 import type { Lease } from '../locks/candidate.js';
 import { Timers } from '../timers.js';
-import { commitsOf, rowsOf, type AnyChange } from './change.js';
+import { commitsOf, fedTables, rowsOf, type AnyChange } from './change.js';
 import { Cursors } from './cursors.js';
 import { SpaceReader, type Read, type ReaderHost } from './space-reader.js';
 
@@ -46,6 +46,7 @@ export class Delivery {
   readonly #parts: DeliveryParts;
   readonly #lease: Lease;
   readonly #timers: Timers;
+  readonly #tables: string;
   readonly #cursors: Cursors;
   readonly #watch: HeadWatch;
   readonly #reader: SpaceReader;
@@ -61,6 +62,8 @@ export class Delivery {
   /** Failed attempts in a row, by space. Those of `onRestore` are under the empty name. */
   readonly #failures = new Map<string, number>();
   readonly #calls = new Set<Abort>();
+  /** The list of heads may come from a newer token than the one that the reader has shown. */
+  #mayReaderLag = false;
   #isRoundSpoiled = false;
   #isBeginning = false;
   #isTurnAsked = false;
@@ -73,11 +76,15 @@ export class Delivery {
     this.#parts = parts;
     this.#lease = lease;
     this.#timers = new Timers(space.clock);
-    this.#cursors = new Cursors(space, lease);
+    this.#tables = fedTables(host().config.app);
+    this.#cursors = new Cursors(space, lease, this.#tables);
     this.#reader = new SpaceReader(host());
     this.#watch = new HeadWatch({ host, clock: space.clock }, pattern, {
       changed: (changed) => this.#look(changed),
-      listed: () => this.#lookAtAll(),
+      listed: () => {
+        this.#mayReaderLag = true;
+        this.#lookAtAll();
+      },
     });
     this.#beat();
   }
@@ -161,14 +168,15 @@ export class Delivery {
 
   get #presentRound(): Parameters<Cursors['nextRound']>[0] {
     const { pattern, host } = this.#parts;
-    return { pattern, history: this.#watch.history, appVersion: host().config.app.version };
+    const appVersion = host().config.app.version;
+    return { pattern, appVersion, history: this.#watch.history, tables: this.#tables };
   }
 
   get #isRoundPresent(): boolean {
     const { round } = this.#cursors;
-    const { history, appVersion, pattern } = this.#presentRound;
+    const { history, appVersion, pattern, tables } = this.#presentRound;
     return round?.history === history && round.appVersion === appVersion &&
-      round.pattern === pattern && !this.#isRoundSpoiled;
+      round.pattern === pattern && round.tables === tables && !this.#isRoundSpoiled;
   }
 
   #beginRound(): void {
@@ -227,9 +235,16 @@ export class Delivery {
   }
 
   #onRefused(space: SpaceId, code: string, isPassing: boolean): void {
-    // The right has ended. If it returns, a new list or a commit makes the space due again.
-    if (code === 'forbidden' || code === 'access-ended') return this.#free(space);
-    const isQuiet = isPassing && (this.#failures.get(space) ?? 0) + 1 < PASSING_ATTEMPTS;
+    // Heads and rows come over two links, which get a new token at different times. So the space
+    // stays due. If the right has ended, the next list drops the head, and that ends the attempts.
+    const lacksRight = code === 'forbidden' || code === 'access-ended';
+    if (lacksRight && this.#mayReaderLag) {
+      this.#mayReaderLag = false;
+      this.#reader.renew();
+    }
+    const isEarly = (this.#failures.get(space) ?? 0) + 1 < PASSING_ATTEMPTS;
+    // After a row has ended the right, the next list may take a minute.
+    const isQuiet = code === 'access-ended' || (isEarly && (isPassing || lacksRight));
     this.#pause(space, isQuiet ? undefined : new OxbowError(
       'feed-unreadable', `The feed cannot read '${space}' (${code}), and tries again. Look up that code.`,
     ));

@@ -30,8 +30,8 @@ export interface FeedOptions {
   readonly spaces: string;
   /**
    * Called with the names of all spaces before the feed gives all rows again: at its first start,
-   * after a restore, and when `spaces` or the app's version has changed. Remove all other spaces
-   * from the copy.
+   * after a restore, and when `spaces`, the app's version or its set of tables has changed. Remove
+   * all other spaces from the copy.
    */
   readonly onRestore?: (spaces: readonly string[], call: FeedCall) => unknown;
   /** For how many spaces the handler runs at the same time, up to 256. Default: 8. */

@@ -114,6 +114,11 @@ export class SpaceReader {
     this.#live?.exchanges.open(space, { holder, wants: 'all' });
   }
 
+  /** Connects again with a fresh token. The reads that are under way go on there. */
+  renew(): void {
+    if (this.#live !== undefined) this.#sessions.byLink(this.#live.link)?.renew(this.#now);
+  }
+
   /** No `done` is called after this. */
   stop(): void {
     this.#isStopped = true;
