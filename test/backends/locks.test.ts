@@ -66,6 +66,34 @@ test('a holder that is cut off loses its lock, and the server refuses its late w
   expect(first.conflicts).toEqual([]);
 });
 
+/** Whether a waiter that leaves at once would have got the lock. */
+async function isFree(space: Space<typeof app>): Promise<boolean> {
+  await space.mutate.oxbowTake({ id: 'brief', name: 'billing', leaseMs: 600_000, label: 'brief' }).until('committed');
+  const holder = space.query((tx) => holderOf(tx, 'billing'));
+  await space.mutate.oxbowLeave({ id: 'brief' }).until('committed');
+  return holder?.label === 'brief';
+}
+
+test('a dead holder loses its lock to waiters that give up at once', async () => {
+  const [a, b] = [await signIn('a'), await signIn('b')];
+  const space = await b.open('brief');
+  const { lock } = await hold(await a.open('brief'), { leaseMs: 400 });
+  a.goOffline();
+  await expect.poll(() => isFree(space), { ...SOON, timeout: 10_000 }).toBe(true);
+  expect(lock.isHeld).toBe(false);
+});
+
+test('a lease that another server has renewed counts anew', async () => {
+  const replica = await signIn('a');
+  const space = await replica.open('clocks');
+  await space.mutate.oxbowTake({ id: 'held', name: 'billing', leaseMs: 600_000, label: null }).until('committed');
+  const since = () => space.query((tx) => tx.oxbowCount.get('held')?.since);
+  const run = since()?.run;
+  await replica.transact(['clocks'], { id: 'elsewhere' }, (tx) =>
+    tx.in('clocks').oxbowCount.update('held', { since: { run: 'another', ms: -1e9 } }));
+  expect([await isFree(space), since()?.run]).toEqual([false, run]);
+});
+
 test('a signal ends the wait, and leaves no ticket behind', async () => {
   const space = await (await signIn('a')).open('signal');
   await hold(space);

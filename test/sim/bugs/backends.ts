@@ -56,6 +56,14 @@ const bugs: readonly ListedBug[] = [
     put: '} else {',
   },
   {
+    name: 'expiry-too-early',
+    what: 'the server evicts a ticket before its lease is over',
+    faults: onlyBackends({ partitionEveryMs: 3_000 }),
+    file: `${folder}/rows/tickets.ts`,
+    find: 'const LEASES_TO_EXPIRE = 1.1;',
+    put: 'const LEASES_TO_EXPIRE = 0.5;',
+  },
+  {
     name: 'write-not-fenced',
     what: 'the server accepts a guarded write whose ticket is gone',
     faults: onlyBackends({ freezeEveryMs: 2_000 }),

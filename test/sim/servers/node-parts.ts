@@ -36,7 +36,11 @@ export function nodePartsOf(
   { world, swarm, rights, certifier, files, keepOf }: Setting, process: Process, version: Version,
   logged: (event: string, fields: Readonly<Record<string, unknown>>) => void,
 ): NodeParts {
-  const { name, clock } = process;
+  const { name } = process;
+  const run = `${name} ${world.now}`;
+  // As on a real machine, the clocks of two runs have nothing to do with each other.
+  const startMs = process.monotonic();
+  const clock = { ...process.clock, uptime: () => ({ run, ms: Math.floor(process.monotonic() - startMs) }) };
   const tokenMs = tokenMsOf(swarm);
   return {
     name, app: appOf(swarm, version), dev: true, clock, certifier, files: files()?.driversOf(process),

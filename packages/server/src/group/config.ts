@@ -3,6 +3,7 @@ import type { AppDefinition } from '@oxbow/sdk/model';
 import type { SpaceId, Ticket } from '@oxbow/sdk/protocol';
 import type { AsApp } from '../space/actor.js';
 import type { Grant } from '../space/file-orders.js';
+import type { Uptime } from '../space/server-context.js';
 import type { NodeBudgets } from './budgets.js';
 import type { Certifier } from '../clients/certifier.js';
 import type { Share } from '../cluster/placement/space-hash.js';
@@ -52,6 +53,8 @@ export interface NodeConfig {
   readonly hasPassed?: (timestampUs: number) => boolean | undefined;
   /** See `HostClock.date`. Default: the time of the turn. */
   readonly date?: (() => number) | undefined;
+  /** See `HostClock.uptime`. */
+  readonly uptime?: Uptime | undefined;
   /** See `CommitLog.awaitsTime`. Default: never. */
   readonly awaitsTime?: () => boolean;
   /** See `CommitLog.isDateAhead`. Default: never. */

@@ -180,7 +180,7 @@ export class Group {
     this.spaces = new SpaceDirectory(node, {
       access: rule && { rule, executed: (space, entry) => this.watches?.executed(space, entry) },
       app, dev, limits, ...(dev ? { guard } : {}), ...(asApp === undefined ? {} : { asApp }),
-      timestamp: () => config.timestamp?.(0), date: config.date,
+      timestamp: () => config.timestamp?.(0), date: config.date, uptime: config.uptime,
       neighbours: {
         actorOf: (space, evenHeld) => {
           const actor = !evenHeld && this.#isBarred(space) ? undefined : this.spaces.actor(space);

@@ -392,7 +392,7 @@ export class GroupHost {
       hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
       tickets: this.#parts.tickets,
       withinTime: this.#parts.withinTime,
-      date: this.#parts.clock.date, share: this.#parts.share,
+      date: this.#parts.clock.date, uptime: this.#parts.clock.uptime, share: this.#parts.share,
       awaitsTime: () => this.#parts.log.awaitsTime?.() === true,
       isDateAhead: () => this.#parts.log.isDateAhead?.() === true,
       lacksTime: () => this.#parts.log.lacksTime?.() === true,

@@ -35,7 +35,7 @@ import { birthEffects, isAhead, LIFT, LIFTER, pieces } from './lift.js';
 import { Outcomes, OUTCOMES } from './outcomes.js';
 import { PART } from './part-entry.js';
 import { Reissued } from './reissued.js';
-import { serverContext } from './server-context.js';
+import { serverContext, type Uptime } from './server-context.js';
 import { FILES, SpaceFiles } from './space-files.js';
 import { LEDGER_LINE_BYTES, SpaceSize } from './space-size.js';
 import type { SizeBounds } from './space-size.js';
@@ -177,6 +177,8 @@ export interface ActorConfig {
   readonly timestamp?: () => number | undefined;
   /** See `NodeConfig.date`. */
   readonly date?: (() => number) | undefined;
+  /** See `NodeConfig.uptime`. */
+  readonly uptime?: Uptime | undefined;
   /** If this is undefined, updates can write to this space only. */
   readonly neighbours?: Neighbours;
   /** Undefined: the app has no `access`. `executed` is called after each commit. */
@@ -1029,10 +1031,10 @@ export class SpaceActor {
     const parsed = isTransact ? undefined : guard?.parse(update);
     const invocation = {
       update, user, side, dev, refusal, others, guard, parsed, space: this.space,
-      serverContext: app.definitions.get(update.name)?.server && serverContext(
-        this.space, author.payload, this.atOf(this.#config.date?.() ?? now),
-        hasAll?.(this.space) === true,
-      ),
+      serverContext: app.definitions.get(update.name)?.server && serverContext({
+        space: this.space, serverNow: this.atOf(this.#config.date?.() ?? now),
+        isBackend: hasAll?.(this.space) === true, uptime: this.#config.uptime?.(),
+      }, author.payload),
     } as const;
     const asked = isTransact ? transactApp(app) : app;
     const ran = execute(asked, this.#tables, invocation);

@@ -1,16 +1,20 @@
 /** What the app's `server` rules learn about an update, besides its arguments and the rows. */
 import { freezeValue, type ServerContext } from '@oxbow/sdk/model';
 
+/** Reads the monotonic clock. */
+export type Uptime = () => ServerContext['uptime'];
+
 /**
  * `payload` is parsed when a rule first asks for the claims. So other rules do not pay for it, and
  * claims that are nested too deeply fail that rule instead of the server.
  */
 export function serverContext(
-  space: string, payload: string | undefined, serverNow: number, isBackend: boolean,
+  { space, serverNow, isBackend, uptime }: Omit<ServerContext, 'claims'>,
+  payload: string | undefined,
 ): ServerContext {
   let claims: ServerContext['claims'];
   return {
-    space, serverNow, isBackend,
+    space, serverNow, isBackend, uptime,
     get claims() {
       if (payload === undefined) return undefined;
       // reason: the verifier has made this text from an object.

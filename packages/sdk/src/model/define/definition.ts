@@ -43,6 +43,11 @@ export interface ServerContext extends MutationContext {
   readonly serverNow: number;
   /** True if the author's token has the right `all` to the home. */
   readonly isBackend: boolean;
+  /**
+   * The server's monotonic clock, which no change of the date moves. Compare two values of `ms`
+   * only if their `run` is the same: it differs between nodes, and after a restart.
+   */
+  readonly uptime?: { readonly run: string; readonly ms: number } | undefined;
 }
 
 /**

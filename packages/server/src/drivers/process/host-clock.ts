@@ -2,6 +2,7 @@
  * The clock and the timers of the server. In the simulation, another object with virtual time takes
  * their place.
  */
+import type { Uptime } from '../../space/server-context.js';
 import { afterTurnEnd, atTurnEnd } from './turn-end.js';
 
 export interface HostClock {
@@ -12,6 +13,8 @@ export interface HostClock {
    * Default: `now`.
    */
   readonly date?: () => number;
+  /** For `ServerContext.uptime`. Default: rules get none. */
+  readonly uptime?: Uptime;
   /** Runs `task` once, at or after `now() + delayMs`. Returns a function that cancels it. */
   after(delayMs: number, task: () => void): () => void;
   /**

@@ -4,8 +4,11 @@ import type { HostClock } from '../../drivers/process/host-clock.js';
 /** Timers take delays of at most 31 bits. A longer one would fire at once. */
 const TIMER_MS_MAX = 0x7fff_ffff;
 
+const run = `${Date.now()} ${Math.random()}`;
+
 export const pageClock: HostClock = {
   now: () => Date.now(),
+  uptime: () => ({ run, ms: Math.floor(performance.now()) }),
   after(delayMs, task) {
     const timer = setTimeout(task, Math.min(Math.max(0, delayMs), TIMER_MS_MAX));
     return () => clearTimeout(timer);

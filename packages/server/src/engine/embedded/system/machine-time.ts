@@ -1,4 +1,5 @@
 /** Connects the time that a server keeps without other nodes with the clocks of its machine. */
+import { randomUUID } from 'node:crypto';
 import { systemClock, type HostClock } from '../../../drivers/process/host-clock.js';
 import type { Logger } from '../../../drivers/process/log.js';
 import { sleepMeter, sleepWatch } from '../../../drivers/process/sleep-watch.js';
@@ -9,7 +10,7 @@ import { loneDateWrong, wentBack } from './wrong-date.js';
 
 const US = 1_000;
 
-/** The clock of the system, with `HostClock.date`. */
+/** The clock of the system, with `HostClock.date` and `HostClock.uptime`. */
 export function datedClock(): HostClock {
   const [hasSlept, measureSleep] = [sleepWatch(), sleepMeter()];
   const steady = new SteadyDate(timeLimits, systemClock.now() * US, performance.now() * US);
@@ -18,7 +19,8 @@ export function datedClock(): HostClock {
     if (hasSlept()) asleepMs = measureSleep();
     return steady.read(systemClock.now() * US, (performance.now() + asleepMs) * US) / US;
   };
-  return { ...systemClock, date };
+  const run = randomUUID();
+  return { ...systemClock, date, uptime: () => ({ run, ms: Math.floor(performance.now()) }) };
 }
 
 /** The time of a server that runs alone. */
