@@ -1,4 +1,5 @@
 /** `enqueue` and `work` against a real server. */
+import { setTimeout } from 'node:timers/promises';
 import {
   discard, enqueue, failedJobs, holderOf, retry, work,
   type Handler, type Job, type ScheduledRun, type WorkOptions,
@@ -195,6 +196,61 @@ test('a job whose process ends in its last attempt is given up', async () => {
   await expect.poll(() => next.query(failedJobs), SOON).toMatchObject([{ error: { code: 'job-interrupted' } }]);
   await stop();
   expect(poison).not.toHaveBeenCalled();
+});
+
+test('a job that crashes its process does not use up the attempts of the jobs beside it', async () => {
+  const shop = await signIn('backend');
+  const space = await shop.open('crashes');
+  await shop.transact(['crashes'], { id: 'jobs' }, (tx) => {
+    for (const kind of ['poison', 'mail', 'mail', 'mail']) enqueue(tx.in('crashes'), kind);
+  });
+  // An earlier failure must not hide the crash.
+  await shop.transact(['crashes'], { id: 'failed' }, (tx) => {
+    const { oxbowJob } = tx.in('crashes');
+    for (const { key } of oxbowJob.all()) oxbowJob.update(key, { state: 'tried', attempts: 1, error: { code: 'job-failed', message: '' } });
+  });
+  const sent = new Set<string>();
+  const options = { attempts: 4, pauseMs: 1 };
+  for (let crashes = 0; crashes < 3; crashes++) {
+    const backend = await signIn('backend');
+    await expect(work(await backend.open('crashes'), {
+      poison: () => backend.close().then(never),
+      mail: (_, { key, signal }) => setTimeout(10, undefined, { signal }).then(() => sent.add(key)),
+    }, options)).rejects.toMatchObject({ code: 'replica-closed' });
+    for (const { id } of await space.read((tx) => tx.oxbowTicket.all())) space.mutate.oxbowLeave({ id });
+  }
+  const stop = start(space, { mail: (_, { key }) => sent.add(key) }, options);
+  await expect.poll(() => space.query((tx) => tx.oxbowJob.all().map(({ kind, state }) => `${kind} ${state}`)), SOON).toEqual(['poison spent']);
+  await stop();
+  expect(sent.size).toBe(3);
+});
+
+test('an attempt that fails because its lock has ended counts as interrupted', async () => {
+  const space = await open('deposed');
+  space.mutate.add({ kind: 'mail' });
+  const stop = start(space, {
+    mail: (_, { lock, signal }) => {
+      space.mutate.oxbowLeave({ id: lock.ticket });
+      return setTimeout(600_000, undefined, { signal });
+    },
+  }, { attempts: 1 });
+  await expect.poll(() => space.query(failedJobs), SOON).toMatchObject([{ error: { code: 'job-interrupted' } }]);
+  await stop();
+});
+
+test('a retry does not overtake a job that was due before it', async () => {
+  const replica = await signIn('backend');
+  await replica.transact(['order'], { id: 'jobs' }, (tx) => {
+    const jobs = [['tried', 4], ['ready', 2], ['planned', 3], ['tried', 1], ['ready', 5]] as const;
+    for (const [state, dueAt] of jobs) {
+      tx.in('order').oxbowJob.put({ key: `${dueAt}`, kind: 'a', state, dueAt, attempts: 0, error: { code: 'job-failed', message: '' } });
+    }
+  });
+  const keys: string[] = [];
+  const stop = start(await replica.open('order'), { a: (_, { key }) => keys.push(key) }, { atOnce: 1 });
+  await expect.poll(() => keys.length, SOON).toBe(5);
+  await stop();
+  expect(keys.join()).toBe('1,2,3,4,5');
 });
 
 test('two backends with one schedule make one job for all the runs that were missed', async () => {

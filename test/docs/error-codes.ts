@@ -311,8 +311,8 @@ export const errors: readonly CodeGroup[] = [
         'Add the handler to `work` in all backends.',
       ],
       'job-interrupted': [
-        'The process ended or lost its lock during the last attempt of a job. The job may have done its work.',
-        'Look whether the job crashes or blocks its process. Then `retry` or `discard` it.',
+        'The process ended or lost its lock during an attempt of a job. The job may have done its work.',
+        'Look whether the job crashes or blocks its process. If it was given up, `retry` or `discard` it.',
       ],
       'job-not-failed': [
         'The server has rejected `retry` or `discard`, because the space has no failed job with this key. The call resolves with false.',

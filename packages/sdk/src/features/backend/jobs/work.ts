@@ -50,10 +50,10 @@ export interface WorkOptions {
 
 /**
  * Runs the jobs of a space until `signal` aborts. Call it in any number of processes: one of them
- * works, and the others stand by. A job runs at least once, in no promised order. Failed attempts
- * go to `onReport` as `job-failed`, `job-timeout`, `job-unknown` or `job-interrupted`, and stop
- * nothing else. Errors: `backends-only`, `coordination-missing`, `bad-argument`, `bad-schedule`,
- * `space-not-open`, `replica-closed`.
+ * works, and the others stand by. A job runs at least once, and the longest due begins first.
+ * Failed attempts go to `onReport` as `job-failed`, `job-timeout`, `job-unknown` or
+ * `job-interrupted`, and stop nothing else. Errors: `backends-only`, `coordination-missing`,
+ * `bad-argument`, `bad-schedule`, `space-not-open`, `replica-closed`.
  *
  * @example
  * await work(await replica.open('jobs/mail'), {

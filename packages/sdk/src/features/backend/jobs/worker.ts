@@ -17,10 +17,10 @@ import { Candidate, type Lease } from '../locks/candidate.js';
 import type { Attempt, Failure, JobRow } from '../rows/jobs.js';
 import { LOCK_LOST } from '../rows/tickets.js';
 import { Timers } from '../timers.js';
+import { DueJobs, INTERRUPTED, PAUSE_MS_MAX, type Company } from './due-jobs.js';
 import type { Timetable } from './timetable.js';
 
 export const JOBS_LOCK = 'jobs';
-const PAUSE_MS_MAX = 3_600_000;
 const TIMEOUT_MS_MAX = 7 * 86_400_000;
 const AT_ONCE_MAX = 1_000;
 const MESSAGE_CHARS_MAX = 500;
@@ -64,10 +64,11 @@ export class Worker {
   readonly #events: WorkerEvents;
   readonly #random: () => number;
   readonly #timers: Timers;
+  readonly #dueJobs: DueJobs;
   readonly #candidate: Candidate;
   readonly #unsubscribe: () => void;
   /** The jobs that must not be picked: from their pick until their end is committed. */
-  readonly #busy = new Set<string>();
+  readonly #busy = new Map<string, Company>();
   readonly #running = new Map<string, Abort>();
   readonly #busyTimetables = new Set<Timetable>();
   readonly #done: string[] = [];
@@ -92,6 +93,7 @@ export class Worker {
     this.#events = events;
     this.#random = seededRandom(space.entropy.seed());
     this.#timers = new Timers(space.clock);
+    this.#dueJobs = new DueJobs(attempts);
     this.#candidate = new Candidate(space, { name: JOBS_LOCK, leaseMs, label }, {
       elected: (lease) => {
         this.#lease = lease;
@@ -181,28 +183,12 @@ export class Worker {
   #pick(lease: Lease, now: number): number {
     const room = this.#options.atOnce - this.#running.size - this.#beginning;
     if (room <= 0) return Infinity;
-    const due: JobRow[] = [];
-    let wakeAt = Infinity;
-    const take = (jobs: Iterable<JobRow>, until: number): void => {
-      for (const job of jobs) {
-        if (this.#busy.has(job.key)) continue;
-        if (job.dueAt > until) wakeAt = Math.min(wakeAt, job.dueAt);
-        if (job.dueAt > until || due.length === room) return;
-        due.push(job);
-      }
-    };
-    this.#space.query((tx) => {
-      const byDue = tx.oxbowJob.index('byDue');
-      take(byDue.get('planned'), now);
-      take(byDue.get('tried'), now);
-      // No pause is that long, so a worker with a wrong date has written these.
-      take(byDue.get('tried').from(['tried', now + 2 * PAUSE_MS_MAX]), Infinity);
-      take(byDue.get('ready'), Infinity);
-    });
+    const { picked, wakeAt } = this.#space.query((tx) =>
+      this.#dueJobs.pick(tx, { busy: this.#busy, room, now }));
     const jobs: Attempt[] = [];
-    for (const job of due) {
+    for (const { job, company } of picked) {
       const { key, attempts } = job;
-      this.#busy.add(key);
+      this.#busy.set(key, company);
       if (attempts >= this.#options.attempts) this.#fail(job, interrupted(job));
       else jobs.push({ key, attempt: attempts + 1, dueAt: now + this.#pauseAfter(attempts + 1) });
     }
@@ -235,7 +221,8 @@ export class Worker {
       cancel();
       this.#running.delete(key);
       if (error === undefined) this.#done.push(key);
-      else this.#fail(job, error);
+      // Another job may have blocked the thread, and so ended the lease.
+      else this.#fail(job, lease.isHeld ? error : interrupted(job, error));
       this.#turnSoon();
     };
     const cancel = this.#timers.after(timeoutMs, () => {
@@ -305,6 +292,7 @@ export class Worker {
   }
 }
 
-const interrupted = ({ kind }: JobRow): OxbowError => new OxbowError(
-  'job-interrupted', `The process that ran the job '${kind}' ended or lost its lock. The job may be the cause.`,
+const interrupted = ({ kind }: JobRow, cause?: OxbowError): OxbowError => new OxbowError(
+  INTERRUPTED, `The process that ran the job '${kind}' ended or lost its lock. The job may be the cause.`,
+  { cause },
 );

@@ -28,6 +28,7 @@ export interface JobRow {
   readonly state: 'ready' | 'planned' | 'tried' | 'spent';
   readonly dueAt: number;
   readonly attempts: number;
+  /** Each attempt clears it. So a `tried` job without one still runs, or was interrupted. */
   readonly error: JobError | null;
 }
 
@@ -75,7 +76,7 @@ export const jobMutations = {
     for (const { key, attempt, dueAt } of jobs) {
       const job = tx.oxbowJob.get(key);
       if (job?.attempts !== attempt - 1 || job.state === 'spent') continue;
-      tx.oxbowJob.put({ ...job, state: 'tried', attempts: attempt, dueAt });
+      tx.oxbowJob.put({ ...job, state: 'tried', attempts: attempt, dueAt, error: null });
     }
     return undefined;
   }),
@@ -151,7 +152,7 @@ export interface FailedJob {
   readonly attempts: number;
   /** When it was given up, in ms since 1970. */
   readonly failedAt: number;
-  /** Why the last attempt failed. If the space was full: an earlier error, or null. */
+  /** Why the last attempt failed. Null if the space was full. */
   readonly error: JobError | null;
 }
 
