@@ -601,7 +601,8 @@ implements SessionOwner, SyncLinkOwner {
     }
   }
 
-  onAccessEnded(open: OpenSpace): void {
+  onAccessEnded(open: OpenSpace, history = ''): void {
+    open.replica.doubtOwnCommits(history);
     this.dropRows(open);
   }
 

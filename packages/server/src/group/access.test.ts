@@ -50,6 +50,12 @@ describe('reading with the right ask', () => {
     expect(ann.all('fail')).toMatchObject([{ code: 'access-ended', space: MONTH }]);
   });
 
+  it('names its history in the refusal, so that a device notices a restore', () => {
+    const { server, ann } = siteWithAnn();
+    const [opened] = server.client('r2', 'boss').open(MONTH).all('opened');
+    expect(ann.open(MONTH).all('fail')).toMatchObject([{ history: opened?.summary.history ?? 'none' }]);
+  });
+
   it('opens nothing on an app without access', () => {
     expect(new TestServer().start().client('r1', 'ann', ASKS).open(MONTH).fails).toEqual(['forbidden']);
   });

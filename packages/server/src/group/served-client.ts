@@ -461,10 +461,14 @@ export class ServedClient implements ClientHandler, PastReader {
   #deny(space: SpaceId): void {
     if (this.#denied.has(space)) return;
     this.#close(space);
+    const message = `The app gives you no right to read '${space}'. Ask a member to invite you.`;
+    this.#tellEnded(space, message);
+  }
+
+  #tellEnded(space: SpaceId, message: string): void {
     this.#noteDenied(space);
     this.#note('access-ended', { space });
-    const message = `The app gives you no right to read '${space}'. Ask a member to invite you.`;
-    this.#exchanges.refuse(space, 'access-ended', message);
+    this.#exchanges.refuse(space, RIGHT_ENDED.code, message, undefined, this.#node.config.history);
   }
 
   #noteDenied(space: SpaceId): void {
@@ -490,9 +494,7 @@ export class ServedClient implements ClientHandler, PastReader {
         this.#exchanges.refuse(space, 'access-granted', `Your right to '${space}' has changed.`, 0);
       } else if (mayGiveRead(space, before)) {
         this.#leave(space);
-        this.#noteDenied(space);
-        this.#note('access-ended', { space });
-        this.#exchanges.refuse(space, RIGHT_ENDED.code, RIGHT_ENDED.message);
+        this.#tellEnded(space, RIGHT_ENDED.message);
       }
     }
   }

@@ -223,6 +223,51 @@ describe('when the right to read ends', () => {
     expect([lives[1]?.get(), ids(await third.open()), reports]).toEqual([all, all, []]);
   });
 
+  describe('by a restore', () => {
+    /** The backup has the update `before`, and lacks `after` and the user's right. */
+    async function restored() {
+      const all = world();
+      const { server, pass } = all;
+      await all.fill('room');
+      const { tab, disk } = all.device();
+      const [keeper, other] = [await tab(), await tab()];
+      await keeper.put('before');
+      await other.put('after');
+      keeper.host.goOffline();
+      await pass();
+      server.space('room').primary.rollBack(2, server.history = 'two');
+      server.deny('room');
+      keeper.host.goOnline();
+      await pass();
+      expect(ids(await other.open())).toEqual([]);
+      expect(await disk()).not.toMatch('secret');
+      return { ...all, tab, disk, keeper, other };
+    }
+
+    it.each([0, 1, 2])('own commits that are lost become conflicts when it returns (%i tabs end before)', async (ending) => {
+      const { server, pass, reports, tab, disk, keeper, other } = await restored();
+      for (const one of [keeper, other].slice(0, ending)) await one.end();
+      await pass(500);
+      const room = await (await tab()).open();
+      expect(room.conflicts()).toEqual([]);
+      server.grant('room');
+      await pass(500);
+      expect(room.conflicts()).toMatchObject([{ args: { id: 'after' }, outcome: { kind: 'rolled-back' } }]);
+      expect([ids(room), reports]).toEqual([['before', 'theirs'], []]);
+      expect(await disk()).not.toMatch('doubted');
+    });
+
+    it('the space counts as stored until the app forgets these commits', async () => {
+      const { tab, disk, keeper, other } = await restored();
+      for (const one of [other, keeper]) await one.end();
+      const next = await tab();
+      expect(await next.stored()).toEqual(['room']);
+      await next.forget();
+      expect(await next.stored()).toEqual([]);
+      expect(await disk()).not.toMatch(/before|after/);
+    });
+  });
+
   it.each(['forbidden', 'access-failed'])('%s deletes nothing', async (code) => {
     const { device, fill, server, pass } = world();
     await fill('room');

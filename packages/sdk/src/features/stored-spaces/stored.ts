@@ -8,7 +8,9 @@ import type { AppDefinition } from '../../model/index.js';
 import { isDroppedHistory, isSpaceId, type SpaceId } from '../../protocol/index.js';
 import type { SpaceHead } from '../../replica/disk/changes.js';
 import type { WrittenHead } from '../../replica/disk/layout.js';
-import { conflictPrefix, headKey, spaceOfKey, unsealed } from '../../replica/disk/store-keys.js';
+import {
+  conflictPrefix, doubtedPrefix, headKey, spaceOfKey, unsealed,
+} from '../../replica/disk/store-keys.js';
 
 export const hasRows = ({ history, csn }: SpaceHead): boolean =>
   csn > 0 && !isDroppedHistory(history);
@@ -28,7 +30,8 @@ export function stored<A extends AppDefinition>(host: ReplicaHost<A>, done: Done
         const names = new Set([...waiting.value, ...meta.value.flatMap(spaceWithData)]);
         // Memory is ahead of the disk, unless the space is still on its way from another tab.
         for (const { space, replica } of host.machine.spaces.values()) {
-          const hasData = replica.tentative.length + replica.conflicts().length > 0;
+          const hasData = [replica.tentative, replica.conflicts(), replica.insides.state.doubted]
+            .some(({ length }) => length > 0);
           if (hasData || hasRows(replica.head)) names.add(space);
           else if (replica.isKeeper || replica.csn > 0) names.delete(space);
         }
@@ -38,11 +41,13 @@ export function stored<A extends AppDefinition>(host: ReplicaHost<A>, done: Done
   });
 }
 
-/** The space of a record in `meta`, if the record shows that there are rows or conflicts. */
+/** The space of a record in `meta`, if the record shows that it has data. */
 function spaceWithData([key, record]: readonly [string, string]): SpaceId | [] {
   const space = spaceOfKey(key);
   if (!isSpaceId(space)) return [];
-  if (key !== headKey(space)) return key.startsWith(conflictPrefix(space)) ? space : [];
+  if (key !== headKey(space)) {
+    return [conflictPrefix, doubtedPrefix].some((of) => key.startsWith(of(space))) ? space : [];
+  }
   const text = unsealed(record);
   // reason: the checksum shows that layout.ts has written this text.
   return text === undefined || hasRows((JSON.parse(text) as WrittenHead).head) ? space : [];

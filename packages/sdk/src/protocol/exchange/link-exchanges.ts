@@ -121,11 +121,11 @@ export class LinkExchanges {
   }
 
   /** Refuses a space that the peer asked for, or ends one that is open, and tells the peer why. */
-  refuse(space: SpaceId, code: string, message: string, retryMs?: number): void {
+  refuse(space: SpaceId, code: string, message: string, retryMs?: number, history?: string): void {
     const exchange = this.#exchanges.get(space);
     if (exchange !== undefined) this.#forget(exchange);
     this.#asked.delete(space);
-    const fail: SpaceFail = { kind: 'fail', space, code, message };
+    const fail: SpaceFail = { kind: 'fail', space, code, message, ...(history && { history }) };
     this.#send(retryMs === undefined ? fail : { ...fail, retryMs });
   }
 

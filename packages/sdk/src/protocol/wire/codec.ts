@@ -287,6 +287,7 @@ function readFail(fields: Fields): Fail {
     ...(fields.space === undefined ? {} : { space: spaceId(fields.space, 'space') }),
     ...(fields.sendingOnly === true ? { sendingOnly: true } : {}),
     ...(fields.redirect === undefined ? {} : { redirect: linkUrl(fields.redirect, 'redirect') }),
+    ...(fields.history === undefined ? {} : { history: history(fields.history, 'history') }),
   };
   if (fields.retryMs === undefined) return fail;
   return { ...fail, retryMs: integer(fields.retryMs, 'retryMs') };

@@ -238,6 +238,11 @@ export interface Fail {
    * waiting.
    */
   readonly redirect?: string;
+  /**
+   * With `access-ended`: the history of the server. A receiver with another history learns that a
+   * restore may have taken back its commits, too. Older servers leave it out.
+   */
+  readonly history?: string;
 }
 /**
  * "Up to which csn must I read, to see everything that was acknowledged to anybody before I asked?"

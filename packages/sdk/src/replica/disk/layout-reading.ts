@@ -21,8 +21,8 @@ import {
 import { pageEndOf, withPageEnds, type PageEnd } from './page-ends.js';
 import { PageMap, readPage, undamaged, type PageSlot, type ReadPage } from './pages.js';
 import {
-  conflictPrefix, headKey, isKeyOfExtension, pageEndsKey, pageKey, pagesKey, replicaOfKey,
-  undoPrefix, unsealed, type StoredRecords,
+  conflictPrefix, doubtedPrefix, headKey, isKeyOfExtension, pageEndsKey, pageKey, pagesKey,
+  replicaOfKey, undoPrefix, unsealed, type StoredRecords,
 } from './store-keys.js';
 import { UpdatePacks } from './update-packs.js';
 
@@ -105,6 +105,7 @@ class Reading {
     const updates = this.#readUpdates(written?.head);
     const conflicts = this.#readMeta(conflictPrefix(this.#space), readConflict);
     const undos = this.#readMeta(undoPrefix(this.#space), readUndo);
+    const doubted = this.#readMeta(doubtedPrefix(this.#space), decodeEntry);
     const base = written && this.#readBase(written.head, meta.get(pagesKey(this.#space)));
     const head = written && base ? written.head : this.#headWithoutBase(written?.head, updates);
     if (base === undefined) this.#dropBase();
@@ -130,7 +131,7 @@ class Reading {
     }, this.#options.bounds);
     if (pageEnds !== ends) layout.pageEndsChanged(pageEnds);
     const stored: StoredReplicaSpace = {
-      head: present, issued, issuedBySeat, pageEnds, conflicts, undos, ...committed,
+      head: present, issued, issuedBySeat, pageEnds, conflicts, undos, doubted, ...committed,
       updates: updates.map(({ own: _own, ...update }) => update),
     };
     return { stored, layout, damage: this.#damage(base === undefined) };

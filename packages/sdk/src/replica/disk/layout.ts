@@ -19,7 +19,7 @@ import {
 import * as limits from '../../protocol/data/limits.js';
 import { PAGE_BOUNDS } from '../../protocol/wire/page.js';
 import type { PageBounds } from '../../protocol/wire/page.js';
-import { rowLines } from '../../protocol/wire/record-codec.js';
+import { entryTextAlone, rowLines } from '../../protocol/wire/record-codec.js';
 import type { ReplicaChanges, SpaceHead, StoredUpdate } from './changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import { conflictText, undoText } from '../outcomes/conflict-text.js';
@@ -28,7 +28,7 @@ import type { EntryPacks } from './entry-packs.js';
 import type { PageEnd } from './page-ends.js';
 import { pageRecord, slotOfPage, type PageMap, type PageSlot } from './pages.js';
 import {
-  conflictKey, headKey, pageEndsKey, pageKey, pagesKey, sealed, undoKey,
+  conflictKey, doubtedKey, headKey, pageEndsKey, pageKey, pagesKey, sealed, undoKey,
 } from './store-keys.js';
 import type { UndoRecord, Undos } from '../outcomes/undo.js';
 import type { UpdatePacks } from './update-packs.js';
@@ -53,7 +53,11 @@ export interface Content {
   readonly tentative: readonly Update[];
   snapshot(): BaseSnapshot;
   conflicts(): readonly ConflictRecord[];
-  readonly insides: { readonly state: { readonly undos: Pick<Undos, 'list'> } };
+  readonly insides: {
+    readonly state: {
+      readonly undos: Pick<Undos, 'list'>; readonly doubted?: readonly CommitEntry[];
+    };
+  };
 }
 
 /** The records on disk, as `readSpace` (layout-reading.ts) found them. */
@@ -277,6 +281,13 @@ export class SpaceLayout implements ReplicaChanges {
     this.#set('meta', undoKey(this.#space, id));
   }
 
+  doubtedReplaced(former: readonly CommitEntry[], entries: readonly CommitEntry[]): void {
+    for (const { csn } of former) this.#set('meta', doubtedKey(this.#space, csn));
+    for (const entry of entries) {
+      this.#set('meta', doubtedKey(this.#space, entry.csn), () => sealed(entryTextAlone(entry)));
+    }
+  }
+
   headChanged(head: SpaceHead): void {
     if (head.replica !== this.#head.replica) this.#issued = new Map();
     this.#head = head;
@@ -322,6 +333,7 @@ export class SpaceLayout implements ReplicaChanges {
     for (const update of held.tentative) this.updateAdded({ update });
     for (const record of held.conflicts()) this.conflictPut(record);
     for (const record of held.insides.state.undos.list) this.undoPut(record);
+    this.doubtedReplaced([], held.insides.state.doubted ?? []);
   }
 
   /** True if so many commits are missing in the pages that the next start would be slow. */

@@ -12,6 +12,7 @@
  * | meta | space, `right` | the user's right, as a server has told it last (known-right.ts) |
  * | meta | space, `conflict`, replica, seq | an update that was not applied as the user asked |
  * | meta | space, `undo`, replica, seq | how to undo one committed update |
+ * | meta | space, `doubted`, csn | an own commit that a restored server may have lost |
  * | meta | space, `signed`, number | tentative updates as their authors have signed them |
  * | meta | space, `signed-commits` | the newest commits as the server has signed them |
  * | meta | space, `rivals`, replica | two signed updates of that replica under one number |
@@ -68,6 +69,9 @@ export const conflictKey = (space: string, id: UpdateId): string =>
 export const undoPrefix = (space: string): string => keyOf(space, 'undo', '');
 export const undoKey = (space: string, id: UpdateId): string =>
   keyOf(space, 'undo', id.replica, padded(id.seq));
+export const doubtedPrefix = (space: string): string => keyOf(space, 'doubted', '');
+export const doubtedKey = (space: string, csn: number): string =>
+  keyOf(space, 'doubted', padded(csn));
 export const signedPrefix = (space: string): string => keyOf(space, 'signed', '');
 export const signedKey = (space: string, number: number): string =>
   keyOf(space, 'signed', padded(number));
@@ -98,7 +102,8 @@ export const replicaOfKey = (key: string): string => key.split(SEPARATOR)[1] ?? 
 
 /** True for a key in `meta` that layout.ts does not write. */
 export const isKeyOfExtension = (key: string): boolean =>
-  !['head', 'pages', 'page-ends', 'conflict', 'undo'].includes(key.split(SEPARATOR)[1] ?? '');
+  !['head', 'pages', 'page-ends', 'conflict', 'undo', 'doubted']
+    .includes(key.split(SEPARATOR)[1] ?? '');
 
 const keyOf = (...parts: string[]): string => parts.join(SEPARATOR);
 

@@ -38,10 +38,8 @@ export function rolledBack({ kept, before, after, isOwn }: Restored): RolledBack
   const records: ConflictRecord[] = [];
   for (const entry of kept) {
     const { id, body } = entry;
-    const isOurs = isOwn(id.replica);
-    if (!isOurs && !(body?.formerly && isOwn(body.formerly.replica))) continue;
-    if (id.seq <= after.seqOf(id.replica)) continue;
-    if (isOurs) forgotten--;
+    if (!isOwnCommit(entry, isOwn) || id.seq <= after.seqOf(id.replica)) continue;
+    if (isOwn(id.replica)) forgotten--;
     // A peer may have brought the update to the other side of a split, under its first id.
     const first = body?.formerly;
     const hasFirst = (ledger: Ledger): boolean =>
@@ -52,6 +50,10 @@ export function rolledBack({ kept, before, after, isOwn }: Restored): RolledBack
   }
   return { records, forgotten };
 }
+
+/** True also if a copy of this replica has had the update committed under a new id. */
+export const isOwnCommit = ({ id, body }: CommitEntry, isOwn: Restored['isOwn']): boolean =>
+  isOwn(id.replica) || (body?.formerly !== undefined && isOwn(body.formerly.replica));
 
 /** Refused updates have changed nothing, so nobody misses them. */
 function recordOf({ id, at, outcome, effects, body }: CommitEntry): ConflictRecord | undefined {

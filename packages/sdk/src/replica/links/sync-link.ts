@@ -60,7 +60,7 @@ export interface SyncLinkOwner {
   /** The peer says that the replica id of this space's updates belongs to someone else. */
   onSpaceReplicaRefused(space: SpaceId, code: string): void;
   /** The server says that the user's right to read the space has ended. */
-  onAccessEnded?(space: OpenSpace): void;
+  onAccessEnded?(space: OpenSpace, history: string | undefined): void;
 }
 
 /** The connection to the peer. We have opened it (session.ts), or another tab has (guest.ts). */
@@ -378,7 +378,7 @@ export class SyncLink {
     this.#owner.onHealth();
   }
 
-  #onFail({ space, code, message, retryMs, sendingOnly }: SpaceFail): void {
+  #onFail({ space, code, message, retryMs, sendingOnly, history }: SpaceFail): void {
     const talk = this.#talks.get(space);
     if (talk === undefined) return;
     const isToAsk = sendingOnly === true && talk.isRebased;
@@ -394,7 +394,7 @@ export class SyncLink {
     if (code === 'forbidden') this.#renewSoon(talk);
     if (code === 'access-ended' && sendingOnly !== true && talk.space.forbidden?.code !== code) {
       talk.space.forbidden = talk.refusal;
-      this.#owner.onAccessEnded?.(talk.space);
+      this.#owner.onAccessEnded?.(talk.space, history);
     }
     if (remedyFor(code) === 'new-replica') this.#owner.onSpaceReplicaRefused(space, code);
   }

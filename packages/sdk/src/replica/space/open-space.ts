@@ -433,6 +433,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
       },
       undoPut: (record) => this.#layout.undoPut(record),
       undoRemoved: (id) => this.#layout.undoRemoved(id),
+      doubtedReplaced: (former, entries) => this.#layout.doubtedReplaced(former, entries),
       headChanged: (head) => this.#layout.headChanged(head),
     };
   }
@@ -455,7 +456,7 @@ const UNKEPT: Records = {
   entriesCommitted: nothing, entriesTrimmed: nothing,
   baseReplaced: nothing, headChanged: nothing,
   conflictPut: nothing, conflictRemoved: nothing,
-  undoPut: nothing, undoRemoved: nothing,
+  undoPut: nothing, undoRemoved: nothing, doubtedReplaced: nothing,
   noteAdded: nothing, added: [], erase: nothing,
 };
 

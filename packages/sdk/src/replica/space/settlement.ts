@@ -6,7 +6,7 @@
 import type { AppDefinition } from '../../model/index.js';
 import { inverseOf, NO_READS, TRANSACT } from '../../model/index.js';
 import {
-  byReplica, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, realHistory,
+  byReplica, isDroppedHistory, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, realHistory,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type {
@@ -185,6 +185,7 @@ export class Settler<A extends AppDefinition> {
     state.refusals = state.refusalsSince(told.unknown, () => []);
     state.byBase = told.summary;
     state.kept.clear();
+    if (!isDroppedHistory(base.history)) this.setDoubted([]);
     ground.base = tables;
     // Store the pages as received. To divide the rows into pages again would take a third of the
     // time of a first load.
@@ -209,6 +210,11 @@ export class Settler<A extends AppDefinition> {
     if (state.isKeeper && state.nextSeq <= state.ledger.seqOf(state.ids.replica)) return true;
     return state.firstOwns().some(({ update: { id } }) =>
       state.isOnlyOurs(id.replica) && id.seq <= state.ledger.seqOf(id.replica));
+  }
+
+  setDoubted(entries: readonly CommitEntry[]): void {
+    this.#owner.changes.doubtedReplaced(this.#state.doubted, entries);
+    this.#state.doubted = entries;
   }
 
   snapshot(): BaseSnapshot {
@@ -565,7 +571,8 @@ const unknownThere = ({ name }: Update): OxbowError => new OxbowError(
 
 function rolledBackIn<A extends AppDefinition>(state: SpaceState<A>, before: Ledger): RolledBack {
   const isOwn = (replica: ReplicaId): boolean => state.ids.wasOurs(replica);
-  return rolledBack({ kept: state.kept.entries(), before, after: state.ledger, isOwn });
+  const kept = [...state.doubted, ...state.kept.entries()];
+  return rolledBack({ kept, before, after: state.ledger, isOwn });
 }
 
 /**

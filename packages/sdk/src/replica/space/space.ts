@@ -31,7 +31,7 @@ import { isOwn, OK, showsClone, takeCommits, takeUpdates } from './reception.js'
 import { restoreLog } from './restore.js';
 import { Settler } from './settlement.js';
 import { adopt, reissue } from '../identity/reissue.js';
-import { spaceDeletedError } from '../identity/rolled-back.js';
+import { isOwnCommit, spaceDeletedError } from '../identity/rolled-back.js';
 import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
 import { takeBack } from './taking-back.js';
@@ -473,6 +473,17 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   }
 
   /**
+   * Call it before `dropRows` when a right has ended. If the server has another history, it was
+   * restored, and these commits may be the only record of the user's work. So they are set aside.
+   */
+  doubtOwnCommits(serverHistory: string): void {
+    const { history, doubted, kept, ids } = this.#state;
+    if (!isForeign(realHistory(history), serverHistory)) return;
+    const own = kept.entries().filter((entry) => isOwnCommit(entry, (id) => ids.wasOurs(id)));
+    this.#settler.setDoubted([...doubted, ...own]);
+  }
+
+  /**
    * Deletes the committed rows, the commits and the updates of others. Own updates stay, and so do
    * the numbers of the committed ones: an update that is made offline must not use one again.
    * Returns true if the space has nothing left to remember. That needs `mayReset`.
@@ -481,6 +492,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const state = this.#state;
     const { csn, at, committedLamport: lamport, deletedCsn, ids, ground: { log } } = state;
     this.#settler.forgetOthers();
+    if (mayReset) this.#settler.setDoubted([]);
     this.#somethingChanged();
     const ledger = state.ledger.lines().filter(({ replica }) =>
       ids.wasOurs(replica) || log.lastSeq(replica) !== undefined);

@@ -67,6 +67,11 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   readonly runner: Runner<A>;
   readonly ground: Ground;
   readonly kept = new KeptLog();
+  /**
+   * Own commits that outlast the dropped rows, because a restored server may have lost them. Only
+   * the rows of that server tell which ones, so they stay until the user may read the space again.
+   */
+  doubted: readonly CommitEntry[];
   readonly lifting: Lifting;
   readonly conflicts: Conflicts;
   readonly undos: Undos;
@@ -158,6 +163,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     this.lamport = this.committedLamport;
     this.nextSeq = issuedAt(this.ids.seat, stored) + 1;
     this.pageEnds = stored?.pageEnds ?? [];
+    this.doubted = stored?.doubted ?? [];
     this.ledger = new Ledger(stored?.ledger ?? []);
     this.conflicts = new Conflicts(stored?.conflicts ?? []);
     this.undos = new Undos(stored?.undos ?? []);

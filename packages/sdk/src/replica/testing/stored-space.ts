@@ -21,6 +21,7 @@ export class StoredSpace implements ReplicaChanges {
   readonly #conflicts = new Map<string, ConflictRecord>();
   readonly #undos = new Map<string, UndoRecord>();
   #entries: CommitEntry[] = [];
+  #doubted: readonly CommitEntry[] = [];
   #head: SpaceHead | undefined;
   #unwritten: (() => void)[] = [];
   /** The updates that are not committed yet, on disk or not. */
@@ -74,6 +75,10 @@ export class StoredSpace implements ReplicaChanges {
     this.#unwritten.push(() => this.#undos.delete(updateKey(id)));
   }
 
+  doubtedReplaced(_former: readonly CommitEntry[], entries: readonly CommitEntry[]): void {
+    this.#unwritten.push(() => { this.#doubted = entries; });
+  }
+
   headChanged(head: SpaceHead): void {
     this.#unwritten.push(() => { this.#head = head; });
   }
@@ -97,6 +102,7 @@ export class StoredSpace implements ReplicaChanges {
       updates: [...this.#updates.values()],
       conflicts: [...this.#conflicts.values()],
       undos: [...this.#undos.values()],
+      doubted: this.#doubted,
       issued: 0,
     };
   }

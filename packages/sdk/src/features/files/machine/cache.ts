@@ -143,6 +143,8 @@ export class Cache {
       return ids.has(id);
     };
     const [pending, conflicts] = [replica.pending(), replica.conflicts()];
+    const { doubted } = replica.insides.state;
+    if (isIn(doubted, () => doubted.map(({ body, effects }) => [body?.args, effects]))) return true;
     const parts = (): unknown => replica.insides.state.ground.log.entries
       .flatMap(({ execution }) => [...execution.parts?.values() ?? []])
       .map(({ effects }) => effects);

@@ -496,6 +496,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     replaceConflicts(memory, disk.conflicts());
     takeUndos(memory, disk.insides.state.undos.list);
     state.pageEnds = disk.insides.state.pageEnds;
+    state.doubted = disk.insides.state.doubted;
     state.ids.noteFormer([...disk.insides.state.ids.former, ...state.ids.former]);
     state.ids.noteAnew(byReplica(disk.insides.state.ids.anew));
     open.keepIn(reading.layout, fresh);
