@@ -81,6 +81,26 @@ describe.each([
   });
 });
 
+it('updates of a device that never had their deleted home are judged by their time', () => {
+  const groups = new TestGroups([['home/bob']]);
+  const server = groups.of('home/bob');
+  const bob = server.client('r2', 'bob').open('home/bob');
+  bob.bring('home/bob', bob.update('add', { id: 'c', by: 1 }));
+  groups.settle(500);
+  const before = server.now - 1;
+  server.machine.erase(spaceOf('home/bob'), 'space', 1, server.now);
+  groups.settle(500);
+  const ann = server.client('r1', 'ann').open('home/bob');
+  for (const [id, at] of [['private', before], ['new', server.now]] as const) {
+    ann.bring('home/bob', ann.update('add', { id, by: 1 }, { at, context: { csn: 0, vector: {} } }));
+  }
+  groups.settle(500);
+  const stored = server.store.stored(spaceOf('home/bob'));
+  expect(stored?.entries.filter(({ user }) => user === 'ann').map(({ outcome }) => outcome))
+    .toEqual([{ kind: 'rejected', code: 'space-deleted' }, APPLIED]);
+  expect(JSON.stringify(stored)).not.toContain('private');
+});
+
 it('an update is rejected if a space of another group is deleted after the mutation has read it', () => {
   const groups = new TestGroups([['home/ann'], ['home/bob']]);
   const server = groups.of('home/bob');

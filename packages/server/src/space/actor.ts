@@ -498,7 +498,7 @@ export class SpaceActor {
   intake(update: Update, author: Author, now: number): Intake {
     const objection = this.#objection(update, author);
     if (objection !== undefined) return objection;
-    const code = this.#rejectionOf(update, author);
+    const code = this.#rejectionOf(update, author, now);
     return code === undefined
       ? this.#execute(update, author, now) : this.#reject(update, code, author, now);
   }
@@ -531,15 +531,16 @@ export class SpaceActor {
    * must then be rejected.
    *
    * If the author has never received a commit, the update may have been made before or after the
-   * deletion. It counts as made before, if its replica wrote to the space then and has not since.
-   * An update that is sent again under a new id still has the time of its first attempt, which
-   * decides.
+   * deletion. It counts as made before, if its replica wrote to the space then and has not since,
+   * or if the author's clock says so. An update that is sent again under a new id still has the
+   * time of its first attempt, which decides.
    */
-  #isForDeleted({ id, context, formerly, at }: Update): boolean {
+  #isForDeleted({ id, context, formerly, at }: Update, now: number): boolean {
     const deleted = this.#deleted;
     if (deleted === undefined) return false;
     if (context.csn >= deleted.csn) return formerly !== undefined && at < deleted.at;
-    return context.csn > 0 || this.#ledger.isFromBeforeDeletion(id.replica);
+    return context.csn > 0 || this.#ledger.isFromBeforeDeletion(id.replica)
+      || isMadeBefore(deleted, { at }, now);
   }
 
   #visitTo(space: SpaceId, update: Update): Visit {
@@ -582,8 +583,8 @@ export class SpaceActor {
   /**
    * Returns the code with which the update is rejected without running it. Undefined: it must run.
    */
-  #rejectionOf(update: Update, { afterAt }: Author): string | undefined {
-    if (this.#isForDeleted(update)) return SPACE_DELETED;
+  #rejectionOf(update: Update, { afterAt }: Author, now: number): string | undefined {
+    if (this.#isForDeleted(update, now)) return SPACE_DELETED;
     const last = this.#ledger.newestOf(update.id.replica);
     const followsRival = afterAt !== undefined && last !== undefined && last.madeAt !== afterAt;
     return followsRival || this.#ledger.isRival(update) ? REPLICA_CLONED : undefined;
@@ -600,7 +601,9 @@ export class SpaceActor {
     const decision: Decision = { outcome: { kind: 'rejected', code }, effects: NO_EFFECTS };
     const time = this.#timeOf(now);
     const entry = withoutArgs(this.#entryOf(update, { user, decision, time }), update);
-    const owner = code === SPACE_DELETED && update.context.csn === 0 ? ANY_USER : user;
+    const isUnaware = code === SPACE_DELETED && update.context.csn === 0
+      && this.#ledger.isFromBeforeDeletion(update.id.replica);
+    const owner = isUnaware ? ANY_USER : user;
     const done = { entry, chars: encodeEntry(entry).length, steps: 0 };
     return { kind: 'executed', ...this.#executed(done, update, owner) };
   }
@@ -791,7 +794,7 @@ export class SpaceActor {
     update: Update, author: Author, now: number, elsewhere: Elsewhere,
   ): Trial | (Intake & { readonly kind: 'spaces-missing' }) | undefined {
     if (this.#objection(update, author) !== undefined) return undefined;
-    if (this.#rejectionOf(update, author) !== undefined) return undefined;
+    if (this.#rejectionOf(update, author, now) !== undefined) return undefined;
     // A run may lack rows of other groups, and then fail for no fault of the mutation. So the guard
     // watches only one more run, with the rows that have counted in the end.
     const decision = this.#decide(update, author, now, { ...elsewhere, isUnwatched: true });

@@ -41,8 +41,8 @@ export interface Deletion {
 const SKEW_MS = 60_000;
 
 /**
- * Returns true if an update was made before a space was deleted that is not its home, or by an
- * author who still had the deleted rows.
+ * Returns true if an update was made before a space was deleted, or by an author who still had the
+ * deleted rows.
  *
  * The author need not have that space at all, so numbers of commits cannot always tell. Then the
  * author's clock decides. A clock that is behind costs one rejection: the next update follows that

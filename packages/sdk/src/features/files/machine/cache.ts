@@ -76,7 +76,7 @@ export class Cache {
       if (kept !== undefined && kept.has(id) !== isKept) copies.change(place, { isKept: !isKept });
       const isStored = stateOnServer(replica, id) === 'stored';
       // Like an update, a file from before the deletion of its space must not come back.
-      if (isUnsent && (isStored || (0 < copy.csn && copy.csn < deletedCsn))) {
+      if (isUnsent && (isStored || (copy.csn < deletedCsn && isTooOld(replica, copy)))) {
         copies.change(place, { isUnsent: false });
         continue;
       }
@@ -93,6 +93,14 @@ export class Cache {
       }
     }
     return isUndecided;
+  }
+
+  /** True while waiting updates may yet show that a file is older than its space's deletion. */
+  awaitsVerdict(space: SpaceId, addedAtCsn: number): boolean {
+    const replica = this.#parts.machine.space(space);
+    const deletedCsn = replica?.insides.state.deletedCsn ?? 0;
+    return addedAtCsn < deletedCsn && replica?.tentative.some((update) =>
+      replica.isToBring(update) && update.context.csn < deletedCsn) === true;
   }
 
   /** The app has forgotten the space, or the user's right to it has ended. */
@@ -170,6 +178,12 @@ export class Cache {
     return ids;
   }
 }
+
+/** If the device had no commit when it added the file, the verdict on the file's update decides. */
+const isTooOld = (replica: SpaceReplica, { csn, id }: NamedCopy): boolean =>
+  csn > 0 || replica.conflicts().some(({ outcome, args, attempt: rows }) =>
+    outcome.kind === 'rejected' && outcome.code === 'space-deleted'
+    && collect([args, rows], new Set()).has(id));
 
 function collect(value: unknown, ids: Set<FileId>): Set<FileId> {
   if (typeof value === 'string') for (const id of fileIdsIn(value)) ids.add(id);

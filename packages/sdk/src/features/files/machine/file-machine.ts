@@ -392,7 +392,8 @@ export class FileMachine implements Extension {
     const current = [...this.#unsentIn].filter((space) =>
       [...peers.values()].some((peer) =>
         (spaces.get(space)?.replica.csn ?? -1) >= (peer.toldOf(space)?.theirs.csn ?? Infinity)));
-    this.#uploads.plan(unsent.filter(({ space }) => current.includes(space)));
+    this.#uploads.plan(unsent.filter(({ space, csn }) =>
+      current.includes(space) && !this.#cache.awaitsVerdict(space, csn)));
     this.#downloads.plan([...this.#keeps.keys()].flatMap((space) => [...this.#kept(space) ?? []]
       .filter((id) => sizeOfFile(id) > (copies.of(space, id)?.bytes ?? 0))
       .map((id) => [space, id] as const)));

@@ -1,0 +1,26 @@
+/** What devices do with their files when an operator erases data, with a real server. */
+import type { SpaceId } from '@oxbow/sdk/protocol';
+import { expect, test } from 'vitest';
+import { content, deviceWorld, until } from './device-world.js';
+
+// reason: test data may use any text as an id.
+const name = 'team' as SpaceId;
+
+test('a device that never had a deleted space sends only the files of updates that were made afterwards', async ({ onTestFinished }) => {
+  const world = await deviceWorld({ onTestFinished });
+  await world.filled(1);
+  const ann = await world.device({ offline: true });
+  const add = async (id: string) => {
+    const photo = await ann.photos.add(content(7));
+    return { photo, receipt: ann.team.mutate.put({ id, photo }) };
+  };
+  const before = await add('before');
+  await until(() => expect(Date.now()).toBeGreaterThan(before.receipt.at));
+  await new Promise((done) => world.node.order({ kind: 'delete-space', name }, done));
+  const after = await add('after');
+  ann.replica.goOnline();
+  expect(await before.receipt.until('committed')).toMatchObject({ code: 'space-deleted' });
+  await ann.photos.stored(after.photo);
+  await until(() => expect(ann.replica.health.files?.unsynced).toBe(0));
+  expect(ann.photos.state(before.photo).server).toBe('missing');
+});
