@@ -7,7 +7,7 @@ import { promised } from '../../host/promised.js';
 import { ManualClock, seededEntropy } from '../../host/testing/manual-clock.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import { defineApp, mutation, table, unchecked } from '../../model/index.js';
-import type { SpaceId } from '../../protocol/index.js';
+import type { ReplicaId, SpaceId } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { takeUnsynced, unsyncedIn } from '../export/rescued-space.js';
 import { TabHost } from '../tabs/tab-host.js';
@@ -326,5 +326,41 @@ describe('when the right to read ends', () => {
     server.deny('b/2');
     await pass(300);
     expect([await one.stored(), reports]).toEqual([['c/1'], []]);
+  });
+});
+
+describe('when an operator erases the history', () => {
+  /** Makes the commit by which a server tells that. */
+  function erase(server: TestServer, name = 'room'): void {
+    const { entries, csn } = server.space(name).primary;
+    const body = { context: { csn, vector: {} }, name: '.erase', version: 1, args: null, at: 0 };
+    entries.push({
+      // reason: the id under which the server makes commits.
+      id: { replica: 'lifter' as ReplicaId, seq: 1 }, csn: csn + 1, at: (csn + 1) * 10, lamport: 99,
+      user: null, outcome: { kind: 'applied' }, effects: [], body,
+    });
+    server.commit(name);
+  }
+
+  it.each([false, true])('all tabs and the disk lose overwritten rows, and undo records (rows in pages: %s)', async (isPaged) => {
+    const { device, fill, server, pass, reports } = world();
+    await fill('room');
+    if (isPaged) server.space('room').keptFrom = 1;
+    const { tab, disk } = device();
+    const [keeper, other] = [await tab(), await tab()];
+    const { id: made } = await other.put('theirs');
+    const rooms = [await keeper.open(), await other.open()];
+    expect(await disk()).toMatch('secret');
+    erase(server);
+    await pass(2_000);
+    expect(await disk()).not.toMatch('secret');
+    for (const room of rooms) {
+      expect(room.entriesAfter(1, 10)).toBe('trimmed');
+      expect(() => room.undo(made, 0)).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
+    }
+    for (const one of [other, keeper]) await one.end();
+    server.isDown = true;
+    const room = await (await tab()).open();
+    expect([ids(room), room.csn, reports]).toEqual([['theirs'], 3, []]);
   });
 });

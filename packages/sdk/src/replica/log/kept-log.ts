@@ -62,6 +62,10 @@ export class KeptLog {
     return dropped.at(-1)?.entry.csn;
   }
 
+  dropBefore(csn: number): void {
+    this.#kept = this.#kept.filter(({ entry }) => entry.csn >= csn);
+  }
+
   clear(): void {
     this.#kept = [];
   }
@@ -72,6 +76,10 @@ export class KeptLog {
     return first === undefined ? -1 : csn - first.entry.csn;
   }
 }
+
+/** True for the commit by which the server tells that an operator has erased all earlier ones. */
+export const isErasure = ({ id, body }: CommitEntry): boolean =>
+  id.replica === 'lifter' && body?.name === '.erase';
 
 /**
  * True if the entry is the commit of this update. A different update may have the same id, if a

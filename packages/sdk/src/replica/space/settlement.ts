@@ -19,7 +19,7 @@ import { PartedReceipts } from '../identity/parted-receipts.js';
 import { reissued, voidWithout } from '../identity/reissue.js';
 import { conflictRecord, noteRefused, obstaclesTo } from '../outcomes/conflict.js';
 import type { ConflictRecord, Settlement } from '../outcomes/conflict.js';
-import { isEntryOf, type KeptEntry } from '../log/kept-log.js';
+import { isEntryOf, isErasure, type KeptEntry } from '../log/kept-log.js';
 import { Ledger } from '../log/ledger.js';
 import { isSameWish, LogEntry } from '../log/log.js';
 import { begin, replayAll } from '../log/rebase.js';
@@ -79,10 +79,32 @@ export class Settler<A extends AppDefinition> {
     if (trimmed !== undefined) changes.entriesTrimmed(trimmed);
     changes.headChanged(state.head);
     this.#finish(batch);
-    for (const { body } of entries) {
-      if (body?.formerly !== undefined) this.#dropFormer(body.formerly);
+    for (const entry of entries) {
+      if (entry.body?.formerly !== undefined) this.#dropFormer(entry.body.formerly);
+      if (isErasure(entry)) this.#forgetHistory(entry.csn);
     }
     return isTakenOver;
+  }
+
+  /** Deletes all that has rows from before this commit: commits, undo records and stored pages. */
+  #forgetHistory(csn: number): void {
+    const state = this.#state;
+    // Other tabs may still ask for the outcomes of the commits that go.
+    const others = state.kept.entries().flatMap(({ id, outcome }) =>
+      (outcome.kind !== 'applied' && state.ids.isOurs(id.replica) ? id : []));
+    state.byBase = { after: appliedAfter(state), others: [...state.byBase.others, ...others] };
+    state.kept.dropBefore(csn);
+    this.forgetUndos(csn);
+    this.#owner.changes.baseReplaced(this.snapshot());
+  }
+
+  forgetUndos(beforeCsn = Infinity): void {
+    const { undos } = this.#state;
+    for (const { id, csn } of undos.list) {
+      if (csn >= beforeCsn) continue;
+      undos.remove(id);
+      this.#owner.changes.undoRemoved(id);
+    }
   }
 
   readonly change: ChangeLog = (fill) => {

@@ -585,7 +585,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     if (isDroppedHistory(base.history)) {
       this.#state.isEmpty = false;
       this.#settler.forgetOthers();
-      this.#forgetUndos();
+      this.#settler.forgetUndos();
     }
     let isCloned;
     try {
@@ -607,16 +607,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * deleted rows. The server rejects unsent updates.
    */
   #forgetDeleted(): void {
-    this.#forgetUndos();
+    this.#settler.forgetUndos();
     if (this.isKeeper) this.#report(spaceDeletedError());
-  }
-
-  #forgetUndos(): void {
-    const { undos } = this.#state;
-    for (const { id } of undos.list) {
-      undos.remove(id);
-      this.#owner.changes.undoRemoved(id);
-    }
   }
 
   learned(told: Told): void {

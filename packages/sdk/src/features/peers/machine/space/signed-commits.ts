@@ -59,9 +59,9 @@ export class SignedCommits {
     this.save();
   }
 
-  /** The space was deleted on the server, so nothing of its former rows may stay. */
-  forgetBefore(deletedCsn: number): void {
-    for (const csn of this.#entries.keys()) if (csn < deletedCsn) this.#entries.delete(csn);
+  /** The space or its history was erased on the server, so nothing of its former rows may stay. */
+  forgetBefore(firstCsn: number): void {
+    for (const csn of this.#entries.keys()) if (csn < firstCsn) this.#entries.delete(csn);
     saveLater(this.#open, [deleteRecord(signedCommitsKey(this.#open.space))]);
   }
 

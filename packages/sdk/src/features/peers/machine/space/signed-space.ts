@@ -113,6 +113,10 @@ export class SignedSpace {
       this.updates.takeGone();
       this.commits.forgetBefore(deletedCsn);
       this.left.clear();
+    } else if (before.csn > 0 && kept.after(before.csn - 1, 1, csn) === 'trimmed') {
+      // The server may have erased the history. Commits that are not kept are of no use anyway.
+      this.updates.takeGone();
+      this.commits.forgetBefore(kept.since(0)[0]?.entry.csn ?? csn + 1);
     }
     this.left.committed(() => kept.since(isRestored ? 0 : before.csn).map(({ entry }) => entry));
     this.commits.trim();
