@@ -1,7 +1,9 @@
 /** What devices do with their files when an operator erases data, with a real server. */
+import { memory, openReplica, server } from '@oxbow/sdk/node';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { expect, test } from 'vitest';
-import { content, deviceWorld, until } from './device-world.js';
+import { album } from './album-app.js';
+import { CHUNK, content, deviceWorld, until } from './device-world.js';
 
 // reason: test data may use any text as an id.
 const name = 'team' as SpaceId;
@@ -23,4 +25,26 @@ test('a device that never had a deleted space sends only the files of updates th
   await ann.photos.stored(after.photo);
   await until(() => expect(ann.replica.health.files?.unsynced).toBe(0));
   expect(ann.photos.state(before.photo).server).toBe('missing');
+});
+
+test('a deleted space that the app does not open again loses its rows and files, in an app without access', async ({ onTestFinished }) => {
+  const world = await deviceWorld({ onTestFinished });
+  const { ids: [photo = ''] } = await world.filled(150);
+  const storage = memory();
+  const before = await world.device({ storage });
+  await before.photos.blob(photo);
+  await before.replica.close();
+  await new Promise((done) => world.node.order({ kind: 'delete-space', name }, done));
+
+  const reports: string[] = [];
+  const replica = await openReplica({
+    app: { ...album, access: undefined, files: { chunkBytes: CHUNK } }, storage, user: 'ann',
+    sync: [server(world.url, { token: 'ann' })], onReport: ({ code }) => reports.push(code),
+  });
+  onTestFinished(() => replica.close());
+  await until(() => expect(replica.health.files?.hereBytes).toBe(150));
+  await until(() => expect(replica.health.files?.hereBytes).toBe(0));
+  replica.goOffline();
+  const rows = (await replica.open(name)).query((tx) => tx.page.all());
+  expect([rows, reports]).toEqual([[], ['space-deleted']]);
 });

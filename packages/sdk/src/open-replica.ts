@@ -144,9 +144,9 @@ export async function openReplica<A extends AppDefinition>(
   import('./host/stall-report.js').then(
     ({ reportStalls }) => reportStalls(page, systemClock, { onReport, dev, app }), () => undefined,
   );
-  const stopChecks = app.access
-    && loaded('the check of closed spaces', import('./features/stored-spaces/closed-check.js'))
-      .then(({ checkClosedSpaces }) => page.ask(checkClosedSpaces), onReport);
+  // The same holds here, and the next page that has a network makes the check.
+  const stopChecks = import('./features/stored-spaces/closed-check.js')
+    .then(({ checkClosedSpaces }) => page.ask(checkClosedSpaces), () => undefined);
   const stopFiles = files?.openFiles(page, passing?.newPeerFiles);
   const stopGroup = group && await group.start(page);
   const stopHints = onNetworkHint(() => page.present.hurry());
@@ -154,7 +154,7 @@ export async function openReplica<A extends AppDefinition>(
     stopHints();
     stopFiles?.();
     stopGroup?.();
-    void stopChecks?.then((stop) => stop?.());
+    void stopChecks.then((stop) => stop?.());
     peers?.close();
   };
   return new Replica({ app, page, features, peers, clock: systemClock, onClose, onReport });

@@ -1,14 +1,15 @@
 /**
- * Finds the closed spaces on this device to which the user's right has ended. A server says
- * `access-ended` only about spaces that a client asks for. So the keeper opens the stored spaces
- * one after the other, each until the server has answered, and the usual code drops the rows.
+ * Finds the closed spaces on this device that an operator has erased, or to which the user's right
+ * has ended. A server tells that only about spaces that a client asks for. So the keeper opens the
+ * stored spaces one after the other, each until it is up to date or refused, and the usual code
+ * drops the rows.
  *
  * It checks all of them when it has connected, at most once an hour, and at least once a day. When
  * a right ends, it checks at once the spaces that follow the same rule.
  */
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
-import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import { isForeign, OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
 import { hasRows, stored } from './stored.js';
 
@@ -44,6 +45,8 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
 
   const plan = (isDue: (space: SpaceId) => boolean): void => stored(host, (names) => {
     if (host.isClosed) return;
+    // If the store cannot be opened, `health.storage` says so already.
+    if (!names.ok && names.error.code === 'store-unavailable') return;
     if (!names.ok) return onReport?.(names.error);
     for (const space of names.value) if (isDue(space)) due.add(space);
     look();
@@ -61,7 +64,7 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
     }
     for (const open of machine.spaces.values()) {
       if (open.forbidden?.code !== 'access-ended') ended.delete(open);
-      else if (!ended.has(open)) {
+      else if (app.access !== undefined && !ended.has(open)) {
         ended.add(open);
         const rule = ruleOf(open.space);
         plan((space) => ruleOf(space) === rule);
@@ -86,13 +89,25 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
       // The app may have forgotten the space since it was listed.
       if (open === undefined || !hasRows(open.replica.head)) return finish();
       machine.linger(space, host.now);
+      const storedCsn = open.replica.csn;
+      let isAnswered = false;
       const stop = machine.onHealthChange(() => {
-        const isAnswered = [...machine.peers.values()].some((peer) =>
-          peer.toldOf(space) !== undefined || peer.refusalOf(space) !== undefined);
-        if (!isAnswered && canAsk() && !open.isDetached) return;
+        const { history, csn } = open.replica.head;
+        let isDone = false;
+        for (const peer of machine.peers.values()) {
+          const theirs = peer.toldOf(space)?.theirs;
+          isAnswered ||= theirs !== undefined;
+          isDone ||= peer.refusalOf(space) !== undefined
+            || (theirs !== undefined && theirs.csn <= csn && !isForeign(theirs.history, history));
+        }
+        if (!isDone && canAsk() && !open.isDetached) return;
         stop();
-        if (!isAnswered) due.add(space);
-        if (!host.isAsked(space) && host.isAskedElsewhere?.(space) !== true) {
+        // A space that takes too long to load waits for the next round, or it would load for ever.
+        if (!isDone && !(isAnswered && canAsk())) due.add(space);
+        // The cache needs a few seconds to find the files that the server has deleted.
+        if (csn !== storedCsn && (host.files?.health(space)?.hereBytes ?? 0) > 0) {
+          machine.linger(space, host.now);
+        } else if (!host.isAsked(space) && host.isAskedElsewhere?.(space) !== true) {
           machine.release(open, host.now);
         }
         finish();

@@ -363,4 +363,24 @@ describe('when an operator erases the history', () => {
     const room = await (await tab()).open();
     expect([ids(room), room.csn, reports]).toEqual([['theirs'], 3, []]);
   });
+
+  it('a closed space loses them after the start, also if its commits come late', async () => {
+    const { device, fill, server, pass } = world();
+    await fill('room');
+    const { tab, disk } = device();
+    const before = await tab();
+    await before.put('theirs');
+    await before.end();
+    erase(server);
+    server.space('room').isTelling = false;
+    const one = await tab();
+    checkClosedSpaces(one.host);
+    await pass(4_000);
+    expect(await disk()).toMatch('secret');
+    server.space('room').isTelling = true;
+    server.commit('room');
+    await pass(2_000);
+    expect(await disk()).not.toMatch('secret');
+    expect(one.host.machine.spaceIds).toEqual([]);
+  });
 });
