@@ -110,7 +110,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
     name: 'nearby-done-twice',
     what: 'an update is done twice if a peer brings it after its author has sent it under a new id',
     file: 'packages/server/src/space/actor.ts',
-    find: 'if (outcome !== undefined) return { outcome, effects: NO_EFFECTS };',
+    find: 'if (outcome !== undefined) return { outcome, effects: NO_EFFECTS, isUnentitled };',
     put: '',
     faults: { ...lying('rival', 'unsettleable'), keptEntries: 1_000 },
   },

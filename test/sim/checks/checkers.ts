@@ -249,9 +249,10 @@ export class Truth {
    * the server come last.
    */
   asked(call: Call): readonly CommitEntry[] {
-    const wish = wishOf(call);
+    // The commit has no arguments if the author had lost the right to write.
+    const wishes = [...new Set([wishOf(call), wishOf({ ...call, args: null })])];
     return [this, ...this.formers.map(({ truth }) => truth)]
-      .flatMap((truth) => truth.#byWish.get(wish) ?? []);
+      .flatMap((truth) => wishes.flatMap((wish) => truth.#byWish.get(wish) ?? []));
   }
 
   /**
@@ -341,11 +342,15 @@ type Call = Pick<Update, 'id' | 'formerly' | 'name' | 'args' | 'at'>;
 
 /** The same text for all commits of one call. Without arguments, its first id and time must do. */
 const wishOf = ({ id, formerly = id, name, args, at }: Call): string =>
-  canonical(OVER_SPACES.has(name) ? [name, updateKey(formerly), at] : [name, args]);
+  canonical(OVER_SPACES.has(name) || args === null ? [name, updateKey(formerly), at] : [name, args]);
 
 /** True if the update was rejected because it was written before the space was deleted. */
 const isForDeleted = ({ outcome }: CommitEntry): boolean =>
   outcome.kind === 'rejected' && outcome.code === SPACE_DELETED;
+
+/** True if the commit lacks its arguments, as it does if its author may not write. */
+const isUnentitled = ({ body, effects }: CommitEntry): boolean =>
+  body?.args === null && !OVER_SPACES.has(body.name) && Object.keys(rowsAfter([{ effects }])).length === 0;
 
 /** True if the commit only fills the number of an update that a peer has brought for a copy. */
 const isOfCopy = ({ outcome }: CommitEntry): boolean =>
@@ -452,7 +457,8 @@ export function checkReceipt(truth: Truth, receipt: {
     return;
   }
   // The log does not keep the arguments of `transact`, or of updates over several spaces.
-  const hasArgs = receipt.name !== TRANSACT && !OVER_SPACES.has(receipt.name);
+  const hasArgs = receipt.name !== TRANSACT && !OVER_SPACES.has(receipt.name)
+    && !(entry !== undefined && isUnentitled(entry));
   const callOf = (call: { name: string; args: unknown; at: number } | undefined): unknown =>
     [call?.name, hasArgs ? presentArgs(call?.args) : call?.at];
   // A deputy has not got the details of other users' rejections, so its history lacks them.
@@ -706,6 +712,7 @@ export function checkNeeds(truth: Truth): void {
     if (body !== undefined && truth.asked({ ...body, id })[0] !== entry) continue;
     const code = outcome.kind === 'rejected' ? outcome.code : '';
     // These rejections come before the server looks at what an update needs.
+    if (isUnentitled(entry)) continue;
     if (isForDeleted(entry) || isOfCopy(entry) || code === 'forbidden' || code === 'overtaken') continue;
     // An answer may depend on an update of another space (authors.ts).
     if (body?.name === 'answer') continue;

@@ -326,3 +326,33 @@ describe('rights from rows in several groups', () => {
     });
   });
 });
+
+describe('a former writer sends no arguments to the readers of a space', () => {
+  function formerWriter() {
+    const { server, site, ann } = siteWithAnn('rw');
+    const first = ann.open(MONTH).update('note', { id: 'allowed' });
+    ann.bring(MONTH, first);
+    server.settle();
+    const send = (more: Partial<Update> = {}): unknown[] => {
+      ann.bring(MONTH, ann.update('note', { id: 'spam' }, more));
+      server.settle();
+      return server.client('r2', 'boss').open(MONTH).entries(MONTH)
+        .filter(({ user }) => user === 'ann').map(({ body }) => body?.args);
+    };
+    return { server, site, first, send };
+  }
+
+  it.each([['r', 'forbidden'], ['throws', 'access-failed']] as const)('in a rejection, when the right is %s', (right, code) => {
+    const { server, site, send } = formerWriter();
+    site.setAnn(right);
+    expect(send()).toEqual([{ id: 'allowed' }, null]);
+    expect(outcomesIn(server, MONTH)).toEqual(['applied', code]);
+  });
+
+  it('in an update that claims to repeat an applied one', () => {
+    const { server, site, first, send } = formerWriter();
+    site.setAnn('r');
+    expect(send({ formerly: first.id, at: first.at })).toEqual([{ id: 'allowed' }, null]);
+    expect(outcomesIn(server, MONTH)).toEqual(['applied', 'applied']);
+  });
+});

@@ -214,6 +214,8 @@ interface Decision extends Pick<CommitEntry, 'outcome' | 'effects'> {
   readonly elsewhere?: Trial['elsewhere'] | undefined;
   /** To be logged if the decision counts. */
   readonly failure?: RuleFailure | undefined;
+  /** True if the author may not write here, and so must not reach the readers with arguments. */
+  readonly isUnentitled?: boolean | undefined;
 }
 interface DecidedPart {
   readonly actor: SpaceActor;
@@ -241,7 +243,7 @@ interface Plan extends Draft {
   readonly isWhole: boolean;
 }
 const FORBIDDEN: Decision = {
-  outcome: { kind: 'rejected', code: 'forbidden' }, effects: NO_EFFECTS,
+  outcome: { kind: 'rejected', code: 'forbidden' }, effects: NO_EFFECTS, isUnentitled: true,
 };
 
 export class SpaceActor {
@@ -820,7 +822,7 @@ export class SpaceActor {
   #plan(update: Update, user: string | null, decision: Decision, now: number): Plan {
     const time = this.#timeOf(now);
     const drafts = this.#draftParts(update.id, decision, time);
-    const told = toldOf(update, this.#config.app);
+    const told = toldOf(update, this.#config.app, decision);
     const { steps = 0, elsewhere } = decision;
     const entry = this.#entryOf(told, { user, decision, time, parts: partsIn(drafts, elsewhere) });
     // With `...fitting` in the result, an update took a sixth more processor time.
@@ -922,7 +924,9 @@ export class SpaceActor {
     if (decision.missing !== undefined) return decision;
     if (failure !== undefined) {
       const detail = { space: failure.space };
-      decision = instead(decision, { ...rejected({ code: ACCESS_FAILED, detail }), failure });
+      const { isUnentitled } = decision;
+      decision = instead(
+        decision, { ...rejected({ code: ACCESS_FAILED, detail }), failure, isUnentitled });
     }
     return elsewhere === undefined ? decision : this.#alsoReading(decision, reads);
   }
@@ -953,10 +957,10 @@ export class SpaceActor {
     const { user, mayWrite, hasAll } = author;
     const outcome = this.#reissued.outcomeOf(update, user)
       ?? this.#outcomes.earlierOf(update, user);
-    if (outcome !== undefined) return { outcome, effects: NO_EFFECTS };
+    const isUnentitled = !mayWrite || this.#isBarred(this.space, author);
+    if (outcome !== undefined) return { outcome, effects: NO_EFFECTS, isUnentitled };
     const { asApp = plainly } = this.#config;
-    if (!mayWrite) return FORBIDDEN;
-    if (this.#isBarred(this.space, author)) return FORBIDDEN;
+    if (isUnentitled) return FORBIDDEN;
     if (update.name === TRANSACT && hasAll?.(this.space) !== true) return forbiddenIn(this.space);
     if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
     const decision = asApp(() => this.#run(update, author, now, elsewhere));
@@ -1225,14 +1229,15 @@ const TOO_LARGE = new Error('too large');
 /**
  * The update as its commit has it. If it uses other spaces, its arguments may contain their rows.
  * Users who can read this space may have no right to see these, and deleting such a space could not
- * erase them here. An unknown mutation may be of this kind, and `transact` is.
+ * erase them here. An unknown mutation may be of this kind, and `transact` is. An author without
+ * the right to write gets no arguments into the space either.
  */
-function toldOf(update: Update, app: AppDefinition): Update {
+function toldOf(update: Update, app: AppDefinition, { isUnentitled }: Decision): Update {
   const { name, args, context: { csn, vector, spaces } } = update;
   const mutation = app.definitions.get(name);
-  const isAlone = mutation !== undefined && mutation.spaces === undefined;
-  if (isAlone && spaces === undefined) return update;
-  return { ...update, context: { csn, vector }, args: isAlone ? args : null };
+  const hasArgs = mutation !== undefined && mutation.spaces === undefined && isUnentitled !== true;
+  if (hasArgs && spaces === undefined) return update;
+  return { ...update, context: { csn, vector }, args: hasArgs ? args : null };
 }
 
 const withoutArgs = (
