@@ -490,6 +490,10 @@ export const errors: readonly CodeGroup[] = [
         'The deputy does not take over, because a connected device still reaches the primary.',
         'Close the primary first, or go on with it.',
       ],
+      'update-kept-in-part': [
+        'A forced take-over has only a part of an update over several spaces, and cannot take it back, because the device no longer has the earlier rows.',
+        'Check the data of the spaces that the message names, and correct it with a new update.',
+      ],
       'deputy-behind': [
         'The deputy lacks a space, or commits that its peers cannot bring.',
         'Connect it with the primary once more, or accept the loss with `takeOver({ force: true })`.',

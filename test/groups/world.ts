@@ -7,7 +7,7 @@
  *     await bob.book('blue');
  */
 import { memory, openReplica, tabs, type OxbowError, type Replica, type Space } from '@oxbow/sdk';
-import { group, type Group, type SpaceRights } from '@oxbow/sdk/group';
+import { group, type Group, type PrimaryCode, type SpaceRights } from '@oxbow/sdk/group';
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
 import { peers, type KeyStore } from '@oxbow/sdk/peers';
 import { expect, onTestFinished, vi } from 'vitest';
@@ -75,6 +75,9 @@ export class World {
   readonly wires = new Wires();
   readonly #devices = new Set<Device>();
 
+  /** `own` replaces the app, or the code of the primary. */
+  constructor(readonly own: { readonly app?: typeof app; readonly code?: PrimaryCode } = {}) {}
+
   /** A device that is in no group yet. With the `disks` of another one: a further tab of it. */
   async device(name: string, disks = new Disks()): Promise<Device> {
     const seen: Device['seen'] = { reports: [], loads: 0 };
@@ -82,11 +85,11 @@ export class World {
       storage: disks.primary,
       primary: () => {
         seen.loads += 1;
-        return import('@oxbow/server/in-page');
+        return this.own.code ? Promise.resolve(this.own.code) : import('@oxbow/server/in-page');
       },
     });
     const replica = await openReplica({
-      app, storage: disks.replica, dev: false, onReport: (error) => seen.reports.push(error),
+      app: this.own.app ?? app, storage: disks.replica, dev: false, onReport: (error) => seen.reports.push(error),
       sync: [
         trip, tabs({ driver: disks.tabs.tab((task) => void setImmediate(task)) }),
         peers({ keys: disks.keys, connection: () => this.wires.connection(name) }),

@@ -69,10 +69,12 @@ export class Histories {
   /** Finds the commits that have led to this data. */
   #sourceOf(space: string, { head, rows }: StoredSpace, primary: string): Truth {
     const promise = 'a new history begins with the commits of an earlier one';
-    const { truth } = this.of(space).find(({ truth: { entries } }) => {
-      const last = entries[head.csn - 1];
+    const withDateOf = (csn: number): Truth | undefined => this.of(space).find(({ truth: { entries } }) => {
+      const last = entries[csn - 1];
       return last?.at === head.at && last.lamport <= head.lamport;
-    }) ?? {};
+    })?.truth;
+    // A deputy that takes back all commits that it keeps knows only the date of the first of them.
+    const truth = withDateOf(head.csn) ?? withDateOf(head.csn + 1);
     if (truth === undefined) throw new Violation(promise, `nobody made commit ${head.csn} of ${space} at ${primary}`);
     const expected = rowsAfter(truth.entries.slice(0, head.csn));
     checkEqualRows(rowsAfter([{ effects: rows }]), expected, `${promise} (${primary}, ${space})`);

@@ -18,6 +18,7 @@ import type { PeerMachine } from '../peers/machine/peer-machine.js';
 import { Admission, connectTo, type InviteOptions } from './admission.js';
 import { NO_GROUP, type GroupState } from './group-state.js';
 import type { GroupTransport, WayToPrimary } from './group-transport.js';
+import { BeforeImages } from './machine/before-images.js';
 import { isGroupFrame } from './machine/frames.js';
 import { GroupLink, type GroupLinkOwner, type TunnelEnd } from './machine/group-link.js';
 import { isUser, type Ticket } from './machine/invitation.js';
@@ -115,6 +116,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   start(done: () => void): void {
     const { host, peers, transport } = this.#config;
     transport.way = this;
+    host.machine.extensions.push(new BeforeImages(host.machine, () => (this.#isActive
+      ? { isDeputy: this.succession.isDeputy, history: this.record?.history ?? '' } : undefined)));
     peers.markers.roleOf = () => {
       const { role } = this.state;
       return role === 'primary' || role === 'deputy' ? role : undefined;

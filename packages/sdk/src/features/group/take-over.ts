@@ -6,23 +6,31 @@
  * 3. It waits until the peers have brought it the newest commits that the snapshot names.
  * 4. It copies its committed rows and its ledger. Without the ledger, the new primary would run an
  *    update again whose author has missed the commit.
+ *
+ * If it has only some commits of an update over several spaces, it refuses. With `force`, it leaves
+ * that update out of the copy (machine/whole-cut.ts).
  */
 import type { Done } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
+import { storeSilent } from '../../host/patience.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import { beforePrefix, type Records } from '../../replica/disk/store-keys.js';
 import type { DeviceNote, PeerSnapshot, SpaceNote } from '../../replica/links/peer-snapshot.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { PeerMachine } from '../peers/machine/peer-machine.js';
 import { takeSnapshot } from '../peers/machine/snapshot/taking.js';
 import { stored } from '../stored-spaces/stored.js';
+import { copyOf, imagesIn } from './machine/before-images.js';
+import { takenBackTo, wholeCut, type Cut } from './machine/whole-cut.js';
 import type { SpaceImage } from './primary-code.js';
 import { GROUP_SPACE } from './roster.js';
 
 export interface TakeOverOptions {
   /**
    * Take over although this device lacks spaces or commits. The authors of these commits find them
-   * in `conflicts`. Default: false.
+   * in `conflicts`. An update over several spaces that it has only in part is taken back, with the
+   * later commits of its spaces. Default: false.
    */
   readonly force?: boolean | undefined;
 }
@@ -87,7 +95,7 @@ export function prepareTakeOver(
     const isWaiting = behind.length > 0 || parts.listed().some((space) => !spaces.has(space));
     if (isWaiting && host.now < progress.atMs + FETCH_MS) return 'again';
     const missing = parts.listed().filter((space) => lacks(host, space, history));
-    const lacking = [...new Set([...behind, ...missing])];
+    const lacking = [...new Set([...behind, ...missing, ...cutOf(spaces, history).lacking])];
     const isWhole = lacking.length === 0 && parts.isListComplete;
     return force || isWhole ? undefined : deputyBehind(lacking);
   };
@@ -96,17 +104,69 @@ export function prepareTakeOver(
     const names = [...new Set([GROUP_SPACE, ...own, ...parts.listed()])];
     openAll(host, names, (opened) => {
       if (!opened.ok) return done(opened);
-      // Loading the server's code takes a while, so the primary may be back by then.
-      const copy = (): readonly SpaceImage[] | OxbowError =>
-        (peers.reachesServer ? primaryReached(undefined) : [...opened.value].map(imageOf));
+      const spaces = opened.value;
       takeSnapshot(peers, { spaces: names, timeoutMs: SNAPSHOT_MS }, host.now, (snapshot) => {
-        const verdict = judge(snapshot, opened.value);
+        const verdict = judge(snapshot, spaces);
         if (verdict === 'again') clock.after(PAUSE_MS, () => look(own));
-        else clock.soon(() => done(verdict === undefined ? succeeded(copy) : failed(verdict)));
+        else if (verdict !== undefined) clock.soon(() => done(failed(verdict)));
+        else {
+          clock.soon(() => readImages(host, force ? names : [], (read) =>
+            done(read.ok ? succeeded(() => copyAll(parts, spaces, read.value)) : read)));
+        }
       });
     });
   };
   stored(host, (own) => (own.ok ? look(own.value) : done(own)));
+}
+
+/**
+ * Loading the server's code takes a while. By now the primary may be back, or a peer may have
+ * brought half of an update. `saved`: the before-images on disk.
+ */
+function copyAll(
+  { host, peers, history, force }: TakeOverParts, spaces: ReadonlyMap<SpaceId, SpaceReplica>,
+  saved: ReadonlyMap<SpaceId, Records>,
+): readonly SpaceImage[] | OxbowError {
+  if (peers.reachesServer) return primaryReached(undefined);
+  const { csns, lacking } = cutOf(spaces, history);
+  if (lacking.length > 0 && !force) return deputyBehind(lacking);
+  const images: SpaceImage[] = [];
+  for (const [space, replica] of spaces) {
+    const beforeOf = imagesIn(space, replica, saved.get(space) ?? []);
+    const image = takenBackTo(csns.get(space) ?? 0, imageOf([space, replica]), beforeOf);
+    if (image === undefined) {
+      // A refusal would leave the group without a primary for ever.
+      host.machine.report(keptInPart(space, lacking));
+      return [...spaces].map(imageOf);
+    }
+    images.push({ ...image, space });
+  }
+  return images;
+}
+
+const cutOf = (spaces: ReadonlyMap<SpaceId, SpaceReplica>, history: string): Cut =>
+  wholeCut(new Map(Array.from(spaces, ([space, replica]) => [space, copyOf(replica)])), history);
+
+function readImages(
+  host: ReplicaHost, names: readonly SpaceId[], done: Done<ReadonlyMap<SpaceId, Records>>,
+): void {
+  const saved = new Map<SpaceId, Records>();
+  const next = (): void => {
+    const space = names[saved.size];
+    if (space === undefined) return done(succeeded(saved));
+    host.beside((store, release) => {
+      const end: Done<Records> = (read) => {
+        release();
+        if (!read.ok) return done(read);
+        saved.set(space, read.value);
+        next();
+      };
+      const from = beforePrefix(space);
+      if (store === undefined) end(failed(storeSilent('store-unavailable')));
+      else store.read('meta', { from, to: `${from}\uffff` }, host.inTime(end));
+    });
+  };
+  next();
 }
 
 /** A device on the other side of a split has a primary, too, but of another history. */
@@ -154,7 +214,15 @@ const primaryReached = (user: string | undefined): OxbowError => new OxbowError(
   `${user === undefined ? 'This device' : `A device of '${user}'`} still reaches the primary. Close the primary before you take over.`,
 );
 
+const listOf = (spaces: readonly SpaceId[]): string =>
+  spaces.slice(0, 5).map((space) => `'${space}'`).join(', ');
+
+const keptInPart = (space: SpaceId, lacking: readonly SpaceId[]): OxbowError => new OxbowError(
+  'update-kept-in-part',
+  `The take-over keeps a part of an update over several spaces. This device lacks its commits in ${listOf(lacking)}, and no longer has the earlier rows of '${space}'. Check the data of these spaces.`,
+);
+
 const deputyBehind = (spaces: readonly SpaceId[]): OxbowError => new OxbowError(
   'deputy-behind',
-  `This device ${spaces.length === 0 ? 'may lack spaces' : `lacks commits of ${spaces.slice(0, 5).map((space) => `'${space}'`).join(', ')}`}. Connect it with the primary once more, or accept the loss with takeOver({ force: true }).`,
+  `This device ${spaces.length === 0 ? 'may lack spaces' : `lacks commits of ${listOf(spaces)}`}. Connect it with the primary once more, or accept the loss with takeOver({ force: true }).`,
 );

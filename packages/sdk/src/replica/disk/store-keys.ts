@@ -21,6 +21,7 @@
  * | meta | space, `certificate`, replica | what the server has certified about that replica |
  * | meta | space, `fixed-addresses` | where other replicas can be reached without the server |
  * | meta | space, `forbidden` | the server has refused the space, so peers are not asked for it |
+ * | meta | space, `before`, history, csn | on a deputy: the rows that this commit has replaced |
  * | updates | space, replica, seq | this update, which has no commit yet, and later ones |
  * | entries | space, csn | the commit with this number, and later ones |
  * | pages | space, number | committed rows of one table, in key order |
@@ -89,6 +90,9 @@ export const certificateKey = (space: string, replica: string): string =>
   keyOf(space, 'certificate', replica);
 export const fixedAddressesKey = (space: string): string => keyOf(space, 'fixed-addresses');
 export const forbiddenKey = (space: string): string => keyOf(space, 'forbidden');
+export const beforePrefix = (space: string): string => keyOf(space, 'before', '');
+export const beforeKey = (space: string, history: string, csn: number): string =>
+  keyOf(space, 'before', history, padded(csn));
 export const updateRecordKey = (space: string, id: UpdateId): string =>
   keyOf(space, id.replica, padded(id.seq));
 export const entryKey = (space: string, csn: number): string => keyOf(space, padded(csn));

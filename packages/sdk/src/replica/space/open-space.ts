@@ -218,6 +218,11 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     if (this.#layout !== UNKEPT) this.#added.push(change);
   }
 
+  /** The keys of the records that extensions have saved. */
+  get addedKeys(): readonly string[] {
+    return this.#layout.added;
+  }
+
   /**
    * Deletes what has come from others, also the records of extensions. The write does not wait for
    * more changes. `forgotten`: set if the app forgets the space, and called after the write.

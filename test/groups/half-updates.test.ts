@@ -1,0 +1,115 @@
+/** A deputy gets half of an update from a member that has only one of its two spaces open. */
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { describe, expect, it, vi } from 'vitest';
+import { beforePrefix } from '../../packages/sdk/src/replica/disk/store-keys.js';
+import { nodeLimits } from '../../packages/server/src/clients/limits.js';
+import { primaryCode } from '../../packages/server/src/in-page/primary-code.js';
+import { World, type Device } from './world.js';
+
+/** The hall belongs to the whole house, so its booking is in the space 'house', too. */
+const app = defineApp({
+  name: 'rooms', version: 1,
+  tables: { booking: table<{ room: string; by: string | null }>()({ key: 'room' }) },
+  mutations: {
+    book: mutation({
+      args: unchecked<{ room: string }>(),
+      spaces: ({ room }) => (room === 'hall' ? ['house'] : []),
+      apply: (tx, { room }) => {
+        if (room === '') return;
+        const earlier = tx.booking.get(room);
+        const booking = { room, by: earlier === undefined ? tx.user : `${earlier.by}, ${tx.user}` };
+        tx.booking.put(booking);
+        if (room === 'hall') tx.in('house').booking.put(booking);
+      },
+    }),
+  },
+});
+
+/** How many commits of a space the primary keeps. */
+const KEPT = 8;
+
+const inHouse = async ({ replica }: Device): Promise<string[]> =>
+  (await replica.open('house')).query((tx) => tx.booking.all().map(({ room, by }) => `${room}: ${by}`));
+
+/** Counts the before-images on the disk of a closed device. `isLost`: also deletes them. */
+const savedImages = ({ disks }: Device, isLost = false): Promise<number> => new Promise((resolve, reject) =>
+  disks.replica.open((opened) => {
+    if (!opened.ok) return reject(opened.error);
+    const store = opened.value;
+    store.read('meta', { from: beforePrefix('team'), to: `${beforePrefix('team')}~` }, (read) => {
+      if (!read.ok) return reject(read.error);
+      const ops = read.value.map(([key]) => ({ kind: 'delete', collection: 'meta', key } as const));
+      store.write(isLost ? ops : [], () => store.close(() => resolve(ops.length)));
+    });
+  }));
+
+const soon = (check: () => unknown): Promise<unknown> => vi.waitFor(check, { interval: 10, timeout: 60_000 });
+const conflictsOf = ({ team }: Device): unknown[] => team.conflicts.map(({ args, outcome }) => [args, outcome.kind]);
+const codesOf = ({ seen }: Device): string[] => seen.reports.map(({ code }) => code);
+
+/**
+ * While the deputy Bob is away, Ann books the hall a second time, and Cat books a room. Then Ann's
+ * primary is lost, and Bob meets Cat. Peers begin after 2 s, so the scenes run side by side.
+ */
+const scene = (name: string, play: (world: World, ann: Device, bob: Device, cat: Device) => Promise<void>): void =>
+  it(name, { timeout: 120_000 }, async () => {
+    const world = new World({ app, code: primaryCode({ limits: { ...nodeLimits, keptEntriesMax: KEPT } }) });
+    try {
+      const [ann, cat] = await world.groupOf('ann', 'cat');
+      await ann.book('hall');
+      // With so many commits, Bob gets all rows at once, and no commit that has the first booking.
+      for (let i = 0; i < 2 * KEPT; i++) await ann.book('');
+      const deputy = await world.admit(ann, await world.device('bob'));
+      await ann.group.nameDeputy('bob');
+      await world.close(deputy);
+      await ann.book('hall');
+      await cat.book('blue');
+      await world.close(ann);
+      const bob = await world.device('bob', deputy.disks);
+      await world.link(bob, cat);
+      await soon(() => expect(bob.bookings()).toEqual(['blue: cat', 'hall: ann, ann']));
+      await play(world, ann, bob, cat);
+    } finally {
+      await world.end();
+    }
+  });
+
+describe.concurrent('a deputy that has half of an update', () => {
+  scene('refuses to take over, and names the space that lacks the other half', async (_world, _ann, bob) => {
+    await expect(bob.group.takeOver()).rejects.toMatchObject({
+      code: 'deputy-behind', message: expect.stringContaining("'house'"),
+    });
+  });
+
+  scene('takes it back with force, also after a reload, and the authors are told', async (world, former, first, cat) => {
+    const bob = await world.reload(first);
+    await bob.group.takeOver({ force: true });
+    await soon(() => expect(bob.bookings()).toEqual(['hall: ann']));
+    expect(await inHouse(bob)).toEqual(['hall: ann']);
+    const ann = await world.device('ann', former.disks);
+    for (const one of [ann, cat]) await world.link(bob, one);
+    await soon(() => expect([ann, cat].map(conflictsOf))
+      .toEqual([[[{ room: 'hall' }, 'rolled-back']], [[{ room: 'blue' }, 'rolled-back']]]));
+    expect(await cat.book('red')).toBe('applied');
+    expect(codesOf(bob)).not.toContain('update-kept-in-part');
+  });
+
+  scene('deletes the rows that it has saved when the other half has come', async (world, ann, first) => {
+    await world.close(first);
+    expect(await savedImages(first)).toBeGreaterThan(0);
+    const bob = await world.device('bob', first.disks);
+    await world.link(bob, await world.device('ann', ann.disks));
+    await soon(async () => expect(await inHouse(bob)).toEqual(['hall: ann, ann']));
+    await world.close(bob);
+    expect(await savedImages(bob)).toBe(0);
+  });
+
+  scene('says so if it lacks the earlier rows, and takes over all the same', async (world, _ann, first) => {
+    await world.close(first);
+    await savedImages(first, true);
+    const bob = await world.device('bob', first.disks);
+    await bob.group.takeOver({ force: true });
+    expect(codesOf(bob)).toContain('update-kept-in-part');
+    expect(await bob.book('red')).toBe('applied');
+  });
+});
