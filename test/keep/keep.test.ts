@@ -369,6 +369,26 @@ describe('a node that keeps files', () => {
     expect(may('bob', 'rw')).toBe('w');
   });
 
+  test('gives the commits in a file only to a user whose token has the right, because a row may be gone', () => {
+    const world = new KeepWorld();
+    const [bob, former, ann] = [world.device('bob'), world.member('former'), world.member('ann')];
+    ann.add(1);
+    ann.online();
+    world.pass(1);
+    ann.offline();
+    world.pass(3);
+    const current = world.member('current');
+    for (const { user } of [former, current]) world.server.tokens.set(user, { user, spaces: { team: 'ask' } });
+    ann.add(2);
+    world.ask('ann', world.putOf(ann));
+    expect(world.ask('former', world.findWith(world.putOf(former).certificate))).toMatchObject({ found: { file: { commits: [] } } });
+    world.keeping(former);
+    world.keeping(current);
+    world.pass(5);
+    expect([bob, former, current].map((one) => [one.total('committed'), one.total(), codesOf(one)]))
+      .toEqual([[1, 3, []], [0, 0, []], [1, 3, []]]);
+  });
+
   test('answers or ends the link whatever a frame says, and never keeps garbage for ever', () => {
     const world = new KeepWorld();
     const [ann, bob] = [world.member('ann'), world.device('bob')];

@@ -1,12 +1,13 @@
 /**
  * Serves one keep link after its welcome (protocol/wire/keep.ts). No leader can say what the user
  * may do, and this node may not even have the rows of the space. So a device needs both: a token
- * that allows it now, and a certificate, which says what a leader has allowed it last.
+ * that allows it now, and a certificate, which says what a leader has allowed it last. A right from
+ * rows may have ended since then, so its user gets the tentative updates of a file, but no commits.
  */
 import {
   decodeCertificate, decodeKeepQuestion, encodeKeepFrame, isKeepQuestion, isRevokedBy, limits,
   signableCertificate,
-  type Certificate, type KeepFind, type KeepPut, type Signed,
+  type Certificate, type FoundFile, type KeepFind, type KeepPut, type Signed,
 } from '@oxbow/sdk/protocol';
 import type { ClientConnection, ClientHandler } from '../clients/connection.js';
 import type { Claims } from '../clients/outputs.js';
@@ -80,8 +81,14 @@ export class KeepClient implements ClientHandler {
     nodes.find(space, [...question.have, [name, Number.MAX_SAFE_INTEGER]], (found) => {
       // The right may have ended meanwhile.
       const since = found && this.#refusalOf(certificate, question);
-      answer(since === undefined ? { found } : { refusal: since });
+      answer(since === undefined ? { found: found && this.#shown(found) } : { refusal: since });
     });
+  }
+
+  /** Unless the token gives the right, any commit may have followed the user's removal. */
+  #shown(found: FoundFile): FoundFile {
+    if (includesRead(rightTo(found.space, this.#claims))) return found;
+    return { ...found, file: { ...found.file, commits: [] } };
   }
 
   #refusalOf(certificate: Certificate, question: KeepPut | KeepFind): KeepRefusal | undefined {
