@@ -130,6 +130,16 @@ export class ExchangeSender {
     this.#isIdle = false;
   }
 
+  /**
+   * Call this when the peer offers all its rows, so that they are not offered back. Our updates
+   * would have to wait until the peer has declined them.
+   */
+  peerOffered({ history, csn }: Pick<Summary, 'history' | 'csn'>): void {
+    const peer = this.#peer;
+    if (this.#commits === undefined || this.#config.isAuthority) return;
+    if (!isForeign(history, peer.history) && csn > peer.csn) Object.assign(peer, { history, csn });
+  }
+
   /** Call this when the holder may have something new to send. */
   changed(): void {
     this.#isIdle = false;

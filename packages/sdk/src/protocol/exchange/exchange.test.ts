@@ -65,6 +65,25 @@ describe('an exchange', () => {
     expect(to.state()).toBe(from.state());
   });
 
+  it('does not offer rows back to their sender, so its own updates do not wait for an answer', () => {
+    const [origin, keeper, tab] = [server(3), new NaiveHolder('k'), new NaiveHolder('t')];
+    const upstream = connect(origin, keeper);
+    const pair = new ExchangePair(side('k', keeper), side('t', tab));
+    pair.start();
+    pair.run();
+    for (let round = 0; round < 5; round++) {
+      origin.write(round);
+      origin.commit();
+      origin.trim(origin.csn);
+      upstream.news();
+      pair.news();
+    }
+    tab.write();
+    pair.news();
+    expect(pair.trace.filter((line) => line.startsWith('t > k  transfer'))).toEqual([]);
+    expect(keeper.state()).toBe(tab.state());
+  });
+
   it('sends a page again if the receiver said that it has the page, but could not read it', () => {
     const from = server(20, 60);
     from.trim(20);

@@ -195,6 +195,7 @@ export class Exchange {
       case 'commits':
         return this.#receiver.onCommits(message);
       case 'transfer':
+        this.#sender.peerOffered(message);
         return this.#receiver.onTransfer(message);
       case 'page':
         return this.#receiver.onPage(message, chars);
