@@ -82,7 +82,10 @@ export class Devices {
       secret: () => secretFrom(this.#random),
       loadPrimary: (done) => clock.after(this.#random.exponential(LOAD_MS), () => done({ ok: true, value: code })),
       changed: () => {
-        if (group.isKeeper && !wasKeeper) this.#newestKeeper.set(device, group);
+        if (group.isKeeper && !wasKeeper) {
+          this.#newestKeeper.set(device, group);
+          this.views.rose(host.machine);
+        }
         wasKeeper = group.isKeeper;
         // The replica would catch a violation that is thrown within its turn.
         clock.soon(() => this.#look(device, group, host));

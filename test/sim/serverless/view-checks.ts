@@ -21,6 +21,8 @@ export class ViewChecks {
   readonly #followed = new Map<string, View[]>();
   /** For each open space, the place in that list of the view whose history it has. */
   readonly #places = new WeakMap<object, { readonly of: readonly View[]; readonly place: number }>();
+  /** The devices whose record has said that they are members, since they last lost writes. */
+  readonly #members = new Set<string>();
   readonly #checked = new WeakSet<object>();
 
   constructor(world: World) {
@@ -30,10 +32,22 @@ export class ViewChecks {
   /** The device has lost its last writes, or its whole store. */
   forgot(device: string): void {
     this.#followed.delete(device);
+    this.#members.delete(device);
+  }
+
+  /**
+   * A tab has taken over the store. As after a reload, it goes on from the rows on disk, which lack
+   * a new history if that could not be saved.
+   */
+  rose({ spaces }: ReplicaMachine): void {
+    for (const { replica } of spaces.values()) this.#places.delete(replica);
   }
 
   /** Call this for the tab that acts for the device, whenever something has changed. */
   look(device: string, { record }: GroupHost, machine: ReplicaMachine): void {
+    if (record?.isMember === true) this.#members.add(device);
+    // A newcomer whose invitation is refused is in no group again, and may join at any primary.
+    if (record === undefined && !this.#members.has(device)) this.#followed.delete(device);
     const texts = record?.views;
     const views = texts === undefined || this.#checked.has(texts) ? undefined : viewsOf(texts);
     if (texts !== undefined && views !== undefined) {
