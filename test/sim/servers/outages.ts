@@ -28,6 +28,7 @@ export class ClusterOutage implements Service {
   readonly #random: Random;
   /** The nodes that the outage has ended. */
   readonly #down = new Set<SimNode>();
+  #isOver = false;
   /** The copy of a group that the outage has damaged, and the last slot that it had then. */
   #damaged: { readonly node: SimNode; readonly group: number; readonly slot: number } | undefined;
 
@@ -71,6 +72,11 @@ export class ClusterOutage implements Service {
     links.healAll();
     network.rejoin();
     for (const node of this.#down) if (!node.process.isAlive) node.start();
+    this.#isOver = true;
+  }
+
+  keepsDown(node: SimNode): boolean {
+    return !this.#isOver && this.#down.has(node);
   }
 
   /**

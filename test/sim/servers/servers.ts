@@ -56,6 +56,7 @@ export class Servers implements Part {
   #hasLostData = false;
   /** The server that stays down after the other faults have ended. */
   #away: SimNode | undefined;
+  #outage: ClusterOutage | undefined;
 
   /** `clients` returns the names of all clients. */
   constructor(setting: Setting, clients: () => readonly string[], customers: () => readonly Customer[]) {
@@ -276,7 +277,7 @@ export class Servers implements Part {
     if (this.#regroupings !== undefined) return this.#regroupings;
     const [nodes, zero] = [this.#members(), this.#newestConfiguration()];
     if (zero === undefined || nodes.length < 2) return undefined;
-    return new ClusterOutage({
+    return this.#outage = new ClusterOutage({
       setting: this.#setting, links: this.#links, nodes, clients: this.#clients(),
       configurations: new Map([[0, zero], ...this.#groups.configurations]),
       groupOf: (space) => this.#groups.groupOf(space),
@@ -387,10 +388,11 @@ export class Servers implements Part {
 
   /**
    * Starts the node again after a while. This also happens after the faults have ended, because an
-   * operator may still be stopping the node then.
+   * operator may still be stopping the node then. By then a lasting outage may have ended the node.
    */
   #restartLater(node: SimNode): void {
     this.#setting.world.after(this.#random.exponential(this.#swarm.downMs), () => {
+      if (this.#outage?.keepsDown(node) === true) return;
       if (!node.process.isAlive && node !== this.#away) node.start();
     });
   }
