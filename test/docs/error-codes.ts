@@ -53,7 +53,7 @@ export const errors: readonly CodeGroup[] = [
         'Change a copy, such as `new Date(row.due)`, and write it in a mutation.',
       ],
       'bad-migration': [
-        'A `migrate` step threw, returned no row, or changed the key. The row stays as it was, and the server logs `row-not-migrated`. Or a read of the past needs a step that the app has dropped.',
+        'A `migrate` step threw, changed the key, or returned no valid row. The row stays as it was, and the server logs `row-not-migrated`. Or a read of the past needs a step that the app has dropped.',
         'Correct the step, or put it back. Repair the rows with a mutation.',
       ],
       'bad-inverse': [

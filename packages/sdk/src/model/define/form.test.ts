@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import type { Row } from '../../protocol/index.js';
-import { FIRST_FORM, FORM_TABLE, formEffect, formIn, formOf } from './form.js';
+import { FIRST_FORM, FORM_TABLE, formEffect, formIn, formOf, liftRow } from './form.js';
+import type { TableShape } from '../rows/table-shape.js';
 import { keyText } from '../values/key.js';
 
 const key = keyText('form');
@@ -29,4 +31,26 @@ test('invalid fields are ignored in the row that records the app version', () =>
   for (const row of halves) {
     expect(formIn([{ table: FORM_TABLE, key, row }])).toEqual({ version: 2 });
   }
+});
+
+/** Version 2 calls the field `level`. Version 3 makes it a number, and forgets the level 'top'. */
+const tasks: TableShape = {
+  name: 'task', key: 'id', indexes: [], schema: z.object({ id: z.string(), rank: z.number() }),
+  steps: new Map<number, (row: Row) => unknown>([
+    [2, ({ id, urgency }) => ({ id, level: urgency })],
+    [3, (row) => ({ ...row, rank: row['level'] === 'low' ? 1 : undefined })],
+  ]),
+};
+
+test('a migration fails if the schema refuses its result, and names the field', () => {
+  expect(() => liftRow(tasks, { id: 'a', urgency: 'top' }, 1, 4)).toThrow(
+    expect.objectContaining({ code: 'bad-migration', message: expect.stringContaining('rank: ') }));
+});
+
+test('a migrated row keeps the fields that the schema does not know', () => {
+  expect(liftRow(tasks, { id: 'a', urgency: 'low' }, 1, 3)).toEqual({ id: 'a', level: 'low', rank: 1 });
+});
+
+test('the schema does not judge a row that later steps will change', () => {
+  expect(liftRow(tasks, { id: 'a', urgency: 'top' }, 1, 2)).toEqual({ id: 'a', level: 'top' });
 });

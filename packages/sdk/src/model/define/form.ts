@@ -11,6 +11,7 @@ import { OxbowError } from '../../protocol/index.js';
 import type { Effect, KeyText, Row } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
 import { keyText } from '../values/key.js';
+import { issuesText, validate } from '../values/schema.js';
 import { isPromise } from '../values/synchronous.js';
 import { keyOfRow } from '../rows/table-shape.js';
 import type { Shapes, TableShape } from '../rows/table-shape.js';
@@ -104,10 +105,22 @@ export function liftRow(shape: TableShape, row: Row, from: number, to: number): 
     if (isPromise(given)) throw bad(shape, 'gave a promise');
     lifted = mustBeRow(shape, copyValue(given));
   }
-  if (lifted !== row && keyOfRow(shape, lifted) !== keyOfRow(shape, row)) {
+  if (lifted === row) return row;
+  if (keyOfRow(shape, lifted) !== keyOfRow(shape, row)) {
     throw bad(shape, 'gave a row with another key');
   }
+  mustFitSchema(shape, lifted, to);
   return lifted;
+}
+
+/**
+ * The schema describes only the result of the table's last step. Its output is not used, because it
+ * may lack the fields that a step has kept for older pages.
+ */
+function mustFitSchema(shape: TableShape, row: Row, version: number): void {
+  if (shape.schema === undefined || Math.max(...shape.steps.keys()) > version) return;
+  const result = validate(shape.schema, copyValue(row));
+  if (!result.ok) throw bad(shape, `gave a row that its schema refuses (${issuesText(result.issues)})`);
 }
 
 function mustBeRow(shape: TableShape, value: unknown): Row {
