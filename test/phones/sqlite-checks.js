@@ -98,6 +98,16 @@ const checks = {
     assert.equal(readFileSync(join(folder, 'letter'), 'utf8'), 'Dear Ann. '.repeat(100));
   },
 
+  async 'a connection whose rows have an unknown form is refused before it takes a write'() {
+    const connection = connectionTo(await database('wrapped'));
+    const storage = sqlite({
+      getAllAsync: async (sql, values) => (await connection.query(sql, values)).map((row) => ({ row })),
+      runAsync: () => assert.fail('nothing may be written'),
+    });
+    const error = await refused('store-unavailable', result((done) => storage.open(done)));
+    assert.match(error.message, /default options/);
+  },
+
   async 'a promise of a database is refused with the cure'() {
     assert.throws(() => sqlite(database('promised')), { code: 'bad-argument', message: /await it/ });
   },

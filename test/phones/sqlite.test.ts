@@ -15,6 +15,9 @@ const node = findNode24() ?? '';
 
 test.runIf(node !== '')('a store in node:sqlite obeys the storage laws', () => expectLaws(node, 'node-sqlite'));
 
+test.runIf(node !== '')('a store obeys the laws on a connection that returns lists and bigints', () =>
+  expectLaws(node, 'node-sqlite-options'));
+
 test.runIf(node !== '')('a replica on SQLite survives kill -9 with all saved updates, and each is committed once, also from a backup', async () => {
   const [program, path] = [await bundled('sqlite-writer.js', 'node-sqlite'), join(scratch(), 'replica.db')];
   let saved = 0;

@@ -43,6 +43,28 @@ export interface Connection {
   transact(statements: Statement[]): Promise<unknown>;
 }
 
+/** The columns of a result in their order, each with its type. */
+export type Columns = Readonly<Record<string, 'string' | 'number'>>;
+export type RowOf<C extends Columns> = {
+  readonly [N in keyof C]: C[N] extends 'string' ? string : number;
+};
+
+/**
+ * Reads a row of a result. The app's options for the connection decide whether a row is an object
+ * or a list, and whether an integer is a number or a bigint. Throws for any other form.
+ */
+export function rowOf<C extends Columns>(columns: C, given: unknown): RowOf<C> {
+  const row: Record<string, unknown> = {};
+  Object.entries(columns).forEach(([name, type], i) => {
+    const value: unknown = Reflect.get(Object(given), Array.isArray(given) ? i : name);
+    row[name] = typeof value === 'bigint' ? Number(value) : value;
+    if (typeof row[name] === type) return;
+    throw new Error(`the connection returns no ${type} for the column '${name}'; open it with default options`);
+  });
+  // reason: each column was checked above.
+  return row as RowOf<C>;
+}
+
 /** Errors: `bad-argument`. */
 export function connectionTo(db: SqliteDatabase): Connection {
   if (typeof db === 'object' && db !== null) {

@@ -5,7 +5,7 @@
  */
 import type { Pair } from '../storage/queued-store.js';
 import type { Collection, KeyRange, StoreOp } from '../storage/storage.js';
-import type { Statement } from './connection.js';
+import type { RowOf, Statement } from './connection.js';
 
 export const CREATE_RECORDS = 'CREATE TABLE IF NOT EXISTS oxbow_records '
   + '(collection TEXT NOT NULL, name TEXT NOT NULL, part INTEGER NOT NULL, content TEXT NOT NULL, '
@@ -16,11 +16,8 @@ const PART_UNITS = 1 << 18;
 /** SQLite before 3.32 takes 999 parameters. */
 const ROWS_PER_STATEMENT = 240;
 
-export interface PartRow {
-  readonly name: string;
-  readonly part: number;
-  readonly content: string;
-}
+/** The columns of `rangeQuery`, in their order. */
+export const PART_COLUMNS = { name: 'string', part: 'number', content: 'string' } as const;
 
 export const rangeQuery = (collection: Collection, { from, to }: KeyRange): Statement => ({
   statement: 'SELECT name, part, content FROM oxbow_records '
@@ -28,7 +25,7 @@ export const rangeQuery = (collection: Collection, { from, to }: KeyRange): Stat
   values: [collection, nameOf(from), nameOf(to)],
 });
 
-export function pairsOf(rows: readonly PartRow[]): Pair[] {
+export function pairsOf(rows: readonly RowOf<typeof PART_COLUMNS>[]): Pair[] {
   const pairs: [key: string, value: string][] = [];
   for (const { name, part, content } of rows) {
     const last = pairs.at(-1);

@@ -7,11 +7,14 @@ import { errorMessage, OxbowError } from '../../protocol/index.js';
 import { QueuedStore, type Pair } from '../storage/queued-store.js';
 import type { Collection, Done, KeyRange, Storage, Store, StoreOp } from '../storage/storage.js';
 import { failed, succeeded } from '../storage/store-queue.js';
-import { connectionTo, type Connection, type SqliteDatabase } from './connection.js';
-import { CREATE_RECORDS, pairsOf, rangeQuery, statementsOf, type PartRow } from './records.js';
+import { connectionTo, rowOf } from './connection.js';
+import type { Columns, Connection, RowOf, SqliteDatabase } from './connection.js';
+import { CREATE_RECORDS, pairsOf, PART_COLUMNS, rangeQuery, statementsOf } from './records.js';
 
 /** Increase this when the tables change in a way that older versions would misread. */
 const FORMAT = 1;
+
+const DATABASE_COLUMNS = { seq: 'number', name: 'string', file: 'string' } as const;
 
 const PRAGMAS = [
   'locking_mode = EXCLUSIVE',
@@ -50,7 +53,7 @@ export function sqlite(db: SqliteDatabase): Storage {
 async function openStore(db: SqliteDatabase, connection: Connection): Promise<SqliteStore> {
   // A first read before the pragmas: otherwise a database with a write-ahead log stays locked.
   await hasTables(connection);
-  const files = await rowsOf<{ name: string; file: string }>(connection, 'PRAGMA database_list');
+  const files = await rowsOf(connection, DATABASE_COLUMNS, 'PRAGMA database_list');
   const place = files.find(({ name }) => name === 'main')?.file || db;
   if (inUse.has(place)) throw storeInUse();
   inUse.add(place);
@@ -109,7 +112,7 @@ class SqliteStore extends QueuedStore {
     collection: Collection, range: KeyRange, settle: Done<readonly Pair[]>,
   ): void {
     const { statement, values } = rangeQuery(collection, range);
-    tell(rowsOf<PartRow>(this.#connection, statement, values).then(pairsOf), broken, settle);
+    tell(rowsOf(this.#connection, PART_COLUMNS, statement, values).then(pairsOf), broken, settle);
   }
 
   /** SQLite rolls back a write that has failed, so the store can still be used. */
@@ -123,15 +126,15 @@ class SqliteStore extends QueuedStore {
   }
 }
 
-const rowsOf = <R>(connection: Connection, ...query: Parameters<Connection['query']>): Promise<R[]> =>
-  // reason: the statement decides the columns.
-  connection.query(...query) as Promise<R[]>;
+const rowsOf = async <C extends Columns>(
+  connection: Connection, columns: C, ...query: Parameters<Connection['query']>
+): Promise<RowOf<C>[]> => (await connection.query(...query)).map((row) => rowOf(columns, row));
 
 const hasTables = async (connection: Connection): Promise<boolean> =>
   (await connection.query("SELECT name FROM sqlite_master WHERE name = 'oxbow_format'")).length > 0;
 
 async function mustKnowFormat(connection: Connection): Promise<void> {
-  const [row] = await rowsOf<{ format: number }>(connection, 'SELECT format FROM oxbow_format');
+  const [row] = await rowsOf(connection, { format: 'number' }, 'SELECT format FROM oxbow_format');
   if (row === undefined || row.format <= FORMAT) return;
   throw new OxbowError(
     'store-newer',
