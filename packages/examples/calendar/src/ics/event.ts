@@ -224,7 +224,7 @@ class EventReader {
         if (valueOf(text) !== '') this.#duration = lengthOf(valueOf(text));
       } else if (STAMPS.has(name)) this.#texts.set(name.toLowerCase(), valueOf(text));
       else {
-        const [, , , value] = jcalOf(text);
+        const [, , , value] = jcalOf(withoutValueType(text));
         // The library returns SEQUENCE as a number.
         if (typeof value === 'string' || typeof value === 'number')
           this.#texts.set(name.toLowerCase(), clean(String(value)).trim());
@@ -398,11 +398,21 @@ type JCal = readonly [string, Parameters, string, ...unknown[]];
 const jcalOf = (line: string): JCal => ICAL.parse.property(line) as JCal;
 
 /**
+ * Removes the parameter VALUE, unless it is TEXT. The library would keep the escapes of a value
+ * whose type it does not know, and would drop a title that is labelled as a date or a boolean.
+ */
+function withoutValueType(line: string): string {
+  const head = headOf(line);
+  const rest = head.replace(/;VALUE=(?!"?TEXT"?[;:])(?:"[^"]*"|[^";:])*|("[^"]*")/gi, '$1');
+  return rest + line.slice(head.length);
+}
+
+/**
  * Reads only the parameters of a date line. We parse the date itself, because programs label dates
  * as times and times as dates.
  */
 function parametersOf(line: string): Parameters {
-  const head = headOf(line).replace(/;VALUE=[^;:]*/i, '');
+  const head = headOf(withoutValueType(line));
   const [, parameters] = jcalOf(head.replace(/^[^:;]+/, 'X-DATE'));
   return parameters;
 }

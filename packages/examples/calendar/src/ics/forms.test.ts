@@ -146,3 +146,13 @@ it('a newer version with another title and time replaces the older one without a
   const older = event(`UID:u|SUMMARY:Old|${JULY.replace('12T', '11T')}`);
   expect(times(calendar(older, event(`UID:u|SUMMARY:New|SEQUENCE:1|${JULY}`)))).toEqual(['07-12T07:00 60']);
 });
+
+it.each(['X-WORDS', 'BOOLEAN', 'INTEGER', '"Talk; part 1: Hall^nB"', 'text'])('a line with VALUE=%s is read as usual', (type) => {
+  const texts = ['SUMMARY', 'DESCRIPTION', 'LOCATION'].map((name) => `${name};VALUE=${type};LANGUAGE=en:Tea\\, cake\\nHall B`);
+  const start = `DTSTART;VALUE=${type};TZID=Europe/London:20270712T090000|DURATION:PT1H`;
+  const text = 'Tea, cake\nHall B';
+  expect(read(calendar(event([...texts, start].join('|'))))).toMatchObject({
+    events: [{ title: text, notes: text, location: text, start: Date.UTC(2027, 6, 12, 8) }],
+    problems: [],
+  });
+});
