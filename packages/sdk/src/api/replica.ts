@@ -320,7 +320,8 @@ export class Replica<A extends AppDefinition> {
    * If a space fails, the others are still imported, and `onFailed(space, error)` is called.
    * Without `onFailed` the first such error is thrown. Errors: `bad-bundle`, `bundle-gap`,
    * `bundle-other-user`, `bundle-other-app`, `part-unavailable`, `replica-closed`, the reason of
-   * the signal, and those of `open`.
+   * the signal, and those of `open`; `access-ended` or `forbidden` if the data has not come because
+   * the user may not read the space.
    */
   async importUnsynced(bytes: Uint8Array, options: ImportOptions = {}): Promise<Imported> {
     this.#closing.check();

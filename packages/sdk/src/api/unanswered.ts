@@ -13,7 +13,9 @@ export function unread(spaces: readonly AwaitedSpace[], timeoutMs: number): Oxbo
   );
 }
 
-export function missingRight(spaces: readonly AwaitedSpace[]): OxbowError | undefined {
+export function missingRight(
+  spaces: readonly Pick<AwaitedSpace, 'space' | 'stalled'>[],
+): OxbowError | undefined {
   const refused = spaces.find(({ stalled }) => lacksRight(stalled));
   if (refused?.stalled?.code === 'access-ended') {
     return new OxbowError('access-ended', refused.stalled.message);

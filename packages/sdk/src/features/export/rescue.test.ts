@@ -116,6 +116,22 @@ describe('a file of unsynced updates', () => {
     await Promise.all([again.close(), other.close()]);
   });
 
+  it.each(['access-ended', 'forbidden'])('fails with %s if the data cannot arrive for that reason', async (refusal) => {
+    const server = serverOfAnn();
+    const first = await opening({ server });
+    const room = await first.open('room');
+    await room.mutate.bump({ id: 'n' }).until('committed');
+    first.goOffline();
+    await room.mutate.bump({ id: 'n' }).until('saved');
+    const file = await first.exportUnsynced();
+    server.deny('room', refusal);
+    const other = await opening({ server });
+    const { health } = await other.open('room');
+    await expect.poll(() => health.stalled?.code).toBe(refusal);
+    expect(await code(other.importUnsynced(file, { timeoutMs: 5 }))).toBe(refusal);
+    await Promise.all([first.close(), other.close()]);
+  });
+
   it('is imported as soon as the data that its updates build on has arrived', async () => {
     const server = serverOfAnn();
     const first = await opening({ server });
@@ -303,7 +319,9 @@ describe('a file of unsynced updates', () => {
     server.refuseOpen = (space) => (space === 'hall' ? { code: 'forbidden', message: 'No.' } : undefined);
     const other = await opening({ server });
     await (await other.open('room')).read(() => undefined);
-    expect(await code(other.importUnsynced(file, { timeoutMs: 5 }))).toBe('bundle-gap');
+    const { health } = await other.open('hall');
+    await expect.poll(() => health.stalled?.code).toBe('forbidden');
+    expect(await code(other.importUnsynced(file, { timeoutMs: 5 }))).toBe('forbidden');
     const missing: string[] = [];
     const { room = [] } = await other.importUnsynced(file, {
       timeoutMs: 5, onFailed: (space) => missing.push(space),

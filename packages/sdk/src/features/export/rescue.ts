@@ -11,7 +11,6 @@ import type { AppDefinition } from '../../model/index.js';
 import type { SignedPart } from '../peers/machine/signed-file.js';
 import { updatesIn } from '../../protocol/exchange/bundle.js';
 import { isForeign, OxbowError, updateKey, type SpaceId, type Update } from '../../protocol/index.js';
-import type { SpaceReplica } from '../../replica/space/space.js';
 import { CarriedUpdate } from './carried-update.js';
 import type {
   CallParts, Imported, ImportOptions, LentSpace, UnsyncedFiles,
@@ -19,6 +18,8 @@ import type {
 import { withSpace } from '../../api/lending.js';
 import { Receipt, type ReceiptParts } from '../../api/receipt.js';
 import { refusalWatch } from '../../api/refusal-watch.js';
+import { missingRight } from '../../api/unanswered.js';
+import { lacksRight } from '../../replica/primitives/stall.js';
 import type { SignedFiles } from '../peers/peers.js';
 import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
 import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from './unsynced-file.js';
@@ -66,7 +67,7 @@ async function exportUnsynced<A extends AppDefinition>(
 
 /**
  * Errors: `bad-bundle`, `bundle-other-user`, `bundle-other-app`, `bundle-gap`, `peers-missing`,
- * those of `open`.
+ * `access-ended`, `forbidden`, those of `open`.
  */
 async function importUnsynced<A extends AppDefinition>(
   parts: RescueParts<A>, bytes: Uint8Array, options: ImportOptions,
@@ -108,21 +109,23 @@ function mustBeSameUser(writer: string | null, reader: string | null): void {
  * the user whom the file names.
  */
 async function importSpace<A extends AppDefinition>(
-  rescue: RescueParts<A>, { replica, space }: LentSpace<A>,
+  rescue: RescueParts<A>, lent: LentSpace<A>,
   { writer, ...one }: UnsyncedSpace & { readonly writer: string | null }, options: ImportOptions,
 ): Promise<readonly Receipt[]> {
   const { closing, files, report } = rescue;
+  const { replica, space } = lent;
   let updates: readonly Update[] = [];
   if (options.signedOnly === true) {
     if (one.signed === undefined || !hasUpdates(one.signed)) {
       throw new OxbowError('bad-bundle', `The file has no signed updates of '${one.space}'. Only its own user can import it.`);
     }
-    updates = await importSigned(rescue, replica, { ...one.signed, keyProofs: [] }, options);
+    updates = await importSigned(rescue, lent, { ...one.signed, keyProofs: [] }, options);
   } else {
     if (one.signed !== undefined && files !== undefined) {
       // The own updates can be rescued even if the signatures are no longer valid.
-      updates = await importSigned(rescue, replica, one.signed, options).catch((error: unknown) => {
-        if (!(error instanceof OxbowError) || !PASSABLE.has(error.code)) throw error;
+      updates = await importSigned(rescue, lent, one.signed, options).catch((error: unknown) => {
+        if (!(error instanceof OxbowError)) throw error;
+        if (!PASSABLE.has(error.code) && !lacksRight(error)) throw error;
         report(error);
         return [];
       });
@@ -130,7 +133,7 @@ async function importSpace<A extends AppDefinition>(
       mustBeSameUser(writer, replica.insides.state.user);
     }
     const take = (): void => takeUnsynced(one, replica);
-    await whenNoGap(rescue, take, (fn) => replica.subscribe(fn), options);
+    await whenNoGap(rescue, lent, take, (fn) => replica.subscribe(fn), options);
     updates = [...updatesIn(one.bundle), ...updates];
   }
   const all = new Map(updates.map((update) => [`${updateKey(update.id)} ${update.at}`, update]));
@@ -153,9 +156,10 @@ const LOOK_MS = 100;
 
 /** Returns the updates of this replica's user among the signed ones. */
 async function importSigned<A extends AppDefinition>(
-  rescue: RescueParts<A>, replica: SpaceReplica<A>, signed: SignedPart, options: ImportOptions,
+  rescue: RescueParts<A>, lent: LentSpace<A>, signed: SignedPart, options: ImportOptions,
 ): Promise<readonly Update[]> {
   const { files, clock } = rescue;
+  const { replica } = lent;
   const { state } = replica.insides;
   if (files === undefined) return [];
   const mustBeReady = (): void => {
@@ -173,19 +177,25 @@ async function importSigned<A extends AppDefinition>(
     return () => cancel();
   };
   try {
-    if (hasUpdates(signed)) await whenNoGap(rescue, mustBeReady, often, options);
+    if (hasUpdates(signed)) await whenNoGap(rescue, lent, mustBeReady, often, options);
   } catch (error) {
     // The server needs these proofs for the unsigned updates of the file.
-    if (isGap(error)) await files.read(state.space, { ...signed, waiting: [], left: [] });
+    const isUnloaded = isGap(error) || (error instanceof OxbowError && lacksRight(error));
+    if (isUnloaded) await files.read(state.space, { ...signed, waiting: [], left: [] });
     throw error;
   }
   return takeSigned(await files.read(state.space, signed), replica);
 }
 
-/** Repeats `step` while it fails with `bundle-gap`, each time that `subscribe` calls back. */
-function whenNoGap(
-  { closing, clock }: Pick<RescueParts<AppDefinition>, 'closing' | 'clock'>, step: () => void,
-  subscribe: (fn: () => void) => () => void, { signal, timeoutMs = 30_000 }: ImportOptions,
+/**
+ * Repeats `step` while it fails with `bundle-gap`, each time that `subscribe` calls back. If the
+ * time is over and the user may not read the space, the error names the missing right. It does not
+ * come earlier, because a new token or an invitation may be on its way.
+ */
+function whenNoGap<A extends AppDefinition>(
+  { closing, clock }: RescueParts<A>, { replica, space: { health } }: LentSpace<A>,
+  step: () => void, subscribe: (fn: () => void) => () => void,
+  { signal, timeoutMs = 30_000 }: ImportOptions,
 ): Promise<void> {
   return closing.race<void>((resolve, reject) => {
     let lack: unknown;
@@ -199,7 +209,10 @@ function whenNoGap(
       }
     };
     const stop = subscribe(attempt);
-    const cancel = clock.after(timeoutMs, () => reject(lack));
+    const cancel = clock.after(timeoutMs, () => {
+      const { space } = replica.insides.state;
+      reject(missingRight([{ space, stalled: health.stalled }]) ?? lack);
+    });
     attempt();
     return () => {
       stop();
