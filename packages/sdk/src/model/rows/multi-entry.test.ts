@@ -110,6 +110,21 @@ describe('a multi-entry index', () => {
   });
 });
 
+it('a query counts a row once towards its limit, and an update counts each entry', () => {
+  const tables = tablesOf([{ id: 1, title: 'an ant and an axe' }, { id: 2, title: 'all apes' }]);
+  // reason: any text can be a replica id.
+  const call = { update: { id: { replica: 'r', seq: 1 } as never, at: 0 }, user: null };
+  const stepsOf = (text: string, of?: typeof call): number => {
+    const transaction = new Transaction(tables, of, true);
+    // reason: the app's class has a getter for each table.
+    const { note } = new app.Tx(transaction) as unknown as NotesTx;
+    expect(note.index('byWord').search(text).count()).toBe(2);
+    // The beginning and the end of a scan are steps, too.
+    return transaction.steps - 2;
+  };
+  expect([stepsOf(''), stepsOf('a'), stepsOf('', call)]).toEqual([2, 2, 6]);
+});
+
 it('startsWith finds strings with any chars after the beginning, and no other values', () => {
   const titles = ['', '\0', 'a', 'a\0', 'a\uffff', 'a\u{10ffff}', 'b'];
   const { tx } = begin(tablesOf([...titles, null, 5].map((title, id) => ({ id, title }))));

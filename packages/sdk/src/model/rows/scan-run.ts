@@ -67,22 +67,30 @@ export class ScanRun implements RangeSource {
 
   next(): IndexHit | undefined {
     if (this.#left <= 0 || this.#exhausted) return undefined;
-    let hit = this.#nextEntry();
-    while (hit !== undefined && this.#isSkipped(hit.row)) hit = this.#nextEntry();
+    let hit = this.#nextRow();
+    while (hit !== undefined && this.#bounds.filter?.(hit.row) === false) hit = this.#nextRow();
     this.#left -= 1;
     return hit;
   }
 
-  #isSkipped(row: Row): boolean {
+  /**
+   * A query takes one step for a row, however many entries the row has. An update takes one for
+   * each entry, because its steps limit how long it can keep the server busy.
+   */
+  #nextRow(): IndexHit | undefined {
+    const transaction = this.#transaction;
+    transaction.step();
+    let hit = this.#nextEntry();
     const met = this.#met;
-    if (met === undefined) return false;
-    if (met.has(row)) return true;
-    met.add(row);
-    return this.#bounds.filter?.(row) === false;
+    if (met === undefined) return hit;
+    for (; hit !== undefined && met.has(hit.row); hit = this.#nextEntry()) {
+      if (transaction.call !== undefined) transaction.step();
+    }
+    if (hit !== undefined) met.add(hit.row);
+    return hit;
   }
 
   #nextEntry(): IndexHit | undefined {
-    this.#transaction.step();
     if (this.#own === undefined) return this.#give(this.#below.take(), false);
     if (!this.#begun) this.#begin(this.#own);
     const below = this.#nextBelow;
