@@ -4,7 +4,7 @@
  */
 import type { Row, Value } from '../../protocol/index.js';
 import type { ListPart } from '../rows/table-shape.js';
-import { wordsOf } from '../values/words.js';
+import { formerWordsOf, wordsOf } from '../values/words.js';
 
 /** What `each()` returns. */
 export interface Each<F extends string> extends ListPart {
@@ -39,8 +39,11 @@ export function each<const F extends string>(field: F): Each<F> {
  * field holds a text or a list of texts.
  */
 export function words<const F extends string>(...fields: readonly [F, ...F[]]): Words<F> {
-  const entries = (row: Row): string[] => fields
+  const entriesBy = (split: typeof wordsOf) => (row: Row): string[] => fields
     .flatMap((field): Value => row[field])
-    .flatMap((text) => (typeof text === 'string' ? wordsOf(text) : []));
-  return { kind: 'words', fields, entries, split: wordsOf };
+    .flatMap((text) => (typeof text === 'string' ? split(text) : []));
+  return {
+    kind: 'words', fields, split: wordsOf,
+    entries: entriesBy(wordsOf), formerEntries: entriesBy(formerWordsOf),
+  };
 }

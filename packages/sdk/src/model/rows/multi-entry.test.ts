@@ -93,6 +93,16 @@ describe('a multi-entry index', () => {
     tx.note.update(3, { tags: [...many.slice(1), 't1'] });
   });
 
+  it('accepts a row that has too many words only by the rules after version 0.3', () => {
+    const many = Array.from({ length: modelLimits.entriesPerRowMax + 1 }, (_, i) => `w${i}`);
+    const { tx } = begin(tablesOf([]));
+    const pairs = many.flatMap((word, i) => (i % 2 === 0 ? `${word}፡${many[i + 1] ?? ''}` : []));
+    tx.note.put({ id: 1, site: 'a', tags: pairs });
+    expect(ids(tx.note.index('byWord').search('w77'))).toEqual([1]);
+    expect(() => tx.note.update(1, { tags: pairs.map((pair) => pair.replace('፡', ' ')) }))
+      .toThrow(/2001 entries in index 'byWord'/);
+  });
+
   it('refuses wrong definitions and searches', () => {
     const define = (parts: unknown) => () => Reflect.apply(defineApp, undefined, [{
       name: 'x', version: 1, mutations: {},

@@ -18,6 +18,8 @@ export interface ListPart {
   readonly entries: (row: Row) => readonly Value[];
   /** Only for words: splits a text as `entries` does. */
   readonly split?: (text: string) => string[];
+  /** Only for words: the entries as version 0.3 has them. */
+  readonly formerEntries?: (row: Row) => readonly Value[];
 }
 
 export interface IndexShape {
@@ -110,6 +112,9 @@ export function checkIndexed(shape: TableShape, row: Row): void {
     if (list === undefined) continue;
     const { size } = new Set(list.entries(row).map((entry) => keyText(entry ?? null)));
     if (size <= modelLimits.entriesPerRowMax) continue;
+    // A row that version 0.3 accepts stays writable, although its text has more words now.
+    const former = list.formerEntries?.(row);
+    if (former !== undefined && new Set(former).size <= modelLimits.entriesPerRowMax) continue;
     throw new OxbowError(
       'bad-key',
       `A row of '${shape.name}' has ${size} entries in index '${name}', at most ` +

@@ -73,6 +73,20 @@ describe('the work of one `transact` call', () => {
     expect(run(second)).toBe(ROWS_CHANGED);
   });
 
+  it('is judged by the words of version 0.3 only if it comes from that version', () => {
+    const { apply, plan, run } = store();
+    const search = (id: string, isFormer: boolean) => {
+      const { args: { words: _, ...former }, args, result } =
+        plan(id, (tx) => tx.in('north').item.index('byWord').search('ペン').count());
+      return { result, args: isFormer ? former : args };
+    };
+    const [present, former, late] = [search('1', false), search('2', true), search('3', true)];
+    apply('north', { id: 'pen', shelf: '赤いペン', count: 1 });
+    expect([run(present), run(former)]).toEqual([ROWS_CHANGED, 'applied']);
+    apply('north', { id: 'ink', shelf: 'ペン', count: 1 });
+    expect(run(late)).toBe(ROWS_CHANGED);
+  });
+
   it('writes to all its spaces once, also if it is sent twice', () => {
     const { put, plan, run, count } = store();
     put('north', 'pen', 5);

@@ -23,6 +23,7 @@ import { keyValue } from '../values/key.js';
 import type { Part } from './execution.js';
 import { OtherSpaces } from './other-spaces.js';
 import type { SpacesTx } from './query.js';
+import { inFormerWords } from './former-words.js';
 import type { Reader, RangeRead } from '../rows/reader.js';
 import { TRANSACT } from './parse-args.js';
 import { reject, Rejection } from '../define/rejection.js';
@@ -65,6 +66,8 @@ export interface Work {
   readonly id: string;
   /** The version of the app that runs on the backend. */
   readonly app: number;
+  /** The version of the rules that split texts into words. Version 0.3 sends none. */
+  readonly words?: 2;
   readonly isDeclined: boolean;
   readonly spaces: readonly SpaceWork[];
 }
@@ -110,7 +113,7 @@ export function work<A extends AppDefinition, R>(
     ...others.result(false).parts ?? [],
   ]);
   const args: Work = {
-    id, app: app.version, isDeclined,
+    id, app: app.version, words: 2, isDeclined,
     spaces: Array.from(parts, ([space, part]) =>
       workIn(space, part, rows.get(space) ?? reader, isDeclined)),
   };
@@ -199,7 +202,7 @@ const mutationOf = (app: AppDefinition): MutationDefinition => ({
 const workFrom = (args: Value): Work => args as Work;
 
 function misfitOf(
-  app: AppDefinition, home: Transaction, { id, app: version, spaces }: Work,
+  app: AppDefinition, home: Transaction, { id, app: version, words, spaces }: Work,
 ): Rejection | undefined {
   if (hasRun(home.reader, id)) return reject(ALREADY_RUN);
   // If the backend runs an older version of the app, its rows lack what the migrations have added.
@@ -212,7 +215,8 @@ function misfitOf(
     // If another group has the space, its leader must compare these rows again before the commit.
     for (const [table, key] of seen.keys) part.readKey(table, key);
     for (const range of seen.ranges) part.readRange({ range: () => range });
-    return digestOf(part.reader, seen, () => part.step()) === digest;
+    if (digestOf(part.reader, seen, () => part.step()) === digest) return true;
+    return words === undefined && digestOf(inFormerWords(app, part), seen) === digest;
   });
   return isSame ? undefined : reject(ROWS_CHANGED);
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { wordsOf } from './words.js';
+import { formerWordsOf, wordsOf } from './words.js';
 
 it.each([
   ["Don't re-use_it: 3.5 m²!", 'don t re use it 3 5 m2'],
@@ -11,6 +11,12 @@ it.each([
   ['ﬁre Ｆｕｌｌ soft\u00adware', 'fire full software'],
   ['שָׁלוֹם، كِتَاب', 'שלום كتاب'],
   ['東京2026。ok👍🏽fine', '東 京 2026 ok fine'],
+  ['駅前のカフェ、古いiPadをｾｰﾙ', '駅 前 の カフェ 古 い ipad を セール'],
+  ['ซื้อiPadใหม่ 새iPad', 'ซื้อ ipad ใหม่ 새 ipad'.normalize('NFD')],
+  ['ቡና፡ሻይ። བོད་ཡིག ខ្មែរ។ថ្មី', 'ቡና ሻይ བོད ཡིག ខ្មែរ ថ្មី'],
+  ['Ո՞ւր՝տուն', 'ուր տուն'],
+  ['ᲑᲐᲗᲣᲛᲘ ᏣᎳᎩ Ⰰ \u{1e900}', 'ბათუმი ꮳꮃꭹ ⰰ \u{1e922}'],
+  ['\ufeb3\ufefc\ufee1 \u2f2d\u2f2e 𝐁𝐨𝐥𝐝 Ⅻ CO₂ Acme™', 'سلام 山 巛 bold xii co2 acme'],
   [`${'x'.repeat(500)}\0y`, `${'x'.repeat(64)} y`],
 ])('a text is split into its words (%#)', (text, expected) => {
   expect(wordsOf(text)).toEqual(expected.split(' '));
@@ -27,8 +33,11 @@ it('a text has the same words in NFC and in NFD, and its words are split no furt
   expect(differing.map((text) => text.charCodeAt(1).toString(16))).toEqual([]);
 });
 
-// Devices and servers of different releases must agree on the words, so this hash must not change.
-it('every char is treated as in earlier releases, whatever the version of Unicode', () => {
-  const words = JSON.stringify(wordsOf(BASIC_PLANE.join(' ')));
-  expect(createHash('sha256').update(words).digest('hex').slice(0, 16)).toBe('4be51fc6bfa9efc5');
+// A server must know the words of each released backend (run/former-words.ts). So other words need
+// a new version in `Work.words`, and these hashes must not change.
+it.each([
+  ['0.3', formerWordsOf, '4be51fc6bfa9efc5'], ['0.4', wordsOf, 'c823ad83346db6dd'],
+])('every char is treated as in version %s, whatever the version of Unicode', (_, split, hash) => {
+  const words = JSON.stringify(split(BASIC_PLANE.join(' ')));
+  expect(createHash('sha256').update(words).digest('hex').slice(0, 16)).toBe(hash);
 });

@@ -3,6 +3,9 @@
  * server, but `Intl.Segmenter` and `\p{L}` depend on the platform's version of Unicode. So fixed
  * ranges of code points decide here. The platform only decomposes single chars and changes the case
  * of old alphabets, which Unicode's stability policy covers. words.test.ts pins the result.
+ *
+ * Version 0.3 knew fewer rules. Its words are still needed for what it has written and sent, so
+ * the later rules are separate steps before and after its own.
  */
 import * as modelLimits from './limits.js';
 
@@ -27,11 +30,64 @@ const BETWEEN =
 const IDEOGRAPHS = '\\u3400-\\u9fff\\u{20000}-\\u{3ffff}';
 const WORD = new RegExp(`[${IDEOGRAPHS}]|[^${BETWEEN}${IDEOGRAPHS}]+`, 'gu');
 
+/** Other forms of letters and digits: Arabic shapes, radicals, raised and mathematical letters. */
+const VARIANTS = new RegExp(
+  '[\u0675-\u0678\u0e33\u0eb3\u0edc\u0edd\u0f77\u0f79\u10fc\u1d2c-\u1dbf\u2070-\u2079\u207f-\u2089' +
+  '\u2102\u210a-\u2113\u2115\u2119-\u211d\u2124\u2128\u212c-\u2134\u2160-\u217f\u2e9f\u2ef3' +
+  '\u2f00-\u2fd5\u3038-\u303a\u309f\u30ff\u3131-\u318e\u3200-\u32fe\u3300-\u33ff\ufb13-\ufdfc' +
+  '\ufe70-\ufefc\u{1d400}-\u{1d7ff}\u{2f800}-\u{2fa1d}]', 'gu');
+/** Old Georgian, Glagolitic, Coptic, Deseret, and rare Latin and Cyrillic letters. */
+const CASED =
+  /[\u10a0-\u10c5\u2c00-\u2c2e\u2c60-\u2ce3\ua640-\ua697\ua722-\ua7aa\u{10400}-\u{10427}]/gu;
+/**
+ * Cherokee, Georgian, Osage and Adlam capitals, each with the distance to its small letters. Older
+ * platforms do not know these pairs.
+ */
+const CAPITALS = [
+  [/[\u13a0-\u13ef]/g, 0x97d0], [/[\u13f0-\u13f5]/g, 8],
+  [/[\u1c90-\u1cba\u1cbd-\u1cbf]/g, -0xbc0],
+  [/[\u{104b0}-\u{104d3}]/gu, 40], [/[\u{1e900}-\u{1e921}]/gu, 34],
+] as const;
+/** Armenian writes its marks for stress, exclamation and question within a word. */
+const WITHIN = /[\u055b\u055c\u055e]/g;
+/** The punctuation and the currency signs of single scripts. */
+const PUNCTUATION = new RegExp(
+  '[\u055a-\u055f\u058a\u058f\u05c0\u05c3\u05c6\u05f3\u05f4\u0609-\u060d\u061c-\u061e\u066a-\u066d' +
+  '\u0700-\u070d\u07f7-\u07f9\u0830-\u083e\u085e\u0970\u09f3\u09fd\u0a76\u0af0\u0c77\u0c84\u0df4' +
+  '\u0e3f\u0e4f\u0e5a\u0e5b\u0f04-\u0f14\u0f3a-\u0f3d\u0f85\u0fd0-\u0fda\u104a-\u104f\u10fb' +
+  '\u1360-\u1368\u1400\u166e\u169b\u169c\u16eb-\u16ed\u1735\u1736\u17d4-\u17d6\u17d8-\u17db' +
+  '\u1800-\u180a\u1944\u1945\u1a1e\u1a1f\u1aa0-\u1aa6\u1aa8-\u1aad\u1b5a-\u1b60\u1b7d-\u1b7f' +
+  '\u1bfc-\u1bff\u1c3b-\u1c3f\u1c7e\u1c7f\u1cc0-\u1cc7\u1cd3\u2cf9-\u2cff\u2d70\u3030\u303d\u30a0' +
+  '\ua4fe\ua4ff\ua60d-\ua60f\ua673\ua67e\ua6f2-\ua6f7\ua874-\ua877\ua8ce\ua8cf\ua8f8-\ua8fa\ua8fc' +
+  '\ua92e\ua92f\ua95f\ua9c1-\ua9cd\ua9de\ua9df\uaa5c-\uaa5f\uaade\uaadf\uaaf0\uaaf1\uabeb' +
+  '\ufd3e\ufd3f\ufffc\ufffd]', 'g');
+/**
+ * Hiragana; Katakana; Hangul; Thai, Lao, Burmese and Khmer. These scripts put no space beside a
+ * word of another script, so a word ends where the script changes.
+ */
+const RUN = new RegExp(
+  '[\u3041-\u309e][\u3041-\u309e\u30fc]*|[\u3099\u309a\u30a1-\u30fa\u30fc-\u30fe\u31f0-\u31ff]+|' +
+  '[\u1100-\u11ff]+|[\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff]+', 'g');
+
 /** The words of the text in their order, in lower case and without accents. */
 export function wordsOf(text: string): string[] {
-  const folded = text.replace(/[A-Z]+|[\u0080-\uffff]/g, fold);
-  return (folded.match(WORD) ?? []).map((word) => word.slice(0, modelLimits.wordCharsMax));
+  if (!/[\u055a-\uffff]/.test(text)) return formerWordsOf(text);
+  let plain = text.replace(VARIANTS, (char) => char.normalize('NFKD'))
+    .replace(CASED, (char) => char.toLowerCase()).replace(WITHIN, '');
+  for (const [capitals, distance] of CAPITALS) {
+    plain = plain.replace(capitals, (char) =>
+      String.fromCodePoint((char.codePointAt(0) ?? 0) + distance));
+  }
+  return split(folded(plain).replace(PUNCTUATION, ' ').replace(RUN, ' $& '));
 }
+
+/** The words as version 0.3 has them. */
+export const formerWordsOf = (text: string): string[] => split(folded(text));
+
+const folded = (text: string): string => text.replace(/[A-Z]+|[\u0080-\uffff]/g, fold);
+
+const split = (text: string): string[] =>
+  (text.match(WORD) ?? []).map((word) => word.slice(0, modelLimits.wordCharsMax));
 
 function fold(chars: string): string {
   if (chars < '\u0080') return chars.toLowerCase();
