@@ -223,6 +223,8 @@ export class TentativeLog {
   readonly #held = new Map<ReplicaId, Held>();
   /** The updates that have got new ids, by their first ones. */
   readonly #renamed = new Map<string, readonly LogEntry[]>();
+  /** The undos, by the ids of the updates that they undo. */
+  readonly #undos = new Map<string, readonly LogEntry[]>();
   /** Updates that may be passed on, ordered by `arrival`. */
   #outbox: LogEntry[] = [];
   #arrivals = 0;
@@ -273,6 +275,11 @@ export class TentativeLog {
     const held = this.get(id);
     const renamed = this.#renamed.get(updateKey(id)) ?? [];
     return held === undefined || held.update.formerly ? renamed : [held, ...renamed];
+  }
+
+  /** The updates that undo this one, in stamp order. */
+  undosOf(id: UpdateId): readonly LogEntry[] {
+    return [...this.#undos.get(updateKey(id)) ?? []].sort((a, b) => a.rank - b.rank);
   }
 
   /**
@@ -465,7 +472,7 @@ export class TentativeLog {
     this.#revision += 1;
     this.#removals += 1;
     this.#countOwn(entry, -1);
-    this.#noteRenamed(entry);
+    this.#noteNames(entry);
     const { replica, seq } = entry.update.id;
     const held = this.#held.get(replica);
     if (held === undefined) return;
@@ -497,18 +504,16 @@ export class TentativeLog {
     this.#ownAt[stage] += by;
   }
 
-  #noteRenamed(entry: LogEntry): void {
-    const { formerly } = entry.update;
-    if (formerly === undefined) return;
-    const key = updateKey(formerly);
-    const all = [...this.#renamed.get(key) ?? [], entry].filter(isLeft);
-    if (all.length === 0) this.#renamed.delete(key);
-    else this.#renamed.set(key, all);
+  /** Must be called when the entry comes into the log, and when it leaves. */
+  #noteNames(entry: LogEntry): void {
+    const { formerly, needs } = entry.update;
+    if (formerly !== undefined) listUnder(this.#renamed, formerly, entry);
+    if (needs?.undoes !== undefined) listUnder(this.#undos, needs.undoes, entry);
   }
 
   #hold(entry: LogEntry): void {
     this.#countOwn(entry, 1);
-    this.#noteRenamed(entry);
+    this.#noteNames(entry);
     const { replica, seq } = entry.update.id;
     let held = this.#held.get(replica);
     if (held === undefined) {
@@ -527,6 +532,14 @@ export const isSameWish = (a: Pick<Update, 'name' | 'at'>, b: Pick<Update, 'name
   a.name === b.name && a.at === b.at;
 
 const isLeft = (entry: LogEntry): boolean => !entry.removed;
+
+/** Adds the entry to the list of that id, and drops the entries that have left the log. */
+function listUnder(lists: Map<string, readonly LogEntry[]>, id: UpdateId, entry: LogEntry): void {
+  const key = updateKey(id);
+  const all = [...lists.get(key) ?? [], entry].filter(isLeft);
+  if (all.length === 0) lists.delete(key);
+  else lists.set(key, all);
+}
 
 /** Merges two lists that are in stamp order. */
 export function merged(

@@ -4,13 +4,10 @@
  * The list is stored, because the user may be away when the server decides. With a callback that
  * fires once, what the user had entered would be lost.
  */
-import type { ReadSet, Shapes } from '../../model/index.js';
 import { updateKey } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import type { Effect, ReplicaId, Row, UpdateId, Value } from '../../protocol/index.js';
-import type { KeptEntry } from '../log/kept-log.js';
+import type { Effect, UpdateId, Value } from '../../protocol/index.js';
 import type { LogEntry } from '../log/log.js';
-import { isWithin } from '../log/place.js';
 import type { FinalOutcome } from '../log/receipt.js';
 
 export type { FinalOutcome };
@@ -71,16 +68,18 @@ export interface ConflictRecord {
 /** Own conflicts that the user has not acknowledged yet, oldest first. */
 export class Conflicts {
   readonly #records = new Map<string, ConflictRecord>();
+  /** The same records, oldest first. */
+  readonly #sorted: ConflictRecord[];
   #list: readonly ConflictRecord[] | undefined;
 
   constructor(stored: readonly ConflictRecord[]) {
     for (const record of stored) this.#records.set(updateKey(record.id), record);
+    this.#sorted = [...this.#records.values()].sort(byAge);
   }
 
   /** The same array while nothing changed. */
   get list(): readonly ConflictRecord[] {
-    return (this.#list ??= [...this.#records.values()].sort((a, b) =>
-      a.at - b.at || a.csn - b.csn || a.id.seq - b.id.seq));
+    return (this.#list ??= [...this.#sorted]);
   }
 
   get(id: UpdateId): ConflictRecord | undefined {
@@ -89,10 +88,12 @@ export class Conflicts {
 
   /** Returns the oldest record if it was dropped to make room. */
   put(record: ConflictRecord): ConflictRecord | undefined {
-    this.#list = undefined;
+    this.remove(record.id);
     this.#records.set(updateKey(record.id), record);
+    const sorted = this.#sorted;
+    sorted.splice(sorted.findLastIndex((other) => byAge(other, record) <= 0) + 1, 0, record);
     if (this.#records.size <= limits.conflictsMax) return undefined;
-    const [oldest] = this.list;
+    const [oldest] = sorted;
     if (oldest !== undefined) this.remove(oldest.id);
     return oldest;
   }
@@ -100,9 +101,14 @@ export class Conflicts {
   /** Returns false if it was not in the list. */
   remove(id: UpdateId): boolean {
     this.#list = undefined;
+    const record = this.get(id);
+    if (record !== undefined) this.#sorted.splice(this.#sorted.indexOf(record), 1);
     return this.#records.delete(updateKey(id));
   }
 }
+
+const byAge = (a: ConflictRecord, b: ConflictRecord): number =>
+  a.at - b.at || a.csn - b.csn || a.id.seq - b.id.seq;
 
 /** What the server has decided about an update. */
 export interface Settlement {
@@ -123,56 +129,4 @@ export function conflictRecord(entry: LogEntry, settled: Settlement): ConflictRe
     id, csn, at, name, version, args, askedAt, attempt, outcome, effects, obstacles, refused,
     undoes: needs?.undoes,
   };
-}
-
-/**
- * The server has refused the update `refused`. Notes that in later updates of this user that used
- * the same data.
- */
-export function noteRefused(refused: LogEntry, later: readonly LogEntry[], shapes: Shapes): void {
-  const { update: { id }, attempt, execution } = refused;
-  const written = [...attempt, ...execution.effects];
-  const keys = new Set(written.map(({ table, key }) => `${table}\u0000${key}`));
-  for (const entry of later) {
-    const { execution: { reads, effects }, update: { needs } } = entry;
-    const isMet = needs?.seqs[id.replica]?.includes(id.seq) === true
-      || effects.some(({ table, key }) => keys.has(`${table}\u0000${key}`))
-      || written.some((effect) => meetsReads(shapes, reads, effect, undefined));
-    if (isMet && (entry.refusedBelow ??= []).length < limits.obstaclesMax) {
-      entry.refusedBelow.push(id);
-    }
-  }
-}
-
-/**
- * Finds the causes of a conflict: updates of others that the author of this update had not seen,
- * and that changed something which it had read or wanted to write. `since`: the commits after the
- * last one that the author had seen, up to the commit of this update.
- */
-export function obstaclesTo(
-  { execution, attempt }: LogEntry,
-  since: readonly KeptEntry[],
-  { shapes, self }: { readonly shapes: Shapes; readonly self: ReplicaId },
-): Obstacle[] {
-  const wanted = new Set([...attempt, ...execution.effects].map(({ table, key }) => `${table}\u0000${key}`));
-  const obstacles: Obstacle[] = [];
-  for (const { entry, before } of since) {
-    if (obstacles.length >= limits.obstaclesMax) break;
-    if (entry.id.replica === self) continue;
-    const isMet = entry.effects.some((effect, i) =>
-      wanted.has(`${effect.table}\u0000${effect.key}`)
-      || meetsReads(shapes, execution.reads, effect, before?.[i]));
-    if (!isMet) continue;
-    const { id, csn, user, body } = entry;
-    obstacles.push({ id, csn, user, name: body?.name });
-  }
-  return obstacles;
-}
-
-function meetsReads(
-  shapes: Shapes, reads: ReadSet, { table, key, row }: Effect, before: Row | undefined,
-): boolean {
-  if (reads.keys.get(table)?.has(key) === true) return true;
-  return reads.ranges.some((range) => range.table === table
-    && (isWithin(shapes, range, row, key) || isWithin(shapes, range, before, key)));
 }

@@ -17,7 +17,8 @@ import { snapshotOf, tablesOf } from './base-picture.js';
 import type { ReplicaChanges } from '../disk/changes.js';
 import { PartedReceipts } from '../identity/parted-receipts.js';
 import { reissued, voidWithout } from '../identity/reissue.js';
-import { conflictRecord, noteRefused, obstaclesTo } from '../outcomes/conflict.js';
+import { Causes } from '../outcomes/causes.js';
+import { conflictRecord } from '../outcomes/conflict.js';
 import type { ConflictRecord, Settlement } from '../outcomes/conflict.js';
 import { isEntryOf, isErasure, type KeptEntry } from '../log/kept-log.js';
 import { Ledger } from '../log/ledger.js';
@@ -70,11 +71,13 @@ export class Settler<A extends AppDefinition> {
     const { changes } = this.#owner;
     state.history = history;
     const batch = begin(state.ground);
+    const causes = new Causes(state.runner.app, state.kept);
     let isTakenOver = false;
     changes.entriesCommitted(entries.map((entry) => {
       isTakenOver ||= takenOver(state, entry) !== undefined && !state.ids.isOurs(entry.id.replica);
-      return this.#commit(batch, entry);
+      return this.#commit(batch, entry, causes);
     }));
+    causes.noteRefused(state.ground.log.entries);
     const trimmed = state.kept.trim();
     if (trimmed !== undefined) changes.entriesTrimmed(trimmed);
     changes.headChanged(state.head);
@@ -218,8 +221,10 @@ export class Settler<A extends AppDefinition> {
     // If updates that were read from a file have ids that belong to other updates now, they get new
     // ids here (identity/reissue.ts).
     const forked = new Set<ReplicaId>();
+    const causes = new Causes(state.runner.app, state.kept);
     const orphans = ground.log.entries
-      .filter((entry) => this.#outlive(entry, { isNewHistory, forked, told }));
+      .filter((entry) => this.#outlive(entry, { isNewHistory, forked, told, causes }));
+    causes.noteRefused(ground.log.entries);
     ground.log.insert(reissued({ state, owner: this.#owner }, orphans));
     this.parted.endCommitted();
     const rerunOthers = ground.neighbours?.replaced(base.csn, isNewHistory);
@@ -334,7 +339,7 @@ export class Settler<A extends AppDefinition> {
     this.#owner.rebased(rebased);
   }
 
-  #commit(batch: Batch, entry: CommitEntry): CommitEntry {
+  #commit(batch: Batch, entry: CommitEntry, causes: Causes): CommitEntry {
     const state = this.#state;
     const held = state.ground.log.get(entry.id);
     const isHeld = held !== undefined && isEntryOf(entry, held.update, state.authorOf(held));
@@ -352,8 +357,8 @@ export class Settler<A extends AppDefinition> {
     const done = shown === entry.effects ? full : { ...full, effects };
     // If the server committed another update under the id of an own one, the own update stays and
     // gets a new id.
-    if (held !== undefined && (isHeld || !held.own)) this.#settleBy(batch, held, done);
-    if (former !== undefined) this.#settleBy(batch, former, done);
+    if (held !== undefined && (isHeld || !held.own)) this.#settleBy(batch, held, done, causes);
+    if (former !== undefined) this.#settleBy(batch, former, done, causes);
     const { id, lamport, outcome } = full;
     if (this.parted.size > 0 && full.body !== undefined) {
       this.parted.settle({ ...full.body, id, lamport }, outcome, full.timestampUs);
@@ -412,15 +417,12 @@ export class Settler<A extends AppDefinition> {
     if (dropped !== undefined) changes.undoRemoved(dropped.id);
   }
 
-  #settleBy(batch: Batch, held: LogEntry, entry: CommitEntry): void {
+  #settleBy(batch: Batch, held: LogEntry, entry: CommitEntry, causes: Causes): void {
     const { csn, at, outcome, effects } = entry;
-    const { kept, runner } = this.#state;
-    const self = held.update.id.replica;
     const isConflict = held.own && outcome.kind !== 'applied';
-    const obstacles = isConflict
-      ? obstaclesTo(held, kept.since(held.update.context.csn), { shapes: runner.app, self })
-      : [];
-    const isMoot = held.own && this.#noteOutcome(held, entry);
+    const obstacles = isConflict ? causes.obstaclesTo(held) : [];
+    if (isConflict) causes.noteRefused([held]);
+    const isMoot = held.own && this.#noteOutcome(held, entry, causes);
     batch.remove(held, entry.parts);
     const settled = held.update.id.replica === entry.id.replica ? held : this.#movedTo(entry, held);
     settled.timestampUs = entry.timestampUs;
@@ -431,11 +433,13 @@ export class Settler<A extends AppDefinition> {
    * If the update was refused, notes that for the updates that depend on it. Returns true if the
    * refusal need not be listed as a conflict.
    */
-  #noteOutcome(held: LogEntry, entry: Pick<CommitEntry, 'user' | 'outcome' | 'body'>): boolean {
+  #noteOutcome(
+    held: LogEntry, entry: Pick<CommitEntry, 'user' | 'outcome' | 'body'>, causes: Causes,
+  ): boolean {
     const { outcome } = entry;
     if (outcome.kind !== 'rejected') return false;
     const isMoot = this.#isMoot(held.update);
-    noteRefused(held, this.#laterThan(held), this.#state.runner.app);
+    causes.refused(held);
     // Updates that depend on this one know it by the id that it has in the log.
     this.#state.refusals.note({ ...entry, id: held.update.id });
     if (outcome.code === 'mutation-unknown') this.#owner.report(unknownThere(held.update));
@@ -450,10 +454,6 @@ export class Settler<A extends AppDefinition> {
     const { undoes } = needs ?? {};
     const isFallen = undoes !== undefined && this.#state.ground.standingOf(undoes) === 'refused';
     return isFallen || this.#state.isTakenBack(id);
-  }
-
-  #laterThan({ update: { id: { replica, seq } } }: LogEntry): readonly LogEntry[] {
-    return this.#state.ground.log.of(replica).filter(({ update }) => update.id.seq > seq);
   }
 
   /**
@@ -552,8 +552,9 @@ export class Settler<A extends AppDefinition> {
    * the outcomes that came with the rows.
    */
   #outlive(
-    entry: LogEntry, { isNewHistory, forked, told }: {
+    entry: LogEntry, { isNewHistory, forked, told, causes }: {
       readonly isNewHistory: boolean; readonly forked: Set<ReplicaId>; readonly told: SettledByBase;
+      readonly causes: Causes;
     },
   ): boolean {
     const { ledger, at, ground: { log }, isKeeper } = this.#state;
@@ -573,7 +574,8 @@ export class Settler<A extends AppDefinition> {
       const byKeeper = this.#state.toldOf?.(entry);
       const byBase = isVoid || !entry.own ? undefined : told.outcomeOf(id);
       const isMoot = byBase !== undefined
-        && this.#noteOutcome(entry, { user: entry.user, body: entry.update, ...byBase });
+        && this.#noteOutcome(entry, { user: entry.user, body: entry.update, ...byBase }, causes);
+      causes.noteRefused([entry]);
       log.remove(entry);
       const outcome = byKeeper ?? byBase?.outcome ?? { kind: 'unknown' };
       if (entry.own) this.#noteTakenBack(entry.update, outcome);

@@ -329,9 +329,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
 
   /** The own update in the log that undoes the given one. */
   undoOf(id: UpdateId): LogEntry | undefined {
-    const key = updateKey(id);
-    return this.ground.log.entries.find(({ own, removed, update: { needs } }) =>
-      own && !removed && needs?.undoes !== undefined && updateKey(needs.undoes) === key);
+    return this.ground.log.undosOf(id).find(({ own }) => own);
   }
 
   /** True if the update was undone, and that undo was not undone in turn. */
