@@ -29,14 +29,15 @@ type Reports<T, R> = { readonly [N in keyof R]: ReportOf<T, R[N]> };
  */
 export function defineApp<
   const T extends AnyTables, M extends Record<string, unknown>,
-  P extends AnySchema | undefined = undefined, R = unknown,
+  P extends AnySchema | undefined = undefined, R = unknown, Names extends string = string,
 >(options: {
   readonly name: string;
   readonly version: number;
   readonly tables: T;
   /** Lets the server take files. `bytesMax` is the size of one file, by default 1 GiB. */
   readonly files?: { readonly bytesMax?: number };
-  readonly mutations: { readonly [N in keyof M]: MutationOf<T, M[N]> };
+  readonly mutations: { readonly [N in keyof M]: MutationOf<T, M[N], NoInfer<Names>> }
+    & { readonly [N in Names]?: unknown };
   /** Takes rights from rows, for the spaces to which a token gives the right `ask`. */
   readonly access?: AccessRule<ReadTx<NoInfer<T>>>;
   /** The schema of the value that each tab shows to the others in `space.presence`. */

@@ -8,6 +8,7 @@ import type {
 } from './definition.js';
 import type { Key } from '../values/key.js';
 import type { Each, Words } from './list-parts.js';
+import type { Steps, StepsTo } from './step-types.js';
 import type { Rejection } from './rejection.js';
 
 /** Fields of a row that can be its key or stand in an index. */
@@ -212,12 +213,14 @@ export type ArgsIn<S> = S extends StandardSchemaV1<infer In, unknown> ? In : und
 export type ArgsOut<S> = S extends StandardSchemaV1<unknown, infer Out> ? Out : undefined;
 
 /**
- * The type of a function that upgrades arguments. It is written as a method, because TypeScript
- * checks methods less strictly. So an upgrade may declare the exact type of its parameter.
+ * What an `inverse` may return if it gives the name `N`. `Names` are the mutations of the app. A
+ * name that is only known to be a string passes.
  */
-type Lift = { lift(args: unknown): unknown }['lift'];
+type InverseIn<Names, N> = Inverse & { readonly name: N }
+  & NoInfer<string extends N ? unknown : { readonly name: Names }>;
 
-export interface MutationOptions<T, S> {
+/** `U`: the steps of `upgrade`. `Names` and `N`: see `InverseIn`. */
+export interface MutationOptions<T, S, U = Steps, Names = string, N = string> {
   /** Any Standard Schema, or `unchecked<T>()`. Without it the mutation takes no arguments. */
   readonly args?: S;
   /** The version of the arguments' format, from 1. */
@@ -226,7 +229,7 @@ export interface MutationOptions<T, S> {
    * For each older version, a function that converts its arguments to the next version. If a
    * version has no such function, its updates are rejected with `mutation-outdated`.
    */
-  readonly upgrade?: { readonly [version: number]: Lift };
+  readonly upgrade?: StepsTo<U, ArgsIn<S>>;
   /**
    * What happens to this update if another update that it was built on is rejected in the end. An
    * update is built on another one if it read or overwrote rows that the other one had written,
@@ -251,7 +254,7 @@ export interface MutationOptions<T, S> {
    */
   readonly inverse?: (
     args: ArgsOut<S>, deed: Deed<WrittenOf<T>, ArgsOut<S>>,
-  ) => Inverse | undefined;
+  ) => InverseIn<Names, N> | undefined;
   /**
    * The spaces that the mutation uses through `tx.in(space)`, besides the one in which it is
    * called; at most 32. The update happens in all of them or in none. An alternative may name
@@ -305,8 +308,9 @@ export interface ServerRulesOf<T, S> {
 /**
  * A mutation as `mutation()` returns it. It is a function, because TypeScript looks last at calls
  * that return functions. So it already knows the tables of the app when it checks the mutations.
+ * The parameter only carries a type: the names of the app's mutations.
  */
-export type MutationOf<T, S> = () => MutationOptions<T, S>;
+export type MutationOf<T, S, Names = string> = (name?: Names) => MutationOptions<T, S>;
 
 /**
  * A report as `report()` returns it: a function, like a mutation. The fields only carry types. `X`

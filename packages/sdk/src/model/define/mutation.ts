@@ -1,6 +1,7 @@
 /** `mutation()` defines a mutation. `unchecked()` gives its arguments a type without a check. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { MutationOf, MutationOptions } from './inference.js';
+import type { Steps } from './step-types.js';
 
 /**
  * Defines a mutation: what the user wants, and what to do if that conflicts with other updates.
@@ -17,8 +18,12 @@ import type { MutationOf, MutationOptions } from './inference.js';
  * In a module of its own: `mutation<typeof tables>()({…})`. The functions must be synchronous,
  * depend on nothing but their parameters, and not keep `tx`.
  */
-export function mutation<T>(): <S = undefined>(options: MutationOptions<T, S>) => MutationOf<T, S>;
-export function mutation<T, S = undefined>(options: MutationOptions<T, S>): MutationOf<T, S>;
+export function mutation<T>(): <S = undefined, U extends Steps = Steps>(
+  options: MutationOptions<T, S, U>,
+) => MutationOf<T, S>;
+export function mutation<
+  T, S = undefined, U extends Steps = Steps, Names = string, N extends string = string,
+>(options: MutationOptions<T, S, U, Names, N>): MutationOf<T, S, Names>;
 export function mutation(options?: unknown): unknown {
   if (options === undefined) return (later: unknown) => () => later;
   return () => options;

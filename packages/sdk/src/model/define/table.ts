@@ -5,6 +5,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError } from '../../protocol/index.js';
 import type { IndexFields, IndexPart, KeyField, NoIndexes, TableOf } from './inference.js';
+import type { Steps, StepsTo } from './step-types.js';
 import type { ListPart } from '../rows/table-shape.js';
 import type { AnySchema } from '../values/schema.js';
 
@@ -26,25 +27,17 @@ export class TableDefinition {
   }
 }
 
-/**
- * The type of one migration. It is written as a method, because TypeScript checks methods less
- * strictly. So a migration may declare the exact type of its parameter.
- */
-type Step = { step(row: unknown): unknown }['step'];
-
-/**
- * The migrations of a table's rows. The key is a version of the app. The function turns a row of
- * the version before it into a row of this version: it renames a field, or adds one. It must keep
- * the key, depend on nothing but the row, and change nothing else. New tables, new indexes and
- * optional fields need no migration. Keep all migrations as long as there may be data of older
- * versions anywhere.
- */
-export type Steps = { readonly [version: number]: Step };
-
 interface LooseOptions {
   readonly key: string;
   readonly indexes?: Readonly<Record<string, readonly (string | ListPart)[]>>;
   readonly schema?: AnySchema;
+  /**
+   * The migrations of a table's rows. The key is a version of the app. The function turns a row of
+   * the version before it into a row of this version: it renames a field, or adds one. It must keep
+   * the key, depend on nothing but the row, and change nothing else. New tables, new indexes and
+   * optional fields need no migration. Keep all migrations as long as there may be data of older
+   * versions anywhere.
+   */
   readonly migrate?: Steps;
 }
 
@@ -66,10 +59,11 @@ type AnyIndexes = { readonly [name: string]: readonly string[] };
 type CurriedTable<R> = { readonly waitsFor?: 'key and indexes' } & (<
   const K extends KeyField<R>,
   const I extends IndexFields<R> = NoIndexes,
+  M extends Steps = Steps,
 >(options: {
   readonly key: K;
   readonly indexes?: I;
-  readonly migrate?: Steps;
+  readonly migrate?: StepsTo<M, R>;
 }) => TableOf<R, R, K, Named<I>>);
 
 /**
@@ -83,18 +77,19 @@ export function table<
   S extends StandardSchemaV1<unknown, object>,
   const K extends KeyField<RowOut<S>>,
   const I extends IndexFields<RowOut<S>> = NoIndexes,
+  M extends Steps = Steps,
 >(options: {
   readonly schema: S;
   readonly key: K;
   readonly indexes?: I;
-  readonly migrate?: Steps;
+  readonly migrate?: StepsTo<M, RowIn<S>>;
 }): TableOf<RowOut<S>, RowIn<S>, K, Named<I>>;
 /** Without a schema: `table<Booking>()({ key: 'id', indexes: { bySlot: ['room', 'start'] } })`. */
 export function table<R extends object>(): CurriedTable<R>;
 /**
  * The short form `table<Booking>({…})`. If one type is given by hand, TypeScript infers no others.
  * So the names and parts of indexes are checked when they are used (`bad-query`), not at compile
- * time.
+ * time, and the results of `migrate` are not checked.
  */
 export function table<R extends object>(options: {
   readonly key: KeyField<R>;
