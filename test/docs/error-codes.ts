@@ -1084,6 +1084,10 @@ export const errors: readonly CodeGroup[] = [
         'Reported: the device has lost bytes of a file that the server does not have. The message names the space and the id.',
         'Add the file again. It gets the same id, so the rows need no change.',
       ],
+      'upload-cancelled': [
+        '`stored` waited for a file whose upload the app has [cancelled](files.md#cancel-an-upload).',
+        'Nothing, or add the file again.',
+      ],
       'files-left-out': [
         'Reported: `exportUnsynced` has only the updates, and some files are unsynced.',
         'Save these files with `blob()`, and add them on the other device.',

@@ -41,8 +41,9 @@ export interface FileUrl {
 
 /** A larger file is not fetched for its URL. */
 const BLOB_BYTES_MAX = 16 * 1_048_576;
-/** The upload is tried again, but only a person can remove the cause. */
-const REFUSALS = /^(file-too-large|files-(off|quota-used|disk-full)|forbidden|server-outdated)$/;
+/** Only a person can remove the cause of these. */
+const REFUSALS =
+  /^(file-too-large|files-(off|quota-used|disk-full)|forbidden|server-outdated|upload-cancelled)$/;
 
 const made = new WeakMap<object, unknown>();
 
@@ -95,7 +96,12 @@ export class Files<A extends AppDefinition = AppDefinition> {
     const { size, byteLength }: { size?: number; byteLength?: number } = Object(content);
     if ((size ?? byteLength) === undefined) throw badArgument('add(blob), or add(bytes)');
     const part = async (from: number, to: number): Promise<Bytes> => {
-      if ('size' in content) return new Uint8Array(await content.slice(from, to).arrayBuffer());
+      if ('size' in content) {
+        const bytes = new Uint8Array(await content.slice(from, to).arrayBuffer());
+        // Firefox gives what is left of a file that has become shorter on disk.
+        if (bytes.length !== to - from) throw new Error('its size has changed');
+        return bytes;
+      }
       const { buffer, byteOffset } = 'buffer' in content ? content : new Uint8Array(content);
       return new Uint8Array(buffer, byteOffset + from, to - from).slice();
     };
@@ -110,6 +116,20 @@ export class Files<A extends AppDefinition = AppDefinition> {
       machine.add(this.#space.id, { size: size ?? byteLength ?? 0, read }, added);
       return () => { isOver = true; };
     });
+  }
+
+  /**
+   * Stops the upload of a file that the user has taken back. Remove the id from the rows first:
+   * while a row names it, this does nothing, and resolves with false. The bytes leave this device
+   * when no update or conflict names them. If the removal is rejected, the file is sent after all.
+   *
+   * @example
+   * team.mutate.removePhoto({ id });
+   * await photos.cancel(photo);
+   */
+  async cancel(id: string): Promise<boolean> {
+    const file = checked(id);
+    return this.#wait<boolean>({}, (machine, done) => machine.cancel(this.#space.id, file, done));
   }
 
   /**
@@ -179,7 +199,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * Waits until the server has the file, also while offline. Rejects if the server refuses this
    * device's upload: `file-too-large`, `files-quota-used`, `files-disk-full`, `files-off`,
    * `forbidden`, `server-outdated`. The upload is still tried again later. Other errors:
-   * `replica-closed`, and the reason of the signal.
+   * `upload-cancelled`, `replica-closed`, and the reason of the signal.
    */
   async stored(id: string, waiting: Waiting = {}): Promise<void> {
     return this.#wait<void>(waiting, (_machine, done) => {

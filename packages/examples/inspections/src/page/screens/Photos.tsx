@@ -67,6 +67,12 @@ function Picture({ space, photo, label, isEditable }: Omit<Props, 'inspection'> 
 }) {
   const { url, state } = useFile(files(space), photo.file, { type: photo.type });
   const isStored = state?.server === 'stored';
+
+  function remove(): void {
+    space.mutate.removePhoto({ id: photo.id });
+    if (!isStored && state !== undefined) void files(space).cancel(photo.file);
+  }
+
   return (
     <div className="card">
       {url === undefined
@@ -76,11 +82,7 @@ function Picture({ space, photo, label, isEditable }: Omit<Props, 'inspection'> 
         <progress aria-label={`${label} is being sent`} max={state.bytes} value={state.sentBytes} />
       )}
       {isEditable && (
-        <button
-          aria-label={`Remove ${label}`} onClick={() => space.mutate.removePhoto({ id: photo.id })}
-        >
-          ×
-        </button>
+        <button aria-label={`Remove ${label}`} onClick={remove}>×</button>
       )}
     </div>
   );

@@ -1,33 +1,33 @@
 /**
  * Decides which files stay on this device, and which ones the device must send. Only the keeper tab
- * does. The `.file` row of a file says whether the server has it:
+ * acts on it. The `.file` row of a file says whether the server has it:
  *
  * | row | the file | what happens |
  * | --- | --- | --- |
+ * | `stored` | was added, and the row is marked or may be outdated | it is unsent |
  * | `stored` | is kept, or an update or a conflict names it | it stays |
  * | `stored` | any other | it stays within the budget; the least recently used go first |
  * | other | is unsent | it is sent, and goes if nothing names it for a week |
- * | other | is named by a committed row | the server lost it, or a peer gave it: it is unsent |
- * | other | is kept, or an update or a conflict names it | it stays |
+ * | other | is named by an update or a committed row | it is unsent |
+ * | other | is kept, or a conflict names it | it stays |
+ * | other | was added, and nothing has named it yet | it stays for a week |
  * | other | any other | the server has deleted it, so it goes |
+ *
+ * A file whose upload was cancelled is unsent only while a row of the tentative view names it.
  */
-import {
-  fileIdsIn, isDroppedHistory, type FileId, type SpaceId,
-} from '../../../protocol/index.js';
-import { FILE_TABLE } from '../../../model/index.js';
+import { isDroppedHistory, type FileId, type SpaceId } from '../../../protocol/index.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
+import type { View } from '../../../replica/space/live.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import { isWhole, type Copies, type NamedCopy } from './copies.js';
-import { stateOnServer } from './file-server.js';
+import { isCurrent, rowOnServer, stateOnServer } from './file-server.js';
+import { isInErasedUpdate, NamedFiles } from './named-files.js';
 import type { Copy, FileOutputs } from './outputs.js';
 import { attempt, call, type Task } from './task.js';
 
 export const DAY_MS = 86_400_000;
 const UNNAMED_MS = 7 * DAY_MS;
-/** A search reads all rows of a space, so it is not repeated for each commit. */
-const SEARCH_MS = 5_000;
-const OPENING_MS = 200;
 
 export interface CacheParts {
   readonly machine: ReplicaMachine;
@@ -35,23 +35,27 @@ export interface CacheParts {
   readonly copies: Copies;
   /** What all tabs keep. Undefined if none has used `keep` in this space. */
   kept(space: SpaceId): ReadonlySet<FileId> | undefined;
+  /** See `Uploads.isConfirmed`. */
+  isConfirmed(place: string): boolean;
   wake(delayMs: number): void;
 }
 
-interface Search {
-  readonly revision: number;
-  readonly atMs: number;
-  readonly ids: ReadonlySet<FileId>;
+/** Which files were stored at one commit of a space. */
+interface Stored {
+  readonly history: string;
+  readonly csn: number;
+  readonly byId: Map<FileId, boolean>;
 }
 
 export class Cache {
   readonly #parts: CacheParts;
-  readonly #searches = new WeakMap<SpaceReplica, Search>();
-  /** The ids in each list of updates or conflicts. A list that changes is replaced. */
-  readonly #idsIn = new WeakMap<object, ReadonlySet<FileId>>();
+  readonly #named: NamedFiles;
+  /** `health` asks about every copy, and an app may read it several times in each turn. */
+  readonly #stored = new WeakMap<SpaceReplica, Stored>();
 
   constructor(parts: CacheParts) {
-    this.#parts = parts;
+    const { machine, out: { now }, wake } = this.#parts = parts;
+    this.#named = new NamedFiles({ machine, now, wake });
   }
 
   get bytes(): number {
@@ -61,38 +65,91 @@ export class Cache {
   }
 
   /**
-   * Applies the table above to copies of this space, except for the budget. Returns true if a copy
-   * may soon become unsent, because the server lacks it and updates are about to commit.
+   * True if this device must bring the file to the server. It does not wait for `judge`: a file
+   * that the server lacks is unsent until a search has shown that nothing names it.
    */
-  judge({ space, replica, right }: OpenSpace, ofSpace: readonly NamedCopy[]): boolean {
+  isUnsent(copy: NamedCopy): boolean {
+    const open = this.#parts.machine.spaces.get(copy.space);
+    if (open === undefined) return copy.isUnsent === true;
+    if (copy.isUnsent === true) return !this.#hasArrived(open, copy);
+    return this.#canSupply(open, copy)
+      && (copy.isUnnamed !== true || this.#isAnnounced(open.replica, copy));
+  }
+
+  /** True if a file of the space is unsent, or if the next search may show that. */
+  isUndone(open: OpenSpace): boolean {
+    return [...this.#parts.copies.all.values()].some((copy) =>
+      copy.space === open.space && isWhole(copy) && (this.isUnsent(copy)
+        || (this.#canSupply(open, copy) && !this.#named.isSearched(open.replica, viewOf(copy)))));
+  }
+
+  /** Call this in each turn, because an update may be committed before `judge` has seen it. */
+  noteUpdates({ space, replica }: OpenSpace): void {
+    const { copies } = this.#parts;
+    for (const id of this.#named.inNewUpdates(replica)) {
+      const copy = copies.of(space, id);
+      if (copy?.isFresh === true || copy?.isUnnamed === true) {
+        copies.change(copy.place, { isFresh: false, isUnnamed: false });
+      }
+    }
+  }
+
+  /** Returns false, and changes nothing, if a row of the tentative view names the file. */
+  cancel(open: OpenSpace, id: FileId): boolean {
+    const { copies } = this.#parts;
+    if (this.#named.search(open.replica, 'tentative').has(id)) return false;
+    // An update from before this call must not count as new afterwards.
+    this.noteUpdates(open);
+    for (const copy of [...copies.all.values()]) {
+      if (copy.space !== open.space || copy.id !== id) continue;
+      copies.change(
+        copy.place, { isCancelled: true, isUnsent: false, isFresh: false, isUnnamed: true });
+    }
+    return true;
+  }
+
+  /** Applies the table above to copies of this space, except for the budget. */
+  judge(open: OpenSpace, ofSpace: readonly NamedCopy[]): void {
+    const { space, replica } = open;
     const { out, copies } = this.#parts;
     const hasEnded = isDroppedHistory(replica.head.history);
     const kept = hasEnded ? new Set() : this.#parts.kept(space);
-    const { deletedCsn } = replica.insides.state;
     const now = out.wallNow();
-    let isUndecided = false;
     for (const copy of ofSpace) {
-      const { place, id, isUnsent = false, isKept = false } = copy;
+      const { place, id, isUnsent = false, isKept = false, isCancelled = false } = copy;
+      const send = (): void => copies.change(
+        place, { isUnsent: true, isFresh: false, isUnnamed: false, usedAt: now, csn: replica.csn });
       if (kept !== undefined && kept.has(id) !== isKept) copies.change(place, { isKept: !isKept });
-      const isStored = stateOnServer(replica, id) === 'stored';
-      // Like an update, a file from before the deletion of its space must not come back.
-      if (isUnsent && (isStored || (copy.csn < deletedCsn && isTooOld(replica, copy)))) {
+      if (isUnsent && (this.#hasArrived(open, copy) || isErased(replica, copy))) {
         copies.change(place, { isUnsent: false });
         continue;
       }
-      const isDue = isUnsent ? now - copy.usedAt > UNNAMED_MS : replica.isLoaded || hasEnded;
-      const inRows = isStored || !isDue ? undefined : this.#namedInRows(replica);
-      isUndecided ||= !isUnsent && !isStored && isDue && isWhole(copy)
-        && (inRows === undefined || replica.pending().length > 0);
-      if (inRows === undefined) continue;
-      const isNamed = inRows.has(id) || kept?.has(id) === true || this.#isAwaited(replica, id);
-      if (!isNamed) copies.remove(place);
-      else if (isUnsent) copies.change(place, { usedAt: now });
-      else if (inRows.has(id) && isWhole(copy) && right.value !== 'r') {
-        copies.change(place, { isUnsent: true, usedAt: now, csn: replica.csn });
+      if (this.#isStored(replica, id)) {
+        if (copy.isUnnamed === true) copies.change(place, { isUnnamed: false });
+        continue;
+      }
+      const canSupply = this.#canSupply(open, copy);
+      if (!isUnsent && canSupply && this.#isAnnounced(replica, copy)) {
+        send();
+        continue;
+      }
+
+      const isOld = now - copy.usedAt > UNNAMED_MS;
+      const isDue = isCancelled || (isUnsent ? isOld : replica.isLoaded || hasEnded);
+      const isInRows = isDue ? this.#named.inRows(replica, viewOf(copy))?.has(id) : undefined;
+      if (isInRows === undefined) continue;
+      const isAwaitingName = copy.isFresh === true && !isOld && !isErased(replica, copy);
+      const isHeld = isInRows || isAwaitingName || kept?.has(id) === true
+        || this.#named.isAwaited(replica, id);
+      if (!isHeld) copies.remove(place);
+      else if (isUnsent && (isInRows || !isCancelled)) {
+        if (isOld) copies.change(place, { usedAt: now });
+      } else if (isInRows) {
+        if (canSupply) send();
+      } else if (isUnsent || (canSupply && copy.isUnnamed !== true)) {
+        copies.change(place, { isUnsent: false, isUnnamed: true });
       }
     }
-    return isUndecided;
   }
 
   /** True while waiting updates may yet show that a file is older than its space's deletion. */
@@ -108,7 +165,7 @@ export class Cache {
     const { copies } = this.#parts;
     for (const { place, id, space: of, isUnsent } of [...copies.all.values()]) {
       if (of !== space || id === undefined || isUnsent) continue;
-      if (!this.#isInUpdates(replica, id)) copies.remove(place);
+      if (!this.#named.isAwaitedIn(replica, id)) copies.remove(place);
     }
   }
 
@@ -130,67 +187,56 @@ export class Cache {
       const { replica } = open;
       const copy = copies.all.get(place);
       const isElsewhere = stateOnServer(replica, id) === 'stored' || !replica.isLoaded;
-      if (mayGo(copy) && (isElsewhere || !isWhole(found)) && !this.#isAwaited(replica, id)) {
-        copies.remove(place);
-      }
+      const isSpare = mayGo(copy) && (isElsewhere || !isWhole(found));
+      if (isSpare && !this.#named.isAwaited(replica, id)) copies.remove(place);
       if (!copies.all.has(place)) excess -= bytes;
     }
   }
 
-  /** An update that writes to several spaces waits only in the one in which it was made. */
-  #isAwaited(replica: SpaceReplica, id: FileId): boolean {
-    const { joint, spaces } = this.#parts.machine;
-    return joint === undefined ? this.#isInUpdates(replica, id)
-      : [...spaces.values()].some((open) => this.#isInUpdates(open.replica, id));
+  /**
+   * A row from before `add` proves little: the server may have deleted the file since. A marked
+   * file may go at any moment, so it is offered again, which clears the mark.
+   */
+  #hasArrived({ space, replica, right }: OpenSpace, { place, id, csn }: NamedCopy): boolean {
+    const { machine, out, isConfirmed } = this.#parts;
+    const row = rowOnServer(replica, id);
+    if (row?.state !== 'stored') return false;
+    if (isConfirmed(place) || right.value === 'r') return true;
+    return row.unnamedAt === undefined
+      && (replica.csn > csn || (out.isKeeper() && isCurrent(machine, space)));
   }
 
-  #isInUpdates(replica: SpaceReplica, id: FileId): boolean {
-    const isIn = (list: object, values: () => unknown): boolean => {
-      const ids = this.#idsIn.get(list) ?? collect(values(), new Set());
-      this.#idsIn.set(list, ids);
-      return ids.has(id);
-    };
-    const [pending, conflicts] = [replica.pending(), replica.conflicts()];
-    const { doubted } = replica.insides.state;
-    if (isIn(doubted, () => doubted.map(({ body, effects }) => [body?.args, effects]))) return true;
-    const parts = (): unknown => replica.insides.state.ground.log.entries
-      .flatMap(({ execution }) => [...execution.parts?.values() ?? []])
-      .map(({ effects }) => effects);
-    return isIn(pending, () => [pending.map(({ args, effects }) => [args, effects]), parts()])
-      || isIn(conflicts, () => conflicts.map(({ args, attempt: rows }) => [args, rows]));
+  /** True if the server lacks the file, and this device could send it. */
+  #canSupply({ replica, right }: OpenSpace, copy: NamedCopy): boolean {
+    // Without the rows nobody knows what the server has. But it never got a cancelled file.
+    const isKnown = replica.isLoaded
+      || (copy.isCancelled === true && !isDroppedHistory(replica.head.history));
+    return isKnown && right.value !== 'r' && !this.#isStored(replica, copy.id) && isWhole(copy);
   }
 
-  /** Undefined: ask again later. */
-  #namedInRows(replica: SpaceReplica): ReadonlySet<FileId> | undefined {
-    const { machine, out, wake } = this.#parts;
-    // An update of a space that is not open yet may write rows here.
-    if (machine.joint?.order.isHeld === true) return void wake(OPENING_MS);
-    const { revision, base } = replica;
-    const last = this.#searches.get(replica);
-    if (last?.revision === revision) return last.ids;
-    const pauseMs = (last?.atMs ?? -Infinity) + SEARCH_MS - out.now();
-    if (pauseMs > 0) return void wake(pauseMs);
-    const ids = new Set<FileId>();
-    for (const table of base.names()) {
-      if (table !== FILE_TABLE) for (const [, row] of base.rows(table)) collect(row, ids);
+  /** True if a pending update is a reason to send the file. */
+  #isAnnounced(replica: SpaceReplica, copy: NamedCopy): boolean {
+    return copy.isCancelled !== true && !isErased(replica, copy)
+      && this.#named.inUpdates(replica).has(copy.id);
+  }
+
+  #isStored(replica: SpaceReplica, id: FileId): boolean {
+    const { history, csn } = replica.insides.state;
+    let known = this.#stored.get(replica);
+    if (known?.csn !== csn || known.history !== history) {
+      this.#stored.set(replica, known = { history, csn, byId: new Map() });
     }
-    this.#searches.set(replica, { revision, atMs: out.now(), ids });
-    return ids;
+    const isStored = known.byId.get(id) ?? stateOnServer(replica, id) === 'stored';
+    known.byId.set(id, isStored);
+    return isStored;
   }
 }
 
-/** If the device had no commit when it added the file, the verdict on the file's update decides. */
-const isTooOld = (replica: SpaceReplica, { csn, id }: NamedCopy): boolean =>
-  csn > 0 || replica.conflicts().some(({ outcome, args, attempt: rows }) =>
-    outcome.kind === 'rejected' && outcome.code === 'space-deleted'
-    && collect([args, rows], new Set()).has(id));
+/**
+ * Like an update, a file from before the deletion of its space must not come back. If the device
+ * had no commit when it added the file, the verdict on the file's update decides.
+ */
+const isErased = (replica: SpaceReplica, { csn, id }: NamedCopy): boolean =>
+  csn < replica.insides.state.deletedCsn && (csn > 0 || isInErasedUpdate(replica, id));
 
-function collect(value: unknown, ids: Set<FileId>): Set<FileId> {
-  if (typeof value === 'string') for (const id of fileIdsIn(value)) ids.add(id);
-  if (typeof value !== 'object' || value === null) return ids;
-  if (Symbol.iterator in value) {
-    // reason: arrays, maps and sets are the only values with an iterator.
-    for (const part of value as Iterable<unknown>) collect(part, ids);
-  } else collect(Object.entries(value), ids);
-  return ids;
-}
+const viewOf = ({ isCancelled }: Copy): View => (isCancelled === true ? 'tentative' : 'committed');

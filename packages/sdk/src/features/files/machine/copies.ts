@@ -12,6 +12,8 @@ import { call, type Done, type Task } from './task.js';
 
 export type NamedCopy = Copy & { readonly id: FileId };
 
+export const hasId = (copy: Copy): copy is NamedCopy => copy.id !== undefined;
+
 export const isWhole = (copy: Copy | undefined): copy is NamedCopy =>
   copy?.id !== undefined && copy.bytes === sizeOfFile(copy.id);
 

@@ -14,9 +14,9 @@ import type { FilesHealth } from '../../../replica/health.js';
 import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { Cache, DAY_MS } from './cache.js';
-import { Copies, damaged, isWhole, type NamedCopy } from './copies.js';
+import { Copies, damaged, hasId, isWhole, type NamedCopy } from './copies.js';
 import { Downloads, type FileSource } from './downloads.js';
-import { FileServer, stateOnServer, unavailable } from './file-server.js';
+import { FileServer, isCurrent, stateOnServer, unavailable } from './file-server.js';
 import type { Bytes, Copy, FileOutputs, FilePiece, FileWord, Progress } from './outputs.js';
 import type { NewPeerFiles, PeerFiles } from './peer-files.js';
 import { attempt, call, OK, run, Slots, type Done, type Task } from './task.js';
@@ -55,6 +55,9 @@ const ROUND_MS = 60_000;
 const RETRY_MS = 1_000;
 /** How much of the cache goes when the disk is full. */
 const ROOM_CHUNKS = 64;
+const CANCELLED = {
+  code: 'upload-cancelled', message: 'The app has cancelled the upload. Add the file again.',
+};
 
 export class FileMachine implements Extension {
   readonly deadlineMs = Infinity;
@@ -74,8 +77,6 @@ export class FileMachine implements Extension {
   /** Set while the notes are read. What happens in that time waits here. */
   #afterLoad: (() => void)[] | undefined;
   #unsentIn = new Set<SpaceId>();
-  /** These stay open until it is known whether a file from a peer must be uploaded. */
-  #undecidedIn = new Set<SpaceId>();
   /** Closed spaces that were asked for in this round. */
   readonly #asked = new Set<SpaceId>();
   /** Nothing is dropped before the app has named a budget. */
@@ -113,7 +114,10 @@ export class FileMachine implements Extension {
     const server = this.#server = new FileServer(machine, out);
     const sources: FileSource[] = [server];
     const wake = (delayMs: number): void => this.#wake(delayMs);
-    this.#cache = new Cache({ machine, out, copies, wake, kept: (space) => this.#kept(space) });
+    this.#cache = new Cache({
+      machine, out, copies, wake, kept: (space) => this.#kept(space),
+      isConfirmed: (place) => this.#uploads.isConfirmed(place),
+    });
     this.#uploads = new Uploads({
       out, copies, server, chunkBytes, wake,
       progress: (place, progress) => this.#tell({ kind: 'progress', place, progress }),
@@ -151,6 +155,15 @@ export class FileMachine implements Extension {
     }));
   }
 
+  /** Gives false if a row still names the file. */
+  cancel(space: SpaceId, id: FileId, done: Done<boolean>): void {
+    this.#whenLoaded(() => {
+      const open = this.#machine.spaces.get(space);
+      if (open === undefined) done({ ok: false, error: unavailable('the space is closed') });
+      else done({ ok: true, value: this.#cache.cancel(open, id) });
+    });
+  }
+
   /** Gives one checked piece. `timeoutMs`: how long to try again after a failure. */
   read({ space, id, piece }: FilePiece, timeoutMs: number, done: Done<Bytes>): void {
     this.#patiently(timeoutMs, () => this.#downloads.read(space, id, piece), done);
@@ -169,10 +182,11 @@ export class FileMachine implements Extension {
     const copy = this.#copies.of(space, id);
     const bytes = sizeOfFile(id);
     const progress = copy?.isUnsent === true ? this.#progress.get(copy.place) : undefined;
+    const isCancelled = copy?.isCancelled === true && copy.isUnnamed === true;
     return {
       server, bytes, hereBytes: copy?.bytes ?? 0,
       sentBytes: server === 'stored' ? bytes : progress?.sentBytes ?? 0,
-      error: server === 'stored' ? undefined : progress?.error,
+      error: server === 'stored' ? undefined : isCancelled ? CANCELLED : progress?.error,
     };
   }
 
@@ -193,11 +207,12 @@ export class FileMachine implements Extension {
     if (this.#afterLoad !== undefined) return undefined;
     const adding = this.#adding.filter((of) => of === (space ?? of)).length;
     let [unsynced, unsyncedBytes, hereBytes] = [adding, 0, 0];
-    for (const { place, id, space: of, bytes, isUnsent } of this.#copies.all.values()) {
+    for (const copy of this.#copies.all.values()) {
+      const { place, space: of, bytes } = copy;
       if (of !== (space ?? of)) continue;
       hereBytes += bytes;
-      if (!isUnsent || !id || this.#copies.of(of, id)?.place !== place) continue;
-      if (stateOnServer(this.#machine.space(of), id) === 'stored') continue;
+      if (!hasId(copy) || !this.#cache.isUnsent(copy)) continue;
+      if (this.#copies.of(of, copy.id)?.place !== place) continue;
       unsynced += 1;
       unsyncedBytes += bytes - (this.#progress.get(place)?.sentBytes ?? 0);
     }
@@ -276,13 +291,18 @@ export class FileMachine implements Extension {
       if (isKeeper) this.#load(0);
       else this.#plan();
     }
+    if (isKeeper && this.#afterLoad === undefined && this.#copies.all.size > 0) {
+      for (const open of this.#machine.spaces.values()) this.#cache.noteUpdates(open);
+    }
     if (news.length > 0 || this.#unsentIn.size + this.#keeps.size > 0) this.#wake();
   }
 
-  isNeeded({ space }: OpenSpace): boolean {
-    return this.#isKeeper
-      && (this.#afterLoad !== undefined || this.#unsentIn.has(space)
-        || this.#undecidedIn.has(space));
+  isNeeded(open: OpenSpace): boolean {
+    if (!this.#isKeeper) return false;
+    if (this.#afterLoad !== undefined || this.#unsentIn.has(open.space)) return true;
+    const isUndone = this.#cache.isUndone(open);
+    if (isUndone) this.#wake();
+    return isUndone;
   }
 
   onOpened(): void {
@@ -336,7 +356,8 @@ export class FileMachine implements Extension {
     }
     const id = fileIdOf(size, yield* sha256(list));
     yield* put('list', list);
-    yield* this.#withRoom(() => this.#copies.make({ ...draft, id, bytes: size, isUnsent: true }));
+    const copy = { ...draft, id, bytes: size, isUnsent: true, isFresh: true };
+    yield* this.#withRoom(() => this.#copies.make(copy));
     return id;
   }
 
@@ -350,7 +371,7 @@ export class FileMachine implements Extension {
   }
 
   #plan(): void {
-    const { spaces, peers } = this.#machine;
+    const { spaces } = this.#machine;
     const out = this.#out;
     const copies = this.#copies;
     if (!out.isKeeper()) {
@@ -378,20 +399,15 @@ export class FileMachine implements Extension {
         bySpace.get(space)?.push({ ...copy, id });
       }
     }
-    const undecided = new Set<SpaceId>();
     for (const open of spaces.values()) {
       const ofSpace = bySpace.get(open.space);
-      if (ofSpace && this.#cache.judge(open, ofSpace) && this.#peers) undecided.add(open.space);
+      if (ofSpace) this.#cache.judge(open, ofSpace);
     }
-    if ([...this.#undecidedIn].some((space) => !undecided.has(space))) this.#machine.endTurnSoon();
-    this.#undecidedIn = undecided;
 
     const unsent = [...copies.all.values()].filter(isWhole).filter(({ isUnsent }) => isUnsent);
     this.#noteUnsent(new Set(unsent.map(({ space }) => space)));
     // Rows that have not arrived yet may say that a file is stored, or that its space was deleted.
-    const current = [...this.#unsentIn].filter((space) =>
-      [...peers.values()].some((peer) =>
-        (spaces.get(space)?.replica.csn ?? -1) >= (peer.toldOf(space)?.theirs.csn ?? Infinity)));
+    const current = [...this.#unsentIn].filter((space) => isCurrent(this.#machine, space));
     this.#uploads.plan(unsent.filter(({ space, csn }) =>
       current.includes(space) && !this.#cache.awaitsVerdict(space, csn)));
     this.#downloads.plan([...this.#keeps.keys()].flatMap((space) => [...this.#kept(space) ?? []]

@@ -21,10 +21,17 @@ const REQUEST_MS = 300_000;
 const QUICK_MS = 10_000;
 export const CHUNKS_AT_ONCE = 4;
 
+export const rowOnServer = (replica: SpaceReplica | undefined, id: FileId): FileRow | undefined =>
+  fileOfRow(replica?.base.row(FILE_TABLE, fileKey(id)));
+
 export const stateOnServer = (
   replica: SpaceReplica | undefined, id: FileId,
-): FileRow['state'] | 'missing' =>
-  fileOfRow(replica?.base.row(FILE_TABLE, fileKey(id)))?.state ?? 'missing';
+): FileRow['state'] | 'missing' => rowOnServer(replica, id)?.state ?? 'missing';
+
+/** True if the space has all commits that a connected server has announced. */
+export const isCurrent = ({ peers, spaces }: ReplicaMachine, space: SpaceId): boolean =>
+  [...peers.values()].some((peer) =>
+    (spaces.get(space)?.replica.csn ?? -1) >= (peer.toldOf(space)?.theirs.csn ?? Infinity));
 
 export class FileServer {
   readonly #machine: ReplicaMachine;

@@ -26,8 +26,17 @@ export interface Copy {
   readonly seat: number;
   /** How many bytes are here, from the start of the file. */
   readonly bytes: number;
-  /** True if this device must bring the file to the server. */
+  /**
+   * True if the keeper has decided to send the file. It is saved for the time in which the space is
+   * closed. While the space is open, `Cache.isUnsent` knows sooner.
+   */
   readonly isUnsent?: boolean;
+  /** True from `add` until an update or a row names the file. */
+  readonly isFresh?: boolean;
+  /** True if the server lacks the file, and the last search has found no reason to send it. */
+  readonly isUnnamed?: boolean;
+  /** True after `cancel`. Then only a row of the tentative view is a reason to send the file. */
+  readonly isCancelled?: boolean;
   /** True if `keep` named the file when the app last used it in this space. */
   readonly isKept?: boolean;
   /** In ms since 1970. For an unsent file also when something was last found to name it. */

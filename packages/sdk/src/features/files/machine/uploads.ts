@@ -30,11 +30,17 @@ export class Uploads {
   readonly #running = new Set<string>();
   /** For each place: the attempts since the last progress, and when the next one may begin. */
   readonly #pauses = new Map<string, { readonly vain: number; readonly untilMs: number }>();
+  readonly #confirmed = new Set<string>();
   #wanted = new Set<string>();
   #reported: string | undefined;
 
   constructor(parts: UploadParts) {
     this.#parts = parts;
+  }
+
+  /** True if the server has answered `stored` to the present upload of this copy. */
+  isConfirmed(place: string): boolean {
+    return this.#confirmed.has(place);
   }
 
   /** `unsent`: all files that can be sent now. Other uploads end, and so do their pauses. */
@@ -43,6 +49,9 @@ export class Uploads {
     this.#wanted = new Set(unsent.map(({ place }) => place));
     for (const place of this.#pauses.keys()) {
       if (!this.#wanted.has(place)) this.#pauses.delete(place);
+    }
+    for (const place of this.#confirmed) {
+      if (!this.#wanted.has(place)) this.#confirmed.delete(place);
     }
     for (const copy of unsent.sort((a, b) => a.bytes - b.bytes)) {
       if (this.#running.size >= FILES_AT_ONCE) return;
@@ -95,6 +104,7 @@ export class Uploads {
       sent.bytes = Math.min(copy.bytes, (lastTold + 1) * chunkBytes);
       for (const chunk of queue) sent.bytes -= pieceBytes(id, chunk, chunkBytes);
       progress(place, { sentBytes: sent.bytes });
+      if (state === 'stored') this.#confirmed.add(place);
       if (state === 'stored' || queue.join() === before) return;
       before = queue.join();
       const lane = (): Task<void> => this.#sendFrom(queue, copy, list, sent);

@@ -1,0 +1,141 @@
+/**
+ * Finds the files that rows, updates and conflicts name. An id may stand in any text, so there is
+ * no index. Each search reads everything, and its result is kept until its source has changed.
+ */
+import { fileIdsIn, type FileId } from '../../../protocol/index.js';
+import { FILE_TABLE } from '../../../model/index.js';
+import type { LogEntry } from '../../../replica/log/log.js';
+import type { ReplicaMachine } from '../../../replica/machine.js';
+import type { View } from '../../../replica/space/live.js';
+import type { SpaceReplica } from '../../../replica/space/space.js';
+
+/** A search reads all rows of a space, so it is not repeated for each commit. */
+const SEARCH_MS = 5_000;
+const OPENING_MS = 200;
+
+interface Search {
+  readonly revision: number;
+  readonly atMs: number;
+  readonly ids: ReadonlySet<FileId>;
+}
+
+export interface NamedFilesParts {
+  readonly machine: ReplicaMachine;
+  now(): number;
+  /** A search that was put off is possible after this time. */
+  wake(delayMs: number): void;
+}
+
+export class NamedFiles {
+  readonly #parts: NamedFilesParts;
+  readonly #searches = {
+    committed: new WeakMap<SpaceReplica, Search>(), tentative: new WeakMap<SpaceReplica, Search>(),
+  };
+  /** The ids in each list of updates or conflicts. A list that changes is replaced. */
+  readonly #idsIn = new WeakMap<object, ReadonlySet<FileId>>();
+  readonly #inLog = new WeakMap<SpaceReplica, Omit<Search, 'atMs'> & { pending: object }>();
+  readonly #seen = new WeakSet<LogEntry>();
+
+  constructor(parts: NamedFilesParts) {
+    this.#parts = parts;
+  }
+
+  /** Undefined: ask again later. */
+  inRows(replica: SpaceReplica, view: View): ReadonlySet<FileId> | undefined {
+    const { machine, now, wake } = this.#parts;
+    // An update of a space that is not open yet may write rows here.
+    if (machine.joint?.order.isHeld === true) return void wake(OPENING_MS);
+    const last = this.#searches[view].get(replica);
+    if (last?.revision === replica.revision) return last.ids;
+    const pauseMs = (last?.atMs ?? -Infinity) + SEARCH_MS - now();
+    return pauseMs > 0 ? void wake(pauseMs) : this.search(replica, view);
+  }
+
+  isSearched(replica: SpaceReplica, view: View): boolean {
+    return this.#searches[view].get(replica)?.revision === replica.revision;
+  }
+
+  /** Like `inRows`, but without a pause. */
+  search(replica: SpaceReplica, view: View): ReadonlySet<FileId> {
+    const { machine, now } = this.#parts;
+    const { revision, base } = replica;
+    const rows = replica.rows(view);
+    const ids = new Set<FileId>();
+    for (const table of base.names()) {
+      if (table === FILE_TABLE) continue;
+      for (const [key] of base.rows(table)) collect(rows.row(table, key), ids);
+    }
+    for (const { execution } of view === 'tentative' ? logOf(replica) : []) {
+      for (const { table, key } of execution.effects) collect(rows.row(table, key), ids);
+    }
+    this.#searches[view].set(replica, { revision, atMs: now(), ids });
+    // A closed space may have waited for this search.
+    machine.endTurnSoon();
+    return ids;
+  }
+
+  /** The files that pending updates name in this space, also updates of other open spaces. */
+  inUpdates(replica: SpaceReplica): ReadonlySet<FileId> {
+    const [{ revision }, pending] = [replica, replica.pending()];
+    const last = this.#inLog.get(replica);
+    if (last?.revision === revision && last.pending === pending) return last.ids;
+    const ids = idsOf(logOf(replica));
+    this.#inLog.set(replica, { revision, pending, ids });
+    return ids;
+  }
+
+  /** Like `inUpdates`, for the updates that have come to the end of the log since the last call. */
+  inNewUpdates(replica: SpaceReplica): ReadonlySet<FileId> {
+    const log = logOf(replica);
+    const entries = log.slice(log.findLastIndex((entry) => this.#seen.has(entry)) + 1);
+    for (const entry of entries) this.#seen.add(entry);
+    return idsOf(entries);
+  }
+
+  /** An update that writes to several spaces waits only in the one in which it was made. */
+  isAwaited(replica: SpaceReplica, id: FileId): boolean {
+    const { joint, spaces } = this.#parts.machine;
+    return joint === undefined ? this.isAwaitedIn(replica, id)
+      : [...spaces.values()].some((open) => this.isAwaitedIn(open.replica, id));
+  }
+
+  /** True if an update or a conflict that was made in this space names the file. */
+  isAwaitedIn(replica: SpaceReplica, id: FileId): boolean {
+    const isIn = (list: object, values: () => unknown): boolean => {
+      const ids = this.#idsIn.get(list) ?? collect(values(), new Set());
+      this.#idsIn.set(list, ids);
+      return ids.has(id);
+    };
+    const [pending, conflicts] = [replica.pending(), replica.conflicts()];
+    const { doubted } = replica.insides.state;
+    const parts = (): unknown => replica.insides.state.ground.log.entries
+      .flatMap(({ execution }) => [...execution.parts?.values() ?? []])
+      .map(({ effects }) => effects);
+    return isIn(pending, () => [pending.map(({ args, effects }) => [args, effects]), parts()])
+      || isIn(conflicts, () => conflicts.map(({ args, attempt: rows }) => [args, rows]))
+      || isIn(doubted, () => doubted.map(({ body, effects }) => [body?.args, effects]));
+  }
+}
+
+/** True if the server has rejected an update with this file as older than the space's deletion. */
+export const isInErasedUpdate = (replica: SpaceReplica, id: FileId): boolean =>
+  replica.conflicts().some(({ outcome, args, attempt: rows }) =>
+    outcome.kind === 'rejected' && outcome.code === 'space-deleted'
+    && collect([args, rows], new Set()).has(id));
+
+const logOf = (replica: SpaceReplica): readonly LogEntry[] => replica.insides.state.ground.log.all;
+
+const idsOf = (entries: readonly LogEntry[]): ReadonlySet<FileId> => collect(
+  entries.map(({ isPart, update, execution }) => [isPart || update.args, execution.effects]),
+  new Set(),
+);
+
+function collect(value: unknown, ids: Set<FileId>): Set<FileId> {
+  if (typeof value === 'string') for (const id of fileIdsIn(value)) ids.add(id);
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return ids;
+  if (Symbol.iterator in value) {
+    // reason: arrays, maps and sets are the only values with an iterator.
+    for (const part of value as Iterable<unknown>) collect(part, ids);
+  } else collect(Object.entries(value), ids);
+  return ids;
+}
