@@ -47,3 +47,32 @@ it('useFile shows a file when it has come, never under another id, and releases 
   await page.unmount();
   expect(urls.size).toBe(0);
 });
+
+it('useFile replaces an address that has ended, and keeps it until it has a new one', async () => {
+  const replica = await openReplica({ app: { ...shelfApp, files: {} }, storage: memory() });
+  onTestFinished(() => replica.close());
+  const photos = files(await replica.open('room'));
+  const id = await photos.add(new Uint8Array(1));
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const address = (url: string) => async () => ({ url, endsAt: Date.now() + 60_000, release: () => undefined });
+  const asked = vi.spyOn(photos, 'url').mockImplementationOnce(address('first'))
+    .mockRejectedValueOnce({ code: 'files-unavailable' })
+    .mockImplementationOnce(address('second')).mockImplementationOnce(address('third'));
+  const { seen, element } = probe(() => useFile(photos, id));
+  const page = newPage();
+  const after = async (ms: number): Promise<unknown> => {
+    await settled(() => vi.advanceTimersByTimeAsync(ms));
+    return seen.at(-1);
+  };
+  await page.show(element({}));
+  expect(await after(59_000)).toMatchObject({ url: 'first', error: undefined });
+  expect(await after(1_500)).toMatchObject({ url: 'first', error: { code: 'files-unavailable' } });
+  expect(await after(1_000)).toMatchObject({ url: 'second', error: undefined });
+  // The device sleeps: its date goes on, but its timers do not.
+  vi.setSystemTime(Date.now() + 3_600_000);
+  expect(await after(1_000)).toMatchObject({ url: 'third' });
+  await page.unmount();
+  await after(120_000);
+  expect(asked).toHaveBeenCalledTimes(4);
+});

@@ -10,15 +10,18 @@ export interface ShownFile {
   /** For `<img>`, `<video>` or a link. Undefined until the file can be shown. */
   readonly url: string | undefined;
   readonly state: FileState | undefined;
-  /** Why there is no `url` yet, if an attempt has failed. The hook tries again. */
+  /** Why there is no `url` yet, or no new one, if an attempt has failed. The hook tries again. */
   readonly error: unknown;
 }
 
 const RETRY_MS = 1_000;
+/** One long timer would stand still while the device sleeps. */
+const WATCH_MS = 250;
 
 /**
- * Gives the address of a file as soon as it can be had, and releases it with the component. `type`
- * and `name` are those of `Files.url`. Without `files` or `id`, all fields are undefined.
+ * Gives the address of a file as soon as it can be had, and releases it with the component. An
+ * address of the server is replaced when it ends. `type` and `name` are those of `Files.url`.
+ * Without `files` or `id`, all fields are undefined.
  *
  * @example
  * const { url, state } = useFile(photos, report.photo, { type: 'image/jpeg' });
@@ -31,7 +34,7 @@ export function useFile<A extends AppDefinition>(
     ? storeOf(() => files.state(id), (fn) => files.subscribe(id, fn)) : NOTHING), [files, id]);
   const state = useStore(store);
   const wanted = useMemo(() => ({ files, id, type, name }), [files, id, type, name]);
-  const [found, setFound] = useState<{ of: object; url?: string; error?: unknown }>();
+  const [found, setFound] = useState<{ of: object; url: string | undefined; error?: unknown }>();
   useEffect(() => {
     if (!files || !id) return undefined;
     const abort = new AbortController();
@@ -39,13 +42,18 @@ export function useFile<A extends AppDefinition>(
     let given: FileUrl | undefined;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let code: unknown;
+    const watch = (endsAt: number): void => {
+      timer = setTimeout(() => (Date.now() < endsAt ? watch(endsAt) : ask()), WATCH_MS);
+    };
     const ask = (): void => void files.url(id, { type, name, signal }).then((value) => {
-      given = value;
-      if (signal.aborted) value.release();
-      else setFound({ of: wanted, url: value.url });
+      [given, code] = [value, undefined];
+      if (signal.aborted) return value.release();
+      setFound({ of: wanted, url: value.url });
+      if (value.endsAt !== undefined) watch(value.endsAt);
     }, (error: { readonly code?: unknown }) => {
       if (signal.aborted) return;
-      if (error.code !== code) setFound({ of: wanted, error });
+      // An address that has ended stays, because a video can still play what it has loaded.
+      if (error.code !== code) setFound({ of: wanted, url: given?.url, error });
       ({ code } = error);
       timer = setTimeout(ask, RETRY_MS);
     });

@@ -12,6 +12,7 @@ import {
 } from '../../protocol/index.js';
 import type { LiveQuery } from '../../replica/space/live.js';
 import type { FileMachine, FileState } from './machine/file-machine.js';
+import type { FileAddress } from './machine/file-server.js';
 import type { Bytes } from './machine/outputs.js';
 
 /** Options of `files`. */
@@ -35,6 +36,11 @@ export interface FileReadOptions extends ReadOptions {
 /** What `url` returns. */
 export interface FileUrl {
   readonly url: string;
+  /**
+   * When an address of the server ends, in ms since 1970 by this device's clock. Ask again then. A
+   * `blob:` URL has no end.
+   */
+  readonly endsAt?: number;
   /** Frees the memory behind a `blob:` URL, which then no longer works. */
   release(): void;
 }
@@ -135,17 +141,18 @@ export class Files<A extends AppDefinition = AppDefinition> {
   /**
    * An address for `<img>`, `<video>` or a link. It is a `blob:` URL if the file is on this device,
    * or has at most 16 MiB. Otherwise it is an address of the server, which answers `Range` requests
-   * and ends within an hour. `name`: the name under which the server's answer is saved. Errors:
-   * those of `blob`.
+   * and ends with the token, or within an hour. `name`: the name under which the server's answer is
+   * saved. Errors: those of `blob`.
    */
   async url(
     id: string, options: FileReadOptions & { readonly name?: string | undefined } = {},
   ): Promise<FileUrl> {
     const { type, name, timeoutMs = 5_000 } = options;
     const what = { id: checked(id), type, name };
-    const remote = sizeOfFile(what.id) > BLOB_BYTES_MAX && await this.#wait<string | undefined>(
-      options, (machine, done) => machine.address(this.#space.id, what, timeoutMs, done));
-    if (remote) return { url: remote, release: () => undefined };
+    const remote = sizeOfFile(what.id) > BLOB_BYTES_MAX
+      && await this.#wait<FileAddress | undefined>(
+        options, (machine, done) => machine.address(this.#space.id, what, timeoutMs, done));
+    if (remote) return { ...remote, release: () => undefined };
     const url = URL.createObjectURL(await this.blob(id, options));
     return { url, release: () => URL.revokeObjectURL(url) };
   }

@@ -181,6 +181,26 @@ describe('a session, which keeps up a connection to a server', () => {
     expect(session.health.state).toBe('resuming');
   });
 
+  it('says that it renews from the end of a token until it is live or offline, but not after a loss', () => {
+    const expired = (): ReturnType<typeof live> => {
+      const all = live({ hasToken: true });
+      all.session.onMessage({ kind: 'fail', code: 'token-expired', message: 'old' }, 3);
+      return all;
+    };
+    const [slow, left, lost] = [expired(), expired(), live()];
+    slow.session.tick(limits.tokenTimeoutMs + 3);
+    left.session.goOffline();
+    lost.session.cut('gone', 3);
+    expect([slow, left, lost].map(({ session }) => session.health.renewing)).toEqual([true, undefined, undefined]);
+    slow.out.take();
+    const now = limits.tokenTimeoutMs + 4;
+    slow.session.hurry(now);
+    slow.session.tokenFor(slow.out.takeOne('askToken').ask, 't2', now);
+    slow.session.linkOpened(now);
+    slow.session.onMessage(WELCOME, now);
+    expect(slow.session.health).toEqual({ transport: 'wire', state: 'live' });
+  });
+
   it('asks soon for another token after a refusal, because the user may sign in', () => {
     const { session, out } = started({ hasToken: true });
     let now = 0;

@@ -62,6 +62,11 @@ export interface LinkHealth {
   readonly reason?: string;
   /** The documented code of a refusal. */
   readonly code?: string;
+  /**
+   * Set from the end of a token until the next link is live. The server has ended the link, so the
+   * network was not at fault.
+   */
+  readonly renewing?: true;
   /** The version of the app that the server runs, while the link is live. */
   readonly appVersion?: number | undefined;
   /**
@@ -177,6 +182,8 @@ export class Session {
   #suspicions = 0;
   /** The server has asked for a fresh token on the live link. See `Welcome.renewal`. */
   #renewal: number | undefined;
+  /** See `LinkHealth.renewing`. */
+  #isRenewing = false;
   #nowMs = 0;
 
   constructor(config: SessionConfig) {
@@ -230,6 +237,10 @@ export class Session {
 
   /** `SessionPool.health` adds `leaderless`. */
   get health(): LinkHealth {
+    return this.#isRenewing ? { ...this.#stateHealth, renewing: true } : this.#stateHealth;
+  }
+
+  get #stateHealth(): LinkHealth {
     const state = this.#state;
     const transport = this.#config.way.name;
     switch (state.kind) {
@@ -555,6 +566,7 @@ export class Session {
   #onFail(fail: Fail, now: number): void {
     const { code, message } = fail;
     const remedy = remedyFor(code);
+    if (remedy === 'new-token' && this.isLive) this.#isRenewing = true;
     const mayRenew = !this.#renewed || this.#wasHealthy(now);
     const isSentOn = fail.redirect !== undefined && this.#addresses.redirected(fail.redirect, now);
     if (isSentOn) {
@@ -642,6 +654,7 @@ export class Session {
 
   #become(state: State): void {
     this.#state = state;
+    if (state.kind === 'live' || state.kind === 'offline') this.#isRenewing = false;
     this.#ask = undefined;
     this.#renewal = undefined;
     this.#config.owner.onHealth();

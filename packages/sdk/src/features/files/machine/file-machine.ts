@@ -16,7 +16,9 @@ import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { Cache, DAY_MS } from './cache.js';
 import { Copies, damaged, hasId, isWhole, type NamedCopy } from './copies.js';
 import { Downloads, type FileSource } from './downloads.js';
-import { FileServer, isCurrent, stateOnServer, unavailable } from './file-server.js';
+import {
+  FileServer, isCurrent, stateOnServer, unavailable, type FileAddress,
+} from './file-server.js';
 import type { Bytes, Copy, FileOutputs, FilePiece, FileWord, Progress } from './outputs.js';
 import type { NewPeerFiles, PeerFiles } from './peer-files.js';
 import { attempt, call, OK, run, Slots, type Done, type Task } from './task.js';
@@ -172,7 +174,7 @@ export class FileMachine implements Extension {
   /** The address at which the server gives the whole file. Undefined: use `read`. */
   address(
     space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>, timeoutMs: number,
-    done: Done<string | undefined>,
+    done: Done<FileAddress | undefined>,
   ): void {
     this.#patiently(timeoutMs, () => this.#address(space, what), done);
   }
@@ -363,7 +365,7 @@ export class FileMachine implements Extension {
 
   *#address(
     space: SpaceId, what: Pick<FileRequest, 'id' | 'type' | 'name'>,
-  ): Task<string | undefined> {
+  ): Task<FileAddress | undefined> {
     if (isWhole(this.#copies.of(space, what.id))) return undefined;
     if (this.#server.has(space, what.id)) return yield* this.#server.url('GET', space, what);
     if (this.#peers?.has(space) === true) return undefined;

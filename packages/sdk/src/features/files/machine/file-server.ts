@@ -1,6 +1,6 @@
 /**
  * The client's side of the routes for files (protocol/files/routes.ts). Requests go to the node
- * with which the replica is connected, so they follow its choice of nodes, and end with its link.
+ * with which the replica is connected, so they follow its choice of nodes, and end if that is lost.
  */
 import {
   fileTarget, filesUrlOf, hexOf, OxbowError, readTicket, signableFile, TICKET_QUESTION,
@@ -33,11 +33,19 @@ export const isCurrent = ({ peers, spaces }: ReplicaMachine, space: SpaceId): bo
   [...peers.values()].some((peer) =>
     (spaces.get(space)?.replica.csn ?? -1) >= (peer.toldOf(space)?.theirs.csn ?? Infinity));
 
+/** A signed address. `endsAt` is in ms since 1970, by the clock of this device. */
+export interface FileAddress {
+  readonly url: string;
+  readonly endsAt: number;
+}
+
+type HeldTicket = Ticket & { readonly renewMs: number; readonly endsAt: number };
+
 export class FileServer {
   readonly #machine: ReplicaMachine;
   readonly #out: FileOutputs;
-  readonly #tickets = new Map<SpaceId, Ticket & { readonly renewMs: number }>();
-  readonly #asking = new Shared<Ticket>();
+  readonly #tickets = new Map<SpaceId, HeldTicket>();
+  readonly #asking = new Shared<HeldTicket>();
   readonly #slots = { GET: new Slots(), POST: new Slots() };
   /** For each request under way: the function that ends it, and the address of its node. */
   readonly #requests = new Map<(why: string) => void, string>();
@@ -73,7 +81,7 @@ export class FileServer {
   ): Task<Bytes> {
     const slots = this.#slots[method];
     for (let isLast = false; ; isLast = true) {
-      const url = yield* this.url(method, space, { id, piece });
+      const { url } = yield* this.url(method, space, { id, piece });
       const startMs = this.#out.now();
       const { status, bytes } = yield* call<FileHttpAnswer>((done) => {
         this.#send({ method, url, body }, (result) => {
@@ -98,22 +106,30 @@ export class FileServer {
   *url(
     method: FileHttpRequest['method'], space: SpaceId,
     what: Omit<FileRequest, 'grant' | 'signature'>,
-  ): Task<string> {
+  ): Task<FileAddress> {
+    const { now, wallNow } = this.#out;
     const known = this.#tickets.get(space);
-    const { key, grant } = known !== undefined && this.#out.now() < known.renewMs
+    // Only the date goes on while the device sleeps.
+    const { key, grant, endsAt } = known && now() < known.renewMs && wallNow() < known.endsAt
       ? known : yield* this.#asking.get(space, this.#newTicket(space));
     const signature = yield* call<Uint8Array>((done) =>
       this.#out.hmac(key, signableFile(method, what.id), done));
     const { address } = this;
     if (address === undefined) throw unavailable('not connected');
-    return filesUrlOf(address) + fileTarget({ ...what, grant, signature: hexOf(signature) });
+    const target = fileTarget({ ...what, grant, signature: hexOf(signature) });
+    return { url: filesUrlOf(address) + target, endsAt };
   }
 
-  /** A request over a dead connection would wait for minutes. The link notices that sooner. */
+  /**
+   * A request over a dead connection would wait for minutes. The link notices that sooner. But the
+   * end of a token says nothing about the network, and a chunk may take longer than a token lasts.
+   */
   endTurn(): void {
     if (this.#requests.size === 0) return;
     const { address } = this;
-    if (!this.#isStopped && this.#machine.links.some(({ state }) => state === 'resuming')) return;
+    const { links } = this.#machine;
+    const isReplaced = links.some(({ state, renewing }) => state === 'resuming' || renewing);
+    if (isReplaced && !this.#isStopped) return;
     for (const [end, of] of [...this.#requests]) if (of !== address) end('the connection was lost');
   }
 
@@ -126,7 +142,7 @@ export class FileServer {
     this.endTurn();
   }
 
-  #newTicket(space: SpaceId): Task<Ticket> {
+  #newTicket(space: SpaceId): Task<HeldTicket> {
     return call((done) => {
       const fail = (error: OxbowError): void => done({ ok: false, error });
       const open = this.#machine.spaces.get(space);
@@ -137,8 +153,10 @@ export class FileServer {
           return fail(noTicket(answer?.kind === 'barrier-at' ? 'history-off' : answer?.code));
         }
         // The address of a video must work for a while after it was handed out.
-        this.#tickets.set(space, { ...ticket, renewMs: this.#out.now() + ticket.lastsMs / 4 });
-        done({ ok: true, value: ticket });
+        const renewMs = this.#out.now() + ticket.lastsMs / 4;
+        const value = { ...ticket, renewMs, endsAt: this.#out.wallNow() + ticket.lastsMs };
+        this.#tickets.set(space, value);
+        done({ ok: true, value });
       }, TICKET_QUESTION);
     });
   }
