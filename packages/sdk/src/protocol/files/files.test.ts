@@ -49,6 +49,12 @@ test.each([
   expect(safeType(type)).toBe(OCTET_STREAM);
 });
 
+test.each([
+  'image/heic', 'image/heif', 'video/quicktime', 'video/3gpp', 'audio/x-m4a', 'audio/aac', 'audio/amr', 'audio/wav',
+])('the type %s, which phones record, is kept', (type) => {
+  expect(safeType(type)).toBe(type);
+});
+
 test('a server without files can read the question for a ticket, and its answers are no tickets', () => {
   expect(readPastQuestion(TICKET_QUESTION)).toEqual({ at: 0 });
   expect([undefined, null, 7, { rows: [] }].flatMap((past) => readTicket(past) ?? [])).toEqual([]);

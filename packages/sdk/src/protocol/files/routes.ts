@@ -75,8 +75,12 @@ export function fileTarget({ id, piece, grant, signature, type, name }: FileRequ
 const LONE = /[\uD800-\uDFFF]/gu;
 
 export const OCTET_STREAM = 'application/octet-stream';
-const SAFE =
-  /^(image\/(jpeg|png|gif|webp|avif)|(video|audio)\/(mp4|webm|ogg)|audio\/mpeg|application\/pdf)$/;
+/** Images without SVG, videos and sounds, under the names that browsers and phones give them. */
+const SAFE = [
+  /^(image\/(jpeg|png|gif|webp|avif|hei[cf](-sequence)?)|application\/pdf)$/,
+  /^((video|audio)\/(mp4|webm|ogg|3gpp2?)|video\/(quicktime|x-m4v))$/,
+  /^audio\/(mpeg|amr|(x-)?(m4a|aac|wav|flac|caf))$/,
+];
 
 /**
  * The type with which a browser may be given a file. Any user can have written it, so it must be
@@ -84,5 +88,5 @@ const SAFE =
  */
 export function safeType(type = ''): string {
   const bare = type.replace(/;.*/s, '').trim().toLowerCase();
-  return SAFE.test(bare) ? bare : OCTET_STREAM;
+  return SAFE.some((pattern) => pattern.test(bare)) ? bare : OCTET_STREAM;
 }

@@ -1,7 +1,7 @@
 /** Requests and hashes for files, with `fetch` and WebCrypto. */
 import type { Done } from '../../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../../drivers/storage/store-queue.js';
-import { errorMessage, OxbowError } from '../../../protocol/index.js';
+import { errorMessage, OCTET_STREAM, OxbowError } from '../../../protocol/index.js';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -11,7 +11,11 @@ export function http(
 ): () => void {
   const abort = new AbortController();
   settle('files-unavailable', done, async () => {
-    const answer = await fetch(url, { method, body: body ?? null, signal: abort.signal });
+    // React Native on Android refuses a body without a type. A page or a worker, which has an
+    // origin, must not name one, or each chunk would wait for a preflight.
+    const isTyped = body !== undefined && !('origin' in globalThis);
+    const headers = isTyped ? { 'Content-Type': OCTET_STREAM } : {};
+    const answer = await fetch(url, { method, headers, body: body ?? null, signal: abort.signal });
     return { status: answer.status, bytes: new Uint8Array(await answer.arrayBuffer()) };
   });
   return () => abort.abort();
