@@ -16,6 +16,7 @@ import { LiveQueries, type LiveQuery, type View } from '../replica/space/live.js
 import type { QueryOptions, ViewOptions } from '../replica/space/space.js';
 import { mustBeFunction, mustBeList } from './arguments.js';
 import type { ConflictOf } from './conflict.js';
+import { queryEmpty } from './empty-query.js';
 import type { CallParts } from './features.js';
 import type { PendingUpdate, Space } from './space.js';
 
@@ -147,6 +148,11 @@ export class Across<A extends AppDefinition> {
     const run = this.#observe(fn, view, isShared);
     if (!run.ok) throw run.error;
     return run.result;
+  }
+
+  /** Like `space.queryEmpty`. @internal */
+  queryEmpty<R>(fn: (tx: AcrossTx<A>) => R): R {
+    return queryEmpty(this.#parts.runner.app, fn);
   }
 
   /**

@@ -25,7 +25,7 @@ export interface Presence<A> {
    * Shows this value to the others, until the next call or until the space is closed. With
    * undefined, this tab is no longer listed. Call it as often as you like: only the newest value is
    * sent. Errors: `presence-invalid`, `presence-too-large`, `bad-value`, `space-not-open`,
-   * `replica-closed`.
+   * `replica-closed`. With undefined it never throws.
    */
   set(value: PresenceIn<A> | undefined): void;
   /**

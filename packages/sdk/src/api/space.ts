@@ -18,6 +18,7 @@ import type { Features } from './features.js';
 import type { SpaceHealth } from './health.js';
 import { presenceMissing, spaceClosed } from '../host/host-errors.js';
 import type { Page } from '../host/page.js';
+import { queryEmpty } from './empty-query.js';
 import { INSIDES } from './insides.js';
 import type { Presence } from './presence.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
@@ -141,6 +142,11 @@ export class Space<A extends AppDefinition> {
     return this.#parts.replica.query(fn, options);
   }
 
+  /** Runs `fn` as if the space had no rows. For hooks, after the space was closed. @internal */
+  queryEmpty<R>(fn: (tx: ReadTx<A>) => R): R {
+    return queryEmpty(this.#parts.app, fn);
+  }
+
   /**
    * A linearizable read. Runs `fn` on the committed view as soon as that contains every commit that
    * anybody, anywhere, had been told of when `read` was called. It needs a round trip to the
@@ -201,12 +207,13 @@ export class Space<A extends AppDefinition> {
 
   /**
    * The other tabs and programs that have this space open. This tab listens to them from the first
-   * use on. Errors: `presence-missing` if the app declares no `presence`, `space-not-open`.
+   * use on. Errors: `presence-missing` if the app declares no `presence`.
    */
   get presence(): Presence<A> {
     if (this.#presence !== undefined) return this.#presence;
-    const { id, app, page, closing, report, isOpen, features: { newPresence } } = this.#parts;
-    if (!isOpen()) throw spaceClosed(id);
+    const { id, app, closing, report, isOpen, features: { newPresence } } = this.#parts;
+    // In a closed space nobody is present, and `set` fails.
+    const page = isOpen() ? this.#parts.page : { ask: () => () => undefined };
     if (newPresence === undefined) throw presenceMissing();
     const onClose = (end: () => void): void => void this.#untilClosed(end);
     return (this.#presence = newPresence({ id, app, page, closing, report, onClose }));

@@ -27,7 +27,22 @@ export function storeOf<T>(read: () => T, subscribe: Store<T>['subscribe']): Sto
   return { get, subscribe };
 }
 
-const NEVER = (): (() => void) => () => undefined;
+const CLOSED = /^(space-not-open|(live|replica)-closed)$/;
+
+/**
+ * A space may be closed a moment before the components that use it are removed. An error in one of
+ * their renders would remove the whole page. So `use` is replaced by `instead` then.
+ */
+export function unlessClosed<T>(use: () => T, instead: () => T, codes = CLOSED): T {
+  try {
+    return use();
+  } catch (error) {
+    if (!codes.test(Object(error).code)) throw error;
+    return instead();
+  }
+}
+
+export const NEVER = (): (() => void) => () => undefined;
 
 /** A store without a value, for a hook that has nothing to watch yet. */
 export const NOTHING: Store<undefined> = { get: () => undefined, subscribe: NEVER };

@@ -4,7 +4,7 @@ import { sameValue, type AppDefinition } from '../model/index.js';
 import type { Across, LiveNames } from '../api/across.js';
 import type { Replica } from '../api/replica.js';
 import { afterLinger, useOpened, type Opening } from './opened.js';
-import { NOTHING, storeOf, type Store } from './store.js';
+import { NOTHING, storeOf, unlessClosed, type Store } from './store.js';
 import { useStore } from './use-store.js';
 
 type Names = readonly string[] | LiveNames;
@@ -60,7 +60,8 @@ class RenderedNames implements LiveNames {
   }
 
   get(): readonly string[] {
-    return 'get' in this.#names ? this.#names.get() : this.#names;
+    const names = this.#names;
+    return 'get' in names ? unlessClosed(() => names.get(), () => []) : names;
   }
 
   /** Only the one `Across` subscribes. */

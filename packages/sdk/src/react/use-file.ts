@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from 'react';
 import type { FileState, Files, FileUrl } from '../files.js';
 import type { AppDefinition } from '../model/index.js';
-import { NOTHING, storeOf, type Store } from './store.js';
+import { NEVER, NOTHING, storeOf, unlessClosed, type Store } from './store.js';
 import { useStore } from './use-store.js';
 
 /** What `useFile` returns. */
@@ -10,10 +10,15 @@ export interface ShownFile {
   /** For `<img>`, `<video>` or a link. Undefined until the file can be shown. */
   readonly url: string | undefined;
   readonly state: FileState | undefined;
-  /** Why there is no `url` yet, or no new one, if an attempt has failed. The hook tries again. */
+  /**
+   * Why there is no `url` yet, or no new one, if an attempt has failed. The hook tries again,
+   * except after `bad-argument` for a text that is no id, and when the space is closed.
+   */
   readonly error: unknown;
 }
 
+/** The space is closed, or the id is none: any writer can put any text into a row. */
+const FINAL = /^(space-not-open|replica-closed|bad-argument)$/;
 const RETRY_MS = 1_000;
 /** One long timer would stand still while the device sleeps. */
 const WATCH_MS = 250;
@@ -30,8 +35,10 @@ export function useFile<A extends AppDefinition>(
   files: Files<A> | undefined, id: string | null | undefined,
   { type, name }: { readonly type?: string | undefined; readonly name?: string | undefined } = {},
 ): ShownFile {
-  const store = useMemo((): Store<FileState | undefined> => (files && id
-    ? storeOf(() => files.state(id), (fn) => files.subscribe(id, fn)) : NOTHING), [files, id]);
+  const store = useMemo((): Store<FileState | undefined> => (files && id ? storeOf(
+    () => unlessClosed(() => files.state(id), NOTHING.get, FINAL),
+    (fn) => unlessClosed(() => files.subscribe(id, fn), NEVER, FINAL),
+  ) : NOTHING), [files, id]);
   const state = useStore(store);
   const wanted = useMemo(() => ({ files, id, type, name }), [files, id, type, name]);
   const [found, setFound] = useState<{ of: object; url: string | undefined; error?: unknown }>();
@@ -55,7 +62,7 @@ export function useFile<A extends AppDefinition>(
       // An address that has ended stays, because a video can still play what it has loaded.
       if (error.code !== code) setFound({ of: wanted, url: given?.url, error });
       ({ code } = error);
-      timer = setTimeout(ask, RETRY_MS);
+      if (!FINAL.test(String(code))) timer = setTimeout(ask, RETRY_MS);
     });
     ask();
     return () => {

@@ -5,7 +5,7 @@ import type { Across } from '../api/across.js';
 import type { ConflictOf } from '../api/conflict.js';
 import type { PendingUpdate, Space } from '../api/space.js';
 import { useOpened, type Opening } from './opened.js';
-import type { Store } from './store.js';
+import { NEVER, unlessClosed, type Store } from './store.js';
 
 type Lists<A extends AppDefinition> = Pick<Space<A>, 'pending' | 'conflicts' | 'subscribe'>;
 
@@ -51,8 +51,8 @@ function useList<A extends AppDefinition, T>(
   space: Lists<A> | undefined, read: (space: Lists<A>) => readonly T[],
 ): readonly T[] {
   const store = useMemo((): Store<readonly T[]> => ({
-    get: () => (space === undefined ? NOTHING : read(space)),
-    subscribe: (fn) => space?.subscribe(fn) ?? (() => undefined),
+    get: () => (space === undefined ? NOTHING : unlessClosed(() => read(space), () => NOTHING)),
+    subscribe: (fn) => unlessClosed(() => space?.subscribe(fn) ?? NEVER(), NEVER),
   }), [space, read]);
   // The server's page and the first render in the browser must be equal.
   return useSyncExternalStore(store.subscribe, store.get, () => NOTHING);

@@ -4,7 +4,7 @@ import type { AcrossTx, AppDefinition, ReadTx } from '../model/index.js';
 import type { Across } from '../api/across.js';
 import type { Space } from '../api/space.js';
 import type { View } from '../replica/space/live.js';
-import { LiveStore, type Queried } from './live-store.js';
+import { LiveStore, type Kept, type Queried } from './live-store.js';
 import { useOpened, type Opening } from './opened.js';
 import { NOTHING, type Store } from './store.js';
 import { useStore, type ServerValue } from './use-store.js';
@@ -23,6 +23,7 @@ export interface LiveOptions<R> extends ServerValue<R> {
  * - `space` may be a promise (the component suspends) or undefined (the result is undefined).
  *   It may also be the result of `useAcross` or `replica.across`.
  * - `server` is the result on a server and at hydration.
+ * - Once the space is closed, the last result stays. Without one, the query sees no rows.
  *
  * An error that the query throws goes to the nearest error boundary. Errors: `too-many-queries`.
  *
@@ -56,15 +57,16 @@ export function useLive<A extends AppDefinition, R>(
 export function useLive<T, R>(
   space: Opening<Queried<T>>,
   query: (tx: T) => R,
-  deps: readonly unknown[] = [query],
+  deps?: readonly unknown[],
   options: LiveOptions<R> = {},
 ): R | undefined {
   const opened = useOpened(space);
   const { view = 'tentative', ...server } = options;
+  const kept = useMemo((): Kept<R> => ({}), [opened, view, ...deps ?? []]);
   const store = useMemo(
     (): Store<R | undefined> =>
-      opened === undefined ? NOTHING : new LiveStore({ space: opened, query, view }),
-    [opened, view, ...deps],
+      opened === undefined ? NOTHING : new LiveStore({ space: opened, query, view, kept }),
+    [kept, deps === undefined && query],
   );
   return useStore(store, server);
 }

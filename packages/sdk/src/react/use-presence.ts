@@ -3,9 +3,8 @@ import { useEffect, useMemo, useSyncExternalStore } from 'react';
 import type { Presence } from '../api/presence.js';
 import type { Space } from '../api/space.js';
 import type { AppDefinition, PresenceIn } from '../model/index.js';
-import { OxbowError } from '../protocol/index.js';
 import { useOpened, type Opening } from './opened.js';
-import type { Store } from './store.js';
+import { unlessClosed, type Store } from './store.js';
 
 export type PresenceState<A> = Pick<Presence<A>, 'others' | 'total'>;
 
@@ -25,21 +24,11 @@ export function usePresence<A extends AppDefinition>(
   const isShown = value !== undefined;
   // `set` ignores a value that is equal to the last one.
   useEffect(() => {
-    if (isShown) show(presence, value);
+    if (isShown) unlessClosed(() => presence?.set(value), () => undefined);
   }, [presence, isShown, value]);
-  useEffect(() => (isShown ? () => show(presence, undefined) : undefined), [presence, isShown]);
+  useEffect(() => (isShown ? () => presence?.set(undefined) : undefined), [presence, isShown]);
   const store = useMemo(() => storeFor(presence), [presence]);
   return useSyncExternalStore(store.subscribe, store.get, () => NOBODY);
-}
-
-/** The app may close the space before the component has gone. The entry has ended then. */
-function show<A>(presence: Presence<A> | undefined, value: PresenceIn<A> | undefined): void {
-  try {
-    presence?.set(value);
-  } catch (error) {
-    const code = error instanceof OxbowError ? error.code : undefined;
-    if (code !== 'space-not-open' && code !== 'replica-closed') throw error;
-  }
 }
 
 function storeFor<A>(presence: Presence<A> | undefined): Store<PresenceState<A>> {

@@ -55,7 +55,7 @@ const made = new WeakMap<object, unknown>();
 
 /**
  * The files of a space. The same space gives the same object. Errors: `files-off` if the app has no
- * `files`, `bad-argument`, `space-not-open`.
+ * `files`, `bad-argument`.
  *
  * @example
  * const photos = files(team, { cacheBytes: 500e6 });
@@ -71,7 +71,8 @@ export function files<A extends AppDefinition>(
   const insides: SpaceInsides<A> | undefined = Object(space)[INSIDES];
   if (insides === undefined || !((cacheBytes ?? 0) >= 0)) throw badArgument(usage);
   if (!made.has(space)) made.set(space, new Files(space, insides));
-  machineOf(insides).setBudget(cacheBytes);
+  // A component may render once more after its space was closed.
+  if (insides.parts.isOpen()) machineOf(insides).setBudget(cacheBytes);
   // reason: the object was made for this space.
   return made.get(space) as Files<A>;
 }

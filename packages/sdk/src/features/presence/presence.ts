@@ -61,7 +61,9 @@ export function newPresence<A extends AppDefinition>(
 
   return {
     set(value) {
-      closing.check();
+      // Closing has taken the tab off the list, and a cleanup may come after it.
+      if (value === undefined && machine === undefined) return;
+      if (value !== undefined) closing.check();
       if (machine === undefined) throw spaceClosed(space);
       const text = value === undefined ? undefined : textOf(schema, value);
       if (text === own) return;
