@@ -29,6 +29,14 @@ const bugs: readonly ListedBug[] = [
     put: 'place: `1-${id.slice(-16)}`',
   },
   {
+    name: 'unsent-only-after-a-search',
+    what: 'a file that an update names counts as unsent only when the keeper has looked at it',
+    faults: { uploads: { place: 'alone', contents: 3, graceMs: 300, searchMs: 200, deleteMs: 300 } },
+    file: 'packages/sdk/src/features/files/machine/cache.ts',
+    find: '(copy.isUnnamed !== true || this.#isAnnounced(open.replica, copy));',
+    put: 'false;',
+  },
+  {
     name: 'leaver-deletes-early',
     what: 'a node that has left a group deletes a file when one member has it',
     faults: { uploads: { place: 'partitions' } },

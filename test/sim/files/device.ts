@@ -108,9 +108,9 @@ export class Device {
     const named = replica.query((tx) => tx.booking.all().flatMap(({ title }) => fileIdsIn(title)));
     switch (random.pick(['add', 'add', 'add', 'name', 'unname', 'unname', 'read', 'read', 'keep'])) {
       case 'add':
-        return this.#add(space, content, () => random.chance(0.85) && this.#name(replica, row, content.id));
+        return this.#add(space, content, () => random.chance(0.85) && this.#name(space, replica, row, content));
       case 'name':
-        return this.#name(replica, row, content.id);
+        return this.#name(space, replica, row, content);
       case 'unname':
         return this.#mutate(replica, 'cancel', { id: row });
       case 'read':
@@ -133,10 +133,17 @@ export class Device {
     });
   }
 
-  #name(replica: SpaceReplica<typeof app>, row: string, id: FileId): void {
+  #name(space: string, replica: SpaceReplica<typeof app>, row: string, content: Content): void {
+    const { id } = content;
     // Without this, the booking is rejected, and only a conflict names the file.
     if (this.#random.chance(0.8)) this.#mutate(replica, 'cancel', { id: row });
     this.#mutate(replica, 'book', { id: row, room: row, hour: 0, title: `see ${id}.`, orElse: [] });
+    // A file from before the deletion of its space waits for a committed row.
+    if (!replica.isLoaded || replica.insides.state.deletedCsn > 0 || !this.has(space, content)) return;
+    const isStored = this.#files?.state(spaceId(space), id).server === 'stored';
+    if (isStored || this.#files?.health(spaceId(space))?.unsynced !== 0) return;
+    throw new Violation('a file that an update names and the server lacks is unsent',
+      `${this.process.name} counts no unsent file in ${space}, but has ${id}`);
   }
 
   #mutate(replica: SpaceReplica<typeof app>, name: string, args: object): void {
