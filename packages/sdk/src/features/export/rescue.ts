@@ -133,7 +133,7 @@ async function importSpace<A extends AppDefinition>(
       mustBeSameUser(writer, replica.insides.state.user);
     }
     const take = (): void => takeUnsynced(one, replica);
-    await whenNoGap(rescue, lent, take, (fn) => replica.subscribe(fn), options);
+    await whenNoGap({ ...rescue, ...lent }, take, (fn) => replica.subscribe(fn), options);
     updates = [...updatesIn(one.bundle), ...updates];
   }
   const all = new Map(updates.map((update) => [`${updateKey(update.id)} ${update.at}`, update]));
@@ -177,7 +177,7 @@ async function importSigned<A extends AppDefinition>(
     return () => cancel();
   };
   try {
-    if (hasUpdates(signed)) await whenNoGap(rescue, lent, mustBeReady, often, options);
+    if (hasUpdates(signed)) await whenNoGap({ ...rescue, ...lent }, mustBeReady, often, options);
   } catch (error) {
     // The server needs these proofs for the unsigned updates of the file.
     const isUnloaded = isGap(error) || (error instanceof OxbowError && lacksRight(error));
@@ -193,9 +193,8 @@ async function importSigned<A extends AppDefinition>(
  * come earlier, because a new token or an invitation may be on its way.
  */
 function whenNoGap<A extends AppDefinition>(
-  { closing, clock }: RescueParts<A>, { replica, space: { health } }: LentSpace<A>,
-  step: () => void, subscribe: (fn: () => void) => () => void,
-  { signal, timeoutMs = 30_000 }: ImportOptions,
+  { closing, clock, replica, space: { health } }: RescueParts<A> & LentSpace<A>, step: () => void,
+  subscribe: (fn: () => void) => () => void, { signal, timeoutMs = 30_000 }: ImportOptions,
 ): Promise<void> {
   return closing.race<void>((resolve, reject) => {
     let lack: unknown;

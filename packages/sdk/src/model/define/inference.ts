@@ -8,7 +8,7 @@ import type {
 } from './definition.js';
 import type { Key } from '../values/key.js';
 import type { Each, Words } from './list-parts.js';
-import type { Steps, StepsTo } from './step-types.js';
+import type { Steps } from './step-types.js';
 import type { Rejection } from './rejection.js';
 
 /** Fields of a row that can be its key or stand in an index. */
@@ -216,11 +216,11 @@ export type ArgsOut<S> = S extends StandardSchemaV1<unknown, infer Out> ? Out : 
  * What an `inverse` may return if it gives the name `N`. `Names` are the mutations of the app. A
  * name that is only known to be a string passes.
  */
-type InverseIn<Names, N> = Inverse & { readonly name: N }
-  & NoInfer<string extends N ? unknown : { readonly name: Names }>;
+type InverseIn<Names, N> = Omit<Inverse, 'name'>
+  & { readonly name: string extends N ? N : N extends NoInfer<Names> ? N : NoInfer<Names> };
 
-/** `U`: the steps of `upgrade`. `Names` and `N`: see `InverseIn`. */
-export interface MutationOptions<T, S, U = Steps, Names = string, N = string> {
+/** `Names` and `N`: see `InverseIn`. */
+export interface MutationOptions<T, S, Names = string, N = string> {
   /** Any Standard Schema, or `unchecked<T>()`. Without it the mutation takes no arguments. */
   readonly args?: S;
   /** The version of the arguments' format, from 1. */
@@ -229,7 +229,7 @@ export interface MutationOptions<T, S, U = Steps, Names = string, N = string> {
    * For each older version, a function that converts its arguments to the next version. If a
    * version has no such function, its updates are rejected with `mutation-outdated`.
    */
-  readonly upgrade?: StepsTo<U, ArgsIn<S>>;
+  readonly upgrade?: Steps;
   /**
    * What happens to this update if another update that it was built on is rejected in the end. An
    * update is built on another one if it read or overwrote rows that the other one had written,

@@ -1,7 +1,11 @@
 /** `mutation()` defines a mutation. `unchecked()` gives its arguments a type without a check. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { MutationOf, MutationOptions } from './inference.js';
-import type { Steps } from './step-types.js';
+import type { ArgsIn, MutationOf, MutationOptions } from './inference.js';
+import type { Steps, StepsTo } from './step-types.js';
+
+/** Checks the steps `U` against the arguments of the schema `S`. */
+type Upgrade<U, S> = number extends keyof U ? unknown
+  : { readonly upgrade?: StepsTo<U, ArgsIn<S>> };
 
 /**
  * Defines a mutation: what the user wants, and what to do if that conflicts with other updates.
@@ -19,11 +23,11 @@ import type { Steps } from './step-types.js';
  * depend on nothing but their parameters, and not keep `tx`.
  */
 export function mutation<T>(): <S = undefined, U extends Steps = Steps>(
-  options: MutationOptions<T, S, U>,
+  options: MutationOptions<T, S> & Upgrade<U, S>,
 ) => MutationOf<T, S>;
 export function mutation<
   T, S = undefined, U extends Steps = Steps, Names = string, N extends string = string,
->(options: MutationOptions<T, S, U, Names, N>): MutationOf<T, S, Names>;
+>(options: MutationOptions<T, S, Names, N> & Upgrade<U, S>): MutationOf<T, S, Names>;
 export function mutation(options?: unknown): unknown {
   if (options === undefined) return (later: unknown) => () => later;
   return () => options;

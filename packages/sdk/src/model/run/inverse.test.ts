@@ -10,6 +10,8 @@ const app = defineApp({
   version: 1,
   tables: { seat: table<Seat>()({ key: 'id' }), waiting: table<{ id: string }>()({ key: 'id' }) },
   mutations: {
+    free: mutation({ args: unchecked<unknown>(), apply: () => undefined }),
+    leaveQueue: mutation({ args: unchecked<unknown>(), apply: () => undefined }),
     take: mutation({
       args: unchecked<Wish>(),
       check: (tx, { id }) => tx.seat.get(id)?.by === null,

@@ -76,9 +76,9 @@ describe('the work of one `transact` call', () => {
   it('is judged by the words of version 0.3 only if it comes from that version', () => {
     const { apply, plan, run } = store();
     const search = (id: string, isFormer: boolean) => {
-      const { args: { words: _, ...former }, args, result } =
-        plan(id, (tx) => tx.in('north').item.index('byWord').search('ペン').count());
-      return { result, args: isFormer ? former : args };
+      const planned = plan(id, (tx) => tx.in('north').item.index('byWord').search('ペン').count());
+      if (isFormer) Reflect.deleteProperty(planned.args, 'words');
+      return planned;
     };
     const [present, former, late] = [search('1', false), search('2', true), search('3', true)];
     apply('north', { id: 'pen', shelf: '赤いペン', count: 1 });
