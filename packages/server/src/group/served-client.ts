@@ -468,7 +468,8 @@ export class ServedClient implements ClientHandler, PastReader {
   #tellEnded(space: SpaceId, message: string): void {
     this.#noteDenied(space);
     this.#note('access-ended', { space });
-    this.#exchanges.refuse(space, RIGHT_ENDED.code, message, undefined, this.#node.config.history);
+    const { history } = this.#node.config;
+    this.#exchanges.refuseWith({ space, code: RIGHT_ENDED.code, message, history });
   }
 
   #noteDenied(space: SpaceId): void {

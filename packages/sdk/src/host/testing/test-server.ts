@@ -180,7 +180,7 @@ export class TestServer {
     this.#denied.set(name, code);
     for (const { exchanges } of this.#clients) {
       const space = [...exchanges.spaces].find((one) => one === name);
-      if (space !== undefined) exchanges.refuse(space, code, 'No right.', undefined, this.history);
+      if (space !== undefined) exchanges.refuseWith({ space, code, message: 'No right.', history: this.history });
     }
   }
 
@@ -256,7 +256,7 @@ export class TestServer {
       wanted: (space) => {
         if (this.leaderless.has(space)) return exchanges.refuse(space, 'not-leader', 'No leader.', 500);
         const denial = this.#denied.get(space);
-        if (denial !== undefined) return exchanges.refuse(space, denial, 'No right.', undefined, this.history);
+        if (denial !== undefined) return exchanges.refuseWith({ space, code: denial, message: 'No right.', history: this.history });
         const refusal = this.refuseOpen?.(space);
         if (refusal !== undefined) exchanges.refuse(space, refusal.code, refusal.message);
         else exchanges.open(space, { holder: this.space(space), wants: 'updates', peer: peer() });

@@ -121,12 +121,17 @@ export class LinkExchanges {
   }
 
   /** Refuses a space that the peer asked for, or ends one that is open, and tells the peer why. */
-  refuse(space: SpaceId, code: string, message: string, retryMs?: number, history?: string): void {
+  refuse(space: SpaceId, code: string, message: string, retryMs?: number): void {
+    this.refuseWith({ space, code, message, ...(retryMs !== undefined && { retryMs }) });
+  }
+
+  /** Like `refuse`, with any fields of the message. */
+  refuseWith(fail: Omit<SpaceFail, 'kind'>): void {
+    const { space } = fail;
     const exchange = this.#exchanges.get(space);
     if (exchange !== undefined) this.#forget(exchange);
     this.#asked.delete(space);
-    const fail: SpaceFail = { kind: 'fail', space, code, message, ...(history && { history }) };
-    this.#send(retryMs === undefined ? fail : { ...fail, retryMs });
+    this.#send({ kind: 'fail', ...fail });
   }
 
   /** Call this when the holder of a space has something new to send. */
