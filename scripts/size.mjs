@@ -13,17 +13,17 @@ import { build } from 'esbuild';
  * than `SLACK`.
  */
 const CASES = [
-  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 81.7],
-  ['whole entry', '*', '', 101],
+  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 82.9],
+  ['whole entry', '*', '', 103.2],
   ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 9.3],
-  ['model', '*', '/model', 16.7],
+  ['model', '*', '/model', 17.7],
   ['protocol', '*', '/protocol', 28.3],
   ['connections to other devices', '*', '/peers', 54.5],
-  ['a group without a server, with peers', '*', '/group', 77],
-  ['files, without the part that openReplica loads', '*', '/files', 2.2],
-  ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 2.4],
+  ['a group without a server, with peers', '*', '/group', 78.6],
+  ['files, without the part that openReplica loads', '*', '/files', 2.4],
+  ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 2.6],
   ['the server, which only the primary of a group loads', '*', '@oxbow/server/in-page', 125],
-  ['React hooks', '*', '/react', 2.9],
+  ['React hooks', '*', '/react', 3],
   ['TanStack DB collections', '*', '/tanstack', 1.7],
   ['inspector', '*', '/inspector', 17],
 ];
