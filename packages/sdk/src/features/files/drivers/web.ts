@@ -14,7 +14,7 @@ export function http(
     // React Native on Android refuses a body without a type. A page or a worker, which has an
     // origin, must not name one, or each chunk would wait for a preflight.
     const isTyped = body !== undefined && !('origin' in globalThis);
-    const headers = isTyped ? { 'Content-Type': OCTET_STREAM } : {};
+    const headers: Record<string, string> = isTyped ? { 'Content-Type': OCTET_STREAM } : {};
     const answer = await fetch(url, { method, headers, body: body ?? null, signal: abort.signal });
     return { status: answer.status, bytes: new Uint8Array(await answer.arrayBuffer()) };
   });
