@@ -47,9 +47,14 @@ const write = (report) => appendFileSync(process.env.OXBOW_REPORT, `${JSON.strin
 
 /**
  * @param {string} name
- * @param {readonly { message: string, stack?: string }[]} errors
+ * @param {readonly { message: string, stack?: string, diff?: string }[]} errors
  */
 function described(name, errors) {
-  const text = errors.map(({ message, stack = '' }) => (stack.includes(message) ? stack : `${message}\n${stack}`)).join('\n');
-  return `FAILED: ${name}\n${text.split('\n').slice(0, 12).join('\n').slice(0, 1500)}`;
+  const start = (text, lines) => text.split('\n').slice(0, lines).map((line) => line.slice(0, 300));
+  const lines = errors.slice(0, 3).flatMap(({ message, stack = '', diff }) => [
+    ...start(message, 12),
+    ...(diff ? start(diff, 16) : []),
+    ...stack.split('\n').filter((line) => /^\s+at /.test(line) && !line.includes('node_modules')).slice(0, 4),
+  ]);
+  return [`FAILED: ${name}`, ...lines].join('\n');
 }
