@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { forThisTest, temporaryFolder } from '../postgres/accounts.js';
 import { evenlyShared, ownersOf, sql } from '../postgres/tables.js';
@@ -13,21 +12,10 @@ import { freePort, printed } from './processes.js';
 const chromium = chromiumFor('the calendar on PostgreSQL');
 const SPACE = 'team-42';
 
-/** The nodes listen on this port and on the next one. */
-async function twoFreePorts(): Promise<number> {
-  for (;;) {
-    const port = await freePort();
-    const next = createServer().listen(port + 1, '127.0.0.1');
-    const isFree = await once(next, 'listening').then(() => true, () => false);
-    await once(next.close(), 'close');
-    if (isFree) return port;
-  }
-}
-
 async function startCluster(data: string) {
   const script = spawn(process.execPath, [
     'scripts/cluster.mjs', '--engine', 'postgres', '--skip-build', '--data', data,
-    '--port', `${await twoFreePorts()}`, '--page-port', `${await freePort()}`,
+    '--port', `${await freePort()}`, '--page-port', `${await freePort()}`,
   ], { stdio: ['ignore', 'pipe', 'pipe'] });
   const exit = once(script, 'exit');
   const stop = async (): Promise<unknown> => {

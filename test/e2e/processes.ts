@@ -4,25 +4,11 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/**
- * Returns a free port. A test needs its number in advance, to start a server again on the same
- * port.
- */
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  await once(server, 'close');
-  if (address === null || typeof address === 'string')
-    throw new Error('A TCP server without a port.');
-  return address.port;
-}
+export { freePort } from '../bench/free-ports.js';
 
 /**
  * Waits until the process has printed something that matches `pattern`. If the process ends before,

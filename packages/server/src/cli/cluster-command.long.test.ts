@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { freePort } from '../../../../test/bench/free-ports.js';
 import { runCommand, startServer, type ServerProcess } from './testing/server-process.js';
 
 let folder = '';
@@ -80,14 +80,5 @@ for (const [what, args, expected] of failing) {
     const { code, err } = await runCommand(['cluster', ...args()]);
     expect(err).toMatch(new RegExp(`^oxbow: .*\\n  code: ${expected} `));
     expect(code).toBe(1);
-  });
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const probe = createServer().listen(0, '127.0.0.1', () => {
-      const address = probe.address();
-      probe.close(() => resolve(typeof address === 'object' && address !== null ? address.port : 0));
-    });
   });
 }

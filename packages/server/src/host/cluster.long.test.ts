@@ -2,10 +2,10 @@ import {
   existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, renameSync, rmSync,
   symlinkSync, writeFileSync,
 } from 'node:fs';
-import { createServer as createNetServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { freePorts } from '../../../../test/bench/free-ports.js';
 import { backupCommand } from '../cli/backup.js';
 import { restoreData } from '../backup/backup-data.js';
 import { verifyBackup } from '../backup/backup-file.js';
@@ -622,12 +622,6 @@ async function client(node: Node, replica: string, token = 'dev:ann'): Promise<R
 }
 
 async function freeAddresses(names: readonly string[]): Promise<Record<string, { peer: string }>> {
-  const ports = await Promise.all(names.map(() => new Promise<number>((resolve) => {
-    const probe = createNetServer().listen(0, '127.0.0.1', () => {
-      const address = probe.address();
-      const port = typeof address === 'object' && address !== null ? address.port : 0;
-      probe.close(() => resolve(port));
-    });
-  })));
+  const ports = await freePorts(names.length);
   return Object.fromEntries(names.map((name, i) => [name, { peer: `127.0.0.1:${ports[i] ?? 0}` }]));
 }

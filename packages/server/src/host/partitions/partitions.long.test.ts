@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer as createNetServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { freePorts } from '../../../../../test/bench/free-ports.js';
 import { saveBackup } from '../../backup/backup-file.js';
 import { adminTokenOf } from '../../admin/admin-http.js';
 import type { SpaceFigures } from '../../backup/space-figures.js';
@@ -107,12 +107,6 @@ async function connected(name: string, replica: string): Promise<RawClient> {
 }
 
 async function freeAddresses(): Promise<Record<string, { peer: string }>> {
-  const ports = await Promise.all(NAMES.map(() => new Promise<number>((resolve) => {
-    const probe = createNetServer().listen(0, '127.0.0.1', () => {
-      const address = probe.address();
-      const port = typeof address === 'object' && address !== null ? address.port : 0;
-      probe.close(() => resolve(port));
-    });
-  })));
+  const ports = await freePorts(NAMES.length);
   return Object.fromEntries(NAMES.map((name, i) => [name, { peer: `127.0.0.1:${ports[i] ?? 0}` }]));
 }

@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import pg from 'pg';
-import { freeAddress } from '../../../drivers/testing/free-address.js';
+import { freePort } from '../../../../../../test/bench/free-ports.js';
 import type { TestCertificate } from '../../../drivers/testing/test-certificates.js';
 import { PrivateFolder, run, type Daemon } from './private-folder.js';
 
@@ -46,7 +46,7 @@ export async function query(
   }
 }
 
-export const freePort = async (): Promise<number> => Number((await freeAddress()).split(':')[1]);
+export { freePort };
 
 /** Returns the URL of the same database behind another port, such as that of a proxy. */
 export function withPort(url: string, port: number): string {
