@@ -10,6 +10,7 @@ import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.j
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { Nodes } from '../cluster/nodes.js';
+import { overheard } from '../ways/site.js';
 import { app } from './tally-app.js';
 
 const WAIT = { timeout: 120_000, interval: 100 };
@@ -31,6 +32,11 @@ test.each([
   });
   onTestFinished(() => nodes.stop());
   const reports: string[] = [];
+  const certified = new Set<string>();
+  const noteCertificate = (user: string) => (frame: string) => {
+    if (!frame.includes('"certificate"')) return;
+    for (const space of SPACES) if (frame.includes(space)) certified.add(`${user} in ${space}`);
+  };
   const browser = { storage: memory(), tabs: new MemoryTabs() };
   /** Ann has two tabs. */
   const open = async (user: string) => {
@@ -39,7 +45,7 @@ test.each([
       app, user, storage: user === 'ann' ? browser.storage : memory(),
       onReport: ({ code }) => reports.push(code),
       sync: [
-        server(nodes.urls, { token: `dev:${user}` }), ...inTab,
+        overheard(server(nodes.urls, { token: `dev:${user}` }), noteCertificate(user)), ...inTab,
         peers({ connection, keys: keysFile(join(folder, `keys-${user}`)) }),
       ],
     });
@@ -50,6 +56,8 @@ test.each([
     return { replica, spaces, totals };
   };
   const [firstTab, ann, bob] = [await open('ann'), await open('ann'), await open('bob')];
+  // Rows may come before the certificate, without which a device can neither give nor fetch a file.
+  await expect.poll(() => certified.size, WAIT).toBe(2 * SPACES.length);
   const add = (by: number) => ann.spaces.map((space) => space.mutate.add({ by, also: [] }));
   await Promise.all(add(1).map((receipt) => receipt.until('committed')));
   await expect.poll(() => bob.totals('committed'), WAIT).toEqual([1, 1, 1]);

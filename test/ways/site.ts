@@ -212,7 +212,7 @@ export class Site {
   }
 }
 
-const overheard = (transport: Transport, onFrame: (frame: string) => void): Transport => ({
+export const overheard = (transport: Transport, onFrame: (frame: string) => void): Transport => ({
   ...transport,
   connect: (events, address) => transport.connect({
     opened: (link) => events.opened(link),
