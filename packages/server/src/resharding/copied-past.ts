@@ -1,6 +1,6 @@
 /**
  * Gives a new group the past of its sources (store/records/former-rows.ts), and their last
- * timestamp. Its past reaches back as far as that of all sources does.
+ * timestamp. Its past reaches back as far as that of all sources that give it a space.
  *
  * A source that has left a wrong date files its records under a shift (past-timeline.ts). The new
  * group has no shift, so it gets only the records since that return, under their true time.
@@ -23,6 +23,8 @@ import {
 /** The past in one snapshot of a source. */
 export interface SourcePast {
   readonly isKept: boolean;
+  /** Call this if the source gives a space. Only then does it limit the past of the new group. */
+  count(): void;
   /** Copies the former values in this range to the space with this number. */
   copy(span: KeySpan, number: number, put: PutRecord): Generator<undefined, void>;
 }
@@ -56,10 +58,10 @@ export class CopiedPast {
     const isKept = timeline !== undefined;
     const sinceUs = isKept ? Math.max(timeline.since - shiftUs, fromUs) : lastUs;
     this.#isKept ||= isKept;
-    this.#sinceUs = Math.max(this.#sinceUs, sinceUs);
     const copied = (us: number): void => void (this.#untilUs = Math.max(this.#untilUs, us));
     return {
       isKept,
+      count: () => void (this.#sinceUs = Math.max(this.#sinceUs, sinceUs)),
       *copy({ start, end }, number, put) {
         if (!isKept) return;
         let done = 0;

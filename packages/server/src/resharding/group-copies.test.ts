@@ -187,6 +187,17 @@ test('if the past of a late copy begins after the first commits of the new group
   expect(await readPast(store, BUSY, sinceUs)).toMatchObject({ rows: [{ row: { n: 6 } }, {}] });
 });
 
+test('a source without spaces takes no past from the spaces of the others', async () => {
+  const disk = new Disk({ historyMs: 1_000_000, isTimed: true });
+  await apply(disk.one, 1, [{ space: BUSY, entries: changes(1, 4) }], 100);
+  await apply(disk.one, 2, [{ space: BUSY, entries: changes(5, 1) }, SEAL], 200);
+  // The first seal has no timestamp, so the past of this source begins with the second one.
+  await apply(disk.two, 1, [SEAL]);
+  await apply(disk.two, 2, [{ space: MAP_SPACE, entries: [entry(2)] }], 300);
+  expect(await new Promise((done) => disk.copies.copy({ ...PLAN, counts: [1, 0], seal: 7 }, done))).toBe('copied');
+  expect(await readPast(disk.states.store(NEW), BUSY, 150)).toMatchObject({ rows: [{ row: { n: 4 } }, {}] });
+});
+
 test('a large copy goes on when the file is written anew meanwhile', async () => {
   const disk = await new Disk().fill();
   const text = 'x'.repeat(20_000);

@@ -108,6 +108,7 @@ export class SpaceCopies {
           ? 'outdated' : yield* spacesToCopy(view, plan, source, count);
         if (typeof found === 'string') round.end = found;
         if (typeof found === 'string' || past === undefined) return;
+        if (found.length > 0) past.count();
         for (const one of found) {
           if (one.record.number > count) grown.add(at);
           if (one.record.number > count !== isLate) continue;
