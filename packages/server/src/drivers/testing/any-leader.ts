@@ -3,7 +3,7 @@
  * requests until there is a new one. These functions try again, as the SDK or an operator does.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 import type { RawClient } from './raw-client.js';
 
 /** With these codes, the pages for operators say that a partition has no leader. */
@@ -31,7 +31,9 @@ export async function openedIn(client: RawClient, space: string): ReturnType<Raw
 }
 
 /** Writes the first row of a space, and waits until it is committed. */
-export async function writeFirstRow(client: RawClient, space: string, text: string): Promise<void> {
+export async function writeFirstRow(
+  client: RawClient, space: string, text: string,
+): Promise<CommitEntry | undefined> {
   const update = client.update('put', { id: '1', text }, 1);
   // The update may be committed although its answer was lost with the leader.
   while ((await openedIn(client, space)).summary.csn === 0) {
@@ -39,9 +41,10 @@ export async function writeFirstRow(client: RawClient, space: string, text: stri
     client.send({ kind: 'updates', space: space as SpaceId, updates: [update] });
     const entry = await answer;
     if (entry === undefined) continue;
-    if (entry.csn === 1 && entry.outcome.kind === 'applied') return;
+    if (entry.csn === 1 && entry.outcome.kind === 'applied') return entry;
     throw new Error(`The row was not applied as the first commit: ${JSON.stringify(entry)}`);
   }
+  return undefined;
 }
 
 /** Resolves when the node refuses the space for now. Throws if the refusal is final. */

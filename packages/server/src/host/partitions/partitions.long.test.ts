@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import type { CommitEntry } from '@oxbow/sdk/protocol';
 import { freePorts } from '../../../../../test/bench/free-ports.js';
 import { saveBackup } from '../../backup/backup-file.js';
 import { adminTokenOf } from '../../admin/admin-http.js';
@@ -73,6 +74,24 @@ test('a cluster that had spaces before is divided into partitions', async () => 
     .toMatchObject({ count: 256, undivided: 0, here: 256, leaderless: 0 });
   const later = await connected('c', 'replica-later');
   for (const space of SPACES) expect((await openedIn(later, space)).summary.csn).toBe(1);
+});
+
+test('the first commit of a group has a timestamp, also if a node has been down since the start', async () => {
+  const nodes = await freeAddresses();
+  const allAreLed = () => expect.poll(async () => (await (await asked('a', 'status')).json() as ClusterStatus).partitions, WAIT)
+    .toMatchObject({ here: 256, leaderless: 0 });
+  await Promise.all(NAMES.map((name) => start(name, nodes)));
+  await allAreLed();
+  await Promise.all([...servers.values()].map(({ server }) => server.close()));
+  servers.clear();
+
+  await Promise.all(['a', 'b'].map((name) => start(name, nodes)));
+  await allAreLed();
+  const ann = await connected('a', 'replica-a');
+  // An answer is lost if the leader changes.
+  let entry: CommitEntry | undefined;
+  for (const space of SPACES) entry ??= await writeFirstRow(ann, space, space);
+  expect(entry?.timestampUs).toBeGreaterThan(0);
 });
 
 async function start(
