@@ -2,12 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Transport } from '@oxbow/sdk';
+import { tabs, type Transport } from '@oxbow/sdk';
 import { coordination, feed, type Change, type FeedCall, type FeedOptions } from '@oxbow/sdk/backend';
 import { defineApp, mutation, table, unchecked, type AppDefinition } from '@oxbow/sdk/model';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer, silentLogger, type Claims, type OxbowServer } from '@oxbow/server';
 import { afterEach, beforeEach, expect, expectTypeOf, it } from 'vitest';
+import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 
 interface Card {
   readonly id: number | string;
@@ -66,17 +67,21 @@ interface Backend {
   readonly version?: 1 | 2;
   /** May change each frame that the server sends. */
   readonly hear?: (frame: string) => string;
+  /** The replica is a tab of this browser. */
+  readonly browser?: { readonly locks: MemoryTabs; readonly storage: ReturnType<typeof memory> };
 }
 
-async function connect({ user = 'boss', token, version = 1, hear = (frame) => frame }: Backend = {}) {
+async function connect({ user = 'boss', token, version = 1, hear = (frame) => frame, browser }: Backend = {}) {
   const reports: string[] = [];
   const direct = server(url, { token: token ?? user });
   const transport: Transport = {
     ...direct,
     connect: (events, address) => direct.connect({ ...events, received: (frame) => events.received(hear(frame)) }, address),
   };
+  const shared = browser ? [tabs({ driver: browser.locks.tab((task) => void setTimeout(task)) })] : [];
   const replica = await openReplica({
-    app: appOf(version), storage: memory(), sync: [transport], onReport: ({ code }) => void reports.push(code),
+    app: appOf(version), storage: browser?.storage ?? memory(), sync: [transport, ...shared],
+    onReport: ({ code }) => void reports.push(code),
   });
   started.push(replica);
   const put = async (space: string, id: Card['id'], title = 'x'): Promise<void> =>
@@ -125,6 +130,20 @@ it('a feed gives all rows and then commits, and the next process goes on at its 
   await put('b', 3, 'three');
   await expect.poll(() => second.lines.toSorted(), WAIT).toEqual(['commits a 2=two', 'rows b 3=three']);
   expect([first.lines.length, first.reports, second.reports]).toEqual([3, [], []]);
+});
+
+it('a feed runs in a tab that does not lead, and goes on when the leading tab closes', async () => {
+  const browser = { locks: new MemoryTabs(), storage: memory() };
+  const [{ put }, leading] = [await connect(), await connect({ browser })];
+  await put('a', 1, 'one');
+  const { lines, reports } = await follow({ browser });
+  await expect.poll(() => lines, WAIT).toEqual(['restore a', 'rows a 1=one']);
+  await put('a', 2, 'two');
+  await expect.poll(() => lines[2], WAIT).toBe('commits a 2=two');
+  await leading.replica.close();
+  await put('b', 3, 'three');
+  await expect.poll(() => lines.slice(3), WAIT).toEqual(['rows b 3=three']);
+  expect(reports).toEqual([]);
 });
 
 it('a handler that throws or hangs is reported and called again, and other spaces go on', async () => {

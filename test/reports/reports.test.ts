@@ -4,11 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { defineApp, mutation, table, unchecked, type Transport } from '@oxbow/sdk';
+import { defineApp, mutation, table, tabs, unchecked, type Transport } from '@oxbow/sdk';
 import { liveReport, report, runReport, type ReportProgress } from '@oxbow/sdk/backend';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer, silentLogger, type OxbowServer } from '@oxbow/server';
+import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import type { Claims } from '../../packages/server/src/clients/outputs.js';
 
 interface Booking {
@@ -312,6 +313,31 @@ describe('liveReport', () => {
     await sites[0]?.mutate.leave('bob').until('committed');
     await sites[1]?.mutate.join('bob').until('committed');
     await expect.poll(next).toEqual(['{live.b}']);
+  });
+});
+
+describe('a report in a tab that does not lead', () => {
+  it('covers spaces that no tab has open, and goes on when the leading tab closes', async () => {
+    const [browser, storage] = [new MemoryTabs(), memory()];
+    const tab = async () => {
+      const driver = browser.tab((task) => void setTimeout(task));
+      const replica = await openReplica({ app, storage, user: 'boss', sync: [server(url, { token: 'boss' }), tabs({ driver })] });
+      onTestFinished(() => replica.close());
+      return replica;
+    };
+    const [leading, second, third, boss] = [await tab(), await tab(), await tab(), await device()];
+    await book(boss, 'tabs/a', '1', 'red', 1);
+    await book(second, 'tabs/b', '1', 'red', 2);
+    expect((await runReport(second, 'hours', { spaces: 'tabs/*' })).values.get('red')).toBe(3);
+
+    const lives = [second, third].map((one) => liveReport(one, 'hours', { spaces: 'tabs/*', everyMs: 0 }));
+    const next = () => Promise.all(lives.map(async (live) => (await live.next()).value.values.get('red')));
+    expect(await next()).toEqual([3, 3]);
+    await book(boss, 'tabs/a', '2', 'red', 4);
+    expect(await next()).toEqual([7, 7]);
+    await leading.close();
+    await book(boss, 'tabs/c', '1', 'red', 8);
+    expect(await next()).toEqual([15, 15]);
   });
 });
 

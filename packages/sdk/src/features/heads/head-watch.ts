@@ -8,7 +8,7 @@ import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import {
   HEADS_SILENT_MS, type HeadsAnswer, type HeadsNews,
 } from '../../protocol/wire/heads.js';
-import { openWatch, type Machine, type WatchLine } from './watch-lines.js';
+import { openWatch, type Machine, type WatchLine } from '../../replica/watch-lines.js';
 
 export interface WatchHost {
   readonly machine: Machine;
@@ -190,7 +190,7 @@ export class HeadWatch {
 
 export const serverOutdated = (): OxbowError => new OxbowError(
   'server-outdated',
-  'The server is too old to tell the heads of spaces, or another tab has the link. Update the server, and use a replica without tabs().',
+  'The server or the leading tab is too old to tell the heads of spaces. Update the server, and reload the other tabs.',
 );
 
 const dateWrong = (): OxbowError => new OxbowError(

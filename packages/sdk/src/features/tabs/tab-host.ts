@@ -55,6 +55,8 @@ const NOTHING: StoredRecords = { meta: [], updates: [], entries: [], pages: [] }
 type SharedStorage = Storage & Required<Pick<Storage, 'share' | 'sharedName'>>;
 
 export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHost<A> {
+  /** Without the one to the keeper, which cuts a tab's link if the tab opens another one. */
+  readonly serverTransports: readonly Transport[];
   readonly #driver: TabDriver;
   readonly #storage: SharedStorage;
   readonly #election: Election;
@@ -94,6 +96,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
         late.wire?.connect(late.election?.seat ?? 0, events) ?? (() => undefined),
     };
     super({ ...config, transports: [...config.transports, toKeeper] });
+    this.serverTransports = config.transports;
     this.#driver = driver;
     this.#storage = storage;
     this.#election = late.election = this.#newElection();

@@ -21,6 +21,8 @@ import type { LinkId } from '../../../replica/primitives/outputs.js';
 
 export interface ReaderHost {
   readonly config: Pick<HostConfig, 'app' | 'clock' | 'entropy' | 'transports'>;
+  /** Default: all transports. */
+  readonly serverTransports?: HostConfig['transports'];
   readonly machine: Pick<ReplicaMachine, 'isOnline' | 'refusalOf' | 'report'>;
 }
 
@@ -62,7 +64,8 @@ export class SpaceReader {
   #isStopped = false;
 
   constructor(host: ReaderHost) {
-    const { app, clock, entropy, transports } = host.config;
+    const { app, clock, entropy } = host.config;
+    const transports = host.serverTransports ?? host.config.transports;
     this.#host = host;
     this.#clock = clock;
     this.#steady = new SteadyClock(clock);

@@ -7,7 +7,13 @@ import type { AppDefinition } from '../../../model/index.js';
 import {
   OxbowError, seatId, type Barrier, type Holder, type SpaceId, type UpdateId,
 } from '../../../protocol/index.js';
-import { decodeListQuestion, encodeListAnswer } from '../../../protocol/wire/listing.js';
+import {
+  decodeHeadsQuestion, encodeHeadsAnswer, isHeadsQuestion, type HeadsAnswer, type HeadsQuestion,
+} from '../../../protocol/wire/heads.js';
+import {
+  decodeListQuestion, encodeListAnswer, isListQuestion,
+} from '../../../protocol/wire/listing.js';
+import { isReportTask } from '../../../protocol/wire/report-task.js';
 import { askForNames } from '../../../replica/list-questions.js';
 import { conflictText, undoText } from '../../../replica/outcomes/conflict-text.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
@@ -17,6 +23,7 @@ import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { SyncLink } from '../../../replica/links/sync-link.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { appliedAfter } from '../../../replica/space/settled-by-base.js';
+import { openWatch, type WatchLine } from '../../../replica/watch-lines.js';
 import { isBeingRenamed, issuedAnew, keptOf } from './tab-side.js';
 import { statusOf, waitingIn, type StorageStatus, type TabWord } from './tab-word.js';
 
@@ -55,6 +62,8 @@ export class ServedTab<A extends AppDefinition> {
    */
   readonly reads = new Map<() => void, Barrier>();
   readonly #config: ServedConfig<A>;
+  /** The other tab's watches of heads, by its ids, with their last questions. */
+  readonly #watches = new Map<number, readonly [WatchLine, HeadsQuestion]>();
   readonly #told = new Map<SpaceId, Told>();
   /** The latest text of messages that are sent only when they change. */
   readonly #said = new Map<string, string>();
@@ -87,8 +96,8 @@ export class ServedTab<A extends AppDefinition> {
     this.#told.delete(space);
     this.#said.delete(space);
     this.peer?.leave(space);
-    for (const [stop, { space: of, id }] of this.reads) {
-      if (of !== space) continue;
+    for (const [stop, { space: of, id, past }] of this.reads) {
+      if (of !== space || isReportTask(past)) continue;
       stop();
       this.reads.delete(stop);
       this.guest.send({ kind: 'barrier-failed', space, id, code: 'space-not-open' });
@@ -97,18 +106,44 @@ export class ServedTab<A extends AppDefinition> {
     machine.closed(space, machine.now);
   }
 
-  /** The server answers, and this tab passes the answer on. */
-  passOnListQuestion(frame: string): void {
-    const { guest, machine } = this.#config;
+  /** The link has ended. */
+  gone(): void {
+    for (const stop of this.reads.keys()) stop();
+    for (const [line, question] of this.#watches.values()) line.end(question);
+  }
+
+  /**
+   * Passes a question about many spaces on to the server, and the answer back. False: the frame is
+   * no such question.
+   */
+  passOn(frame: string): boolean {
     try {
-      const [id, question] = decodeListQuestion(frame);
-      askForNames(machine, question, (answer) => {
-        if (guest.isLive) machine.out.send(guest.link, encodeListAnswer(id, answer));
-      });
+      if (isHeadsQuestion(frame)) this.#watch(...decodeHeadsQuestion(frame));
+      else if (isListQuestion(frame)) {
+        const [id, question] = decodeListQuestion(frame);
+        const { machine } = this.#config;
+        askForNames(machine, question, (answer) => this.#send(encodeListAnswer(id, answer)));
+      } else return false;
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
-      guest.refuse(error);
+      this.guest.refuse(error);
     }
+    return true;
+  }
+
+  #watch(id: number, question: HeadsQuestion): void {
+    const [known] = this.#watches.get(id) ?? [];
+    this.#watches.delete(id);
+    if (question.ends === true) return known?.end(question);
+    const answered = (answer: HeadsAnswer): void => this.#send(encodeHeadsAnswer(id, answer));
+    const line = known ?? openWatch(this.#config.machine, answered);
+    if ('code' in line) return answered(line);
+    this.#watches.set(id, [line, question]);
+    line.ask(question);
+  }
+
+  #send(frame: string): void {
+    if (this.guest.isLive) this.#config.machine.out.send(this.guest.link, frame);
   }
 
   /** Tells the other tab what is new in its spaces, on the disk and on the network. */

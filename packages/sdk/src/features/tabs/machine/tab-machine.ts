@@ -18,7 +18,7 @@ import {
 } from '../../../protocol/index.js';
 import { tabTickMs } from '../../../protocol/data/limits.js';
 import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
-import { isListQuestion } from '../../../protocol/wire/listing.js';
+import { isReportTask } from '../../../protocol/wire/report-task.js';
 import { diskOf, fromDisk, toDisk } from './bring-together.js';
 import { readConflict, readUndo } from '../../../replica/outcomes/conflict-text.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
@@ -66,6 +66,8 @@ export interface TabOutputs extends ServedOutputs {
 
 export class TabMachine<A extends AppDefinition = AppDefinition> implements Companion {
   readonly Commits = CommitSender;
+  /** The keeper passes watches of heads on to the server. */
+  readonly feature = 'heads';
   readonly #machine: ReplicaMachine<A>;
   readonly #config: TabConfig<A>;
   readonly #served = new Map<LinkId, ServedTab<A>>();
@@ -308,10 +310,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     const served = this.#served.get(link);
     if (served === undefined) return false;
     const { guest } = served;
-    if (isListQuestion(text)) {
-      served.passOnListQuestion(text);
-      return true;
-    }
+    if (served.passOn(text)) return true;
     const message = this.#machine.decoded(guest, text);
     if (message === undefined || !guest.onMessage(message, this.#machine.now)) return true;
     if (message.kind === 'barrier') this.#onBarrier(served, message);
@@ -412,7 +411,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   #onGone(link: LinkId): void {
     const served = this.#served.get(link);
     this.#served.delete(link);
-    for (const stop of served?.reads.keys() ?? []) stop();
+    served?.gone();
     // The tab may be back in a moment, for example after a reload.
     if (!this.#isKeeper) return;
     for (const space of served?.wanted ?? []) this.#machine.linger(space, this.#machine.now);
@@ -432,21 +431,23 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     const { space, id, past } = barrier;
     const open = this.#machine.spaces.get(space);
     const fail = (code: string): void => guest.send({ kind: 'barrier-failed', space, id, code });
-    if (open === undefined) return fail('space-not-open');
-    if (past !== undefined) {
+    // The task of a report needs no open space.
+    const about = isReportTask(past) ? space : open;
+    if (about !== undefined && past !== undefined) {
       // The server answers, and this tab passes the answer on.
       let hasLeft = false;
       const leave = (): void => {
         hasLeft = true;
       };
       reads.set(leave, barrier);
-      return this.#machine.reads.ask(open, (answer) => {
+      return this.#machine.reads.ask(about, (answer) => {
         reads.delete(leave);
         if (hasLeft) return;
         if (answer === undefined) fail('not-connected');
         else guest.send({ ...answer, id });
       }, past);
     }
+    if (open === undefined) return fail('space-not-open');
     const stop = this.#machine.read(space, (isUnbound) => {
       reads.delete(stop);
       guest.send({ kind: 'barrier-at', space, id, csn: open.replica.head.csn, isUnbound });

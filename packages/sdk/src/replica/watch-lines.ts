@@ -1,13 +1,13 @@
 /**
- * Carries the frames of watches on a replica's link to the server. The core does not import this
- * file: it joins a machine when it is first used.
+ * Carries the frames of watches on a replica's link to a server, or to the tab that is connected to
+ * one. The core does not import this file: it joins a machine when it is first used.
  */
-import { OxbowError } from '../../protocol/index.js';
+import { OxbowError } from '../protocol/index.js';
 import {
   decodeHeadsAnswer, encodeHeadsQuestion, isHeadsAnswer, type HeadsAnswer, type HeadsQuestion,
-} from '../../protocol/wire/heads.js';
-import type { Extension, ReplicaMachine } from '../../replica/machine.js';
-import type { LinkId } from '../../replica/primitives/outputs.js';
+} from '../protocol/wire/heads.js';
+import type { Extension, ReplicaMachine } from './machine.js';
+import type { LinkId } from './primitives/outputs.js';
 
 export type Machine = Pick<ReplicaMachine, 'extensions' | 'sessions' | 'peers' | 'out' | 'now'>;
 type Answered = (answer: HeadsAnswer) => void;
@@ -49,7 +49,9 @@ class WatchLines implements Extension {
       out.send(link, encodeHeadsQuestion(id, question));
     this.#open.set(id, { link, answered });
     return {
-      ask,
+      ask: (question) => {
+        if (this.#open.has(id)) ask(question);
+      },
       end: (question) => {
         if (this.#open.delete(id)) ask({ ...question, ends: true });
       },
