@@ -11,7 +11,7 @@ import { testApp } from './testing/test-app.js';
 import { spaceOf, TestServer, type ClientSide, type TestClient } from './testing/test-server.js';
 
 const app = { ...testApp, presence: unchecked<string>() };
-const { batchMs, framesMax, repeatMs, valueCharsMax, windowChars } = presenceLimits;
+const { batchMs, framesMax, graceMs, repeatMs, valueCharsMax, windowChars } = presenceLimits;
 
 function show(client: TestClient<ClientSide>, value: string, space = 'a', more = {}): void {
   client.sayText(JSON.stringify({ kind: 'presence', space, tabs: [[0, value]], read: 0, ...more }));
@@ -141,6 +141,21 @@ describe('presence at the leader', () => {
     expect(listOf(ann)).toEqual({ ann: 'a1' });
     expect(server.logged.map(({ event }) => event)).toContain('presence-refused');
     expect(JSON.stringify(server.logged)).not.toContain('secret');
+  });
+
+  it('keeps the tabs behind a leading tab that has gone, and drops those that do not come back', () => {
+    const budgets = new NodeBudgets(nodeLimits);
+    const { server, ann, bob } = two(new TestServer({ app, budgets }).start());
+    const gone = () => toldTo(ann).flatMap(({ entries = [] }) => entries).flatMap(([, seat, , value]) => (value === null ? seat : []));
+    const before = budgets.presenceChars;
+    show(bob, '', 'a', { seat: 0, tabs: [[0, 'b0'], [1, 'b1'], [2, 'b2']] });
+    server.pass(batchMs);
+    server.machine.linkClosed(bob.link, server.now);
+    server.pass(graceMs / 2);
+    expect(gone()).toEqual([0]);
+    show(server.client('r2', 'bob').open('a'), '', 'a', { tabs: [[1, 'b1']] });
+    server.pass(graceMs);
+    expect([gone(), budgets.presenceChars]).toEqual([[0, 2], before]);
   });
 
   it('bounds the memory of a link and of the node, and frees it when the links end', () => {

@@ -10,13 +10,27 @@ import type {
 import type { Turn } from '../clients/turn.js';
 import type { NodeBudgets } from './budgets.js';
 
-const { entryCostChars, framesMax, linkCharsMax, nodeCharsMax, repeatMs } = presenceLimits;
+const { entryCostChars, framesMax, graceMs, linkCharsMax, nodeCharsMax, repeatMs } = presenceLimits;
+/** More orphans than these leave their lists at once. */
+const ORPHANS_MAX = 1_024;
+
+/** The entry of a tab whose leading tab has gone. It usually comes back on a link of its own. */
+interface Orphan {
+  readonly space: SpaceId;
+  readonly entry: TabEntry;
+  readonly untilMs: number;
+}
+
+const keyOf = (space: SpaceId, [replica, seat, user]: TabEntry): string =>
+  JSON.stringify([space, replica, seat, user]);
 
 export class PresenceTables {
   readonly #turn: Turn;
   readonly #tables = new Map<SpaceId, PresenceTable>();
   /** The tables that have something to send. */
   readonly #waiting = new Set<PresenceTable>();
+  /** The oldest first. */
+  readonly #orphans = new Map<string, Orphan>();
 
   constructor(turn: Turn) {
     this.#turn = turn;
@@ -24,7 +38,7 @@ export class PresenceTables {
 
   /** When to call `flush`, as a time of day. */
   get dueMs(): number {
-    let next = Infinity;
+    let next = this.#orphans.values().next().value?.untilMs ?? Infinity;
     for (const { dueMs } of this.#waiting) next = Math.min(next, dueMs);
     return this.#turn.now + Math.max(1, Math.ceil(next - this.#turn.elapsedMs));
   }
@@ -41,7 +55,26 @@ export class PresenceTables {
     }
   }
 
+  /** Leaves the entry in its list for a moment. False: there is no room for that. */
+  addOrphan(space: SpaceId, entry: TabEntry): boolean {
+    if (this.#orphans.size >= ORPHANS_MAX) return false;
+    this.adopt(space, entry);
+    const untilMs = this.#turn.elapsedMs + graceMs;
+    this.#orphans.set(keyOf(space, entry), { space, entry, untilMs });
+    return true;
+  }
+
+  /** A link speaks for this tab again. */
+  adopt(space: SpaceId, entry: TabEntry): void {
+    if (this.#orphans.size > 0) this.#orphans.delete(keyOf(space, entry));
+  }
+
   flush(): void {
+    for (const [key, { space, entry, untilMs }] of this.#orphans) {
+      if (untilMs > this.#turn.elapsedMs) break;
+      this.#orphans.delete(key);
+      this.change(space, (table) => table.delete(entry));
+    }
     for (const table of this.#waiting) {
       table.flush(this.#turn.elapsedMs);
       if (table.dueMs === Infinity) this.#waiting.delete(table);
@@ -65,6 +98,8 @@ export interface ClientPresenceParts {
 /** One client in one space. */
 interface Attendance extends PresenceListener {
   entries: readonly TabEntry[];
+  /** See `PresenceFrame`. */
+  seat?: number | undefined;
   isListening: boolean;
   /** The client's frames since `countedMs`. */
   frames: number;
@@ -81,7 +116,7 @@ export class ClientPresence {
     this.#parts = parts;
   }
 
-  onFrame({ space, tabs, read, has }: PresenceFrame): void {
+  onFrame({ space, tabs, seat, read, has }: PresenceFrame): void {
     const { tables, budgets, replica, user, turn: { elapsedMs } } = this.#parts;
     const own = this.#attendanceIn(space);
     if (elapsedMs - own.countedMs >= repeatMs) [own.frames, own.countedMs] = [0, elapsedMs];
@@ -90,7 +125,7 @@ export class ClientPresence {
     if (own.frames === framesMax + 1) this.#refuse(space, own, 'presence-flood');
     if (own.frames > framesMax) return;
     if (tabs === undefined) return this.#withdraw(space, own);
-    const entries = tabs.map(([seat, value]): TabEntry => [replica, seat, user, value]);
+    const entries = tabs.map(([tab, value]): TabEntry => [replica, tab, user, value]);
     const growth = charsOf(entries) - charsOf(own.entries);
     if (hasLargeValue(tabs) || this.#chars + growth > linkCharsMax) {
       return this.#refuse(space, own, 'presence-too-large');
@@ -102,6 +137,8 @@ export class ClientPresence {
       this.#replace(table, own, entries);
       table.listen(own, read, has);
     });
+    for (const entry of entries) tables.adopt(space, entry);
+    own.seat = seat;
     own.isListening = true;
   }
 
@@ -117,8 +154,16 @@ export class ClientPresence {
     this.#spaces.delete(space);
   }
 
+  /** The tabs behind the leading one stay listed while one of them takes over. */
   end(): void {
-    for (const space of this.#spaces.keys()) this.leave(space);
+    const { tables, budgets } = this.#parts;
+    for (const [space, own] of this.#spaces) {
+      const gone = own.entries.filter((entry) =>
+        own.seat === undefined || entry[1] === own.seat || !tables.addOrphan(space, entry));
+      budgets.presenceChars -= charsOf(own.entries) - charsOf(gone);
+      own.entries = gone;
+      this.leave(space);
+    }
   }
 
   #attendanceIn(space: SpaceId): Attendance {

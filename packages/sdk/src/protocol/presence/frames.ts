@@ -5,6 +5,7 @@
  * | frame | field | meaning |
  * | --- | --- | --- |
  * | `presence` | `tabs` | the values of all the client's tabs. Absent: it no longer listens |
+ * | | `seat` | the tab that has the link, if `tabs` has others. These may outlive the link |
  * | | `read` | the chars of `others` that it has received since its last frame |
  * | | `has` | "send me the whole list unless this is its version"; 0: it has none |
  * | `others` | `version` | grows by one with each batch of changes |
@@ -28,6 +29,7 @@ export type TabValue = readonly [seat: number, value: string];
 export interface PresenceFrame {
   readonly space: SpaceId;
   readonly tabs?: readonly TabValue[] | undefined;
+  readonly seat?: number | undefined;
   readonly read: number;
   readonly has?: number | undefined;
 }
@@ -58,18 +60,19 @@ export const hasLargeValue = (tabs: readonly TabValue[]): boolean =>
 export const isPresenceFrame = (frame: string): boolean => frame.startsWith('{"kind":"presence",');
 export const isOthersFrame = (frame: string): boolean => frame.startsWith('{"kind":"others",');
 
-export const encodePresence = ({ space, tabs, read, has }: PresenceFrame): string =>
-  JSON.stringify({ kind: 'presence', space, tabs, read, has });
+export const encodePresence = ({ space, tabs, seat, read, has }: PresenceFrame): string =>
+  JSON.stringify({ kind: 'presence', space, tabs, seat, read, has });
 export const encodeOthers = (frame: OthersFrame): string =>
   JSON.stringify({ kind: 'others', ...frame });
 
 /** Leaves the length of values to `hasLargeValue`. Errors: `bad-message`, `message-too-large`. */
 export const decodePresence = (frame: string): PresenceFrame =>
   parsed(frame, 'frame', frameCharsMax, (value) => {
-    const { space, tabs, read, has } = fieldsOf(value, 'frame');
+    const { space, tabs, seat, read, has } = fieldsOf(value, 'frame');
     return {
       space: spaceId(space, 'space'), read: integer(read, 'read'),
       tabs: tabs === undefined ? undefined : readTabs(tabs),
+      seat: seat === undefined ? undefined : readSeat(seat),
       has: has === undefined ? undefined : integer(has, 'has'),
     };
   });

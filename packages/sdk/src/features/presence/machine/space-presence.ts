@@ -120,7 +120,7 @@ export class SpacePresence {
       if (!extensions.some((one) => one.serves?.(link, this.#space))) this.#endServing(link);
     }
     const tabs = (this.#tabs ??= this.#collectTabs(open));
-    this.#subscribe(this.isWatched || this.#served.size > 0 ? tabs : undefined);
+    this.#subscribe(this.isWatched || this.#served.size > 0 ? tabs : undefined, open);
     const hasLostRight = open.forbidden !== undefined && open.right.value === undefined;
     if (this.#fading.size > 0 && (now >= this.#fadedMs || hasLostRight)) {
       this.#fading.clear();
@@ -147,7 +147,7 @@ export class SpacePresence {
   }
 
   /** Begins anew on each link on which the space was opened anew. */
-  #subscribe(tabs: readonly TabValue[] | undefined): void {
+  #subscribe(tabs: readonly TabValue[] | undefined, { seat }: OpenSpace): void {
     const { peers, sessions, out, now } = this.#machine;
     for (const [link, { round, listed }] of this.#subscriptions) {
       if (peers.get(link)?.servedRound(this.#space) === round) continue;
@@ -163,7 +163,7 @@ export class SpacePresence {
       const send = (frame: string): void => out.send(link, frame);
       this.#subscriptions.set(link, new Subscription(this.#space, round, send));
     }
-    for (const subscription of this.#subscriptions.values()) subscription.endTurn(tabs, now);
+    for (const subscription of this.#subscriptions.values()) subscription.endTurn(tabs, seat, now);
   }
 
   #merge({ seat: ownSeat, replica: { profile } }: OpenSpace, tabs: readonly TabValue[]): void {

@@ -47,15 +47,19 @@ export class Subscription {
     return Math.max(this.#quietUntilMs, hasNews ? 0 : this.#askAtMs);
   }
 
-  /** `tabs`: the same array as long as nothing has changed. Undefined: no tab listens any more. */
-  endTurn(tabs: readonly TabValue[] | undefined, now: number): void {
+  /**
+   * `tabs`: the same array as long as nothing has changed. Undefined: no tab listens any more.
+   * `own`: the seat of this tab.
+   */
+  endTurn(tabs: readonly TabValue[] | undefined, own: number, now: number): void {
     if (tabs === undefined) this.#forgetList();
     else if (this.#tabs === undefined) this.#askAtMs = 0;
     this.#tabs = tabs;
     if (now < this.deadlineMs) return;
     const has = now >= this.#askAtMs ? this.#version : undefined;
     if (has !== undefined) this.#askAtMs = now + repeatMs;
-    this.#send(encodePresence({ space: this.#space, tabs, read: this.#readChars, has }));
+    const seat = tabs?.some(([other]) => other !== own) === true ? own : undefined;
+    this.#send(encodePresence({ space: this.#space, tabs, seat, read: this.#readChars, has }));
     this.#sentTabs = tabs;
     this.#readChars = 0;
     this.#quietUntilMs = now + batchMs;
