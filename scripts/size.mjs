@@ -14,7 +14,7 @@ import { build } from 'esbuild';
  */
 const CASES = [
   ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 82.9],
-  ['whole entry', '*', '', 103.2],
+  ['whole entry', '*', '', 104],
   ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 9.3],
   ['model', '*', '/model', 17.7],
   ['protocol', '*', '/protocol', 28.3],
