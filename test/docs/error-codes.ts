@@ -48,6 +48,10 @@ export const errors: readonly CodeGroup[] = [
         'The schema of a table changes or refuses a row that the schema itself produced. The next `update` of the row would damage it or be rejected. Reported in development.',
         "Transform values in the mutation's `args` or in `apply`. Let the schema of the row only check.",
       ],
+      'inverse-missed-rows': [
+        'An `inverse` asked for a row that exists, but that its mutation did not write, and took it for missing. The undo in `cause` may be wrong. Reported in development.',
+        'Pass what the `inverse` needs of other rows in the arguments. List the written rows with `all()`.',
+      ],
       'value-shared': [
         "The app tried to change a `Date`, `Map` or `Set` that belongs to a row, an argument or a live query. Development only: in production the change silently damages the replica's data.",
         'Change a copy, such as `new Date(row.due)`, and write it in a mutation.',

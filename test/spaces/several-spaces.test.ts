@@ -1,4 +1,5 @@
 /** Updates that write to several spaces, between replicas and a server in one process. */
+import { defineApp, memory, mutation, openReplica, table, unchecked } from '@oxbow/sdk';
 import { describe, expect, it } from 'vitest';
 import { spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
 import { runs, seeds } from '../chance.js';
@@ -192,6 +193,28 @@ describe('an update over several spaces', () => {
     expect(set.stage).toBe('committed');
     expect(undo).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
     expect([bobs(), ann.reports]).toEqual([1, []]);
+  });
+
+  it('reports in development that its inverse has missed a row of the other space', async () => {
+    const app = defineApp({
+      name: 'boxes', version: 1, tables: { item: table<{ id: string }>()({ key: 'id' }) },
+      mutations: {
+        store: mutation({
+          args: unchecked<string>(),
+          spaces: () => ['attic'],
+          apply: (tx, id) => tx.in('attic').item.put({ id }),
+          inverse: (_, { before }) => ({ name: 'store', args: before.in('attic').item.get('lamp')?.id ?? 'none' }),
+        }),
+      },
+    });
+    const reports: string[] = [];
+    const replica = await openReplica({ app, storage: memory(), dev: true, onReport: ({ code }) => reports.push(code) });
+    const hall = await replica.open('hall');
+    await replica.open('attic');
+    hall.mutate.store('lamp');
+    hall.mutate.store('vase').undo();
+    await replica.close();
+    expect(reports).toEqual(['inverse-missed-rows']);
   });
 
   it('is undone without the other space if the inverse needs only the arguments', () => {

@@ -250,7 +250,8 @@ export interface MutationOptions<T, S, Names = string, N = string> {
    * `before` and `after` hold only the rows that the update wrote. If `outcome` is `merged`, the
    * function `merge` has run, so look at these rows to see what was done. `before.in(space)` and
    * `after.in(space)` have the rows of another space that `spaces` names. They are empty if that
-   * space is not open on the device.
+   * space is not open on the device. A read that passes over a row which the update did not write
+   * is reported in development, as `inverse-missed-rows`.
    */
   readonly inverse?: (
     args: ArgsOut<S>, deed: Deed<WrittenOf<T>, ArgsOut<S>>,

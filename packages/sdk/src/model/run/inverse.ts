@@ -7,6 +7,7 @@ import { copyValue } from '../values/copy.js';
 import type { AppDefinition, Inverse } from '../define/definition.js';
 import type { ParsedArgs } from './parse-args.js';
 import { mustBeDone } from '../values/synchronous.js';
+import type { Reader } from '../rows/reader.js';
 import { Tables } from '../rows/tables.js';
 import { Transaction, type Others } from '../rows/transaction.js';
 import type { TxCore } from '../rows/tx.js';
@@ -15,6 +16,8 @@ import type { TxCore } from '../rows/tx.js';
 export interface DoneThere {
   readonly effects: readonly Effect[];
   readonly before: readonly (Row | undefined)[];
+  /** All rows of the space, if they are known. The `inverse` does not see them: see `watch`. */
+  readonly rows?: Reader | undefined;
 }
 
 export interface Done extends DoneThere {
@@ -28,9 +31,14 @@ export interface Done extends DoneThere {
    * `effectsOf` selects the rows from before the update or those from after it.
    */
   readonly others?:
-    ((home: Transaction, args: Value, effectsOf: EffectsOf) => Others) | undefined;
+    ((home: Transaction, args: Value, effectsOf: EffectsOf, watch?: WatchRows) => Others)
+    | undefined;
   readonly dev?: boolean;
+  /** Wraps the written rows of a space, to see what the `inverse` asks for (missed-rows.ts). */
+  readonly watch?: WatchRows | undefined;
 }
+
+export type WatchRows = (written: Reader, there: DoneThere) => Reader;
 
 export type EffectsOf = (there: DoneThere) => readonly Effect[];
 
@@ -42,7 +50,7 @@ export type EffectsOf = (there: DoneThere) => readonly Effect[];
 export function inverseOf(
   app: AppDefinition, done: Done,
 ): Inverse | undefined {
-  const { parsed, outcome, others, dev = false, space = '' } = done;
+  const { parsed, outcome, others, watch, dev = false, space = '' } = done;
   if (parsed?.kind !== 'ready' || outcome.kind === 'rejected') return undefined;
   const { args: asked, definition: { inverse, alternatives } } = parsed;
   if (inverse === undefined) return undefined;
@@ -50,8 +58,9 @@ export function inverseOf(
     const args = outcome.kind === 'alternative'
       ? alternatives?.(asked, { space })[outcome.index] : asked;
     const view = (effectsOf: EffectsOf): TxCore => {
-      const transaction = new Transaction(tablesWith(app, effectsOf(done)), undefined, dev);
-      transaction.others = others?.(transaction, args, effectsOf);
+      const written = tablesWith(app, effectsOf(done));
+      const transaction = new Transaction(watch?.(written, done) ?? written, undefined, dev);
+      transaction.others = others?.(transaction, args, effectsOf, watch);
       return new app.Tx(transaction);
     };
     const rows = { before: view(undone), after: view(({ effects }) => effects) };

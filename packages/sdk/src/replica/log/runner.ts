@@ -2,9 +2,10 @@
  * Runs the updates (calls of mutations) and queries of one space, a part of the data that is
  * synchronised as a whole. Holds the settings that are the same for all of them.
  */
-import { execute, liftArgs, NO_EFFECTS, observe, parseArgs } from '../../model/index.js';
+import { execute, inverseOf, liftArgs, NO_EFFECTS, observe, parseArgs } from '../../model/index.js';
 import type {
-  AppDefinition, Execution, Guard, NamedSpaces, Observed, ParsedArgs, Reader, ReadTx, TxCore,
+  AppDefinition, Done, Execution, Guard, Inverse, NamedSpaces, Observed, ParsedArgs, Reader, ReadTx,
+  TxCore,
 } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { Outcome, Update, Value } from '../../protocol/index.js';
@@ -101,6 +102,12 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     } finally {
       isRunning = was;
     }
+  }
+
+  /** The call that undoes the update of `entry`, or undefined. Errors: `bad-inverse`. */
+  inverse({ parsed, update }: LogEntry, deed: Omit<Done, 'parsed'>): Inverse | undefined {
+    const done = { ...deed, parsed, space: this.#space ?? '', dev: this.dev };
+    return this.#guard ? this.#guard.inverse(update.name, done) : inverseOf(this.app, done);
   }
 
   /** Never throws: an error of `fn` is in the result. */

@@ -4,7 +4,7 @@
  * save.
  */
 import type { AppDefinition } from '../../model/index.js';
-import { inverseOf, NO_READS, TRANSACT } from '../../model/index.js';
+import { NO_READS, TRANSACT } from '../../model/index.js';
 import {
   byReplica, isDroppedHistory, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, realHistory,
 } from '../../protocol/index.js';
@@ -379,7 +379,7 @@ export class Settler<A extends AppDefinition> {
   /** Stores how to undo an own update after its commit. */
   #keepInverse(held: LogEntry, settled: KeptEntry): void {
     const { parsed, firstId, update: { id: heldAs, at, formerly, needs } } = held;
-    const { runner: { app }, ground, kept, lifting, dev } = this.#state;
+    const { runner, ground, kept, lifting } = this.#state;
     const { id, csn, outcome } = settled.entry;
     // If the rows are of a newer version of the app, the inverse would erase fields that this
     // version does not know.
@@ -398,11 +398,10 @@ export class Settler<A extends AppDefinition> {
     try {
       const { effects, parts = {} } = entry;
       const others = ground.neighbours?.done(ground, held, parts);
-      const { space } = this.#state;
-      const inverse = inverseOf(app, { space, parsed, outcome, effects, before, others, dev });
+      const inverse = runner.inverse(held, { outcome, effects, before, rows: ground.base, others });
       if (inverse === undefined) return;
       const { name, args } = inverse;
-      const version = app.definitions.get(name)?.version ?? 1;
+      const version = runner.app.definitions.get(name)?.version ?? 1;
       this.#putUndo({ id, csn, name, version, args });
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;

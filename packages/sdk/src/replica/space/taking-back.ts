@@ -3,7 +3,6 @@
  * has replaced. While the update waits for the server, those rows are known here. When it is
  * committed, the inverse is created and stored (undo.ts).
  */
-import { inverseOf } from '../../model/index.js';
 import type { AppDefinition } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { UpdateId, Value } from '../../protocol/index.js';
@@ -42,12 +41,13 @@ function settled<A extends AppDefinition>(space: TakingBack<A>, id: UpdateId): R
 }
 
 function pending<A extends AppDefinition>(space: TakingBack<A>, entry: LogEntry): Receipt {
-  const { runner: { app }, ground, lifting, dev, space: home } = space.state;
-  const { parsed, execution: { effects, outcome }, rank, update: { id } } = entry;
+  const { runner, ground, lifting } = space.state;
+  const { execution: { effects, outcome }, rank, update: { id } } = entry;
   if (outcome.kind === 'rejected' || lifting.isBehind) throw impossible(space, outcome);
   const before = effects.map(({ table, key }) => ground.overlay.rowBelow(table, key, rank));
   const others = ground.neighbours?.done(ground, entry);
-  const inverse = inverseOf(app, { space: home, parsed, outcome, effects, before, others, dev });
+  const rows = ground.overlay.readerAt(rank);
+  const inverse = runner.inverse(entry, { outcome, effects, before, rows, others });
   if (inverse === undefined) throw impossible(space, outcome);
   return space.write(inverse.name, inverse.args, { id, entry });
 }

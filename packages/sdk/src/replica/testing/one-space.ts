@@ -4,6 +4,7 @@
  * reasons why updates needed new ids.
  */
 import type { AppDefinition } from '../../model/index.js';
+import { Guard } from '../../model/run/guard.js';
 import type {
   CommitEntry, OxbowError, ReplicaId, SpaceId, Update,
 } from '../../protocol/index.js';
@@ -24,9 +25,12 @@ export class OneSpace<A extends AppDefinition> {
   space: SpaceReplica<A>;
   #isTurnAsked = false;
   #now = 1000;
+  readonly #isGuarded: boolean;
 
-  constructor(app: A, replica = 'me') {
+  /** `isGuarded`: mistakes in mutations are reported in `errors`. */
+  constructor(app: A, replica = 'me', isGuarded = false) {
     this.app = app;
+    this.#isGuarded = isGuarded;
     this.space = this.#open(replicaId(replica));
   }
 
@@ -73,6 +77,7 @@ export class OneSpace<A extends AppDefinition> {
     };
     return new SpaceReplica<A>({
       app: this.app, space: SPACE, replica, user: 'ann', dev: true, owner,
+      guard: this.#isGuarded ? new Guard(this.app, owner.report) : undefined,
       stored: this.stored.read(),
     });
   }

@@ -86,10 +86,12 @@ export class JointSpace implements Neighbours, Joint {
     const { parsed } = whole;
     const spaces = parsed?.kind === 'ready' ? parsed.definition.spaces : undefined;
     if (spaces === undefined) return undefined;
-    return (home, args, effectsOf) => {
+    return (home, args, effectsOf, watch) => {
       const rowsOf = (space: SpaceId): Reader => {
         const done = this.#doneIn(space, whole, parts);
-        return done === undefined ? UNKNOWN_ROWS : tablesWith(app, effectsOf(done));
+        if (done === undefined) return UNKNOWN_ROWS;
+        const written = tablesWith(app, effectsOf(done));
+        return watch?.(written, done) ?? written;
       };
       const others = new OtherSpaces({ home: this.space, rowsOf });
       others.name(home, spaces, args);
@@ -104,18 +106,22 @@ export class JointSpace implements Neighbours, Joint {
    */
   #doneIn(space: SpaceId, whole: LogEntry, parts: CommitEntry['parts']): DoneThere | undefined {
     const csn = parts?.[space];
-    if (parts !== undefined && csn === undefined) return NOTHING;
     const neighbour = this.find(space);
+    const rows = neighbour?.ground.base;
+    if (parts !== undefined && csn === undefined) return { effects: [], before: [], rows };
     if (neighbour === undefined) return undefined;
     const { entry, before } = neighbour.committed(csn ?? 0) ?? {};
-    if (entry !== undefined && before !== undefined) return { effects: entry.effects, before };
+    if (entry !== undefined && before !== undefined) {
+      return { effects: entry.effects, before, rows };
+    }
     const { joint: { log }, ground: { overlay }, isLoaded, isForbidden } = neighbour;
     const part = log.partOf(whole);
     // A device that has never met a server has no other rows than its own, in any space.
     const isGuess = isForbidden || (!isLoaded && this.find(this.space)?.isLoaded === true);
     if (part === undefined || isGuess) return undefined;
     const { rank, execution: { effects } } = part;
-    return { effects, before: effects.map(({ table, key }) => overlay.rowBelow(table, key, rank)) };
+    const below = overlay.readerAt(rank);
+    return { effects, before: effects.map(({ table, key }) => below.row(table, key)), rows: below };
   }
 
   replaced(csn: number, isNewHistory: boolean): (change: ChangeLog) => void {
@@ -201,8 +207,6 @@ export class JointSpace implements Neighbours, Joint {
     return this.#order.sending.delays(this.space, link, mustWait);
   }
 }
-
-const NOTHING: DoneThere = { effects: [], before: [] };
 
 const unknown = (): never => {
   throw new OxbowError('undo-unknown', 'This device does not know the rows of that space.');
