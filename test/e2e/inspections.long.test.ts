@@ -173,6 +173,28 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await expect.poll(() => monthsOn(inspector)).toEqual(thisMonthOf(1, 2, 3));
   });
 
+  test('work for a site that the inspector has left meanwhile is explained, and can be discarded', async () => {
+    await manager.getByLabel('Colleague').selectOption({ label: 'Inspector' });
+    await button(manager, 'Invite').click();
+    await inspector.getByRole('link', { name: FOURTH }).first().click();
+    await shows(inspector, '6 to answer');
+    await inspector.evaluate('navigator.serviceWorker.ready.then(() => true)');
+    await inspector.context().setOffline(true);
+    await inspector.reload();
+    await button(inspector, 'OK').first().click();
+    await button(inspector, 'OK').last().click();
+    await button(manager, 'Remove Inspector').click();
+    await manager.getByText('Online', { exact: true }).waitFor();
+    await inspector.context().setOffline(false);
+
+    await shows(inspector, '2 changes cannot be sent, because you are no longer an inspector');
+    inspector.once('dialog', (dialog) => void dialog.accept());
+    await Promise.all([inspector.waitForEvent('load'), button(inspector, 'Discard').click()]);
+    await inspector.getByRole('link', { name: 'Due' }).click();
+    await expect.poll(() => monthsOn(inspector)).toEqual(thisMonthOf(1, 2, 3));
+    await inspector.getByText('Online', { exact: true }).waitFor();
+  });
+
   test('the manager sees a chart over all 500 sites, and the inspector has none', async () => {
     await manager.getByRole('link', { name: 'Overview' }).click({ timeout: 60_000 });
     await shows(manager, 'Inspections at 500 sites that you manage');
@@ -190,7 +212,12 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await shows(inspector, '6 to answer');
     for (const ok of await button(inspector, 'OK').all()) await ok.click();
     await button(inspector, 'Fault').first().click();
+    await shows(inspector, 'Offline · 7 to send');
+    // Reading waits for the writes before it, so the reload can lose only the note.
+    await recordsOf(inspector);
     await inspector.getByLabel('Note').fill('Wasps nest above the door');
+    await inspector.reload();
+    expect(await inspector.getByLabel('Note').inputValue()).toBe('Wasps nest above the door');
     await button(inspector, 'Finish').click();
     await shows(inspector, 'To approve');
     expect(await button(inspector, 'Approve').count()).toBe(0);
@@ -246,10 +273,12 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     const screen = `${address}#/sites/site-3/${month}/site-3-${month}-28`;
     const photos = await Promise.all(['a.png', 'b.png', 'c.png'].map((name) => photoBy(inspector, name)));
     const hashes = photos.map(({ buffer }) => createHash('sha256').update(buffer).digest('base64')).sort();
+    const tooLarge = { name: 'poster.png', mimeType: 'image/png', buffer: Buffer.alloc(30e6 + 1) };
     await Promise.all([inspector.goto(screen), manager.goto(screen)]);
     await inspector.context().setOffline(true);
     await inspector.reload();
-    await inspector.getByLabel('Add photos').setInputFiles(photos);
+    await inspector.getByLabel('Add photos').setInputFiles([tooLarge, ...photos]);
+    await shows(inspector, 'poster.png was not added. It is larger than 30 MB.');
     await shows(inspector, 'Offline · 6 to send');
     await inspector.reload();
     await expect.poll(() => picturesOn(inspector)).toEqual(hashes);

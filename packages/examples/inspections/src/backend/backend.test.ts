@@ -8,7 +8,7 @@ import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer, silentLogger } from '@oxbow/server';
 import { createTransport } from 'nodemailer';
 import { SMTPServer } from 'smtp-server';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { inspections } from '../model/app.js';
 import { monthOf, today } from '../model/days.js';
 import { homeSpace, MAIL_JOBS, monthSpace, rightsOf, siteSpace } from '../model/spaces.js';
@@ -119,4 +119,28 @@ test('one of two backends sends the summary, and the other goes on when it stops
   await stops.get(leader)?.();
   await expect.poll(() => new Set(senders).size).toBe(2);
   expect(new Set(mails.map((mail) => headerOf(mail, 'Message-ID'))).size).toBe(mails.length);
+});
+
+test('a change costs no transaction for the managers of other sites', async () => {
+  const { as, admin } = await serveSite(NEVER);
+  await admin.transact([siteSpace('site-2'), homeSpace('other')], { id: 'second site' }, (tx) => {
+    const site = { id: 'site-2', name: 'Yard', organisation: 'org-2' };
+    tx.in(siteSpace('site-2')).site.put(site);
+    tx.in(siteSpace('site-2')).member.put({ user: 'other', name: 'Other', role: 'manager' });
+    tx.in(homeSpace('other')).mySite.put({ ...site, isKept: true });
+  });
+  const tallyOf = (user: string) => admin.read([homeSpace(user)], (tx) => tx.in(homeSpace(user)).mySite.all()[0]?.tally);
+  await expect.poll(() => tallyOf('other')).toEqual({});
+
+  const transact = vi.spyOn(Object.getPrototypeOf(admin) as typeof admin, 'transact');
+  onTestFinished(() => transact.mockRestore());
+  const space = await (await as('inspector')).open(MONTH);
+  for (const [at, inspection] of IDS.slice(0, 2).entries()) {
+    space.mutate.answer({ inspection, question: 0, isOk: true, note: '' });
+    space.mutate.finish({ inspection });
+    await expect.poll(async () => (await tallyOf('manager'))?.[month]?.passed).toBe(at + 1);
+  }
+  const spaces = transact.mock.calls.flatMap(([names]) => names);
+  expect(spaces).toContain(homeSpace('manager'));
+  expect(spaces).not.toContain(homeSpace('other'));
 });

@@ -1,6 +1,7 @@
 /**
  * Keeps the figures of each manager's chart up to date. A live report counts again only in spaces
- * that have changed. The figures go into the manager's home, so the chart also works offline.
+ * that have changed, and only the managers of those sites get new figures. These go into the
+ * manager's home, so the chart also works offline.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -30,8 +31,11 @@ export async function keepCharts(
 
 async function follow(replica: Replica<Inspections>, lock: Lock): Promise<void> {
   const { signal } = lock;
+  let written = new Map<string, unknown>();
   for await (const { at, values } of liveReport(replica, 'bySite', { spaces: SITES, signal })) {
-    for (const [manager, tallies] of byManager(values)) {
+    const managers = byManager(values);
+    for (const [manager, tallies] of managers) {
+      if (isDeepStrictEqual(written.get(manager), tallies)) continue;
       const home = homeSpace(manager);
       await replica.transact([home, LOCKS], { id: `chart ${manager} ${at}`, signal }, (tx) => {
         // A backend that was frozen must not overwrite the figures of its successor.
@@ -44,5 +48,6 @@ async function follow(replica: Replica<Inspections>, lock: Lock): Promise<void> 
         return undefined;
       });
     }
+    written = managers;
   }
 }

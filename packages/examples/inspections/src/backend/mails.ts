@@ -7,7 +7,8 @@ import type { Replica } from '@oxbow/sdk/node';
 import type { SendMailOptions } from 'nodemailer';
 import type { Inspections } from '../model/app.js';
 import { monthOf, today } from '../model/days.js';
-import { MAIL_JOBS, SITES } from '../model/spaces.js';
+import { MAIL_JOBS, membersSpaceOf, SITES } from '../model/spaces.js';
+import { faultsOf } from '../model/tables.js';
 import { byManager, NONE, sum } from '../model/tally.js';
 
 export interface Post {
@@ -16,18 +17,41 @@ export interface Post {
 }
 
 /** The arguments of the job `mail`. */
-export type Mail = { readonly user: string; readonly subject: string; readonly text: string };
+type Mail = { readonly user: string; readonly subject: string; readonly text: string };
+
+/**
+ * The arguments of the job `failure`. They are only keys: a copy of the notes in the space of the
+ * jobs would stay when the month is deleted.
+ */
+export type Failure = Readonly<Record<'user' | 'space' | 'inspection', string>>;
+
+async function send(post: Post, { user, subject, text }: Mail, key: string): Promise<void> {
+  const to = await post.addressOf(user);
+  if (to === undefined) throw new Error(`The user ${user} has no account.`);
+  await post.transport.sendMail({
+    from: 'Inspections <no-reply@inspections.example>', to, subject, text,
+    messageId: `<${key}@inspections.example>`,
+  });
+}
 
 export const mailHandlers = (
   replica: Replica<Inspections>, post: Post,
 ): Record<string, Handler> => ({
-  async mail({ user, subject, text }: Mail, { key }) {
-    const to = await post.addressOf(user);
-    if (to === undefined) throw new Error(`The user ${user} has no account.`);
-    await post.transport.sendMail({
-      from: 'Inspections <no-reply@inspections.example>', to, subject, text,
-      messageId: `<${key}@inspections.example>`,
-    });
+  mail: (mail: Mail, { key }) => send(post, mail, key),
+
+  async failure({ user, space, inspection: id }: Failure, { key, signal }) {
+    const mail = await replica.read([space, membersSpaceOf(space)], (tx): Mail | undefined => {
+      const inspection = tx.in(space).inspection.get(id);
+      const { site, member } = tx.in(membersSpaceOf(space));
+      // While the job waited, the month may have been deleted, or the manager removed.
+      if (inspection === undefined || !member.has(user)) return undefined;
+      const subject = `Failed: ${inspection.title} at ${site.get(inspection.site)?.name}`;
+      const lines = faultsOf(tx.in(space), id)
+        .map(({ question, note }) => `Question ${question + 1}: ${note || 'fault'}`);
+      const text = [`The inspection of ${inspection.due} has found:`, '', ...lines].join('\n');
+      return { user, subject, text };
+    }, { signal });
+    if (mail !== undefined) await send(post, mail, key);
   },
 
   // Each manager gets a job of their own, so that one full mailbox repeats no other mail.

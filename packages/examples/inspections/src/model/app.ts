@@ -12,6 +12,8 @@ import {
 } from './tables.js';
 import { bySite } from './tally.js';
 
+export const PHOTO_BYTES_MAX = 30e6;
+
 function mustBe(tx: ReadTx<Tables>, inspection: string, state: Inspection['state']) {
   return tx.inspection.get(inspection)?.state === state || reject(`not-${state}`);
 }
@@ -20,7 +22,7 @@ export const inspections = defineApp({
   name: 'inspections',
   version: 1,
   tables,
-  files: { bytesMax: 30e6 },
+  files: { bytesMax: PHOTO_BYTES_MAX },
   reports: { bySite },
 
   // The server asks this for each space to which a token has the right `ask`, and asks again when

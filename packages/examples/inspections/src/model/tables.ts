@@ -1,5 +1,5 @@
 /** The tables. Every space has all of them, and uses a few: spaces.ts says which. */
-import { table, words, type RowOf } from '@oxbow/sdk';
+import { table, words, type ReadTx, type RowOf } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { z } from 'zod';
 
@@ -76,3 +76,6 @@ export type Photo = RowOf<Tables, 'photo'>;
 /** Two inspectors who answer the same question offline write the same row. */
 export const answerId = (inspection: string, question: number): string =>
   `${inspection}/${question}`;
+
+export const faultsOf = (tx: Pick<ReadTx<Tables>, 'answer'>, inspection: string): Answer[] =>
+  tx.answer.index('byInspection').get(inspection).all().filter(({ isOk }) => !isOk);

@@ -48,11 +48,13 @@ export async function openAccounts(file: string, origin: string): Promise<Accoun
     database: memoryAdapter(tables),
     emailAndPassword: { enabled: true },
     disabledPaths: ['/sign-up/email'],
+    // better-auth counts by the address in `x-forwarded-for`, which `answer` sets.
+    rateLimit: { enabled: true, customRules: { '/sign-in/email': { window: 60, max: 10 } } },
     telemetry: { enabled: false },
     plugins: [jwt({
       jwt: {
         audience: AUDIENCE,
-        definePayload: ({ user }) => ({ name: user.name, spaces: rightsOf(user.id) }),
+        definePayload: ({ user }) => ({ spaces: rightsOf(user.id) }),
       },
     })],
   });
@@ -79,6 +81,8 @@ export async function openAccounts(file: string, origin: string): Promise<Accoun
     people,
     password,
     async answer(request, response) {
+      // No proxy is in front of this server, so a client may have made up that header.
+      request.headers['x-forwarded-for'] = request.socket.remoteAddress;
       await handle(request, response);
       save(file, saved);
     },

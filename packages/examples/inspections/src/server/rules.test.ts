@@ -5,7 +5,7 @@ import { memory, openReplica, server, type Receipt } from '@oxbow/sdk/node';
 import { createServer, silentLogger } from '@oxbow/server';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { inspections } from '../model/app.js';
-import { rightsOf } from '../model/spaces.js';
+import { MAIL_JOBS, rightsOf } from '../model/spaces.js';
 import { buildPage } from './build-page.js';
 import { withRules } from './rules.js';
 
@@ -19,7 +19,7 @@ async function serveSite() {
     app: withRules, data, port: 0, logger: silentLogger,
     auth: {
       authorize: async (user = '') => ({
-        user, spaces: user === 'backend' ? { '*': 'all' } : rightsOf(user), claims: { name: `The ${user}` },
+        user, spaces: user === 'backend' ? { '*': 'all' } : rightsOf(user), claims: { name: 'A name that the user has chosen' },
       }),
     },
   });
@@ -35,7 +35,7 @@ async function serveSite() {
   }
   await (await as('backend')).transact([SITE, MONTH], { id: 'site' }, (tx) => {
     tx.in(SITE).site.put({ id: 'site-1', name: 'Depot', organisation: 'org-1' });
-    for (const role of ['manager', 'inspector'] as const) tx.in(SITE).member.put({ user: role, name: role, role });
+    for (const role of ['manager', 'inspector'] as const) tx.in(SITE).member.put({ user: role, name: `The ${role}`, role });
     tx.in(MONTH).inspection.put({
       id: 'first', site: 'site-1', checklist: 'fire', title: 'Fire safety', due: '2026-12-01',
       questions: 1, state: 'finished', approval: null,
@@ -60,6 +60,17 @@ test('only a manager approves, and the server notes who and when', async () => {
   const approval = month.query((tx) => tx.inspection.get('first')?.approval);
   expect(approval?.by).toBe('The manager');
   expect(approval?.at).toBeGreaterThan(before - 86_400_000);
+});
+
+test('the job for a failed inspection holds no note, which would outlast its month', async () => {
+  const as = await serveSite();
+  const backend = await as('backend');
+  await backend.transact([MONTH], { id: 'open' }, (tx) => tx.in(MONTH).inspection.update('first', { state: 'open' }));
+  const { mutate } = await (await as('inspector')).open(MONTH);
+  mutate.answer({ inspection: 'first', question: 0, isOk: false, note: 'About a person' });
+  await outcomeOf(mutate.finish({ inspection: 'first' }));
+  const jobs = await backend.read([MAIL_JOBS], (tx) => tx.in(MAIL_JOBS).oxbowJobArgs.all());
+  expect(jobs.map(({ args }) => args)).toEqual([{ user: 'manager', space: MONTH, inspection: 'first' }]);
 });
 
 test('an inspector cannot change members, and a manager cannot leave', async () => {

@@ -4,10 +4,10 @@
  */
 import { reject, withServerRules, type ReadTx } from '@oxbow/sdk';
 import { enqueue } from '@oxbow/sdk/backend';
-import type { Mail } from '../backend/mails.js';
+import type { Failure } from '../backend/mails.js';
 import { inspections } from '../model/app.js';
 import { MAIL_JOBS, membersSpaceOf } from '../model/spaces.js';
-import type { Tables } from '../model/tables.js';
+import { faultsOf, type Tables } from '../model/tables.js';
 
 type SiteTx = Pick<ReadTx<Tables>, 'member'>;
 
@@ -26,25 +26,22 @@ export const withRules = withServerRules(inspections, {
   finish: {
     // The jobs are committed with the update. So no crash loses a mail, and a second inspector who
     // has finished the same inspection offline causes none.
-    after: (tx, { inspection: id }, { space }) => {
-      const faults = tx.answer.index('byInspection').get(id).all().filter(({ isOk }) => !isOk);
-      const inspection = tx.inspection.get(id);
-      if (faults.length === 0 || inspection === undefined) return;
-      const { site, member } = tx.in(membersSpaceOf(space));
-      const subject = `Failed: ${inspection.title} at ${site.get(inspection.site)?.name}`;
-      const lines = faults.map(({ question, note }) => `Question ${question + 1}: ${note || 'fault'}`);
-      const text = [`The inspection of ${inspection.due} has found:`, '', ...lines].join('\n');
-      for (const { user } of member.all().filter(({ role }) => role === 'manager')) {
-        const mail: Mail = { user, subject, text };
-        enqueue(tx.in(MAIL_JOBS), 'mail', mail);
+    after: (tx, { inspection }, { space }) => {
+      if (faultsOf(tx, inspection).length === 0) return;
+      const members = tx.in(membersSpaceOf(space)).member.all();
+      for (const { user } of members.filter(({ role }) => role === 'manager')) {
+        const failure: Failure = { user, space, inspection };
+        enqueue(tx.in(MAIL_JOBS), 'failure', failure);
       }
     },
   },
   approve: {
     authorize: (tx, _args, { space }) => mustManage(tx.in(membersSpaceOf(space)), tx.user),
-    // Neither the name nor the time comes from the device, whose owner can set both.
-    after: (tx, { inspection }, { claims, serverNow }) => {
-      const by = String(claims?.['name'] ?? tx.user);
+    // Neither the name nor the time comes from the device, whose owner can set both. The name in
+    // the token would not do either: users choose the names of their accounts.
+    after: (tx, { inspection }, { space, serverNow }) => {
+      const user = tx.user ?? '';
+      const by = tx.in(membersSpaceOf(space)).member.get(user)?.name ?? user;
       tx.inspection.update(inspection, { approval: { by, at: serverNow } });
     },
   },

@@ -1,12 +1,14 @@
 /** The checklist of one inspection. Each tap is a mutation, so there is nothing to save. */
+import type { Receipt } from '@oxbow/sdk';
 import { useHealth, useLive, useRight, useSpace } from '@oxbow/sdk/react';
 import { monthSpace, organisationSpace } from '../../model/spaces.js';
-import type { Answer, MySite } from '../../model/tables.js';
+import { answerId, type Answer, type MySite } from '../../model/tables.js';
 import { useDevice } from '../session/device.js';
 import { siteLink } from './route.js';
 import { dayName, momentName } from './wording.js';
 import { StateBadge } from './InspectionList.js';
 import { useIsManager } from './Members.js';
+import { Note } from './Note.js';
 import { Photos } from './Photos.js';
 import { Refusals } from './Refusals.js';
 
@@ -35,7 +37,7 @@ export function InspectionScreen({ site, month, id }: { site: MySite; month: str
       <Refusals of={space} />
       {checklist?.questions.map((text, question) => (
         <Question
-          key={question} text={text} isEditable={isEditable}
+          key={question} id={answerId(id, question)} text={text} isEditable={isEditable}
           answer={answers.find((answer) => answer.question === question)}
           onAnswer={(isOk, note) => space.mutate.answer({ inspection: id, question, isOk, note })}
         />
@@ -59,13 +61,14 @@ export function InspectionScreen({ site, month, id }: { site: MySite; month: str
 }
 
 interface QuestionProps {
+  readonly id: string;
   readonly text: string;
   readonly answer: Answer | undefined;
   readonly isEditable: boolean;
-  readonly onAnswer: (isOk: boolean, note: string) => void;
+  readonly onAnswer: (isOk: boolean, note: string) => Receipt;
 }
 
-function Question({ text, answer, isEditable, onAnswer }: QuestionProps) {
+function Question({ id, text, answer, isEditable, onAnswer }: QuestionProps) {
   const { isOk, note = '' } = answer ?? {};
   return (
     <fieldset className="card question" aria-label={text} disabled={!isEditable}>
@@ -78,12 +81,7 @@ function Question({ text, answer, isEditable, onAnswer }: QuestionProps) {
       </button>
       {!isEditable && note !== '' && <p>{note}</p>}
       {isEditable && isOk === false && (
-        <input
-          key={note} aria-label="Note" placeholder="What is wrong?"
-          maxLength={500} defaultValue={note}
-          onBlur={({ target }) => target.value !== note && onAnswer(false, target.value)}
-          onKeyDown={({ key, currentTarget }) => key === 'Enter' && currentTarget.blur()}
-        />
+        <Note id={id} note={note} onSave={(typed) => onAnswer(false, typed)} />
       )}
     </fieldset>
   );

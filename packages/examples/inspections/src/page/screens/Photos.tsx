@@ -2,11 +2,11 @@
  * The photos of an inspection. A row holds the id of each, and syncs at once. The bytes follow when
  * there is a connection.
  */
-import type { Space } from '@oxbow/sdk';
+import { OxbowError, type Space } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
 import { useFile, useLive, useSpace } from '@oxbow/sdk/react';
 import { Suspense, useEffect, useState } from 'react';
-import type { Inspections } from '../../model/app.js';
+import { PHOTO_BYTES_MAX, type Inspections } from '../../model/app.js';
 import { monthSpace } from '../../model/spaces.js';
 import { photoType, type Photo } from '../../model/tables.js';
 import { useDevice } from '../session/device.js';
@@ -17,18 +17,28 @@ interface Props {
   readonly isEditable: boolean;
 }
 
+const reasonFor = (error: Error): string =>
+  (error instanceof OxbowError && error.code === 'file-too-large'
+    ? `It is larger than ${PHOTO_BYTES_MAX / 1e6} MB.` : error.message);
+
 export function Photos({ space, inspection, isEditable }: Props) {
   const photos = useLive(
     space, (tx) => tx.photo.index('byInspection').get(inspection).all(), [inspection],
   );
-  const [problem, setProblem] = useState('');
+  const [problems, setProblems] = useState<readonly string[]>([]);
 
-  async function add(chosen: readonly File[]): Promise<void> {
-    setProblem('');
+  async function add(chosen: File): Promise<void> {
+    const type = photoType.safeParse(chosen.type).data;
+    if (type === undefined) throw new Error('It is not a JPEG, PNG or WebP picture.');
+    space.mutate.addPhoto({ inspection, type, file: await files(space).add(chosen) });
+  }
+
+  async function addEach(chosen: readonly File[]): Promise<void> {
+    setProblems([]);
     for (const one of chosen) {
-      const type = photoType.safeParse(one.type).data;
-      if (type === undefined) setProblem(`${one.name} is not a JPEG, PNG or WebP picture.`);
-      else space.mutate.addPhoto({ inspection, type, file: await files(space).add(one) });
+      await add(one).catch((error: Error) => {
+        setProblems((others) => [...others, `${one.name} was not added. ${reasonFor(error)}`]);
+      });
     }
   }
 
@@ -49,14 +59,14 @@ export function Photos({ space, inspection, isEditable }: Props) {
             <input
               type="file" multiple accept={photoType.options.join()}
               onChange={({ target }) => {
-                add([...target.files ?? []]).catch((error: Error) => setProblem(error.message));
+                void addEach([...target.files ?? []]);
                 target.value = '';
               }}
             />
           </label>
         )}
       </div>
-      {problem !== '' && <p role="alert" className="bad">{problem}</p>}
+      {problems.map((text, at) => <p key={at} role="alert" className="bad">{text}</p>)}
     </section>
   );
 }

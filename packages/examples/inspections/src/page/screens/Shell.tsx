@@ -2,11 +2,13 @@
 import { useAcross, useHealth, useLive } from '@oxbow/sdk/react';
 import { Suspense } from 'react';
 import { signOut, useDevice, type Kept } from '../session/device.js';
+import { unsentOf } from '../session/tidying.js';
 import { useRoute } from './route.js';
 import { Due } from './Due.js';
 import { InspectionScreen } from './Inspection.js';
 import { Overview } from './Overview.js';
 import { KeptPhotos } from './Photos.js';
+import { RefusedWork } from './RefusedWork.js';
 import { Search } from './Search.js';
 import { Site } from './Site.js';
 import { Sites } from './Sites.js';
@@ -33,6 +35,7 @@ export function Shell() {
       <TopBar />
       <KeptPhotos />
       <main>
+        <RefusedWork />
         <Suspense fallback={<p className="empty">Opening …</p>}>
           {tab === 'due' && <Due kept={kept} />}
           {tab === 'search' && <Search kept={kept} />}
@@ -65,9 +68,7 @@ function SitesTab({ kept, route }: { kept: Kept; route: string[] }) {
 function TopBar() {
   const device = useDevice();
   const isOnline = useHealth(device.replica, (health) => health.online);
-  const unsynced = useHealth(
-    device.replica, (health) => health.unsynced + (health.files?.unsynced ?? 0),
-  );
+  const unsynced = useHealth(device.replica, unsentOf);
   function leave() {
     if (unsynced > 0 && !confirm('Changes that were not sent will be lost. Sign out?')) return;
     signOut(device).catch((error: Error) => alert(`Cannot sign out: ${error.message}`));

@@ -15,7 +15,7 @@ const auth = createAuthClient({ plugins: [jwtClient()] });
 export const rememberedAccount = (): Account | undefined =>
   schema.safeParse(JSON.parse(localStorage.getItem(KEY) ?? 'null')).data;
 
-/** Loads the page again whenever another tab signs in or out. */
+/** Loads the page again whenever another tab signs in or out, or starts afresh. */
 export function followOtherTabs(): void {
   addEventListener('storage', ({ key }) => {
     if (key === KEY) location.reload();
@@ -25,7 +25,12 @@ export function followOtherTabs(): void {
 export async function signIn(email: string, password: string): Promise<void> {
   const { data, error } = await auth.signIn.email({ email, password });
   if (error !== null) throw new Error(error.message ?? 'Signing in has failed.');
-  localStorage.setItem(KEY, JSON.stringify({ user: data.user.id, name: data.user.name }));
+  reloadAllTabs({ user: data.user.id, name: data.user.name });
+}
+
+/** Other tabs hear only of a value that differs, so the time is part of it. */
+export function reloadAllTabs(account: Account): void {
+  localStorage.setItem(KEY, JSON.stringify({ ...account, at: Date.now() }));
   location.reload();
 }
 

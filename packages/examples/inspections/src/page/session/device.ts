@@ -3,17 +3,16 @@
  * names of spaces. So an invitation opens the spaces of a site, and a removal closes them.
  */
 import {
-  destroyStorage, indexedDb, openReplica, OxbowError, server, tabs,
+  destroyStorage, indexedDb, openReplica, server, tabs,
   type Across, type LiveQuery, type ReadTx, type Replica, type Space,
 } from '@oxbow/sdk';
 import { createContext, use } from 'react';
 import { inspections, type Inspections } from '../../model/app.js';
 import { monthOf, today } from '../../model/days.js';
 import { homeSpace, monthSpace, organisationSpace, siteSpace } from '../../model/spaces.js';
-import { endSession, fetchToken, showSignIn, type Account } from './account.js';
+import { endSession, fetchToken, reloadAllTabs, showSignIn, type Account } from './account.js';
 
 declare const SYNC_URL: string;
-const TIDY_EVERY_MS = 5_000;
 
 /** The spaces of `keptNames`, read as one. */
 export type Kept = Across<Inspections>;
@@ -40,9 +39,7 @@ export async function openDevice(account: Account): Promise<Device> {
   const home = await replica.open(homeSpace(account.user));
   const month = monthOf(today());
   const keptNames = home.live((tx) => keptSpaces(tx, month));
-  const device = { account, replica, home, month, keptNames };
-  setInterval(() => void forgetOthers(device), TIDY_EVERY_MS);
-  return device;
+  return { account, replica, home, month, keptNames };
 }
 
 function keptSpaces(tx: ReadTx<Inspections>, month: string): string[] {
@@ -54,26 +51,22 @@ function keptSpaces(tx: ReadTx<Inspections>, month: string): string[] {
   ];
 }
 
-/** A closed space stays in the store. Without this, each month that was ever shown would stay. */
-async function forgetOthers({ account, replica, keptNames }: Device): Promise<void> {
-  for (const name of await replica.stored()) {
-    if (name === homeSpace(account.user) || keptNames.get().includes(name)) continue;
-    try {
-      await replica.forget(name);
-    } catch (error) {
-      // A tab shows the space, or updates wait in it. A later round forgets it.
-      const isInUse = error instanceof OxbowError &&
-        (error.code === 'space-open' || error.code === 'space-unsynced');
-      if (!isInUse) throw error;
-    }
-  }
-}
-
-export async function signOut({ account, replica }: Device): Promise<void> {
-  await endSession();
+async function erase({ account, replica }: Device): Promise<void> {
   await replica.close();
   await destroyStorage(storageOf(account));
+  sessionStorage.clear();
+}
+
+export async function signOut(device: Device): Promise<void> {
+  await endSession();
+  await erase(device);
   showSignIn();
+}
+
+/** Deletes everything on this device, also what was not sent, and loads the rest again. */
+export async function startAfresh(device: Device): Promise<void> {
+  await erase(device);
+  reloadAllTabs(device.account);
 }
 
 export const DeviceContext = createContext<Device | undefined>(undefined);
