@@ -11,6 +11,7 @@ import { memory, openReplica, server as serverAt } from '@oxbow/sdk/node';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { calendar } from '../../packages/examples/calendar/src/app.js';
+import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { allowConnections, chromiumFor, launchConnectable } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
@@ -259,16 +260,21 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
       tx.booking.index('byStart').all().map(({ title, by }) => `${title} by ${by}`), { timeoutMs: PATIENCE.timeout });
     expect(await booked()).toEqual(['Board by Bob', 'Lunch by Cleo', 'Back by Ann']);
     const imported = team.health.csn;
-    await Promise.all(all.map(async (person) => {
+    const move = async (person: Member): Promise<void> => {
       await person.manage('group-move');
       await person.at('move-address').fill(server.url);
       await Promise.all([person.page.waitForEvent('load'), person.push('group-confirm')]);
       await person.inSync();
-    }));
+    };
+    // Ann races with Cleo, and Bob still carries Cleo's booking when the server has it already.
+    await Promise.all([move(ann), move(cleo)]);
+    await move(bob);
     for (const person of all) await person.seesOnly(...final, 'Late: committed');
     expect(await booked()).toEqual(['Board by Bob', 'Lunch by Cleo', 'Back by Ann', 'Late by Cleo']);
     // An update that came again would be refused as a commit of its own, and no board shows that.
-    expect(team.health.csn).toBe(imported + 1);
+    // The server makes a commit without a user if a device asks for the rows after Cleo's arrived.
+    const commits = team[INSIDES].parts.replica.insides.state.kept.since(imported).map(({ entry }) => entry);
+    expect(commits.flatMap(({ user }) => user ?? [])).toEqual(['Cleo']);
 
     // The two other updates are in the conflicts of their authors.
     expect(await cleo.isTold(1)).toMatchObject([{ kind: 'refused', headline: expect.stringContaining('Choir') }]);
