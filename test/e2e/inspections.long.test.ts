@@ -213,7 +213,7 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     for (const ok of await button(inspector, 'OK').all()) await ok.click();
     await button(inspector, 'Fault').first().click();
     await shows(inspector, 'Offline · 7 to send');
-    // Reading waits for the writes before it, so the reload can lose only the note.
+    // IndexedDB runs this read after the pending writes, so the reload keeps the answers.
     await recordsOf(inspector);
     await inspector.getByLabel('Note').fill('Wasps nest above the door');
     await inspector.reload();

@@ -81,7 +81,7 @@ export async function openAccounts(file: string, origin: string): Promise<Accoun
     people,
     password,
     async answer(request, response) {
-      // No proxy is in front of this server, so a client may have made up that header.
+      // No proxy sets this header, so a client could forge it to evade the rate limit.
       request.headers['x-forwarded-for'] = request.socket.remoteAddress;
       await handle(request, response);
       save(file, saved);

@@ -37,8 +37,8 @@ export const withRules = withServerRules(inspections, {
   },
   approve: {
     authorize: (tx, _args, { space }) => mustManage(tx.in(membersSpaceOf(space)), tx.user),
-    // Neither the name nor the time comes from the device, whose owner can set both. The name in
-    // the token would not do either: users choose the names of their accounts.
+    // Neither the name nor the time comes from the device, whose owner can set both. Users can
+    // also rename their accounts, so the name is the one in the site's member row.
     after: (tx, { inspection }, { space, serverNow }) => {
       const user = tx.user ?? '';
       const by = tx.in(membersSpaceOf(space)).member.get(user)?.name ?? user;

@@ -167,8 +167,8 @@ export class Guard {
   }
 
   /**
-   * Like `inverseOf`. Reports a call that was built after a read had passed over a row. Without a
-   * call there is no report: asking for a row is a fair way to learn whether it was written.
+   * Like `inverseOf`. Reports a call that was built after a read had passed over a row. Reports
+   * nothing without a call, because an `inverse` may read a row only to see if it was written.
    */
   inverse(mutation: string, done: Done): Inverse | undefined {
     const missed = new Set<string>();

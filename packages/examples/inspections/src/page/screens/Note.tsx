@@ -27,7 +27,7 @@ export function Note({ id, note, onSave }: Props) {
     if (sessionStorage.getItem(key) === text) sessionStorage.removeItem(key);
   }
 
-  // The timer goes on if the user leaves the screen.
+  // The timer is not cleared on unmount, so leaving the screen still saves the note.
   function type(text: string): void {
     sessionStorage.setItem(key, text);
     setDraft(text);
