@@ -187,6 +187,22 @@ export function pastLaws(name: string, make: () => PastStoreUnderTest, isTimed =
       await close(store);
     });
 
+    test('an update over several groups stays readable if its part was written under the wrong date', async () => {
+      const store = begin();
+      const [home, effects] = [space('home'), [put('a', { n: 1 })]];
+      const [decided, wrong, back] = [FIRST + 20, FIRST + 1_000 * DAY_MS * 1_000, FIRST + 3_600e6];
+      await apply(store, 1, [{ space: SPACE, entries: [], words: [holding(SPACE, home, 1, effects)] }], FIRST);
+      await apply(store, 2, [{ space: home, entries: [entry(1, { effects })] }], wrong);
+      await apply(store, 3, [
+        { space: SPACE, entries: [part(home, 1, effects)], words: [taking(SPACE, home, decided)] },
+      ], wrong + 10);
+      await apply(store, 4, [{ space: home, entries: [entry(2, { effects })] }], back);
+      expect(await rowsAt(store, SPACE, decided - 1)).toEqual({});
+      expect(await rowsAt(store, SPACE, decided)).toEqual({ 'item/a': { n: 1 } });
+      expect(await readPast(store, SPACE, decided + 1)).toEqual({ kind: 'missing', sinceUs: back });
+      await close(store);
+    });
+
     test('each commit of a log entry counts from its own timestamp', async () => {
       const store = begin();
       const entries = [1, 2, 3].map((n) => ({ ...entry(n, { effects: [put('a', { n })] }), timestampUs: FIRST + n }));

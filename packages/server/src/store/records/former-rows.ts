@@ -210,6 +210,7 @@ export class FormerRows {
           if (done % AT_ONCE === 0) yield;
           const ownUs = appliedEntry(entry).timestampUs ?? decided?.get(updateOf(space, entry));
           const isOwn = ownUs !== undefined && ownUs < timestampUs && shiftUs !== undefined;
+          if (isOwn) this.#timeline.noteEarlier(ownUs);
           // Nobody can read the past from before this entry if the entry has no time.
           changedUs = slotUs && Math.max(isOwn ? ownUs + shiftUs : slotUs, changedUs ?? 0);
           written += keepFormer({ number, entry, changedUs, rows, former, put });

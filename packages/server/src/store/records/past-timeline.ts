@@ -118,6 +118,17 @@ export class PastTimeline {
     this.#last = position;
   }
 
+  /**
+   * Call this for a commit that is older than its log entry. An update over several groups may be
+   * decided just before the date leaps, and written after it. Then the gap begins with this commit.
+   */
+  noteEarlier(commitUs: number): void {
+    const at = this.#gaps.findIndex(({ fromUs }) =>
+      fromUs < commitUs && commitUs - fromUs <= timeLimits.wrongDateUs);
+    const gap = this.#gaps[at];
+    if (gap !== undefined) this.#gaps = this.#gaps.with(at, { ...gap, fromUs: commitUs });
+  }
+
   /** Call this with the lowest timestamp of a log entry, if the entry's own has gone back. */
   returnTo(fromUs: number): void {
     const aheadUs = this.#last - this.shiftUs - fromUs;
