@@ -176,6 +176,23 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     await visitor.seesTheWeek();
   });
 
+  it('says that the server is down while the real one does not answer', async () => {
+    const visitor = await arrive(await profile('light'));
+    const says = (position: string) =>
+      expect.poll(() => visitor.page.locator('.server .position').innerText(), PATIENCE).toBe(position);
+    await says('on');
+    await server.kill();
+    try {
+      await says('down');
+      expect(await visitor.barriers()).toEqual([]);
+    } finally {
+      await server.start();
+    }
+    await says('on');
+    await visitor.page.getByTestId('server-switch').click();
+    await says('off');
+  });
+
   it('tells what really happened if the visitor interferes, and survives a second tab and a reload', async () => {
     const context = await profile('dark');
     await context.addInitScript(() => Reflect.deleteProperty(window, 'RTCPeerConnection'));

@@ -285,6 +285,40 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
     expect(all.flatMap(({ errors }) => errors)).toEqual([]);
   }, TEST_MS);
 
+  it('tells a removed member so, also after a reload, and lets them book again only after a new invitation', async () => {
+    const ann = await found('Ann', await newPage());
+    const bob = await admit(ann, 'Bob', await newPage(PHONE));
+    const remove = async (): Promise<void> => {
+      await ann.choose('group-members');
+      await ann.page.getByLabel('Remove Bob').press('Enter');
+      await ann.push('group-confirm');
+      await ann.at('remove-dialog').waitFor({ state: 'detached' });
+      await ann.closeDialog();
+      await bob.at('group-removed').waitFor();
+    };
+    await remove();
+    await bob.page.reload();
+    expect(await bob.at('group-removed').innerText()).toContain('ask Ann for a new invitation');
+    expect([await bob.at('board').count(), await bob.barriers()]).toEqual([0, []]);
+
+    await ann.book({ title: 'Meanwhile', ...harbourAt(10) });
+    const link = await ann.invite('Bob');
+    await bob.push('group-scan');
+    await bob.paste(link);
+    await ann.takeAnswerOf(bob);
+    await bob.lookAtTheDay();
+    await bob.seesOnly('Meanwhile: committed');
+    await bob.part();
+
+    await ann.connectWith(bob);
+    await remove();
+    await bob.push('group-clear');
+    await bob.push('group-confirm');
+    await bob.at('group-start').waitFor();
+    expect(await bob.at('group-known').count()).toBe(0);
+    expect([ann, bob].flatMap(({ errors }) => errors)).toEqual([]);
+  }, TEST_MS);
+
   it('refuses a used invitation, ends a split, and asks before a phone deletes the only copy of a booking', async () => {
     const ann = await found('Ann', await newPage());
     const bob = new Member('Bob', await newPage(PHONE), DAY);

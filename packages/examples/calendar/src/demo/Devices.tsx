@@ -1,8 +1,8 @@
 /** The two devices side by side, with the server above them and their direct connection below. */
-import { useCallback } from 'react';
+import { useCallback, useEffect, useState } from 'react';
 import { useStore } from '../view/useStore.js';
 import { DEVICE_EVENT, NAMES, type Device } from './device/device.js';
-import { SHOWN, type Shown, type Stage } from './stage.js';
+import { SHOWN, type Shown, type Stage, type StageState } from './stage.js';
 
 export interface DevicesProps {
   readonly stage: Stage;
@@ -24,9 +24,27 @@ function peersText(hasPeers: boolean, isInUse: boolean): string {
   return isInUse ? 'Syncing directly over WebRTC' : 'Direct connection ready';
 }
 
+/** So long a device may take to connect, before the switch says that the server is down. */
+const CONNECT_MS = 2_000;
+
+/** `down`: the switch is on, but no device that tries to reach the server gets an answer. */
+function usePosition(state: StageState): 'on' | 'off' | 'down' {
+  const trying = SHOWN.flatMap((who) => state[who] ?? []).filter(({ isOffline }) => !isOffline);
+  const isSilent = state.isServerUp && trying.length > 0 && !trying.some((one) => one.hasServer);
+  const [isLate, beLate] = useState(false);
+  useEffect(() => {
+    beLate(false);
+    const timer = isSilent ? setTimeout(() => beLate(true), CONNECT_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [isSilent]);
+  if (!state.isServerUp) return 'off';
+  return isSilent && isLate ? 'down' : 'on';
+}
+
 export function Devices(props: DevicesProps) {
   const { stage } = props;
   const state = useStore(stage);
+  const position = usePosition(state);
   const hasPeers = stage.areBoth(({ hasPeer }) => hasPeer);
   const isInUse = hasPeers && stage.areBoth(({ hasServer }) => !hasServer);
   return (
@@ -36,12 +54,13 @@ export function Devices(props: DevicesProps) {
         role="switch"
         className="server"
         aria-checked={state.isServerUp}
+        data-position={position}
         data-testid="server-switch"
         onClick={() => stage.setServer(!state.isServerUp)}
       >
         Server
         <span className="track" aria-hidden="true" />
-        <span className="position" aria-hidden="true">{state.isServerUp ? 'on' : 'off'}</span>
+        <span className="position" aria-hidden={position !== 'down'}>{position}</span>
       </button>
       {SHOWN.map((who) => (
         <div key={who} className={`device is-${who}`}>

@@ -18,6 +18,7 @@ import { GroupScreen } from './GroupScreen.js';
 import { JoinPage } from './JoinPage.js';
 import { knownAt, remember, watchKnown, type Known } from './known.js';
 import { openDevice, storeOf, type Device } from './open.js';
+import { RemovedPage, useRemoved } from './RemovedPage.js';
 import { StartPage } from './StartPage.js';
 import { useGroup } from './useGroup.js';
 
@@ -92,8 +93,10 @@ function Joined({ title, space, zone, update, device, me }: DeviceProps & { read
     const session = await sessionOn(device.replica, 'primary', { space, me, clock: zone });
     return { ...session, nearby: session.nearby && connecting(device.group, session.nearby) };
   }, [device, space, title, me, zone]));
+  const isRemoved = useRemoved(device.group, space);
   if (opening.kind === 'opening') return <LoadingPage />;
   if (opening.kind === 'failed') return <FailedPage {...opening} onRetry={() => location.reload()} />;
   const session = opening.opened;
+  if (isRemoved) return <RemovedPage group={device.group} {...{ session, title }} />;
   return <GroupScreen group={device.group} {...{ session, title, zone, update, ...SCREEN }} />;
 }

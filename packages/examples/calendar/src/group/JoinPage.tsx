@@ -1,6 +1,6 @@
-/** The page of a device that is no member of the calendar yet. */
+/** The page of a device that is no member of the calendar, or none any more. */
 import type { Group } from '@oxbow/sdk/group';
-import { useEffect, useMemo, useState } from 'react';
+import { useEffect, useMemo, useState, type ReactNode } from 'react';
 import { takeScanned } from '../view/nearby-link.js';
 import { NearbyDialog, type Wording } from '../view/NearbyDialog.js';
 import { Page } from '../view/pages.js';
@@ -12,6 +12,10 @@ export interface JoinPageProps {
   readonly title: string;
   readonly space: string;
   readonly group: Group;
+  /** The heading and the text for a member who was removed. */
+  readonly removal?: ReactNode;
+  /** Further buttons. */
+  readonly children?: ReactNode;
 }
 
 /** The dialog is open. With `scanned`, the link of an invitation has opened it. */
@@ -22,7 +26,7 @@ function linked(): Joining {
   return scanned === undefined ? undefined : { scanned };
 }
 
-export function JoinPage({ title, space, group }: JoinPageProps) {
+export function JoinPage({ title, space, group, removal, children }: JoinPageProps) {
   const { user, error } = useGroup(group);
   const [dialog, open] = useState(linked);
   const nearby = useMemo(() => joining(group), [group]);
@@ -41,17 +45,23 @@ export function JoinPage({ title, space, group }: JoinPageProps) {
     onlyAnswers: true,
     met: () => 'You have joined.',
   };
+  const isTold = removal !== undefined && error?.code === 'group-removed';
   return (
     <Page testId="group-join">
-      <h1>Join <em>{title}</em></h1>
-      <p>
-        This calendar has no server. To join it, you need an invitation from its primary, and both
-        devices must be in the same network.
-      </p>
-      <p role="alert" className="problem" data-testid="group-problem">{error && inWords(error)}</p>
+      {removal ?? (
+        <>
+          <h1>Join <em>{title}</em></h1>
+          <p>
+            This calendar has no server. To join it, you need an invitation from its primary, and
+            both devices must be in the same network.
+          </p>
+        </>
+      )}
+      <p role="alert" className="problem" data-testid="group-problem">{error && !isTold && inWords(error)}</p>
       <button type="button" className="primary wide" onClick={() => open({ scanned: undefined })} data-testid="group-scan">
         Scan or paste an invitation
       </button>
+      {children}
       <p className="hint"><a href="?group">Open or start another calendar</a></p>
       {dialog && (
         <NearbyDialog {...{ nearby, wording, space, ...dialog }} onClose={() => open(undefined)} />

@@ -85,8 +85,8 @@ export function RemoveDialog({ group, user, open }: PanelProps & { readonly user
   return (
     <Question title={`Remove ${user}?`} testId="remove-dialog" yes="Remove" act={() => group.remove(user)} onClose={() => open('members')}>
       <p>
-        The devices of {user} get no more bookings, and can make none. They keep what they have.
-        The bookings of {user} stay in the calendar.
+        The devices of {user} get no more bookings, and can make none. The data that they have is
+        not deleted. The bookings of {user} stay in the calendar.
       </p>
     </Question>
   );
