@@ -188,8 +188,8 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await inspector.context().setOffline(false);
 
     await shows(inspector, '2 changes cannot be sent, because you are no longer an inspector');
-    inspector.once('dialog', (dialog) => void dialog.accept());
-    await Promise.all([inspector.waitForEvent('load'), button(inspector, 'Discard').click()]);
+    await button(inspector, 'Discard').click();
+    await Promise.all([inspector.waitForEvent('load'), button(inspector, 'Delete for good').click()]);
     await inspector.getByRole('link', { name: 'Due' }).click();
     await expect.poll(() => monthsOn(inspector)).toEqual(thisMonthOf(1, 2, 3));
     await inspector.getByText('Online', { exact: true }).waitFor();

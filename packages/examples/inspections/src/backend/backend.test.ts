@@ -121,6 +121,21 @@ test('one of two backends sends the summary, and the other goes on when it stops
   expect(new Set(mails.map((mail) => headerOf(mail, 'Message-ID'))).size).toBe(mails.length);
 });
 
+test('a manager who is removed and invited again at once gets the figures again', async () => {
+  const { as, admin } = await serveSite(NEVER);
+  const site = await (await as('manager')).open(SITE);
+  await site.read(() => undefined);
+  const [user, home] = ['deputy', homeSpace('deputy')];
+  const invite = () => site.mutate.invite({ site: 'site-1', user, name: user, role: 'manager' }).until('committed');
+  const hasFigures = () => expect.poll(() => admin.read([home], (tx) => tx.in(home).mySite.get('site-1')?.tally))
+    .toEqual({ [month]: { passed: 0, failed: 0, open: 30 } });
+  await invite();
+  await hasFigures();
+  site.mutate.remove({ site: 'site-1', user });
+  expect(await invite()).toMatchObject({ kind: 'applied' });
+  await hasFigures();
+});
+
 test('a change costs no transaction for the managers of other sites', async () => {
   const { as, admin } = await serveSite(NEVER);
   await admin.transact([siteSpace('site-2'), homeSpace('other')], { id: 'second site' }, (tx) => {

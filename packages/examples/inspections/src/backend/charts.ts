@@ -9,7 +9,7 @@ import { holds, lead, liveReport, type Lock } from '@oxbow/sdk/backend';
 import { reject, type Replica } from '@oxbow/sdk/node';
 import type { Inspections } from '../model/app.js';
 import { homeSpace, LOCKS, SITES } from '../model/spaces.js';
-import { byManager } from '../model/tally.js';
+import { byManager, type SiteReport } from '../model/tally.js';
 
 const RETRY_MS = 5_000;
 
@@ -31,11 +31,10 @@ export async function keepCharts(
 
 async function follow(replica: Replica<Inspections>, lock: Lock): Promise<void> {
   const { signal } = lock;
-  let written = new Map<string, unknown>();
+  let written: ReadonlyMap<string, SiteReport> = new Map();
   for await (const { at, values } of liveReport(replica, 'bySite', { spaces: SITES, signal })) {
-    const managers = byManager(values);
-    for (const [manager, tallies] of managers) {
-      if (isDeepStrictEqual(written.get(manager), tallies)) continue;
+    const changed = [...values].filter(([site, now]) => !isDeepStrictEqual(written.get(site), now));
+    for (const [manager, tallies] of byManager(new Map(changed))) {
       const home = homeSpace(manager);
       await replica.transact([home, LOCKS], { id: `chart ${manager} ${at}`, signal }, (tx) => {
         // A backend that was frozen must not overwrite the figures of its successor.
@@ -48,6 +47,6 @@ async function follow(replica: Replica<Inspections>, lock: Lock): Promise<void> 
         return undefined;
       });
     }
-    written = managers;
+    written = new Map(values);
   }
 }

@@ -54,7 +54,7 @@ export const inspections = defineApp({
       apply: (tx, { site: siteId, ...member }) => {
         const site = tx.site.get(siteId);
         if (site === undefined) return reject('no-such-site');
-        tx.member.put(member);
+        tx.member.put({ ...member, invitedAt: tx.now });
         return tx.in(homeSpace(member.user)).mySite.put({ ...site, isKept: true });
       },
     }),

@@ -35,7 +35,9 @@ export const tables = {
 
   // In the space of a site.
   site: table({ schema: z.object({ id, name, organisation: id }), key: 'id' }),
-  member: table({ schema: z.object({ user: id, name, role }), key: 'user' }),
+  member: table({
+    schema: z.object({ user: id, name, role, invitedAt: z.number().optional() }), key: 'user',
+  }),
 
   // In the space of a site and month.
   inspection: table({

@@ -18,6 +18,8 @@ export function merged(a: Tally, b: Tally): Tally {
 
 export interface SiteReport {
   readonly managers: readonly string[];
+  /** When they were invited. An invitation takes the figures out of the guest's home. */
+  readonly invitedAt: readonly number[];
   readonly tally: Tally;
 }
 
@@ -26,17 +28,22 @@ export const bySite = report<Tables>()({
   map: (tx, _args, emit) => {
     for (const { id } of tx.site.all()) {
       const managers = tx.member.all().filter(({ role }) => role === 'manager');
-      emit(id, { managers: managers.map(({ user }) => user), tally: {} });
+      const invitedAt = managers.flatMap((manager) => manager.invitedAt ?? []);
+      emit(id, { managers: managers.map(({ user }) => user), invitedAt, tally: {} });
     }
     const faults = tx.answer.all().filter(({ isOk }) => !isOk);
     const faulty = new Set(faults.map(({ inspection }) => inspection));
     for (const { id, site, due, state } of tx.inspection.all()) {
       const result = state === 'open' ? 'open' : faulty.has(id) ? 'failed' : 'passed';
-      emit(site, { managers: [], tally: { [monthOf(due)]: { ...NONE, [result]: 1 } } });
+      const tally = { [monthOf(due)]: { ...NONE, [result]: 1 } };
+      emit(site, { managers: [], invitedAt: [], tally });
     }
   },
-  reduce: (a: SiteReport, b: SiteReport) =>
-    ({ managers: [...a.managers, ...b.managers].sort(), tally: merged(a.tally, b.tally) }),
+  reduce: (a: SiteReport, b: SiteReport) => ({
+    managers: [...a.managers, ...b.managers].sort(),
+    invitedAt: [...a.invitedAt, ...b.invitedAt].sort((x, y) => x - y),
+    tally: merged(a.tally, b.tally),
+  }),
 });
 
 /** For each manager, the tallies of that manager's sites. */

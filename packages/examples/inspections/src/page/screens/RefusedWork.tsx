@@ -7,6 +7,7 @@ import { keepTidy, unsentOf } from '../session/tidying.js';
 export function RefusedWork() {
   const device = useDevice();
   const [refused, setRefused] = useState(0);
+  const [isAsking, beAsking] = useState(false);
   const unsent = useHealth(device.replica, unsentOf);
   const isOnline = useHealth(device.replica, (health) => health.online);
   useEffect(() => {
@@ -16,10 +17,10 @@ export function RefusedWork() {
   }, [device]);
 
   // A single update cannot be deleted, so the whole store goes. No other work may be in it, and
-  // the server must be there to fill it again.
+  // the server must be there to fill it again. `confirm()` would stop the page, which then could
+  // not hear of new work in another window.
   const mayDiscard = isOnline && unsent === refused;
   function discard() {
-    if (!confirm('Delete these changes for good?')) return;
     startAfresh(device).catch((error: Error) => alert(`Cannot discard: ${error.message}`));
   }
 
@@ -30,7 +31,10 @@ export function RefusedWork() {
         {refused === 1 ? '1 change' : `${refused} changes`} cannot be sent, because you are no
         longer an inspector at a site. If a manager invites you again, the work goes out.
       </span>
-      <button disabled={!mayDiscard} onClick={discard}>Discard</button>
+      <button disabled={!mayDiscard && !isAsking} onClick={() => beAsking(!isAsking)}>
+        {isAsking ? 'Keep' : 'Discard'}
+      </button>
+      {isAsking && <button disabled={!mayDiscard} onClick={discard}>Delete for good</button>}
     </p>
   );
 }
