@@ -10,8 +10,8 @@ import { ClearDialog } from './questions.js';
 import { useGroup } from './useGroup.js';
 
 /**
- * True from the refusal until the primary admits this device again. The SDK has the error only
- * while the page is open that has heard it, so it is remembered here.
+ * True from the refusal until the primary admits this device again. The SDK forgets the error at
+ * a reload, so the calendar stores it.
  */
 export function useRemoved(group: Group, space: string): boolean {
   const { error, isReached } = useGroup(group);

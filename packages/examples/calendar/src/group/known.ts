@@ -12,7 +12,6 @@ const Known = z.object({
   me: z.string(),
   /** The URLs of the server to which this device has moved. */
   servers: z.array(z.string()).optional(),
-  /** True if the primary has removed this user, and not invited them again. */
   isRemoved: z.boolean().optional(),
 });
 export type Known = z.infer<typeof Known>;

@@ -18,7 +18,7 @@ export function merged(a: Tally, b: Tally): Tally {
 
 export interface SiteReport {
   readonly managers: readonly string[];
-  /** When they were invited. An invitation takes the figures out of the guest's home. */
+  /** An invitation resets the manager's figures, so it must count as a change of the report. */
   readonly invitedAt: readonly number[];
   readonly tally: Tally;
 }

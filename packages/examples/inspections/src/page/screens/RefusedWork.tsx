@@ -17,8 +17,8 @@ export function RefusedWork() {
   }, [device]);
 
   // A single update cannot be deleted, so the whole store goes. No other work may be in it, and
-  // the server must be there to fill it again. `confirm()` would stop the page, which then could
-  // not hear of new work in another window.
+  // the server must be there to fill it again. `confirm()` would block the page, so it would miss
+  // new work in another window.
   const mayDiscard = isOnline && unsent === refused;
   function discard() {
     startAfresh(device).catch((error: Error) => alert(`Cannot discard: ${error.message}`));
