@@ -2,9 +2,10 @@
 // installation. Types are not checked: `npm run check` has done that.
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
+import { bundleCommand } from './bundle-command.mjs';
 import { isInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -21,6 +22,7 @@ export function buildPackage(folder) {
   }
   console.error('Compiling …');
   run(process.execPath, ['node_modules/typescript/bin/tsc', '--build', '--noCheck', folder], false);
+  if (basename(folder) === 'server') bundleCommand();
   const [docs, copy] = [join(root, 'docs'), join(folder, 'docs')];
   // Leave a good copy alone: another process may be packing it.
   if (existsSync(copy) && isDeepStrictEqual(contentOf(docs), contentOf(copy))) return;

@@ -1,7 +1,8 @@
-// Builds everything that is published or served: the SDK and the server (with tsc), the web page of
-// the calendar, and the calendar's app module for the server.
+// Builds everything that is published or served: the SDK and the server (with tsc), the command
+// `oxbow`, the web page of the calendar, and the calendar's app module for the server.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { bundleCommand } from './bundle-command.mjs';
 import { ensureInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -11,6 +12,7 @@ export function build({ checksTypes = true } = {}) {
   ensureInstalled(root);
   console.error('Building the SDK and the server …');
   step('tsc', ['node_modules/typescript/bin/tsc', '-b', ...(checksTypes ? [] : ['--noCheck'])]);
+  bundleCommand();
   console.error('Building the calendar and the demo …');
   step('calendar', [process.env.npm_execpath ?? '', 'run', 'build', '-w', 'packages/examples/calendar', '--silent']);
 }

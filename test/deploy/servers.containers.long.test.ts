@@ -36,7 +36,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 test('the image builds without a warning, and has the client for S3, but neither tests nor build tools', () => {
   expect(image.warnings).toEqual([]);
   const files = readdirSync(join(image.root, 'opt/oxbow/packages'), { recursive: true, encoding: 'utf8' });
-  expect(files).toContain('server/dist/cli/main.js');
+  expect(files).toContain('server/dist/command/main.js');
   expect(files.filter((file) => /\.test\.|testing|examples/.test(file))).toEqual([]);
   expect(existsSync(join(image.root, 'opt/oxbow/node_modules/typescript'))).toBe(false);
   expect(existsSync(join(image.root, 'opt/oxbow/node_modules/@aws-sdk/client-s3'))).toBe(true);

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
-const main = new URL('../dist/cli/main.js', import.meta.url);
+const main = new URL('../dist/command/main.js', import.meta.url);
 if (!existsSync(main)) fail('this checkout has not been built yet. Run: npm run build');
 // The package does not depend on the SDK, because package managers would then ask the registry for
 // that name, and anybody could take it there.

@@ -44,7 +44,8 @@ function sdkFolder(): string | undefined {
   return places.map((place) => join(place, '@oxbow/sdk')).find((folder) => existsSync(folder));
 }
 
+/** The folder of this package. The bundled command lies as deep in it as this file. */
+export const PACKAGE_URL = new URL('../..', import.meta.url).href;
+
 /** Read at the start, because an update replaces the files while the old server still runs. */
-export const SERVER_VERSION = buildOf(
-  fileURLToPath(new URL('../..', import.meta.url)), sdkFolder(),
-);
+export const SERVER_VERSION = buildOf(fileURLToPath(PACKAGE_URL), sdkFolder());

@@ -10,9 +10,8 @@ import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { isAppWork } from '../../drivers/process/app-work.js';
 import type { Logger } from '../../drivers/process/log.js';
+import { PACKAGE_URL } from '../../host/version.js';
 import { complain } from './terminal.js';
-
-const OURS = new URL('../../..', import.meta.url).href;
 
 const CURE = 'The app\'s code failed after its mutation had ended. The server goes on. Catch it there: ' +
   '`.catch(…)` behind a promise, `try` in a callback, `on(\'error\', …)` on a connection.';
@@ -46,7 +45,7 @@ export function isOfApp(reason: unknown, app: string): boolean {
   const file = existsSync(app) ? realpathSync(app) : resolve(app);
   const folder = new URL('.', pathToFileURL(file)).href;
   return linesOf(reason).some((line) =>
-    line.includes(folder) && !line.includes('/node_modules/') && !line.includes(OURS));
+    line.includes(folder) && !line.includes('/node_modules/') && !line.includes(PACKAGE_URL));
 }
 
 /**
@@ -54,7 +53,7 @@ export function isOfApp(reason: unknown, app: string): boolean {
  * running, a step of it may be half done.
  */
 export function isOfAppAlone(error: unknown, app: string): boolean {
-  return isOfApp(error, app) && !linesOf(error).some((line) => line.includes(OURS));
+  return isOfApp(error, app) && !linesOf(error).some((line) => line.includes(PACKAGE_URL));
 }
 
 const linesOf = (error: unknown): readonly string[] =>
