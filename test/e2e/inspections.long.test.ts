@@ -5,13 +5,13 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { monthOf, today } from '../../packages/examples/inspections/src/model/days.js';
 import { chromiumFor, launchBrowser } from './browser.js';
 
@@ -86,7 +86,7 @@ async function photoBy(page: Page, name: string) {
     canvas.getContext('2d').putImageData(image, 0, 0);
     return canvas.toDataURL();
   })()`);
-  return { name, mimeType: 'image/png', buffer: Buffer.from(url.slice(url.indexOf(',') + 1), 'base64') };
+  return { name, buffer: Buffer.from(url.slice(url.indexOf(',') + 1), 'base64') };
 }
 
 /** The SHA-256 of each picture that the page has decoded, sorted. */
@@ -273,11 +273,15 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     const screen = `${address}#/sites/site-3/${month}/site-3-${month}-28`;
     const photos = await Promise.all(['a.png', 'b.png', 'c.png'].map((name) => photoBy(inspector, name)));
     const hashes = photos.map(({ buffer }) => createHash('sha256').update(buffer).digest('base64')).sort();
-    const tooLarge = { name: 'poster.png', mimeType: 'image/png', buffer: Buffer.alloc(30e6 + 1) };
+    const tooLarge = { name: 'poster.png', buffer: Buffer.alloc(30e6 + 1) };
     await Promise.all([inspector.goto(screen), manager.goto(screen)]);
     await inspector.context().setOffline(true);
     await inspector.reload();
-    await inspector.getByLabel('Add photos').setInputFiles([tooLarge, ...photos]);
+    // Playwright would need many seconds to pass a buffer of this size to the page.
+    const picked = mkdtempSync(join(tmpdir(), 'oxbow-photos-'));
+    onTestFinished(() => rmSync(picked, { recursive: true }));
+    for (const { name, buffer } of [tooLarge, ...photos]) writeFileSync(join(picked, name), buffer);
+    await inspector.getByLabel('Add photos').setInputFiles([tooLarge, ...photos].map(({ name }) => join(picked, name)));
     await shows(inspector, 'poster.png was not added. It is larger than 30 MB.');
     await shows(inspector, 'Offline · 6 to send');
     await inspector.reload();
