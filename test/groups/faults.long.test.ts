@@ -13,7 +13,7 @@ import { giveThrough, importFile } from '../../packages/server/src/cli/import/im
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { silentLogger } from '../../packages/server/src/drivers/process/log.js';
 import { createServer } from '../../packages/server/src/host/create-server.js';
-import { app, Disks, eventually, newWorld, type Device } from './world.js';
+import { app, Disks, eventually, newWorld, usersNear, type Device } from './world.js';
 
 /** A longer jump could end a link whose ping is on its way. */
 const AHEAD_MS = 15_000;
@@ -38,9 +38,6 @@ function disksWith(change: (store: Store) => void): Disks {
   }
   return disks;
 }
-
-const usersNear = ({ replica }: Pick<Device, 'replica'>): unknown[] =>
-  replica.peers.list.map(({ user }) => user);
 
 describe('a group', { timeout: 240_000 }, () => {
   it('shuts out a removed member whose certificate is from a clock that was ahead', async () => {

@@ -4,7 +4,7 @@ import { peers } from '@oxbow/sdk/peers';
 import { describe, expect, it } from 'vitest';
 import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { GROUP_SPACE } from '../../packages/sdk/src/features/group/roster.js';
-import { app, Disks, eventually, newWorld } from './world.js';
+import { app, Disks, eventually, newWorld, usersNear } from './world.js';
 
 const ALL = { '*': 'rw' } as const;
 
@@ -12,7 +12,7 @@ describe('the members of a group', () => {
   it('are served by peers while they do not reach the primary', async () => {
     const world = newWorld();
     const [ann, bob, cal] = await world.groupOf('ann', 'bob', 'cal');
-    await eventually(() => cal.replica.peers.list.map(({ user }) => user)).toContain('bob');
+    await eventually(() => usersNear(cal)).toContain('bob');
     world.wires.keepApart('ann', 'cal');
     await eventually(() => cal.group.state.isReached).toBe(false);
     expect([await ann.book('red'), await cal.book('blue')]).toEqual(['applied', 'applied']);
@@ -50,10 +50,10 @@ describe('the members of a group', () => {
   it('get nothing more after their removal, and can be invited again', async () => {
     const world = newWorld();
     const [ann, bob, cal] = await world.groupOf('ann', 'bob', 'cal');
-    await eventually(() => cal.replica.peers.list.length).toBe(2);
+    await eventually(() => usersNear(cal).sort()).toEqual(['ann', 'bob']);
     await ann.group.remove('bob');
     await eventually(() => bob.group.state).toMatchObject({ isReached: false, error: { code: 'group-removed' } });
-    await eventually(() => cal.replica.peers.list.map(({ user }) => user)).toEqual(['ann']);
+    await eventually(() => usersNear(cal)).toEqual(['ann']);
     const waiting = bob.team.mutate.book({ room: 'blue' });
     await ann.book('red');
     await eventually(() => [cal.bookings(), cal.members]).toEqual([['red: ann'], ['ann', 'cal']]);

@@ -31,6 +31,13 @@ export const app = defineApp({
 export const eventually = <T>(look: () => T): ReturnType<typeof expect.poll<T>> =>
   expect.poll(look, { interval: 10, timeout: 60_000 });
 
+/**
+ * The users whose devices are connected with this one as members. A device that is removed during
+ * its greeting stays connected as a stranger, without a user and without spaces.
+ */
+export const usersNear = ({ replica }: Pick<Device, 'replica'>): string[] =>
+  replica.peers.list.flatMap(({ user }) => user ?? []);
+
 /** What outlasts a reload. */
 export class Disks {
   readonly replica = fillable(memory());
