@@ -41,8 +41,11 @@ const pure = [
  * of the LMDB store do not share: after 5,000 commits a process writes in another thread.
  */
 const SHARING_FOLDERS = [
-  'packages/sdk/src', 'packages/server/src', 'packages/examples/calendar/src',
-  'test/backends', 'test/import', 'test/in-page', 'test/keep', 'test/peers', 'test/presence', 'test/reports', 'test/spaces',
+  'packages/sdk/src', 'packages/server/src', 'packages/examples/calendar/src', 'packages/examples/inspections/src',
+  ...[
+    'backends', 'bench', 'docs', 'files', 'groups', 'house', 'import', 'in-page', 'install', 'keep', 'peers', 'presence',
+    'released', 'reports', 'spaces',
+  ].map((name) => `test/${name}`),
 ];
 const NEEDS_OWN_PROCESS = new RegExp([
   'vi\\.(mock|stub|useFakeTimers)', '@vitest-environment', 'globalThis', 'process\\.(env|chdir|on)', '(Object|Array)\\.prototype',
@@ -57,6 +60,13 @@ const sharing = SHARING_FOLDERS
 const inParallel = { maxWorkers: availableParallelism(), sequence: { groupOrder: 0 } };
 /** `npm test` gives these tests only the processor time that the others leave (scripts/test.mjs). */
 const computing = { ...inParallel, testTimeout: 3_600_000 };
+
+/**
+ * V8 optimizes code in a thread of its own, which takes its time from the other tests. Most of that
+ * code does not run long enough to repay it. So V8 waits about ten times as long as usual.
+ */
+const optimizingLate = Number.parseInt(process.versions.node, 10) < 22
+  ? '--interrupt-budget=1000000' : '--invocation-count-for-turbofan=30000';
 
 /**
  * Starts the files first that take minutes. Vitest begins with the largest files, so these small
@@ -76,6 +86,7 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['oxbow-source'], externalConditions: ['oxbow-source'] } },
   test: {
     pool: 'forks',
+    execArgv: [optimizingLate],
     testTimeout: 300_000,
     // Some build a page and start a browser first, on machines that are busy with other tests.
     hookTimeout: 300_000,
@@ -94,7 +105,7 @@ export default defineConfig({
       },
       {
         extends: true,
-        test: { name: 'shared', include: sharing, exclude: [...exclude, ...pure], isolate: false, restoreMocks: true, ...inParallel },
+        test: { name: 'shared', include: sharing, exclude: [...exclude, ...pure, ...inBrowsers], isolate: false, restoreMocks: true, ...inParallel },
       },
       {
         extends: true,

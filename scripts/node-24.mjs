@@ -1,6 +1,6 @@
-// Finds Node 24, which the docs recommend. The tests run under the oldest version that Oxbow
-// supports, and one of them runs the README's example under this one. As a program, this file
-// prints the path, or ends with 1.
+// Finds Node 24, which the docs recommend. In CI, some tests run under it (test.mjs), and the others
+// under the oldest version that Oxbow supports. As a program, this file prints the path, or ends
+// with 1.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 

@@ -1,6 +1,6 @@
 // npm test: installs the packages, builds the project, finds the browsers, runs the tests, and
 // prints how many have passed. Each kind of test runs briefly. With --all they run at length, and so
-// do the files that end with .long.test.ts. --part 2/4 leaves out what test/rotation.ts gives to the
+// do the files that end with .long.test.ts. --part 2/8 leaves out what test/rotation.ts gives to the
 // other parts. All other arguments go to vitest.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,10 +22,13 @@ mkdirSync(`${root}/.tmp`, { recursive: true });
 // The build uses one core, and most tests wait much of their time, for timers, disks and browsers.
 // The tests of these projects only compute, and no delay changes their results. So they run beside
 // everything else, with a lower priority.
-const behind = args.length > 0 ? [] : [vitest('computing', projects('simulation', 'pure'), { isQuiet: true, isBehind: true })];
+// Node 24 needs a third less time for them. It also runs the tests in browsers, with their servers.
+const node24 = findNode24();
+const behind = args.length > 0
+  ? [] : [vitest('computing', projects('simulation', 'pure'), { isQuiet: true, isBehind: true, node: node24 })];
 build({ checksTypes: false });
 const missing = ensureBrowsers();
-if (findNode24() === undefined) missing.push('Node 24');
+if (node24 === undefined) missing.push('Node 24');
 const leftOut = testsLeftOut();
 const absent = [...missing, ...new Set(leftOut.flatMap((tests) => tests.missing))];
 if (absent.length > 0 && process.env.CI) {
@@ -36,7 +39,7 @@ if (absent.length > 0 && process.env.CI) {
 // One vitest would start the browsers only after the other projects, since they have fewer workers.
 const runs = await Promise.all(args.length > 0
   ? [vitest('test', args)]
-  : [vitest('test', projects('node', 'shared')), vitest('browsers', projects('browsers'), { isQuiet: true })]);
+  : [vitest('test', projects('node', 'shared')), vitest('browsers', projects('browsers'), { isQuiet: true, node: node24 })]);
 if (isAll && args.length === 0) runs.push(await vitest('last', [...projects('last'), '--passWithNoTests']));
 runs.push(...await Promise.all(behind));
 for (const { output } of runs) process.stdout.write(output);
@@ -69,13 +72,13 @@ function projects(...names) {
 }
 
 /** Runs vitest to its end. A run that `isQuiet` prints nothing, and returns its output. */
-async function vitest(name, flags, { isQuiet = false, isBehind = false } = {}) {
+async function vitest(name, flags, { isQuiet = false, isBehind = false, node = process.execPath } = {}) {
   const [report, log] = [`${root}/.tmp/${name}-report.jsonl`, `${root}/.tmp/${name}.log`];
   writeFileSync(report, '');
   const out = isQuiet ? openSync(log, 'w') : 'inherit';
   const env = { ...process.env, OXBOW_REPORT: report, OXBOW_PART: part, ...(isAll && { OXBOW_TESTS: 'all' }) };
   const child = spawn(
-    process.execPath,
+    node,
     ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '--reporter=./scripts/test-report.mjs', ...flags],
     { cwd: root, stdio: ['ignore', out, out], env },
   );

@@ -12,7 +12,7 @@ import { build } from 'esbuild';
 
 /**
  * The command finds its files relative to its own folder. So this folder must be as deep in the
- * package as `dist/cli`.
+ * package as `dist/command`.
  */
 const FOLDER = fileURLToPath(new URL('../../../.tmp/cli', import.meta.url));
 const SCRIPT = join(FOLDER, 'run-cli.mjs');
