@@ -1,7 +1,7 @@
 /**
  * Tests that take turns in CI, because all of them together would take too long. They are the
  * planted bugs, which test the simulation and not the product, and the files below. No seed of a
- * sweep takes turns. `npm test -- --all --part 2/4` runs the second quarter, and `.ci/run` picks
+ * sweep takes turns. `npm test -- --all --part 2/8` runs the second eighth, and `.ci/run` picks
  * the part by the commit's hash.
  */
 

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { inPart, partOf, ROTATING_FILES } from '../rotation.js';
 
-test('each test that takes turns is in exactly one of the four parts', () => {
-  const parts = [1, 2, 3, 4].map((index) => inPart(ROTATING_FILES, { index, count: 4 }));
+test('each test that takes turns is in exactly one of the eight parts', () => {
+  const parts = [1, 2, 3, 4, 5, 6, 7, 8].map((index) => inPart(ROTATING_FILES, { index, count: 8 }));
   expect(parts.flat().sort()).toEqual([...ROTATING_FILES].sort());
   expect(parts.map((files) => files.length)).not.toContain(0);
 });
