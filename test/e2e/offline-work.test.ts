@@ -6,6 +6,7 @@ import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer } from '@oxbow/server';
 import { expect, it, onTestFinished } from 'vitest';
+import { runs } from '../chance.js';
 
 interface Note {
   readonly id: string;
@@ -48,7 +49,8 @@ async function opened() {
 
 // The server keeps only a part of its log. The first case exceeds that part by its size in
 // characters, the second one by its number of entries.
-it.each([[220, 20_000], [6_000, 0]])('the author of %i offline updates of %i characters learns the outcome of each', async (count, chars) => {
+const CASES = [[220, 20_000], [6_000, 0]] as const;
+it.each(CASES.slice(0, runs(2)))('the author of %i offline updates of %i characters learns the outcome of each', async (count, chars) => {
   const { replica, notes } = await opened();
   const text = 'x'.repeat(chars);
   const receipts = Array.from({ length: count }, (_, i) => notes.mutate.save({ id: String(i), text }));

@@ -7,10 +7,14 @@ import { runSeed } from './run.js';
 import { mustHold } from './sweep.js';
 import { WORLDS } from './worlds.js';
 
+/** Other tests of this file draw scenes of these worlds. */
+const DRAWN = ['main', 'node', 'tabs', 'cluster', 'partitions', 'clocks', 'sharing', 'members', 'postgres'];
+const worlds = Object.entries(WORLDS).filter(([name]) => isAtLength || !DRAWN.includes(name));
+
 describe('a simulation of servers and clients with faults', () => {
   test('keeps every guarantee with the first random seeds', () => mustHold(1, isAtLength ? 20 : 5));
 
-  test.each(Object.entries(WORLDS))('keeps every guarantee with one seed of the world %s', (_, scene) =>
+  test.each(worlds)('keeps every guarantee with one seed of the world %s', (_, scene) =>
     mustHold(1, 1, scene));
 
   if (isAtLength) {
@@ -58,9 +62,11 @@ describe('a simulation of nodes on a database', () => {
     await mustHold(1, runs(10), { postgres: 1 });
   });
 
-  // A run ends only when the shares are even, and all updates are committed.
-  test('lets 64 nodes start, share 1,024 partitions evenly, and commit', async () => {
-    const work = { turmoilMs: 4_000, money: { ...NO_MONEY, gifts: 0.3 } };
-    await mustHold(1, 1, onDatabase(work, { servers: 64, partitions: 1_024 }));
-  });
+  if (isAtLength) {
+    // A run ends only when the shares are even, and all updates are committed.
+    test('lets 64 nodes start, share 1,024 partitions evenly, and commit', async () => {
+      const work = { turmoilMs: 4_000, money: { ...NO_MONEY, gifts: 0.3 } };
+      await mustHold(1, 1, onDatabase(work, { servers: 64, partitions: 1_024 }));
+    });
+  }
 });

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { isAtLength } from '../chance.js';
 import { durationMs, soak } from './soak.js';
 
 describe('a soak test', () => {
@@ -40,10 +41,12 @@ describe('a soak test', () => {
     expect(['20', '0m', '-1m', 'm', '20 m', '1d', ''].map(durationMs).filter((ms) => ms !== undefined)).toEqual([]);
   });
 
-  test('is refused together with a range of seeds', () => {
-    const cwd = fileURLToPath(new URL('../../', import.meta.url));
-    const args = ['scripts/run.mjs', 'test/sim/cli.ts', '--for', '1s', '--seeds', '1..2'];
-    const { status, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
-    expect([status, stderr.split('\n')[0]]).toEqual([2, '--for draws its own seeds: leave out --seed and --seeds.']);
-  });
+  if (isAtLength) {
+    test('is refused together with a range of seeds', () => {
+      const cwd = fileURLToPath(new URL('../../', import.meta.url));
+      const args = ['scripts/run.mjs', 'test/sim/cli.ts', '--for', '1s', '--seeds', '1..2'];
+      const { status, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
+      expect([status, stderr.split('\n')[0]]).toEqual([2, '--for draws its own seeds: leave out --seed and --seeds.']);
+    });
+  }
 });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { OxbowError, PROTOCOL_NEWEST, type Message } from '@oxbow/sdk/protocol';
+import { isAtLength } from '../../../../test/chance.js';
 import { LIFTER } from '../space/lift.js';
 import { testApp } from './testing/test-app.js';
 import { replicaOf, spaceOf, TestServer } from './testing/test-server.js';
@@ -367,19 +368,21 @@ describe('a server whose log is full', () => {
     expect(server.store.stored(spaceOf('team'))?.rows).toMatchObject([{ row: { total: 10 } }]);
   });
 
-  it('lets updates wait if the unfinished commits come from as many replicas as one message can list', () => {
-    const server = new TestServer().start();
-    const eve = server.client('r1', 'eve').open('team');
-    const ann = server.client('r2').open('team');
-    for (let n = 0; n < 12; n++) {
-      eve.bring('team', ...Array.from({ length: 1_000 }, (_, i) =>
-        eve.update('nothing', null, { id: { replica: replicaOf(`x${n}-${i}`), seq: 1 } })));
-    }
-    // The test client decodes the answer, and would fail if it were too large.
-    ann.say(openOf('team'));
-    expect(ann.all('opened').at(-1)).toMatchObject({ round: 9 });
-    expect(ann.fails).toEqual([]);
-  });
+  if (isAtLength) {
+    it('lets updates wait if the unfinished commits come from as many replicas as one message can list', () => {
+      const server = new TestServer().start();
+      const eve = server.client('r1', 'eve').open('team');
+      const ann = server.client('r2').open('team');
+      for (let n = 0; n < 12; n++) {
+        eve.bring('team', ...Array.from({ length: 1_000 }, (_, i) =>
+          eve.update('nothing', null, { id: { replica: replicaOf(`x${n}-${i}`), seq: 1 } })));
+      }
+      // The test client decodes the answer, and would fail if it were too large.
+      ann.say(openOf('team'));
+      expect(ann.all('opened').at(-1)).toMatchObject({ round: 9 });
+      expect(ann.fails).toEqual([]);
+    });
+  }
 
   it('also lets updates wait if writing the tables to disk takes too long', () => {
     const server = new TestServer({ limits: { slotsUnappliedMax: 2 } }).start();

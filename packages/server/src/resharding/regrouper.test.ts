@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { isAtLength } from '../../../../test/chance.js';
 import { ALL_NODES } from '../cluster/order.js';
 import { PartitionMap, slotsOf } from '../cluster/placement/partition-map.js';
 import { whyStuck } from '../cluster/status/partitions-status.js';
@@ -46,22 +47,24 @@ test('groups are merged while updates move money between their spaces, and none 
   checkDivided(cluster, writer, () => 10);
 });
 
-test('a drained node gives its share to the others, and takes one again, while a client writes', () => {
-  const cluster = new DividingCluster(1, { names: [...NODES, 'd'], isPartitioned: true });
-  cluster.pass(4_000);
-  const writer = new SteadyWriter(cluster, 'r1', SPACES);
-  const ledBy = (name: string): number => checkDivided(cluster, writer)
-    .filter(({ wish }) => wish[0] === name).flatMap(slotsOf).length;
-  expect(cluster.drain('d')).toBe('done');
-  writer.write(6_000, 600);
-  expect(ledBy('d')).toBe(0);
-  expect(cluster.order({ kind: 'add', name: 'd' })).toBe('done');
-  writer.write(6_000, 600);
-  expect(ledBy('d')).toBe(SLOTS / 4);
-  expect(countOf(cluster, 'group-named')).toBeGreaterThan(0);
-});
+if (isAtLength) {
+  test('a drained node gives its share to the others, and takes one again, while a client writes', () => {
+    const cluster = new DividingCluster(1, { names: [...NODES, 'd'], isPartitioned: true });
+    cluster.pass(4_000);
+    const writer = new SteadyWriter(cluster, 'r1', SPACES);
+    const ledBy = (name: string): number => checkDivided(cluster, writer)
+      .filter(({ wish }) => wish[0] === name).flatMap(slotsOf).length;
+    expect(cluster.drain('d')).toBe('done');
+    writer.write(6_000, 600);
+    expect(ledBy('d')).toBe(0);
+    expect(cluster.order({ kind: 'add', name: 'd' })).toBe('done');
+    writer.write(6_000, 600);
+    expect(ledBy('d')).toBe(SLOTS / 4);
+    expect(countOf(cluster, 'group-named')).toBeGreaterThan(0);
+  });
+}
 
-test.each(['down', 'wiped'])('a node that is %s for the whole regrouping gets the new groups, and deletes the old ones', (how) => {
+test.each(isAtLength ? ['down', 'wiped'] : ['down'])('a node that is %s for the whole regrouping gets the new groups, and deletes the old ones', (how) => {
   const { cluster, writer } = olderCluster(FEW);
   const [, , away = ''] = cluster.upNodes;
   cluster.kill(away);
