@@ -60,6 +60,8 @@ const sharing = SHARING_FOLDERS
 const inParallel = { maxWorkers: availableParallelism(), sequence: { groupOrder: 0 } };
 /** `npm test` gives these tests only the processor time that the others leave (scripts/test.mjs). */
 const computing = { ...inParallel, testTimeout: 3_600_000 };
+/** In a brief run the computing tests end first, and then a core would be idle while a test waits. */
+const waiting = { maxWorkers: availableParallelism() + (withLong ? 0 : 1), sequence: { groupOrder: 1 } };
 
 /**
  * V8 optimizes code in a thread of its own, which takes its time from the other tests. Most of that
@@ -105,7 +107,7 @@ export default defineConfig({
       },
       {
         extends: true,
-        test: { name: 'shared', include: sharing, exclude: [...exclude, ...pure, ...inBrowsers], isolate: false, restoreMocks: true, ...inParallel },
+        test: { name: 'shared', include: sharing, exclude: [...exclude, ...pure, ...inBrowsers], isolate: false, restoreMocks: true, ...waiting },
       },
       {
         extends: true,
@@ -113,15 +115,15 @@ export default defineConfig({
           name: 'node',
           include: ['packages/*/src/**/*.test.ts', 'packages/examples/*/src/**/*.test.ts', 'test/**/*.test.ts'],
           exclude: [...exclude, ...simulated, ...pure, ...sharing, ...inBrowsers, ...last],
-          ...inParallel,
+          ...waiting,
         },
       },
       {
         extends: true,
         // A browser keeps several cores busy, and some of these tests follow the mouse.
-        test: { name: 'browsers', include: inBrowsers, exclude: [...exclude, ...last], maxWorkers: 1, sequence: { groupOrder: 1 } },
+        test: { name: 'browsers', include: inBrowsers, exclude: [...exclude, ...last], maxWorkers: 1, sequence: { groupOrder: 2 } },
       },
-      { extends: true, test: { name: 'last', include: last, exclude, ...inParallel, sequence: { groupOrder: 2 } } },
+      { extends: true, test: { name: 'last', include: last, exclude, ...inParallel, sequence: { groupOrder: 3 } } },
     ],
   },
 });
