@@ -312,3 +312,15 @@ describe.concurrent('the deputy of a group', () => {
     expect([await bob.book('blue'), await bob.book('red')]).toEqual(['applied', 'rejected']);
   });
 });
+
+scene('a deputy that has taken over knows which work of `transact` is done', async (world) => {
+  const [ann] = await world.groupOf('ann');
+  const bob = await world.admit(ann, await world.device('bob'), { '*': 'rw', team: 'all' });
+  const work = () => bob.replica.transact(['team'], { id: 'once', timeoutMs: 60_000 }, (tx) =>
+    tx.in('team').booking.put({ room: 'blue', by: 'bob' }));
+  await ann.group.nameDeputy('bob');
+  expect(await work()).toMatchObject({ kind: 'applied' });
+  await world.close(ann);
+  await bob.group.takeOver();
+  expect(await work()).toEqual({ kind: 'repeated' });
+});

@@ -170,6 +170,24 @@ describe('the quota of a backend', () => {
   });
 });
 
+describe('the ids of `transact`', () => {
+  it.each([['commits', 100], ['all rows', 2]])('reach no client that gets %s, and still count', async (_, keptEntriesMax) => {
+    const open = await started({ limits: { keptEntriesMax } });
+    const backend = await open('backend');
+    const { earn } = earning(backend);
+    await earn('first', ['home/ann', 'shop']);
+    await earn('second');
+    const shop = await backend.open('shop');
+    for (const by of upTo(10)) await shop.mutate.add({ id: 'other', by }).until('committed');
+    const frames: string[] = [];
+    const late = await open('late', (frame) => frames.push(frame));
+    expect(await earning(late).money()).toBe(12);
+    expect(await earning(late).earn('second')).toEqual({ kind: 'repeated' });
+    expect(frames.some((frame) => frame.includes('"kind":"page"'))).toBe(keptEntriesMax === 2);
+    expect(frames.filter((frame) => frame.includes('.transacted'))).toEqual([]);
+  });
+});
+
 describe('a backend with many spaces', () => {
   it('reads more of them at the same time than a replica can have open', async () => {
     const backend = await (await started())('backend');

@@ -14,6 +14,8 @@ export interface Certifier {
   readonly certificateMs: number;
   /** True if certificates say that the nodes keep updates (keep/). Default: false. */
   readonly isKeeping?: boolean;
+  /** True for the key of a group, with which a deputy may take over. Default: false. */
+  readonly isOfGroup?: boolean;
   sign(text: string): string;
   isSigned(check: SignatureCheck): boolean;
   /**

@@ -13,10 +13,12 @@ import type {
   BaseSnapshot, CommitEntry, Holder, LedgerLine, Mark, PageRow, Reception, ReplicaId, Row,
   SnapshotPage, Summary, TentativeRun, Told, Update,
 } from '@oxbow/sdk/protocol';
+import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 import type { Author, SpaceActor } from '../space/actor.js';
 import { ANY_USER } from '../space/erasure.js';
 import type { StateSnapshot } from '../space/given-snapshot.js';
 import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/private-details.js';
+import { withoutWorkIds } from '../space/work-ids.js';
 import type { AwaitedSpaces } from './awaited-spaces.js';
 import type { NodeParts } from './config.js';
 import type { Group } from './group.js';
@@ -228,10 +230,15 @@ export class SpaceFeed implements Holder {
   }
 
   /** A certified client must get the same commit that the server signs, or more. */
-  #told(entry: CommitEntry): CommitEntry {
+  #told(whole: CommitEntry): CommitEntry {
     const { app } = this.#node.config;
+    const entry = this.#givesWorkIds ? whole : withoutWorkIds(whole);
     if (this.#client.isCertified() && publicEntry(entry, app) === entry) return entry;
     return entryFor(entry, this.#addressee);
+  }
+
+  get #givesWorkIds(): boolean {
+    return this.#node.config.certifier?.isOfGroup === true;
   }
 
   newestOf(replica: ReplicaId): Mark | undefined {
@@ -268,7 +275,9 @@ export class SpaceFeed implements Holder {
     const retired = this.#actor.retiredLines(state, wanted)
       .filter((line) => !told.has(line.replica));
     const ledger = [...state.ledger, ...retired];
-    return baseOf({ ...state, ledger }, this.#history, author, this.#addressee);
+    const names = [...state.tables.names()]
+      .filter((table) => table !== TRANSACTED_TABLE || this.#givesWorkIds);
+    return baseOf({ ...state, ledger }, { history: this.#history, names }, author, this.#addressee);
   }
 
   receiveCommits(): Reception {
@@ -345,7 +354,8 @@ function withUser(line: LedgerLine, { replica, user }: Author): LedgerLine {
 const refused = (code: string, message: string): Reception => ({ kind: 'refused', code, message });
 
 function baseOf(
-  { head, ledger, tables, outcomesSince, deletedCsn }: StateSnapshot, history: string,
+  { head, ledger, tables, outcomesSince, deletedCsn }: StateSnapshot,
+  { history, names }: { readonly history: string; readonly names: readonly string[] },
   author: Author, to: Addressee,
 ): BaseSnapshot {
   return {
@@ -355,7 +365,7 @@ function baseOf(
     deletedCsn,
     ledger: deletedCsn === undefined ? ledger : ledger.map((line) => withUser(line, author)),
     *pages(): Generator<SnapshotPage, void, undefined> {
-      for (const table of tables.names()) {
+      for (const table of names) {
         const rows: Iterable<PageRow> = tables.rows(table);
         yield* cutPages(table, table !== OUTCOME_TABLE ? rows
           : Array.from(rows, ([key, row]): PageRow => [key, outcomeRowFor(row, to)]));

@@ -64,7 +64,7 @@ function withoutDetails(entry: CommitEntry): CommitEntry {
 }
 
 /** A spread would not do: some commits keep their own text, or have getters. */
-const copyOf = (
+export const copyOf = (
   { csn, at, timestampUs, id, lamport, user, body, parts, of }: CommitEntry,
   outcome: CommitEntry['outcome'], effects: readonly Effect[],
 ): CommitEntry => ({

@@ -72,7 +72,7 @@ export interface CertifierRules {
 export function groupCertifier(key: GroupKey, rules: CertifierRules = {}): Certifier {
   const { rightOf, revocations = () => NONE_REVOKED } = rules;
   return {
-    publicKeys: [key.publicKey], certificateMs: CERTIFICATE_MS,
+    publicKeys: [key.publicKey], certificateMs: CERTIFICATE_MS, isOfGroup: true,
     isSigned, rightOf, mayVouch: () => false, replicaOf: replicaOfKey,
     sign: (text) => key.sign(text),
     seal: (text, about) => key.seal(text, about),
