@@ -19,6 +19,7 @@
  * the right `w`. --rights 2: also, rights end. --erasure 1: spaces are deleted. --files 1: people
  * carry files of unsynced updates. --closing 1: clients close spaces and open them again.
  * --members 1: rights come from rows. Clients also forget spaces, and keep queries across them.
+ * --combined 1: the seed draws which features are on together (combined.ts).
  * --regrouping 1: groups are split and merged, and nodes are killed at each step (regrouping.ts).
  * --backends 1: backends play their roles (backends/). The seed draws the engine, unless
  * --regrouping 1 is given, too. --role locks|jobs|feed|reports: they play only this one.
@@ -32,8 +33,7 @@
  * with two partitions and a timestamp for each commit), --world past (the same, with the past),
  * --world mesh (3 to 20 programs that sync with each other, and one server that is often away),
  * --world healing (six such programs whose links fall silent, see healing.ts),
- * --world sharing (programs and one server, with --sharing 1), --world postgres (--postgres 1),
- * --world members (programs and one server, with --members 1), --world regrouping
+ * --world combined (--combined 1), --world postgres (--postgres 1), --world regrouping
  * (--regrouping 1), --world backends (--backends 1), --world presence, --world files (--uploads 1),
  * --world serverless (--serverless 1), --world main (the seed draws everything).
  */
@@ -53,14 +53,14 @@ import { WORLDS } from './worlds.js';
 
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
-  '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--regrouping N] ' +
+  '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--combined N] [--regrouping N] ' +
   '[--backends N] [--presence N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
-  ['members', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
+  ['members', 0, 1], ['combined', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
   ['serverless', 0, 1],
 ] as const;
 
@@ -91,6 +91,7 @@ function parsed() {
         files: { type: 'string' },
         closing: { type: 'string' },
         members: { type: 'string' },
+        combined: { type: 'string' },
         regrouping: { type: 'string' },
         backends: { type: 'string' },
         presence: { type: 'string' },

@@ -22,6 +22,7 @@ import {
   Violation,
 } from './checks/checkers.js';
 import { checkDevices } from './checks/devices.js';
+import { checkErasedDevices } from './checks/erased-devices.js';
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { Parts } from './checks/parts.js';
@@ -133,6 +134,7 @@ class Run {
       ...options,
       // Backends call their mutations again with the same arguments.
       ...(!swarm.spaces.includes(space) && { isOnce: false }),
+      onEmptied: (csn) => access?.emptied(space, csn),
       onChosen: (entry) => {
         access?.chosen(space, entry);
         this.#backends?.chosen(space, entry);
@@ -199,7 +201,9 @@ class Run {
   play(): void {
     const { world, network, swarm, rights, access } = this.#setting;
     for (const part of this.#parts) part.begin();
-    const users = [...new Set([...this.#programs.names, ...this.#browsers.names].map(userNamed))];
+    const users = [...new Set([
+      ...this.#programs.names, ...this.#browsers.names, ...this.#files?.names ?? [],
+    ].map(userNamed))];
     rights.begin(users, (...change) => this.#programs.invite(...change));
     this.#presences?.begin();
     if (this.#servers instanceof Servers) this.#keep?.begin(this.#servers.nodes);
@@ -210,6 +214,7 @@ class Run {
     network.healAll();
     for (const part of this.#parts) part.heal();
     this.#settle();
+    this.#checkErasures();
     if (access !== undefined) {
       checkDevices(this.#setting, access, [...this.#programs.devices, ...this.#browsers.devices]);
     }
@@ -234,6 +239,14 @@ class Run {
     }
     for (const part of this.#parts) part.check();
     if (swarm.serverless?.moves === true) this.#moveToServer();
+  }
+
+  #checkErasures(): void {
+    const { swarm, truths } = this.#setting;
+    if (swarm.features === undefined || ![...truths.values()].some(({ wasErased }) => wasErased)) return;
+    this.#programs.restart();
+    checkErasedDevices(this.#setting, this.#programs.devices);
+    this.#settle();
   }
 
   #moveToServer(): void {

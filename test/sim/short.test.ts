@@ -2,13 +2,14 @@
 import { describe, expect, test } from 'vitest';
 import { isAtLength, runs } from '../chance.js';
 import { onDatabase } from './bugs/postgres.js';
+import { FEATURES } from './combined.js';
 import { NO_MONEY } from './money.js';
 import { runSeed } from './run.js';
 import { mustHold } from './sweep.js';
 import { WORLDS } from './worlds.js';
 
 /** Other tests of this file draw scenes of these worlds. */
-const DRAWN = ['main', 'node', 'tabs', 'cluster', 'partitions', 'clocks', 'sharing', 'members', 'postgres'];
+const DRAWN = ['main', 'node', 'tabs', 'cluster', 'partitions', 'clocks', 'combined', 'postgres'];
 const worlds = Object.entries(WORLDS).filter(([name]) => isAtLength || !DRAWN.includes(name));
 
 describe('a simulation of servers and clients with faults', () => {
@@ -43,8 +44,8 @@ describe('a simulation of servers and clients with faults', () => {
     await mustHold(1, runs(6), { servers: 1, browsers: 0, sharing: 1, rights: 2, erasure: 1, files: 1, closing: 1 });
   });
 
-  test('keeps every guarantee while members change, rows move and spaces are forgotten', async () => {
-    await mustHold(1, runs(3), { servers: 1, browsers: 0, members: 1 });
+  test('keeps every guarantee with all features together', async () => {
+    await mustHold(1, runs(3), { combined: 1, features: FEATURES });
   });
 
   test('has the same trace when a seed runs twice', () => {

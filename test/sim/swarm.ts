@@ -8,12 +8,13 @@
  * the servers, programs or browsers that suffer it.
  */
 import { paxosLimits, type PaxosLimits } from '../../packages/server/src/paxos/data/limits.js';
-import { drawBackends, type BackendSwarm, type RoleName } from './backends/draw.js';
+import { drawBackends, drawGrowth, type BackendSwarm, type RoleName } from './backends/draw.js';
+import { drawFeatures, type Feature } from './combined.js';
 import {
   DATABASE_OUTAGES, drawDatabase, drawDisklessServers, drawLoss, slowedDown, type DatabaseSwarm,
 } from './database.js';
 import { AROUND, drawUploads, type FileSwarm } from './files/draw.js';
-import { drawServerless, type Serverless } from './serverless/draw.js';
+import { drawServerless, GROUP_MONEY, type Serverless } from './serverless/draw.js';
 import { drawMoney, NO_MONEY, type Money } from './money.js';
 import { drawMembers, SITE_SPACES, type Members } from './members.js';
 import { drawKeep, type KeepSwarm } from './keep/draw.js';
@@ -53,6 +54,9 @@ export interface Scene extends SharingScene {
   readonly sharing?: number;
   /** 1: rights come from rows, and clients forget spaces and read across them (members.ts). */
   readonly members?: number;
+  /** 1: several features are on together (combined.ts). The seed draws them, unless given. */
+  readonly combined?: number;
+  readonly features?: readonly Feature[];
   /** 1: groups are split and merged, and nodes are killed at each step (regrouping.ts). */
   readonly regrouping?: number;
   /** 1: backends hold locks and run jobs, on any engine (backends/). */
@@ -133,6 +137,8 @@ export interface Swarm {
   readonly sharing: Sharing | undefined;
   /** Undefined: all rights come from tokens. */
   readonly members: Members | undefined;
+  /** Only a run of the world `combined` has them. */
+  readonly features?: readonly Feature[];
   /** Missing: no kill is aimed at a regrouping. */
   readonly regrouping?: Regrouping;
   /** Missing: the run has no backends. */
@@ -399,6 +405,7 @@ const STORE_LAG_MS = 500;
 const CALM_MS = 1_500;
 const MEMBERS_TURMOIL_MS = [5_000, 10_000] as const;
 const REGROUPING_MS = [1_500, 3_000] as const;
+const COMBINED_MS = [5_000, 9_000] as const;
 const BACKENDS_MS = [5_000, 9_000] as const;
 const SERVERLESS_MS = [12_000, 25_000] as const;
 const DIVIDED_AT_MS = 1_200;
@@ -433,7 +440,8 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
     const programs = random.fork('snapshots').int(3, 6);
     return drawSwarm(random, { servers: 1, programs, ...scene, browsers: 0, peers: 1, snapshots: 0, faults });
   }
-  const draw = scene.uploads === 1 ? drawWithUploads : scene.keep === 1 ? drawWithKeep
+  const draw = scene.combined === 1 ? drawCombined
+    : scene.uploads === 1 ? drawWithUploads : scene.keep === 1 ? drawWithKeep
     : scene.serverless === 1 ? drawWithoutServer
     : scene.members === 1 ? drawWithMembers : scene.regrouping === 1 ? drawWithRegrouping
     : scene.backends === 1 ? drawWithBackends : drawAll;
@@ -460,8 +468,59 @@ export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
 }
 
 /**
- * The checks of rights need one history with all rows of members, and one device for each replica.
- * So nothing is restored, deleted, migrated or copied, and no peer lies.
+ * The features make the faults here, so most of the usual ones are left out. The checks can restore
+ * only a single server. Those of tabs need all commits, so browsers meet no erasure.
+ */
+function drawCombined(random: Random, scene: Scene): Swarm {
+  const dice = random.fork('around features');
+  const { features = drawFeatures(random.fork('features')) } = scene;
+  const has = (feature: Feature): boolean => features.includes(feature);
+  const isAlone = has('restore') || scene.servers === 1;
+  const place = isAlone ? 'alone' : dice.pick(['alone', 'alone', 'partitions', 'database'] as const);
+  const turmoilMs = scene.faults?.turmoilMs ?? dice.int(...COMBINED_MS) * (place === 'database' ? 2 : 1);
+  const mayBrowse = place === 'alone' && !has('erasure') && !(has('restore') && has('migration'));
+  const all = drawAll(random, {
+    ...AROUND[place], programs: dice.int(2, 4), browsers: mayBrowse ? dice.maybe(0.3, 1) : 0,
+    peers: 0, history: 0, outage: 'none', sharing: 1, files: 0,
+    closing: Number(has('closed spaces')), erasure: Number(has('erasure')),
+    ...(has('rights from rows') && { rights: 0 }), ...scene,
+    faults: { database: { isSynchronous: true }, ...scene.faults, turmoilMs },
+  });
+  const few = keepingFew(dice, 0.4);
+  const { servers, programs, sharing, browsers } = all;
+  const restore = has('restore') ? drawRestore(random.fork('restore'), turmoilMs) : undefined;
+  const steady = { ...STEADY_APP, pins: all.app.pins };
+  const run = { turmoilMs, isGroup: place !== 'alone', hasBrowsers: browsers.count > 0, isRestored: has('restore') };
+  const spaces = has('rights from rows') ? SITE_SPACES : all.spaces;
+  const roles = (['jobs', 'feed'] as const).filter(has);
+  return {
+    ...all, features, restore, spaces,
+    app: has('migration') ? drawUpgrade(random.fork('upgrade'), steady, run) : steady,
+    members: has('rights from rows') ? { ...drawMembers(random.fork('members')), changeEveryMs: dice.pick([400, 1_500]) } : undefined,
+    ...(has('files') && { uploads: { ...drawUploads(random.fork('uploads')), place, devices: 2, actEveryMs: 400 } }),
+    ...(roles.length > 0 && {
+      backends: { ...drawBackends(random.fork('backends')), ...drawGrowth(dice, turmoilMs, spaces), count: 2, roles },
+    }),
+    money: has('several spaces') ? SHARED_MONEY : NO_MONEY,
+    sharing: sharing && {
+      ...sharing, ...(!has('several spaces') && { posts: 0 }), ...(!has('closed spaces') && { unopened: 0 }),
+    },
+    mutateEveryMs: dice.pick([300, 700]), burst: dice.pick([1, 1, 3]), titleChars: 0,
+    segmentBytes: Math.max(all.segmentBytes, 128 * 1_024),
+    network: { ...few(all.network), meanMs: dice.pick([1, 10, 40]), carriedChars: 0 },
+    programs: { ...programs, store: few(programs.store), isCopied: false, runs: NO_RUNS },
+    browsers: drawBrowsers(random.fork('browsers'), { ...browsers, restore }),
+    servers: {
+      ...few(servers), eraseEveryMs: servers.eraseEveryMs, checkEveryMs: 60_000, askTimeEveryMs: 130,
+      paxos: place === 'alone' ? servers.paxos : { ...servers.paxos, tickMs: 80, heartbeatMs: 80, holdMs: 1_000 },
+      partitions: servers.partitions && { ...few(servers.partitions), awayMs: 0 },
+    },
+  };
+}
+
+/**
+ * Rights from rows alone, with any servers and with peers. The checks need one device for each
+ * replica, so none is copied, and no peer lies.
  */
 function drawWithMembers(random: Random, scene: Scene): Swarm {
   const all = drawAll(random, {
@@ -666,13 +725,15 @@ function drawWithoutServer(random: Random, scene: Scene): Swarm {
     faults: { turmoilMs, ...scene.faults },
   });
   const few = keepingFew(dice, 0.7);
+  // A member that lacks a space can pass on only a part of an update over several spaces.
+  const hasGifts = scene.faults?.money === undefined && dice.fork('gifts').chance(0.5);
   return {
-    ...all, serverless: drawServerless(random.fork('serverless')),
+    ...all, ...(hasGifts && { spaces: ['team', 'other'] }), serverless: drawServerless(random.fork('serverless')),
     // To a device, each new view is a server that was restored. People decide when that happens.
     restore: { backupAtMs: Infinity, restoreAfterMs: 0, deaf: 0 },
     outage: scene.outage !== 'none' && (scene.outage !== undefined || dice.chance(0.4)) ? 'node' : undefined,
     app: { ...STEADY_APP, pins: all.app.pins },
-    money: { ...all.money, swapEveryMs: 0, countEveryMs: 0, few: 0 },
+    money: hasGifts ? GROUP_MONEY : { ...all.money, swapEveryMs: 0, countEveryMs: 0, few: 0 },
     mutateEveryMs: 1_000, burst: Math.min(all.burst, 3), titleChars: 0,
     network: { ...all.network, carriedChars: 0 },
     servers: { ...all.servers, crashInSync: 0 },
@@ -710,7 +771,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   // replica and its copy would both give up their common id. And a backup undoes a deletion.
   const mayRestore = !isGroup && !isCopied && (eraseEveryMs ?? 0) === 0;
   const restore = isLossy ? drawLoss(random.fork('restore'), turmoilMs)
-    : mayRestore ? drawRestore(random.fork('restore'), turmoilMs) : undefined;
+    : mayRestore ? maybeRestore(random.fork('restore'), turmoilMs) : undefined;
   const app = drawApp(random.fork('app'), { turmoilMs, isGroup, hasBrowsers, isRestored: restore !== undefined });
   const often = random.fork('often').pick(isGroup ? [100, 300, 800] : [150, 500, 1_000]);
   const servers = {
@@ -768,7 +829,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'faults' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;
@@ -830,8 +891,10 @@ function drawNetwork(random: Random, titleChars: number): NetworkFaults {
   };
 }
 
-function drawRestore(random: Random, turmoilMs: number): Restore | undefined {
-  if (!random.chance(0.45)) return undefined;
+const maybeRestore = (random: Random, turmoilMs: number): Restore | undefined =>
+  (random.chance(0.45) ? drawRestore(random, turmoilMs) : undefined);
+
+function drawRestore(random: Random, turmoilMs: number): Restore {
   const backupAtMs = random.int(0, Math.floor(turmoilMs / 2));
   // The server is restored either soon after the backup or late. If it is soon, clients have not
   // yet received everything that the backup has.
@@ -846,10 +909,16 @@ interface AppRun {
   readonly isRestored: boolean;
 }
 
-function drawApp(random: Random, { turmoilMs, isGroup, hasBrowsers, isRestored }: AppRun): AppChanges {
+function drawApp(random: Random, run: AppRun): AppChanges {
   const steady = { ...STEADY_APP, pins: random.maybe(0.5, 0.4) };
   // A run with tabs and a restored server has enough faults without an upgrade of the app.
-  if (random.chance(0.55) || (hasBrowsers && isRestored)) return steady;
+  const isSteady = random.chance(0.55) || (run.hasBrowsers && run.isRestored);
+  return isSteady ? steady : drawUpgrade(random, steady, run);
+}
+
+function drawUpgrade(
+  random: Random, steady: AppChanges, { turmoilMs, isGroup, hasBrowsers, isRestored }: AppRun,
+): AppChanges {
   const upgradeAtMs = random.int(0, Math.floor(turmoilMs * 0.6));
   const newer = random.pick([0.5, 0.9, 1]);
   const app = { ...steady, upgradeAtMs, newer, serverAtMs: upgradeAtMs, restarts: 1 };
@@ -1075,12 +1144,14 @@ export const showsGone = (swarm: Swarm): boolean =>
  * of a run need many entries. But all commits of one update must fit into one entry.
  */
 export function payloadBytesMaxOf(
-  { titleChars, spaces, money: { gifts }, servers: { partitions }, uploads }: Swarm,
+  { titleChars, spaces, money: { gifts }, servers: { partitions }, uploads, backends, features }: Swarm,
 ): number {
   const parts = gifts > 0 ? spaces.length - 1 : 0;
   // The whole map of the partitions is one commit, and so are the marks of all files.
   const filesBytes = 1_024 * (uploads?.contents ?? 0);
-  return 3 * 1_024 * (2 + parts + (partitions?.count ?? 0)) + 8 * titleChars + filesBytes;
+  // A commit of a lock may write a row for each ticket.
+  const ticketsBytes = backends && features ? 12 * 1_024 : 0;
+  return 3 * 1_024 * (2 + parts + (partitions?.count ?? 0)) + 8 * titleChars + filesBytes + ticketsBytes;
 }
 
 /**

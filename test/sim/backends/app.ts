@@ -28,11 +28,14 @@ export const ALL_SPACES = 'all spaces';
 export const weightOf = (row: unknown): number =>
   Buffer.from(JSON.stringify(row)).reduce((sum, byte) => sum + byte, 0);
 
-export function withBackends(base: typeof app) {
+/** `lacked`: a table of the clients that this build of the app does not have yet. */
+export function withBackends(base: typeof app, lacked?: string) {
+  // reason: the roles that run with such a build use none of the clients' tables.
+  const tables = Object.fromEntries(Object.entries(base.tables).filter(([name]) => name !== lacked)) as typeof base.tables;
   const added = defineApp({
     name: base.name, version: base.version,
     tables: {
-      ...base.tables, ...coordination.tables,
+      ...tables, ...coordination.tables,
       note: table<Note>()({ key: 'id' }),
       order: table<Order>()({ key: 'slot' }),
     },
@@ -64,7 +67,8 @@ export function withBackends(base: typeof app) {
       }),
     },
   });
-  return { ...added, definitions: new Map([...base.definitions, ...added.definitions]) };
+  const definitions = new Map([...base.definitions, ...added.definitions]);
+  return { ...added, ...(base.access && { access: base.access }), definitions };
 }
 
 export type BackendApp = ReturnType<typeof withBackends>;

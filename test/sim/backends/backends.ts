@@ -16,6 +16,8 @@ import { SimBackend } from './sim-backend.js';
 
 /** This includes the time in which the servers recover. */
 const SERVED_MS = 60_000;
+/** How often a backend looks for a newer build of the app. */
+const DEPLOY_EVERY_MS = 1_500;
 
 export class Backends implements Part {
   readonly #setting: Setting;
@@ -92,6 +94,13 @@ export class Backends implements Part {
       });
     });
     turmoil.every(jumpEveryMs, () => process.jumpWall(this.#random.int(-3_000, 3_000)));
+    if (this.#setting.swarm.features !== undefined) turmoil.every(DEPLOY_EVERY_MS, () => this.#deploy(backend));
+  }
+
+  #deploy(backend: SimBackend): void {
+    if (!backend.isOutdated) return;
+    backend.crash();
+    this.#start(backend);
   }
 
   heal(): void {
@@ -99,6 +108,7 @@ export class Backends implements Part {
     this.#healedMs = this.#setting.world.now;
     for (const backend of this.#backends) {
       backend.process.resume();
+      this.#deploy(backend);
       this.#start(backend);
       backend.process.clock.soon(() => backend.host?.hurry());
     }

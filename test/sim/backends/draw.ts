@@ -31,6 +31,10 @@ export interface BackendSwarm {
   readonly skewMs: number;
   /** By how much the speeds of two backends' clocks differ. Leases allow for 0.01. */
   readonly drift: number;
+  /** Backends that start before this time lack the table of bookings. Default: none does. */
+  readonly newTableAtMs?: number;
+  /** The tokens of a feed's backends lack this space until all others are copied. */
+  readonly lateSpace?: string;
 }
 
 /** Most runs have one role, because a short run finds more than a crowded one. */
@@ -48,6 +52,14 @@ export function drawBackends(random: Random): BackendSwarm {
     drift: random.maybe(0.5, 0.009),
   };
 }
+
+/** Draws what a running feed gets only later. */
+export const drawGrowth = (
+  random: Random, turmoilMs: number, spaces: readonly string[],
+): Pick<BackendSwarm, 'newTableAtMs' | 'lateSpace'> => ({
+  ...(random.chance(0.5) && { newTableAtMs: random.int(0, turmoilMs) }),
+  ...(random.chance(0.5) && { lateSpace: random.pick(spaces) }),
+});
 
 export const spacesOf = (swarm: BackendSwarm | undefined): readonly string[] =>
   swarm?.roles.flatMap((role) => SPACES[role]) ?? [];

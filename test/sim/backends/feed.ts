@@ -10,9 +10,10 @@ import { Feeder } from '../../../packages/sdk/src/features/backend/feed/feeder.j
 import type { Lease } from '../../../packages/sdk/src/features/backend/locks/candidate.js';
 import { HeadWatch } from '../../../packages/sdk/src/features/heads/head-watch.js';
 import { keyText } from '../../../packages/sdk/src/model/index.js';
-import { canonical, rowsAfter, Violation } from '../checks/checkers.js';
+import { canonical, liftedRows, rowsAfter, Violation } from '../checks/checkers.js';
 import { spaceId } from '../clients/open-space.js';
 import { truthOf } from '../setting.js';
+import type { BackendApp } from './app.js';
 import { HIDDEN } from './draw.js';
 import type { Role, RoleParts } from './role.js';
 import type { SimBackend } from './sim-backend.js';
@@ -58,7 +59,7 @@ export class FeedRole implements Role {
       leaseMs: this.#parts.swarm.leaseMs,
       failed: (error) => { throw new Violation('a backend may run a feed', error.message); },
       handlers: {
-        change: (change, lease, done) => this.#write(backend, lease, () => this.#apply(change), done),
+        change: (change, lease, done) => this.#write(backend, lease, () => this.#apply(change, backend), done),
         restore: (names, lease, done) => this.#write(backend, lease, () => {
           for (const name of this.#copies.keys()) if (!names.includes(name)) this.#copies.delete(name);
         }, done),
@@ -82,7 +83,7 @@ export class FeedRole implements Role {
     });
   }
 
-  #apply(change: AnyChange): void {
+  #apply(change: AnyChange, { app }: SimBackend): void {
     const { setting } = this.#parts;
     const { space, csn } = change;
     setting.world.trace(`the copy gets ${change.kind} of ${space} up to ${csn}`);
@@ -96,14 +97,16 @@ export class FeedRole implements Role {
     }
     copy.csn = Math.max(copy.csn, csn);
     this.#copies.set(space, copy);
-    if (csn === copy.csn && setting.swarm.restore === undefined && !this.#isEqual(space, csn)) {
+    if (csn === copy.csn && setting.swarm.restore === undefined && !this.#isEqual(space, app, csn)) {
       throw new Violation(EQUAL, `not ${space} at commit ${csn}`);
     }
   }
 
-  #isEqual(space: string, csn = Infinity): boolean {
-    const tables = rowsAfter(truthOf(this.#parts.setting, space).entries.slice(0, csn));
-    const rows = Object.entries(tables).filter(([table]) => !table.startsWith('.'))
+  /** A handler gets the tables of its own app, in the form of its own version. */
+  #isEqual(space: string, app: BackendApp, csn = Infinity): boolean {
+    const committed = rowsAfter(truthOf(this.#parts.setting, space).entries.slice(0, csn));
+    const tables = app.version === 2 ? liftedRows(committed) : committed;
+    const rows = Object.entries(tables).filter(([table]) => app.shapes.has(table))
       .flatMap(([table, all]) => all.map(([key, row]) => [`${table} ${key}`, row] as const));
     return textOf(rows) === textOf(this.#copies.get(space)?.rows ?? []);
   }
@@ -120,7 +123,7 @@ export class FeedRole implements Role {
       if (!isKept) known?.stop();
       const watch = isKept ? known : new HeadWatch({ host: () => host, clock }, '*');
       this.#watches.set(backend, watch);
-      const chosen = setting.swarm.spaces.map((space) => [space, truthOf(setting, space).entries.length] as const);
+      const chosen = this.#readable.map((space) => [space, truthOf(setting, space).entries.length] as const);
       const isCalm = !turmoil.isOn;
       watch.mark(undefined, (mark) => {
         if (mark instanceof OxbowError) throw new Violation('a mark is reached', mark.message);
@@ -142,12 +145,27 @@ export class FeedRole implements Role {
 
   // The end.
 
+  get #readable(): readonly string[] {
+    const { swarm, rights } = this.#parts.setting;
+    return swarm.spaces.filter((space) => space !== rights.keptFromFeed);
+  }
+
   get #unequal(): readonly string[] {
-    return this.#parts.setting.swarm.spaces.filter((space) => !this.#isEqual(space));
+    const { backends } = this.#parts;
+    return this.#readable.filter((space) => !backends.every(({ app }) => this.#isEqual(space, app)));
   }
 
   isServed(): boolean {
-    return this.#hasMarked && this.#unequal.length === 0;
+    const { setting: { rights }, backends } = this.#parts;
+    if (!this.#hasMarked || this.#unequal.length > 0) return false;
+    if (rights.keptFromFeed === undefined) return true;
+    // Only the replica connects again. The feed's reader keeps its link, with the older token.
+    rights.keptFromFeed = undefined;
+    for (const { host } of backends) {
+      host?.goOffline();
+      host?.goOnline();
+    }
+    return false;
   }
 
   stop(): void {

@@ -99,7 +99,8 @@ export class JobsRole implements Role {
     process.clock.after(random.exponential(turmoil.isOn ? 150 : 10), () => {
       if (fate === 'throws') return done(new OxbowError('job-failed', 'It threw.'));
       if (job.kind !== 'deliver' || !BILLED.test(work)) return succeed();
-      return backend.transact('jobs', job.key, (tx) => enqueue(tx, 'bill', { id }), succeed);
+      return backend.transact('jobs', job.key, (tx) => enqueue(tx, 'bill', { id }),
+        (error) => (error === undefined ? succeed() : done(error)));
     });
   }
 

@@ -1,14 +1,14 @@
 /** One backend process, with a real replica on its own disk, clock and network. */
 import { Guard } from '@oxbow/sdk/guard';
 import type { Tx } from '@oxbow/sdk/model';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/protocol';
 import { BackendSpace } from '../../../packages/sdk/src/features/backend/backend-space.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { begin, reserveSpace } from '../../../packages/sdk/src/features/multi-space/transact.js';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { Violation } from '../checks/checkers.js';
-import { backendApp } from '../clients/app.js';
+import { backendAppOf } from '../clients/app.js';
 import { spaceId } from '../clients/open-space.js';
 import { ProgramDisk } from '../clients/program-disk.js';
 import type { Setting } from '../setting.js';
@@ -19,6 +19,8 @@ import type { BackendApp } from './app.js';
 export class SimBackend {
   readonly name: string;
   readonly process: Process;
+  /** The build with which the backend has started last. */
+  app: BackendApp;
   readonly #setting: Setting;
   readonly #random: Random;
   readonly #disk: ProgramDisk;
@@ -29,6 +31,7 @@ export class SimBackend {
     this.process = process;
     this.#setting = setting;
     this.#random = random;
+    this.app = this.#newest;
     const faults = { meanMs: random.pick([0.1, 2]), slow: 0, tears: false, broken: 0 };
     this.#disk = new ProgramDisk(setting.world, process, { random: random.fork('disk'), faults });
   }
@@ -38,15 +41,27 @@ export class SimBackend {
     return this.#host;
   }
 
+  /** The build that a backend gets if it starts now. */
+  get #newest(): BackendApp {
+    const { world: { now }, swarm } = this.#setting;
+    const lacked = now < (swarm.backends?.newTableAtMs ?? 0) ? 'booking' : undefined;
+    return backendAppOf(swarm, now >= swarm.app.serverAtMs ? 2 : 1, lacked);
+  }
+
+  get isOutdated(): boolean {
+    return this.process.isAlive && this.app !== this.#newest;
+  }
+
   start(started: () => void): void {
     const { network, addresses } = this.#setting;
     const { process } = this;
+    const app = this.app = this.#newest;
     process.start();
     const host = new ReplicaHost({
-      app: backendApp, storage: this.#disk, clock: process.clock, joinSpaces, dev: true,
+      app, storage: this.#disk, clock: process.clock, joinSpaces, dev: true,
       transports: [network.transport(process, addresses)],
       entropy: { id: () => this.#random.uuid(), seed: () => this.#random.uint32() },
-      newGuard: (onReport) => new Guard(backendApp, onReport),
+      newGuard: (onReport) => new Guard(app, onReport),
       fallbackToMemory: false,
       onReport: (error) => this.#report(error),
     });
@@ -80,21 +95,30 @@ export class SimBackend {
     this.open(space, (_, replica) => replica.mutate(name, args, this.process.clock.now()));
   }
 
-  /** `replica.transact` in one space. Calls `done` when the work is done, now or earlier. */
-  transact(name: string, id: string, fn: (tx: Tx<BackendApp>) => void, done: () => void): void {
+  /**
+   * `replica.transact` in one space. Calls `done` when the work is done, now or earlier, or with
+   * the error if the server has another version of the app.
+   */
+  transact(
+    name: string, id: string, fn: (tx: Tx<BackendApp>) => void, done: (error?: OxbowError) => void,
+  ): void {
     const { process, host } = this;
     const space = spaceId(name);
     const replica = host?.machine.space(space);
     if (host === undefined || replica === undefined) throw new Error(`${name} is not open`);
     begin({
-      spaces: [space], replicaOf: () => replica, app: backendApp, user: this.name, clock: process.clock,
+      spaces: [space], replicaOf: () => replica, app: this.app, user: this.name, clock: process.clock,
       whenCurrent: (_, ready) => host.machine.read(space, process.bound(ready)),
       reserve: (_, reserves) => reserveSpace(host.machine, space, reserves),
     }, {
       id,
       fn: (tx) => fn(tx.in(name)),
-      onDone: process.bound(done),
-      onFailed: (error) => { throw new Violation('the work of `transact` is done', `${id}: ${String(error)}`); },
+      onDone: process.bound(() => done()),
+      onFailed: (error) => {
+        const mayDiffer = this.#setting.swarm.app.upgradeAtMs < Infinity;
+        if (mayDiffer && error instanceof OxbowError && error.code === 'app-outdated') return done(error);
+        throw new Violation('the work of `transact` is done', `${id}: ${String(error)}`);
+      },
     });
   }
 

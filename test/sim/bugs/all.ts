@@ -7,6 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { BACKEND_BUGS } from './backends.js';
 import { CLOSING_BUGS } from './closing.js';
+import { COMBINED_BUGS } from './combined.js';
 import { AUTHOR_ORDER_BUGS } from './author-order.js';
 import { FEED_BUGS } from './feed.js';
 import { FILE_BUGS } from './files.js';
@@ -35,7 +36,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...SNAPSHOT_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS,
-  ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS,
+  ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS,
 ];
 
 /**

@@ -1,4 +1,5 @@
 /** Planted bugs in groups without a server (../serverless/). */
+import { GROUP_MONEY } from '../serverless/draw.js';
 import { inScene, type PlantedBug } from './planted-bug.js';
 
 const group = 'packages/sdk/src/features/group';
@@ -46,6 +47,14 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
     file: `${group}/take-over.ts`,
     find: 'rows, ledger, entries };',
     put: 'rows, ledger: [], entries };',
+  },
+  {
+    name: 'deputy-keeps-half-an-update',
+    what: 'a deputy takes over with the commit of an update in one space, and without that in another',
+    faults: { serverless: TAKE_OVERS, spaces: ['team', 'other'], money: { ...GROUP_MONEY, few: 1 }, mutateEveryMs: 400 },
+    file: `${group}/take-over.ts`,
+    find: '[space, copyOf(replica)]',
+    put: '[space, copyOf(replica, replica.csn)]',
   },
   {
     name: 'invitation-works-twice',

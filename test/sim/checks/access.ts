@@ -43,7 +43,7 @@ export class AccessChecks {
     events[entry.csn] = event;
     for (const { table, row } of entry.effects) {
       if (table !== 'member') continue;
-      // reason: rows of the simulated app's member table, which are never deleted.
+      // reason: rows of the simulated app's member table, which no mutation deletes.
       const { id, right } = row as unknown as Member;
       this.#world.trace(`${id} has the right '${right}' to ${space}`);
       const change = { event, csn: entry.csn, right };
@@ -51,6 +51,13 @@ export class AccessChecks {
     }
     // The slot may have further commits.
     this.#world.soon(() => this.#checkAuthor(space, entry, event));
+  }
+
+  /** The space has lost the rows of its members. After a restore, its commits come again. */
+  emptied(space: string, csn: number): void {
+    for (const [key, changes] of this.#changes) {
+      if (key.endsWith(` ${space}`)) this.#changes.set(key, [...changes, { event: this.#world.events, csn, right: 'rw' }]);
+    }
   }
 
   /** The right that the chosen log gives. */

@@ -40,6 +40,8 @@ export interface TruthOptions {
   readonly keptEntries?: number;
   /** Called with each new commit. */
   readonly onChosen?: (entry: CommitEntry) => void;
+  /** Called when the space begins again without rows: at a deletion, and at a restore. */
+  readonly onEmptied?: (csn: number) => void;
 }
 
 /**
@@ -82,6 +84,8 @@ export class Truth {
   readonly erasedEntries: CommitEntry[] = [];
   /** The deletions of the space: the csn, the server's time, virtual time. */
   readonly deletions: { readonly csn: number; readonly at: number; readonly chosenMs: number }[] = [];
+  /** All erasures, by the number of commits before them. */
+  readonly #erasures = new Map<number, Parameters<Truth['erased']>>();
   /**
    * The commits from before each restore of the server, the newest restore first. In a group
    * without a server, histories branch, and these are all the other ones.
@@ -110,7 +114,12 @@ export class Truth {
   restoredTo(csn: number, history: string): Truth {
     const restored = new Truth(this.#options);
     restored.#wokeAt = this.#wokeAt;
-    for (const entry of this.entries.slice(0, csn)) restored.chosen(entry, 0);
+    this.#options.onEmptied?.(0);
+    for (const [before, entry] of this.entries.slice(0, csn).entries()) {
+      const erasure = this.#erasures.get(before);
+      if (erasure !== undefined) restored.erased(...erasure);
+      if (restored.entries.length === before) restored.chosen(entry, 0);
+    }
     restored.formers = [{ history, truth: this }, ...this.formers];
     restored.doneAgain = this.doneAgain;
     return restored;
@@ -225,6 +234,7 @@ export class Truth {
     const last = this.entries.at(-1);
     if (last === undefined) return;
     this.wasErased = true;
+    this.#erasures.set(this.entries.length, [erasure, now]);
     this.erasedEntries.push(...this.entries.slice(this.erasedEntries.length));
     const seq = this.#seqByReplica.get(LIFTER) ?? 0;
     const entry = erasureEntry(erasure, last, { replica: LIFTER, seq, user: null });
@@ -238,6 +248,7 @@ export class Truth {
       const { at, lamport, user, outcome } = entry;
       this.entries.push({ csn: entry.csn - 1, at, lamport, id, user, outcome, effects });
       this.deletions.push({ csn: entry.csn, at: erasure.at, chosenMs: now });
+      this.#options.onEmptied?.(entry.csn);
     }
     this.entries.push(entry);
     this.csnByUpdate.set(updateKey(entry.id), entry.csn);
@@ -379,7 +390,8 @@ function mustBeSame(a: CommitEntry, b: CommitEntry, promise: string): void {
 
 /**
  * Checks a commit that a replica has received: it must be the one that the servers chose. Otherwise
- * an acknowledged commit was lost or changed. Only the details of rejections may be left out.
+ * an acknowledged commit was lost or changed. Only the details of rejections and the ids of
+ * `transact` may be left out.
  */
 export function checkLearned(truth: Truth, client: string, entry: CommitEntry): void {
   const known = truth.entries[entry.csn - 1];
@@ -402,7 +414,7 @@ const withoutDetail = <T extends object>(fields: T): T =>
 
 const withoutDetails = ({ csn, at, id, lamport, user, outcome, effects }: CommitEntry): CommitEntry => ({
   csn, at, id, lamport, user, outcome: withoutDetail(outcome),
-  effects: effects.map((effect) =>
+  effects: effects.filter(({ table }) => table !== TRANSACTED_TABLE).map((effect) =>
     (effect.table === OUTCOME_TABLE && effect.row !== null ? { ...effect, row: withoutDetail(effect.row) } : effect)),
 });
 

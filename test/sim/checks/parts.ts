@@ -98,10 +98,12 @@ export class Parts {
     return [...holds, ...Array.from(this.#owed.keys(), (key) => `${key} is not delivered`)].join(', ');
   }
 
-  /** Call this at the end. Each commit that an update names must be there, and must name it. */
+  /** Call this when no update is under way. The commits of each one must name each other. */
   check(): void {
     for (const [space, { entries }] of this.#truths) {
-      for (const { csn, parts = {} } of entries) {
+      for (const { csn, parts = {}, of: home } of entries) {
+        const hasHome = home === undefined || this.#entry(home.space, home.csn)?.parts?.[space] === csn;
+        must(hasHome, ATOMIC, `${space} ${csn} is a part of no update`);
         for (const [other, partCsn] of Object.entries(parts)) {
           const { of } = this.#entry(other, partCsn) ?? {};
           must(of?.space === space && of.csn === csn, ATOMIC, `${other} ${partCsn} is not the part of ${space} ${csn}`);

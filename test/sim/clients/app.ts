@@ -14,7 +14,7 @@
  * - Version 2 marks each counter once, and renames the argument `by` of `add` to `amount`.
  */
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
-import { withBackends } from '../backends/app.js';
+import { withBackends, type BackendApp } from '../backends/app.js';
 import { CHUNK_BYTES } from '../files/draw.js';
 import { append, spacesOf, type AppendArgs, type Found, type List } from '../../checkers/list-workload.js';
 
@@ -269,11 +269,7 @@ export const app = makeApp(1);
 const apps = { 1: app, 2: makeApp(2) } as const;
 export type Version = keyof typeof apps;
 
-const appWithAccess = makeApp(1, true);
-
-export const backendApp = withBackends(app);
-
-const appWithFiles: typeof app = { ...app, files: { chunkBytes: CHUNK_BYTES } };
+const appsWithAccess = { 1: makeApp(1, true), 2: makeApp(2, true) } as const;
 
 /** What a tab shows to the others in a run with presence. */
 export interface Shown {
@@ -284,15 +280,26 @@ export interface Shown {
 }
 export const SHOWN = unchecked<Shown>();
 
-/** Runs with members, backends or files have no second version. */
-export function appOf(
-  { members, backends, uploads, presence }: Partial<Record<'members' | 'backends' | 'uploads' | 'presence', unknown>>,
-  version: Version,
-): typeof app {
-  if (uploads !== undefined) return appWithFiles;
+type Kinds = Partial<Record<'members' | 'backends' | 'uploads' | 'presence', unknown>>;
+
+const plainOf = ({ members }: Kinds, version: Version): typeof app =>
+  (members === undefined ? apps : appsWithAccess)[version];
+
+const backendApps = new Map<string, BackendApp>();
+
+export function backendAppOf(kinds: Kinds, version: Version, lacked?: string): BackendApp {
+  const key = `${kinds.members === undefined} ${version} ${lacked}`;
+  const made = backendApps.get(key) ?? withBackends(plainOf(kinds, version), lacked);
+  backendApps.set(key, made);
+  return made;
+}
+
+/** The app with all that a run of this kind needs. */
+export function appOf(kinds: Kinds, version: Version): typeof app {
+  const { backends, uploads, presence } = kinds;
   // reason: it has all tables and mutations of `app`, but its type names only the added mutations.
-  if (backends !== undefined) return backendApp as unknown as typeof app;
-  const plain = members === undefined ? apps[version] : appWithAccess;
+  const base = backends === undefined ? plainOf(kinds, version) : backendAppOf(kinds, version) as unknown as typeof app;
+  if (uploads !== undefined) return { ...base, files: { chunkBytes: CHUNK_BYTES } };
   // reason: only a server reads this field of the app that it was given.
-  return presence === undefined ? plain : { ...plain, presence: SHOWN as unknown as undefined };
+  return presence === undefined ? base : { ...base, presence: SHOWN as unknown as undefined };
 }

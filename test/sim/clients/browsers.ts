@@ -7,7 +7,7 @@ import { updateKey } from '@oxbow/sdk/protocol';
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { checkRolledBack, rowsAfter, Violation, type Truth } from '../checks/checkers.js';
 import type { Customer } from '../checks/service.js';
-import type { Part, Setting } from '../setting.js';
+import { truthOf, type Part, type Setting } from '../setting.js';
 import type { BrowserSwarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
@@ -133,7 +133,8 @@ export class Browsers implements Part {
 
   check(): void {
     for (const { name, losses } of this.#profiles) losses.check(name, this.#setting.truths);
-    for (const [space, truth] of this.#setting.truths) {
+    for (const space of this.#setting.swarm.spaces) {
+      const truth = truthOf(this.#setting, space);
       const rows = rowsAfter(truth.entries);
       for (const tab of this.#tabs) {
         if (tab.isClosing) continue;

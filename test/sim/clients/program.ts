@@ -15,6 +15,7 @@ import {
 } from '../checks/checkers.js';
 import { checkDropped } from '../checks/dropped.js';
 import { committedRows, tentativeRows } from '../checks/oracle.js';
+import { OwnCommits } from '../checks/own-commits.js';
 import type { Customer } from '../checks/service.js';
 import { checkTogether } from '../checks/together.js';
 import { truthOf, type Setting } from '../setting.js';
@@ -94,6 +95,7 @@ export class SimProgram implements Viewer, Customer {
   readonly #parts: ProgramParts;
   readonly #disk: ProgramDisk;
   readonly #cashier: Cashier;
+  readonly #ownCommits: OwnCommits;
   #host: ReplicaHost<typeof app> | undefined;
   #across: AcrossView | undefined;
   #isStarted = false;
@@ -113,6 +115,7 @@ export class SimProgram implements Viewer, Customer {
     this.#disk = copyOf === undefined
       ? new ProgramDisk(world, this.process, disk)
       : copyOf.#disk.copyFor(this.process, disk.random);
+    this.#ownCommits = new OwnCommits(parts.setting);
     this.#cashier = new Cashier({ setting: parts.setting, process: this.process, random: random.fork('cashier') });
   }
 
@@ -194,10 +197,8 @@ export class SimProgram implements Viewer, Customer {
       if (!result.ok) throw result.error;
       this.#isStarted = true;
       serverless()?.started(this.process, host);
-      if (swarm.members !== undefined) {
-        this.#across = new AcrossView(this.name, host);
-        checkClosedSpaces(host);
-      }
+      if (swarm.members !== undefined) this.#across = new AcrossView(this.name, host);
+      if ((swarm.members ?? swarm.features) !== undefined) checkClosedSpaces(host);
       for (const space of this.#wanted) this.#open(host, space);
     }));
   }
@@ -237,6 +238,7 @@ export class SimProgram implements Viewer, Customer {
     this.#host?.closeSpace(spaceId(name));
     if (!isForgotten || this.#host === undefined) return;
     this.#closed.delete(name);
+    this.#ownCommits.forgotten(name);
     forgetSpace(setting, this.process, this.#host, name);
   }
 
@@ -531,6 +533,7 @@ export class SimProgram implements Viewer, Customer {
 
   #look(space: ProgramSpace): void {
     space.open.look();
+    this.#ownCommits.look(space.open);
     this.#checkIdentity(space.open);
     this.#parts.nearby?.look(this.name, space.open);
     if (!this.#parts.random.chance(0.1)) return;
@@ -596,7 +599,9 @@ export class SimProgram implements Viewer, Customer {
     if (replica.pending().length === 0) {
       checkEqualRows(tentativeRows(replica), shown, `all replicas converge (${this.name}, tentative)`);
     }
-    checkRolledBack(truthOf(this.#parts.setting, space), this.savedIn(space), this.#toldOfRestores(replica));
+    const told = this.#toldOfRestores(replica);
+    checkRolledBack(truthOf(this.#parts.setting, space), this.savedIn(space), told);
+    this.#ownCommits.check(space, this.savedIn(space), told.keys);
   }
 
   /** What the program has told its user about updates that a restored server has lost. */

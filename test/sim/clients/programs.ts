@@ -113,6 +113,13 @@ export class Programs implements Part {
     for (const program of this.#programs) program.heal();
   }
 
+  restart(): void {
+    for (const program of this.#programs) {
+      this.#crash(program);
+      program.heal();
+    }
+  }
+
   tryAgain(): void {
     // Users need not do anything: programs connect again by themselves.
   }

@@ -169,12 +169,18 @@ export class Device {
   /** What keeps the device from being settled. Undefined: nothing. */
   get unsettled(): string | undefined {
     const { setting } = this.#parts;
-    const behind = setting.swarm.spaces.find((space) => {
+    const spaces = setting.swarm.spaces.filter((space) => this.mayWrite(space));
+    const behind = spaces.find((space) => {
       const replica = this.#spaces.get(space);
       return replica?.pending().length !== 0 || replica.head.csn !== truthOf(setting, space).entries.length;
     });
     if (behind !== undefined) return `${this.process.name} is behind in ${behind}`;
-    return this.#files?.health()?.unsynced === 0 ? undefined : `${this.process.name} has unsent files`;
+    const isSent = spaces.every((space) => this.#files?.health(spaceId(space))?.unsynced === 0);
+    return isSent ? undefined : `${this.process.name} has unsent files`;
+  }
+
+  mayWrite(space: string): boolean {
+    return this.#parts.setting.rights.of(this.process.name, space) === 'all';
   }
 
   #trace(what: string): void {

@@ -267,7 +267,7 @@ export class FileWorld implements Part, ServerFiles {
     const { checks } = this;
     const files = checks.filesOf(space);
     const { nodes, members } = this.#holdersOf(space);
-    for (const { id } of this.#contents.filter((one) => this.#devices.some((device) => device.has(space, one)))) {
+    for (const { id } of this.#contents.filter((one) => this.#devices.some((device) => device.mayWrite(space) && device.has(space, one)))) {
       const isStored = files.some((file) => file.id === id && file.state === 'stored');
       if (!isStored && checks.isNamed(space, id)) return `${id} of ${space} is named and on a device, but not stored`;
     }

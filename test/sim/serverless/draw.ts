@@ -1,4 +1,5 @@
 /** Draws what the people of a group without a server do, and what happens to their primary. */
+import type { Money } from '../money.js';
 import type { Random } from '../world/random.js';
 
 /** Names that end in `EveryMs` give a mean time in ms. 0 means never. */
@@ -29,6 +30,9 @@ export interface Serverless {
   /** True if the group moves to a server when the faults are over. */
   readonly moves: boolean;
 }
+
+/** Updates over several spaces, among members that open only some of them. */
+export const GROUP_MONEY: Money = { gifts: 0.5, appends: 0.3, swapEveryMs: 0, countEveryMs: 0, few: 0.6 };
 
 export function drawServerless(random: Random): Serverless {
   return {

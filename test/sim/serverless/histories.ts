@@ -7,6 +7,7 @@ import type { CommitEntry } from '@oxbow/sdk/protocol';
 import { GROUP_SPACE } from '../../../packages/sdk/src/features/group/roster.js';
 import type { StoredSpace } from '../../../packages/server/src/space/state-store.js';
 import { checkEqualRows, checkNoDoubleBooking, rowsAfter, Truth, Violation } from '../checks/checkers.js';
+import { Parts } from '../checks/parts.js';
 import type { Setting } from '../setting.js';
 
 interface History {
@@ -48,6 +49,7 @@ export class Histories {
       truth.woke();
       return [space, truth];
     }));
+    new Parts(truths).check();
     this.#all.set(history, { primary, truths, isShortened: false });
     for (const [own, { truths: ofOwn }] of this.#all) {
       for (const [space, truth] of ofOwn) {

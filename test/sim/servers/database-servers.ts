@@ -7,7 +7,7 @@ import { DatabaseChecks } from '../checks/database.js';
 import { PassedEnds } from '../checks/passed-ends.js';
 import { spaceId } from '../clients/open-space.js';
 import type { DatabaseSwarm, LoanFault } from '../database.js';
-import type { Part, Setting } from '../setting.js';
+import { truthOf, type Part, type Setting } from '../setting.js';
 import { keptCharsMaxOf, type Restore } from '../swarm.js';
 import { drawCut } from '../world/cut-shapes.js';
 import { NodeNetwork, QUIET_NODE_NETWORK } from '../world/node-network.js';
@@ -120,7 +120,7 @@ export class DatabaseServers implements Part {
 
   /** True if the database knows exactly the nodes that run, and their shares are even. */
   get isSettled(): boolean {
-    const truths = [...this.#setting.truths.values()];
+    const truths = this.#setting.swarm.spaces.map((space) => truthOf(this.#setting, space));
     if (this.isUpgraded && this.#areAllOpen && !truths.every((truth) => truth.isOf(2))) return false;
     const { tables, isAway } = this.#database;
     const wanted = this.#nodes.filter(({ isWanted }) => isWanted);

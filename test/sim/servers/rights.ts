@@ -46,10 +46,13 @@ export class Rights {
   /** Users and spaces, each pair as one text. */
   readonly #neverRead = new Set<string>();
   areAllReturned = false;
+  /** A space that the tokens of a feed's backends lack so far. */
+  keptFromFeed: string | undefined;
 
   constructor(parts: RightsParts) {
     this.#parts = parts;
     this.#turmoil = new Turmoil(parts.world, parts.random);
+    this.keptFromFeed = parts.swarm.backends?.lateSpace;
   }
 
   /** Gives these users their first rights, and plans the changes. */
@@ -124,12 +127,15 @@ export class Rights {
 
   inTokenOf(user: string | null): Claims['spaces'] {
     if (user === STRANGER) return { '*': 'ask' };
-    if (this.#parts.access !== undefined && user !== OWNER) return { '{*': 'ask' };
+    const isBackend = user?.startsWith('backend') === true;
+    if (this.#parts.access !== undefined && user !== OWNER && !isBackend) return { '{*': 'ask' };
     const { backends, spaces } = this.#parts.swarm;
-    if (backends?.roles.includes('feed') === true && user?.startsWith('backend') === true) {
+    if (backends?.roles.includes('feed') === true && isBackend) {
       // With `ask`, a watch of heads looks at the space, although no rule gives a right to it.
-      const all = [...spaces, ...spacesOf(backends)].map((space) => [space, 'all'] as const);
-      return { ...Object.fromEntries(all), [HIDDEN]: 'w', ...(user === 'backend1' && { [`${HIDDEN}*`]: 'ask' }) };
+      const all = [...spaces, ...spacesOf(backends)]
+        .filter((space) => space !== this.keptFromFeed).map((space) => [space, 'all'] as const);
+      const asks = user === 'backend1' && this.#parts.access === undefined;
+      return { ...Object.fromEntries(all), [HIDDEN]: 'w', ...(asks && { [`${HIDDEN}*`]: 'ask' }) };
     }
     if (user === null || !this.#limited.has(user)) return { '*': 'all' };
     return Object.fromEntries(this.#parts.swarm.spaces.flatMap((space) => {

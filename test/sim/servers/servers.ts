@@ -12,7 +12,7 @@ import { RegroupingChecks } from '../checks/regroupings.js';
 import type { Customer, Service } from '../checks/service.js';
 import { SlotChecks } from '../checks/slots.js';
 import type { Step } from '../regrouping.js';
-import type { Part, Setting } from '../setting.js';
+import { truthOf, type Part, type Setting } from '../setting.js';
 import type { ServerSwarm } from '../swarm.js';
 import { drawCut } from '../world/cut-shapes.js';
 import { NodeNetwork, QUIET_NODE_NETWORK } from '../world/node-network.js';
@@ -256,7 +256,7 @@ export class Servers implements Part {
    */
   get isSettled(): boolean {
     if (this.#away !== undefined || this.#regroupings?.isSettled === false) return false;
-    const truths = [...this.#setting.truths.values()];
+    const truths = this.#setting.swarm.spaces.map((space) => truthOf(this.#setting, space));
     if (this.isUpgraded && this.#areAllOpen && !truths.every((truth) => truth.isOf(2))) return false;
     const members = this.#members();
     const slot = members.find(({ isLeading }) => isLeading)?.appliedSlot;

@@ -1,0 +1,71 @@
+/** Planted bugs that show only where features meet (../combined.ts). */
+import type { Feature } from '../combined.js';
+import type { Scene } from '../swarm.js';
+import type { ListedBug, PlantedBug } from './planted-bug.js';
+
+const sdk = 'packages/sdk/src';
+const feed = `${sdk}/features/backend/feed/delivery.ts`;
+
+type CombinedBug = ListedBug & { readonly features: readonly Feature[] };
+
+const KEEPS_ALL: Scene['faults'] = { keptEntries: 1_000 };
+
+const bugs: readonly CombinedBug[] = [
+  {
+    name: 'own-commits-go-with-the-right',
+    what: 'a device deletes its own commits when a restore has taken back its right',
+    features: ['rights from rows', 'several spaces', 'restore'],
+    faults: { ...KEEPS_ALL, restore: { backupAtMs: 2_000, restoreAfterMs: 2_500, deaf: 0 } },
+    file: `${sdk}/replica/machine.ts`,
+    find: 'open.replica.doubtOwnCommits(history);',
+    put: '',
+  },
+  {
+    name: 'feed-skips-new-table',
+    what: 'a feed trusts its cursors when its app has got another table',
+    features: ['feed'],
+    faults: { backends: { newTableAtMs: 4_000 } },
+    file: feed,
+    find: 'round.tables === tables && ',
+    put: "tables !== '' && ",
+  },
+  {
+    name: 'feed-drops-refused-space',
+    what: 'a feed gives up a space that a new token lists, and an older one cannot read',
+    features: ['feed'],
+    faults: { backends: { lateSpace: 'other' } },
+    file: feed,
+    find: 'if (lacksRight && this.#mayReaderLag) {',
+    put: 'if (lacksRight) return this.#free(space);\n    if (this.#mayReaderLag) {',
+  },
+  {
+    name: 'closed-space-not-erased',
+    what: 'only an app with an access rule asks the server about closed spaces',
+    features: ['closed spaces', 'erasure'],
+    faults: { sharing: { unopened: 0.5 } },
+    file: `${sdk}/features/stored-spaces/closed-check.ts`,
+    find: '!isStopped && !host.isClosed',
+    put: 'app.access !== undefined && !isStopped && !host.isClosed',
+  },
+  {
+    name: 'history-stays-on-reader',
+    what: 'a device that is up to date keeps the commits whose history was erased',
+    features: ['erasure'],
+    faults: KEEPS_ALL,
+    file: `${sdk}/replica/space/settlement.ts`,
+    find: 'if (isErasure(entry)) this.#forgetHistory(entry.csn);',
+    put: '',
+  },
+  {
+    name: 'erased-space-takes-strangers',
+    what: 'a deleted space takes older updates of a device that never had it',
+    features: ['closed spaces', 'erasure'],
+    faults: { programs: { skewMs: 0, offlineEveryMs: 500 }, sharing: { unopened: 0.5, eraseEveryMs: 1_500 } },
+    file: 'packages/server/src/space/actor.ts',
+    find: '      || isMadeBefore(deleted, { at }, now);',
+    put: ';',
+  },
+];
+
+export const COMBINED_BUGS: readonly PlantedBug[] = bugs.map(({ features, faults, ...bug }) =>
+  ({ ...bug, home: { combined: 1, features, servers: 1, browsers: 0, rights: 0, ...(faults && { faults }) } }));

@@ -1,0 +1,18 @@
+/**
+ * The features of the world `combined`. Each seed draws which of them are on together, because
+ * features that hold alone fail where they meet. swarm.ts builds the run from them.
+ */
+import type { Random } from './world/random.js';
+
+export const FEATURES = [
+  'rights from rows', 'files', 'jobs', 'feed', 'several spaces', 'closed spaces', 'restore',
+  'erasure', 'migration',
+] as const;
+export type Feature = (typeof FEATURES)[number];
+
+export function drawFeatures(random: Random): readonly Feature[] {
+  const drawn = FEATURES.filter((feature) => random.fork(feature).chance(0.5));
+  // The owner changes rights by updates over several spaces.
+  const lacksSpaces = drawn.includes('rights from rows') && !drawn.includes('several spaces');
+  return lacksSpaces ? [...drawn, 'several spaces'] : drawn;
+}
