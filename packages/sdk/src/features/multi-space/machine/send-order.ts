@@ -12,6 +12,7 @@
  * | waits in a space that the user may no longer use | overtakes it (overtaking.ts) |
  * | is neither here nor at the server | goes without it |
  */
+import type { Standing } from '../../../model/index.js';
 import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
 import { byReplica, updateKey } from '../../../protocol/index.js';
 import type { Delays, Predecessor, Sending, SpaceId, Update } from '../../../protocol/index.js';
@@ -155,7 +156,7 @@ export class SendOrder implements AuthorOrder {
     if (!placed.entry.isAwaited) return one;
     const state = this.#stateOf(space);
     if (state !== undefined && this.#isSettled(one)) {
-      const standing = one.isNeeded === true ? state.refusals.standingOf(one) : 'stands';
+      const standing = one.isNeeded === true ? standingIn(state, one) : 'stands';
       if (standing === 'stands') return 'dropped';
       if (standing === 'refused') return without(one, standing);
     }
@@ -337,6 +338,18 @@ export class SendOrder implements AuthorOrder {
     return seq <= Math.max(state.settledSeq(replica), state.ids.anew[replica] ?? 0) ||
       state.ids.reissued.has(updateKey(one));
   }
+}
+
+/**
+ * The ledger does not count an update that was settled under a new id. Unless its commit is here,
+ * it may have been rejected while the replica did not get single commits.
+ */
+function standingIn(state: OpenSpace['replica']['insides']['state'], one: Predecessor): Standing {
+  const standing = state.refusals.standingOf(one);
+  if (standing !== 'stands' || one.seq <= state.settledSeq(one.replica)) return standing;
+  const key = updateKey(one);
+  return state.kept.entries().some(({ body }) => body?.formerly && updateKey(body.formerly) === key)
+    ? standing : 'unknown';
 }
 
 /** The update goes without this predecessor. If it is needed, the server rejects the update. */
