@@ -314,12 +314,14 @@ describe.concurrent('the deputy of a group', () => {
 });
 
 scene('a deputy that has taken over knows which work of `transact` is done', async (world) => {
-  const [ann] = await world.groupOf('ann');
-  const bob = await world.admit(ann, await world.device('bob'), { '*': 'rw', team: 'all' });
-  const work = () => bob.replica.transact(['team'], { id: 'once', timeoutMs: 60_000 }, (tx) =>
-    tx.in('team').booking.put({ room: 'blue', by: 'bob' }));
+  const [ann, bob] = await world.groupOf('ann', 'bob');
+  const cat = await world.admit(ann, await world.device('cat'), { team: 'all' });
+  const work = () => cat.replica.transact(['team'], { id: 'once', timeoutMs: 180_000 }, (tx) =>
+    tx.in('team').booking.put({ room: 'blue', by: 'cat' }));
   await ann.group.nameDeputy('bob');
+  await areLinked(bob, cat);
   expect(await work()).toMatchObject({ kind: 'applied' });
+  await show([bob], ['blue: cat']);
   await world.close(ann);
   await bob.group.takeOver();
   expect(await work()).toEqual({ kind: 'repeated' });

@@ -59,7 +59,7 @@ const bugs: readonly CombinedBug[] = [
   {
     name: 'erased-space-takes-strangers',
     what: 'a deleted space takes older updates of a device that never had it',
-    features: ['closed spaces', 'erasure'],
+    features: ['several spaces', 'closed spaces', 'erasure'],
     faults: { programs: { skewMs: 0, offlineEveryMs: 500 }, sharing: { unopened: 0.5, eraseEveryMs: 1_500 } },
     file: 'packages/server/src/space/actor.ts',
     find: '      || isMadeBefore(deleted, { at }, now);',

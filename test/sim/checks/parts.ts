@@ -98,10 +98,10 @@ export class Parts {
     return [...holds, ...Array.from(this.#owed.keys(), (key) => `${key} is not delivered`)].join(', ');
   }
 
-  /** Call this when no update is under way. The commits of each one must name each other. */
-  check(): void {
+  /** Call this when no update is under way. `firstOf`: the first commit of a space to look at. */
+  check(firstOf: (space: string) => number = () => 1): void {
     for (const [space, { entries }] of this.#truths) {
-      for (const { csn, parts = {}, of: home } of entries) {
+      for (const { csn, parts = {}, of: home } of entries.slice(firstOf(space) - 1)) {
         const hasHome = home === undefined || this.#entry(home.space, home.csn)?.parts?.[space] === csn;
         must(hasHome, ATOMIC, `${space} ${csn} is a part of no update`);
         for (const [other, partCsn] of Object.entries(parts)) {

@@ -8,6 +8,7 @@ import type {
 } from '../../../packages/sdk/src/drivers/storage/storage.js';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { COLLECTIONS } from '../../../packages/sdk/src/drivers/storage/storage.js';
+import { RECORD_KEY } from '../../../packages/sdk/src/features/group/machine/record.js';
 import { spaceRange, type Records } from '../../../packages/sdk/src/replica/disk/store-keys.js';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';
@@ -152,7 +153,8 @@ export class ProgramDisk implements Storage {
   }
 
   #apply(ops: readonly StoreOp[]): void {
-    this.isWhole = true;
+    // A group writes its record by itself, which does not bring the replica's data back.
+    this.isWhole ||= ops.some(({ key }) => key !== RECORD_KEY);
     const undo = ops.map(({ collection, key }): StoreOp => {
       const value = this.#table(collection).get(key);
       return value === undefined

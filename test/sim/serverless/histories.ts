@@ -6,7 +6,9 @@
 import type { CommitEntry } from '@oxbow/sdk/protocol';
 import { GROUP_SPACE } from '../../../packages/sdk/src/features/group/roster.js';
 import type { StoredSpace } from '../../../packages/server/src/space/state-store.js';
-import { checkEqualRows, checkNoDoubleBooking, rowsAfter, Truth, Violation } from '../checks/checkers.js';
+import {
+  canonical, checkEqualRows, checkNoDoubleBooking, rowsAfter, Truth, Violation, type RowsByTable,
+} from '../checks/checkers.js';
 import { Parts } from '../checks/parts.js';
 import type { Setting } from '../setting.js';
 
@@ -21,6 +23,7 @@ interface History {
 /**
  * Ends a run that has left what Oxbow promises: a disk has lost commits that it had reported as
  * saved, and the primary has given their numbers to others before it met a device that was ahead.
+ * Or a deputy has taken over with half of an update, of which it had only the rows.
  */
 export class Unpromised extends Error {}
 
@@ -49,7 +52,7 @@ export class Histories {
       truth.woke();
       return [space, truth];
     }));
-    new Parts(truths).check();
+    mustBeWhole(truths, (space) => stored(space)?.entries[0]?.csn ?? Infinity);
     this.#all.set(history, { primary, truths, isShortened: false });
     for (const [own, { truths: ofOwn }] of this.#all) {
       for (const [space, truth] of ofOwn) {
@@ -71,12 +74,17 @@ export class Histories {
   /** Finds the commits that have led to this data. */
   #sourceOf(space: string, { head, rows }: StoredSpace, primary: string): Truth {
     const promise = 'a new history begins with the commits of an earlier one';
-    const withDateOf = (csn: number): Truth | undefined => this.of(space).find(({ truth: { entries } }) => {
+    const withDateOf = (csn: number): Truth[] => this.of(space).map(({ truth }) => truth).filter(({ entries }) => {
       const last = entries[csn - 1];
       return last?.at === head.at && last.lamport <= head.lamport;
-    })?.truth;
+    });
     // A deputy that takes back all commits that it keeps knows only the date of the first of them.
-    const truth = withDateOf(head.csn) ?? withDateOf(head.csn + 1);
+    const dated = [...withDateOf(head.csn), ...withDateOf(head.csn + 1)];
+    // After a clock was set back, commits of two histories can have the same date.
+    const textOf = (all: RowsByTable): string =>
+      canonical(Object.fromEntries(Object.entries(all).filter(([, ofTable]) => ofTable.length > 0)));
+    const text = textOf(rowsAfter([{ effects: rows }]));
+    const truth = dated.find(({ entries }) => textOf(rowsAfter(entries.slice(0, head.csn))) === text) ?? dated[0];
     if (truth === undefined) throw new Violation(promise, `nobody made commit ${head.csn} of ${space} at ${primary}`);
     const expected = rowsAfter(truth.entries.slice(0, head.csn));
     checkEqualRows(rowsAfter([{ effects: rows }]), expected, `${promise} (${primary}, ${space})`);
@@ -117,6 +125,17 @@ export class Histories {
     for (const [history, { truths }] of this.#all) {
       for (const [space, { entries }] of truths) checkNoDoubleBooking(rowsAfter(entries), `${space} in ${history}`);
     }
+  }
+}
+
+/** A deputy sees half of an update only in the commits that it has, from `firstOf` on. */
+function mustBeWhole(truths: ReadonlyMap<string, Truth>, firstOf: (space: string) => number): void {
+  const parts = new Parts(truths);
+  parts.check(firstOf);
+  try {
+    parts.check();
+  } catch (cause) {
+    throw cause instanceof Violation ? new Unpromised(cause.message, { cause }) : cause;
   }
 }
 

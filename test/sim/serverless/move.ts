@@ -4,6 +4,7 @@
  * are committed without their authors knowing it, and others wait. Each must take effect once.
  */
 import { createHash } from 'node:crypto';
+import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ImportOrder, NumberedLine } from '../../../packages/server/src/group/import-task.js';
 import { readExportLine } from '../../../packages/server/src/space/import/export-lines.js';
 import { checkEqualRows, checkNoDoubleBooking, canonical, rowsAfter, Truth, Violation } from '../checks/checkers.js';
@@ -32,15 +33,16 @@ export interface MoveParts {
 
 const PROMISE = 'a group that moves to a server loses nothing, and does nothing twice';
 const STEP_MS = 30_000;
-/** After this time, each device has saved its updates. */
-const SAVED_MS = 3_000;
+/** The apps stay open at least this long after the export. */
+const OPEN_MS = 3_000;
+const LOADED_MS = 5_000;
 const LINES_PER_ORDER = 5;
 
 export class Move {
   readonly #parts: MoveParts;
   readonly #random: Random;
   /** The arguments of the updates that were made during the move, by space. */
-  readonly #made: { readonly space: string; readonly args: string }[] = [];
+  readonly #made: { readonly space: string; readonly args: string; readonly receipt: Receipt }[] = [];
 
   constructor(parts: MoveParts) {
     this.#parts = parts;
@@ -57,7 +59,8 @@ export class Move {
     const file = this.#await<string>('the export', (done) => people.export(done));
     if (this.#random.chance(0.5)) nearby.isolate([]);
     this.#write();
-    world.run(world.now + SAVED_MS);
+    world.run(world.now + OPEN_MS);
+    this.#awaitSaved();
     switchOff();
 
     const exported = new Map(truths);
@@ -79,6 +82,8 @@ export class Move {
     devices.haveMoved = true;
     nearby.isolate([]);
     for (const part of clients) part.heal();
+    // A new tab counts as settled before it has found the waiting updates of its other spaces.
+    world.run(world.now + LOADED_MS);
     settle([servers, ...clients]);
     for (const [space, before] of exported) this.#check(space, before, truthOf(setting, space));
     people.count('import');
@@ -87,8 +92,18 @@ export class Move {
   #write(): void {
     for (const customer of this.#parts.customers()) {
       for (const space of customer.openSpaces) {
-        this.#made.push({ space, args: canonical(customer.writeIn(space, true).args) });
+        const receipt = customer.writeIn(space, true);
+        this.#made.push({ space, args: canonical(receipt.args), receipt });
       }
+    }
+  }
+
+  /** A slow disk may need many seconds. */
+  #awaitSaved(): void {
+    const { world } = this.#parts.setting;
+    for (const deadline = world.now + STEP_MS; this.#made.some(({ receipt }) => receipt.stage === 'local');) {
+      if (world.now >= deadline) throw new Violation(PROMISE, 'an update is not saved');
+      world.run(world.now + 250);
     }
   }
 
