@@ -140,6 +140,8 @@ export class Device {
     this.#mutate(replica, 'book', { id: row, room: row, hour: 0, title: `see ${id}.`, orElse: [] });
     // A file from before the deletion of its space waits for a committed row.
     if (!replica.isLoaded || replica.insides.state.deletedCsn > 0 || !this.has(space, content)) return;
+    // A reader cannot send it.
+    if (this.#host?.machine.spaces.get(spaceId(space))?.right.value === 'r') return;
     const isStored = this.#files?.state(spaceId(space), id).server === 'stored';
     if (isStored || this.#files?.health(spaceId(space))?.unsynced !== 0) return;
     throw new Violation('a file that an update names and the server lacks is unsent',
