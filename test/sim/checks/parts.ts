@@ -11,6 +11,7 @@
 import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
 import { keyOf } from '../../../packages/server/src/transactions/message.js';
 import type { LogEntry, TransactionWord } from '../../../packages/server/src/transactions/log-words.js';
+import { spaceId } from '../clients/open-space.js';
 import { Violation, type Truth } from './checkers.js';
 
 const ATOMIC = 'an update happens in all its spaces or in none';
@@ -102,7 +103,7 @@ export class Parts {
   check(firstOf: (space: string) => number = () => 1): void {
     for (const [space, { entries }] of this.#truths) {
       for (const { csn, parts = {}, of: home } of entries.slice(firstOf(space) - 1)) {
-        const hasHome = home === undefined || this.#entry(home.space, home.csn)?.parts?.[space] === csn;
+        const hasHome = home === undefined || this.#entry(home.space, home.csn)?.parts?.[spaceId(space)] === csn;
         must(hasHome, ATOMIC, `${space} ${csn} is a part of no update`);
         for (const [other, partCsn] of Object.entries(parts)) {
           const { of } = this.#entry(other, partCsn) ?? {};

@@ -36,8 +36,11 @@ export type Deeds = Readonly<Record<string, number>>;
 const AWAY_MS = 4_000;
 /** After this time, people repeat an invitation that has led to nothing. */
 const INVITED_MS = 2_000;
-/** A deputy needs up to 8 s to be sure that nobody reaches the primary. */
-const TAKE_OVER_MS = 10_000;
+/**
+ * An attempt of the deputy takes about 10 s. The first one fails with `primary-reached` if a member
+ * notices the silence of the primary late.
+ */
+const TAKE_OVER_MS = 20_000;
 const NAMED_MS = 30_000;
 
 /** Codes that say why a command cannot work now. Any other error fails the run. */
