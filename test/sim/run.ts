@@ -180,6 +180,7 @@ class Run {
         this.#programs.switchOff(device, meanMs);
         this.#browsers.switchOff(device);
       },
+      newStore: (device) => this.#programs.devices.find(({ name }) => name === device)?.startAnew(),
     });
   }
 

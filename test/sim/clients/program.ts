@@ -311,6 +311,12 @@ export class SimProgram implements Viewer, Customer {
     this.#forgot();
   }
 
+  startAnew(): void {
+    this.crash();
+    this.#evict();
+    this.start();
+  }
+
   setFull(isFull: boolean): void {
     this.#trace(isFull ? 'has no room left' : 'has room');
     this.#disk.isFull = isFull;

@@ -27,6 +27,8 @@ export interface PeopleParts {
   readonly names: readonly string[];
   /** Ends all pages of the device. They start again after about this time. */
   readonly switchOff: (device: string, meanMs: number) => void;
+  /** Starts the device again with an empty store. */
+  readonly newStore: (device: string) => void;
 }
 
 /** How often each command has succeeded. */
@@ -188,12 +190,21 @@ export class People implements Part {
       running.delete(command);
       world.trace(`${page.process.name} ${command}: ${result.ok ? 'done' : result.error.code}`);
       if (!result.ok) {
+        // A power failure can leave a new store with rows, and without a sign of their group.
+        const isStranger = command === 'join' && result.error.code === 'group-other' && page.group.state.role === 'none';
+        if (isStranger && !this.#turmoil.isOn) this.#newStore(page);
         if (REFUSALS.test(result.error.code)) return;
         throw new Violation('a command of a group fails with a documented code', `${command}: ${result.error.code}`);
       }
       this.count(command.split(' ')[0] ?? command);
       then?.(result.value);
     }));
+  }
+
+  /** The cure that the error `group-other` names. */
+  #newStore({ device }: Page): void {
+    this.count('new store');
+    this.#parts.newStore(device);
   }
 
   count(deed: string): void {
