@@ -101,12 +101,15 @@ async function writeSite(
   return done.kind === 'applied' ? done.result : 0;
 }
 
-/** One inspection a day, from three months ago on. Those from yesterday on are still open. */
+/**
+ * One inspection a day, from three months ago on. Those from yesterday on are still open, and at
+ * the end of a month the last two.
+ */
 function writeMonth(
   tx: Pick<Tx<Tables>, 'inspection' | 'answer'>, site: DemoSite, month: string,
 ): number {
   const now = today();
-  const yesterday = Math.min(Number(now.slice(8)) - 1, DAYS);
+  const yesterday = Math.min(Number(now.slice(8)), DAYS) - 1;
   const first = month === addMonths(monthOf(now), 1 - MONTHS) ? Math.max(yesterday - 2, 1) : 1;
   const firstOpen = month === monthOf(now) ? yesterday : Infinity;
   let rows = 0;
