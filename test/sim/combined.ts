@@ -1,7 +1,4 @@
-/**
- * The features of the world `combined`. Each seed draws which of them are on together, because
- * features that hold alone fail where they meet. swarm.ts builds the run from them.
- */
+/** Draws which features a seed of the world `combined` enables (`drawCombined` in swarm.ts). */
 import type { Random } from './world/random.js';
 
 export const FEATURES = [

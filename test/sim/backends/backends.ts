@@ -16,7 +16,6 @@ import { SimBackend } from './sim-backend.js';
 
 /** This includes the time in which the servers recover. */
 const SERVED_MS = 60_000;
-/** How often a backend looks for a newer build of the app. */
 const DEPLOY_EVERY_MS = 1_500;
 
 export class Backends implements Part {

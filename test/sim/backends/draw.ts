@@ -33,7 +33,7 @@ export interface BackendSwarm {
   readonly drift: number;
   /** Backends that start before this time lack the table of bookings. Default: none does. */
   readonly newTableAtMs?: number;
-  /** The tokens of a feed's backends lack this space until all others are copied. */
+  /** The feed gets the right to this space only when it has copied all other spaces. */
   readonly lateSpace?: string;
 }
 

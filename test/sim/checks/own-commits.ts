@@ -39,7 +39,7 @@ export class OwnCommits {
     this.#owed.delete(space);
   }
 
-  /** `listed`: the updates that the device has shown as taken back. */
+  /** `listed`: the updates that `conflicts` has listed as `rolled-back`. */
   check(space: string, saved: ReadonlyMap<string, string>, listed: ReadonlySet<string>): void {
     const truth = truthOf(this.#setting, space);
     if (truth.wasErased) return;

@@ -23,7 +23,7 @@ interface History {
 /**
  * Ends a run that has left what Oxbow promises: a disk has lost commits that it had reported as
  * saved, and the primary has given their numbers to others before it met a device that was ahead.
- * Or a deputy has taken over with half of an update, of which it had only the rows.
+ * Or a deputy has kept a partial update, because it had a snapshot of the space and no commits.
  */
 export class Unpromised extends Error {}
 

@@ -46,7 +46,7 @@ export class Rights {
   /** Users and spaces, each pair as one text. */
   readonly #neverRead = new Set<string>();
   areAllReturned = false;
-  /** A space that the tokens of a feed's backends lack so far. */
+  /** `BackendSwarm.lateSpace`, until the feed gets the right to it. */
   keptFromFeed: string | undefined;
 
   constructor(parts: RightsParts) {

@@ -102,8 +102,8 @@ async function writeSite(
 }
 
 /**
- * One inspection a day, from three months ago on. Those from yesterday on are still open, and at
- * the end of a month the last two.
+ * One inspection a day, from three months ago on. Those from yesterday on are still open. After
+ * the 28th, the last two of the month stay open.
  */
 function writeMonth(
   tx: Pick<Tx<Tables>, 'inspection' | 'answer'>, site: DemoSite, month: string,
