@@ -3,6 +3,7 @@
  * ends the process at once.
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { watchdog } from '../drivers/app-guard/watchdog.js';
 import { createLogger, logWritten } from '../drivers/process/log.js';
 import { readPem, readSecret } from '../drivers/settings/settings-file.js';
 import { createVerifier, type AuthOptions, type TokenRules } from '../drivers/tokens/auth.js';
@@ -53,10 +54,10 @@ export async function serve(flags: ServeFlags): Promise<void> {
     ? await oneProcess(flags) : teamOf(flags, flags.processes);
   const stopped = new Promise<void>((stop) => {
     for (const signal of isAtTerminal ? END_SIGNALS_AT_TERMINAL : END_SIGNALS) {
-      process.once(signal, () => {
-        process.once(signal, () => process.exit(1));
-        stop();
-      });
+      let count = 0;
+      const heard = (): void => (++count === 1 ? stop() : process.exit(1));
+      if (signal === 'SIGINT') watchdog.onSigint(heard);
+      else process.on(signal, heard);
     }
   });
   if (!isAtTerminal) {

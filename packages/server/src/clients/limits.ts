@@ -9,6 +9,7 @@
  */
 import { checkLimits, invariant, limits as protocolLimits, OxbowError } from '@oxbow/sdk/protocol';
 import { BATCH_HEAD_CHARS, logLimits } from '../log/limits.js';
+import { INDEX_UNITS } from '../space/app-code.js';
 import { ROWS_SHARE } from '../space/space-size.js';
 
 const KI = 1024;
@@ -141,16 +142,20 @@ export interface NodeLimits {
    */
   readonly waitingCharsMax: number;
   /**
-   * How many reads, writes and scanned rows mutations may take in one turn. A user who has taken as
-   * much as is left for all others must wait for the next turn. The last update may exceed the
-   * limit.
+   * How many reads, writes and scanned rows mutations may take in one turn. Slow updates count
+   * by their time. A user who has taken as much as is left for all others must wait for the next
+   * turn. The last update may exceed the limit.
    */
   readonly stepsPerTurnMax: number;
+  /** How much of an index is built in one turn: rows, or 32 bytes each in a multi-entry index. */
+  readonly indexUnitsPerTurn: number;
   /**
-   * How long the `map` of a report may run in one space. Then it is stopped, and the report fails
-   * with `report-too-slow`. The server does nothing else meanwhile, and after a second of silence a
-   * cluster elects another leader.
+   * How much processor time the app's code may take for one update, right or row. Then it is
+   * stopped, and an update is rejected with `limit-exceeded`. The server does nothing else
+   * meanwhile, and after a second of silence a cluster elects another leader.
    */
+  readonly appCodeMs: number;
+  /** The same for the `map` of a report in one space, which fails with `report-too-slow`. */
   readonly reportMapMs: number;
   /**
    * The size of what the server sends to clients in one turn. Rows count even if the client turns
@@ -225,6 +230,8 @@ export const nodeLimits: NodeLimits = {
   waitingCharsPerLinkMax: protocolLimits.windowChars + 2 * protocolLimits.frameCharsMax,
   waitingCharsMax: 256 * MI,
   stepsPerTurnMax: 500_000,
+  indexUnitsPerTurn: INDEX_UNITS,
+  appCodeMs: 700,
   reportMapMs: 500,
   toldCharsPerTurnMax: 4 * protocolLimits.windowChars,
   payloadBytesMax: 12 * MI,

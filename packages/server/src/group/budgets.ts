@@ -4,6 +4,8 @@
  */
 import type { NodeLimits } from '../clients/limits.js';
 import { UserQuotas } from '../clients/user-quotas.js';
+import { FailureLog } from './failure-log.js';
+import { UserTime } from './user-time.js';
 
 /** The spaces that one group has in memory. */
 export interface HeldSpaces {
@@ -21,6 +23,8 @@ const SHORT_MS = 1_000;
 
 export class NodeBudgets {
   readonly quotas: UserQuotas;
+  readonly time = new UserTime();
+  readonly failures = new FailureLog();
   /** The length of the updates that clients have sent and that wait to be executed. */
   waitingChars = 0;
   /** The length of the commits that are executed and not chosen yet. */

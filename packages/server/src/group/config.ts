@@ -1,7 +1,7 @@
 /** The settings of a server's state machine, and the objects that its parts share. */
 import type { AppDefinition } from '@oxbow/sdk/model';
 import type { SpaceId, Ticket } from '@oxbow/sdk/protocol';
-import type { AsApp } from '../space/actor.js';
+import type { AsApp } from '../space/app-code.js';
 import type { Grant } from '../space/file-orders.js';
 import type { Uptime } from '../space/server-context.js';
 import type { NodeBudgets } from './budgets.js';
@@ -22,11 +22,6 @@ export interface Utf8 {
   encode(text: string): Uint8Array;
   decode(bytes: Uint8Array): string;
 }
-
-/** `starved`: the time is over, but this process hardly had a processor. */
-export type Timed<T> =
-  | { readonly kind: 'done'; readonly result: T }
-  | { readonly kind: 'too-slow' | 'starved' };
 
 export interface NodeConfig {
   readonly app: AppDefinition;
@@ -61,9 +56,13 @@ export interface NodeConfig {
   readonly isDateAhead?: () => boolean;
   /** See `CommitLog.lacksTime`. Default: never. */
   readonly lacksTime?: () => boolean;
-  readonly asApp?: AsApp;
-  /** Stops `run` after this time. Errors: those of `run`. Default: it is never stopped. */
-  readonly withinTime?: (<T>(limitMs: number, run: () => T) => Timed<T>) | undefined;
+  /** Default: code of the app is never stopped. */
+  readonly asApp?: AsApp | undefined;
+  /**
+   * Returns the nodes that run an older version of the app. No space is migrated while there are
+   * any. Default: none.
+   */
+  readonly olderApps?: (() => readonly string[]) | undefined;
   /**
    * Whether the space belongs to this group. Default: the node has one group, and it has all
    * spaces.
@@ -88,3 +87,6 @@ export interface NodeParts {
   readonly introductions: Introductions;
   readonly revocations: RevocationList;
 }
+
+/** The monotonic clock by which work is timed. It stands still if the host has none. */
+export const uptimeMs = ({ uptime }: NodeConfig): number => uptime?.()?.ms ?? 0;

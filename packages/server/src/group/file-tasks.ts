@@ -7,6 +7,7 @@
 import type { FileRow } from '@oxbow/sdk/model';
 import { sizeOfFile, type Effect, type SpaceId } from '@oxbow/sdk/protocol';
 import { FILES_FORMAT } from '../log/log-format.js';
+import type { AppCode } from '../space/app-code.js';
 import type { Executed, SpaceActor } from '../space/actor.js';
 import {
   csnOfPlace, type FileAnswer, type FileOrder, type FileRefusal,
@@ -18,6 +19,7 @@ import type { Guest, SpaceDirectory } from './space-directory.js';
 
 /** What the tasks need of their group. */
 export interface FileGroup {
+  readonly code: AppCode;
   readonly spaces: SpaceDirectory;
   readonly barriers: Barriers;
   readonly isFull: boolean;
@@ -31,6 +33,7 @@ export type TaskSteps<Answer> = (actor: SpaceActor, tools: TaskTools) => Steps<A
 
 export interface TaskTools {
   readonly config: NodeConfig;
+  readonly code: AppCode;
   readonly now: () => number;
   readonly add: FileGroup['add'];
   readonly untilWritable: (actor: SpaceActor) => Steps<void>;
@@ -95,6 +98,7 @@ export class FileTasks {
   ): void {
     const tools: TaskTools = {
       config: this.#node.config,
+      code: this.#group.code,
       now: () => this.#node.turn.now,
       add: (actor, commits) => this.#group.add(actor, commits),
       untilWritable: (actor) => this.#untilWritable(actor),

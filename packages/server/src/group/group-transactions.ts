@@ -168,7 +168,7 @@ export class GroupTransactions {
           if (this.#leadership === leadership) then();
         },
       }),
-      isOpen: (space) => this.#parts.spaces.actor(space) !== undefined,
+      isOpen: (space) => this.#parts.spaces.isServed(space),
       rowsOf: (space) => actorOf(space).rows,
       whyNot: (space, effects, visit) => actorOf(space).whyNot(effects, visit, turn.now),
       completed: (space, effects, visit) => actorOf(space).partEffects(effects, visit, turn.now),
@@ -364,7 +364,7 @@ export class GroupTransactions {
     if (isNew && config.unreadableBy(TRANSACTIONS_FORMAT).length > 0) return;
     // A lent space is open, or cannot be opened before the loan has ended.
     const needsRows = isNew || (isToHere && this.#lender === undefined && transactions.isHeld(to));
-    if (needsRows && spaces.actor(to) === undefined) {
+    if (needsRows && !spaces.isServed(to)) {
       return this.#opener.open(to, () => this.receive(message));
     }
     transactions.receive(message, turn.elapsedMs);

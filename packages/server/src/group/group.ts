@@ -33,6 +33,7 @@ import { isMap } from '../clients/rights.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { hashedPart } from '../cluster/placement/space-hash.js';
 import { AccessRule } from '../space/access-rule.js';
+import { AppCode, wasStopped, type AppCall, type Stopped } from '../space/app-code.js';
 import type { Author, Executed, Intake, SpaceActor } from '../space/actor.js';
 import { SPACE_DELETED, type Erased, type Erasure } from '../space/erasure.js';
 import type { SpaceEntries, StoredSpace } from '../space/state-store.js';
@@ -40,7 +41,7 @@ import type { TransactionWord } from '../transactions/log-words.js';
 import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { Barriers, readerOf, type ClientAsk } from './barriers.js';
-import type { NodeParts } from './config.js';
+import { uptimeMs, type NodeParts } from './config.js';
 import { FileTasks } from './file-tasks.js';
 import {
   GroupTransactions, type LoanNews, type Together, type Wait,
@@ -54,7 +55,7 @@ import { ReportTasks } from './report-tasks.js';
 import { PresenceTables } from './presence.js';
 import { Reservations } from './reservations.js';
 import { RightWatches } from './right-watches.js';
-import { SpaceDirectory } from './space-directory.js';
+import { SpaceDirectory, type Unserved } from './space-directory.js';
 
 type Phase =
   /** The server is reading its log. */
@@ -71,8 +72,10 @@ type Phase =
   | { readonly kind: 'draining' }
   | { readonly kind: 'drained' };
 
-/** `waits`: the update waits for another group. Try it again when the wait is over. */
-export type Taken = Intake | { readonly kind: 'waits'; readonly wait: Wait };
+/** `waits`: the update waits for another group, or for its turn. Try it again when the wait is over. */
+export type Taken =
+  | Exclude<Intake, { readonly kind: 'indexing' }>
+  | { readonly kind: 'waits'; readonly wait: Wait };
 
 /** A client's question about a space that may lack the commit of this transaction. */
 interface LateRead {
@@ -87,8 +90,11 @@ interface AskedErasure {
   isUnderWay: boolean;
 }
 
-/** How often updates that wait for the time ask whether it is known. */
+/** How often updates ask whether the time is known, or whether their user has rested. */
 const ASK_TIME_MS = 10;
+/** What a millisecond counts as in the budget of a turn. One user then has 20 ms. */
+const STEPS_PER_MS = 12_500;
+const NEXT_TURN: Taken = { kind: 'waits', wait: { isOver: true } };
 
 const STARTING: Refused = {
   code: 'server-starting', message: 'The server is reading its log. Try again.', isPassing: true,
@@ -105,6 +111,7 @@ const ERASED = {
 
 export class Group {
   readonly spaces: SpaceDirectory;
+  readonly code: AppCode;
   readonly barriers: Barriers;
   readonly files: FileTasks;
   readonly past: PastReads;
@@ -140,6 +147,8 @@ export class Group {
   readonly #toTell = new Set<SpaceId>();
   /** Such spaces that are free now. That may happen after the `tell` of a turn. */
   readonly #freed: SpaceId[] = [];
+  /** The spaces whose migration had to be stopped. It is not run again while they are in memory. */
+  readonly #unliftable = new WeakSet<SpaceActor>();
   #leaderships = 0;
   /** When updates that wait for the time look again. */
   #askTimeAtMs = 0;
@@ -168,9 +177,15 @@ export class Group {
         ? this.#phase.term : undefined),
       heldSpaces: () => this.#transactions?.heldSpaces ?? [],
     });
-    const guard = new Guard(app, (error, mutation) => outputs.log('warn', error.code, { mutation, error }));
+    const guard = dev ? new Guard(app, (error, mutation) => {
+      if (!this.code.isVoid) outputs.log('warn', error.code, { mutation, error });
+    }) : undefined;
+    const code = this.code = new AppCode({
+      asApp, guard, limitMs: limits.appCodeMs, indexUnits: limits.indexUnitsPerTurn,
+      elapsedMs: () => node.turn.elapsedMs, stopped: (...given) => this.#stopped(...given),
+    });
     const rule = app.access && new AccessRule({
-      app, dev, asApp: asApp ?? ((run) => run()),
+      app, dev, code,
       // Which partitions share a node changes, so only the names count.
       areAlwaysInOneGroup: (space, other) => config.hasSpace === undefined ||
         (hashedPart(space) === hashedPart(other) && !isMap(other, config)),
@@ -179,16 +194,16 @@ export class Group {
     this.accessRule = rule;
     this.spaces = new SpaceDirectory(node, {
       access: rule && { rule, executed: (space, entry) => this.watches?.executed(space, entry) },
-      app, dev, limits, ...(dev ? { guard } : {}), ...(asApp === undefined ? {} : { asApp }),
+      app, dev, limits, guard, code,
       timestamp: () => config.timestamp?.(0), date: config.date, uptime: config.uptime,
       neighbours: {
         actorOf: (space, evenHeld) => {
           const actor = !evenHeld && this.#isBarred(space) ? undefined : this.spaces.actor(space);
-          return actor?.isImporting === true ? undefined : actor;
+          return actor?.isImporting === true || actor?.mustLift === true ? undefined : actor;
         },
         outdatedNodes: () => config.unreadableBy(PARTS_FORMAT),
       },
-    }, (space) => this.isHeld(space));
+    }, { isHeld: (space) => this.isHeld(space), prepare: (actor) => this.#lift(actor) });
     this.watches = rule && new RightWatches({
       rule, spaces: this.spaces, barriers: this.barriers,
       isHeld: (space) => this.isHeld(space),
@@ -196,7 +211,7 @@ export class Group {
       tellWhenFree: (space) => this.tellWhenFree(space),
     });
     this.reports = new ReportTasks({
-      node, spaces: this.spaces, past: this.past, watches: this.watches,
+      node, code, spaces: this.spaces, past: this.past, watches: this.watches,
     });
     this.files = new FileTasks(node, this);
     this.#predecessors = new Predecessors(node, this.spaces, rule);
@@ -218,9 +233,22 @@ export class Group {
 
   /** Executes an update of a client at once. Its commit is written to the log later. */
   execute(actor: SpaceActor, update: Update, sender: Author): Taken {
-    const { tally, config } = this.#node;
+    const { config, turn, budgets: { time } } = this.#node;
+    const { user } = sender;
     if (config.lacksTime?.() === true) return lacksTime(update, config.limits.retryMs);
-    if (config.awaitsTime?.() === true) return { kind: 'waits', wait: this.#untilTimeIsKnown() };
+    // A commit would get too low a timestamp now, because this node has just started or slept.
+    if (config.awaitsTime?.() === true) return this.#until(() => config.awaitsTime?.() !== true);
+    const fromMs = uptimeMs(config);
+    if (time.mustRest(user, fromMs)) return this.#until(() => !time.mustRest(user, uptimeMs(config)));
+    const taken = this.#take(actor, update, sender);
+    const toMs = uptimeMs(config);
+    time.spend(user, fromMs, toMs);
+    if (toMs > fromMs) turn.spend(user, (toMs - fromMs) * STEPS_PER_MS);
+    return taken;
+  }
+
+  #take(actor: SpaceActor, update: Update, sender: Author): Taken {
+    const { tally, turn, config: { limits } } = this.#node;
     let author = sender;
     if (update.order !== undefined && actor.isNext(update, sender)) {
       const checked = this.#predecessors.check(actor.space, update, sender);
@@ -232,6 +260,10 @@ export class Group {
       ?? this.#reservationOf([actor.space], actor, update, sender);
     if (held !== undefined) return { kind: 'waits', wait: held };
     const intake = this.#intake(actor, update, author);
+    if (intake.kind === 'indexing') {
+      turn.spend(author.user, limits.stepsPerTurnMax / 2);
+      return NEXT_TURN;
+    }
     if (intake.kind === 'executed') {
       this.#spend(author, intake);
       this.#addExecuted(actor, intake);
@@ -271,15 +303,22 @@ export class Group {
     return undefined;
   }
 
-  /** A commit would get too low a timestamp now, because this node has just started or slept. */
-  #untilTimeIsKnown(): Wait {
-    const { config, turn } = this.#node;
+  /** Lets an update wait for something that causes no turn by itself. */
+  #until(hasCome: () => boolean): Taken {
     const isOver = (): boolean => {
-      const isKnown = config.awaitsTime?.() !== true;
-      if (!isKnown) this.#askTimeAtMs = turn.now + ASK_TIME_MS;
-      return isKnown;
+      if (hasCome()) return true;
+      this.#askTimeAtMs = this.#node.turn.now + ASK_TIME_MS;
+      return false;
     };
-    return { get isOver() { return isOver(); } };
+    return { kind: 'waits', wait: { get isOver() { return isOver(); } } };
+  }
+
+  #stopped(call: AppCall, stopped: Stopped): void {
+    const { outputs, tally, config, budgets: { time } } = this.#node;
+    tally.add('app_code_stops');
+    const message = `The app's code ${wasStopped(stopped)}`;
+    outputs.log('error', 'app-code-stopped', { ...call, why: stopped.why, message });
+    if (call.user !== undefined && config.uptime) time.stopped(call.user, uptimeMs(config));
   }
 
   /** Counts what the update has cost for its author. */
@@ -358,9 +397,16 @@ export class Group {
   }
 
   #spaceChosen({ space, entries }: SpaceEntries): void {
-    for (const { outcome, parts } of entries) {
-      if (outcome.kind === 'rejected') this.#node.tally.add('entries_rejected');
-      if (parts !== undefined) this.#node.tally.add('transactions');
+    const { tally, outputs, config, turn, budgets: { failures } } = this.#node;
+    for (const entry of entries) {
+      const { outcome, parts } = entry;
+      if (parts !== undefined) tally.add('transactions');
+      if (outcome.kind !== 'rejected') continue;
+      tally.add('entries_rejected');
+      outputs.rejected?.(outcome.code);
+      // In development, the guard says more.
+      const line = config.dev ? undefined : failures.lineOf(space, entry, turn.now);
+      if (line !== undefined) outputs.log('warn', 'update-failed', line);
     }
     this.spaces.actor(space)?.chosen(entries);
     this.#changed.add(space);
@@ -483,7 +529,7 @@ export class Group {
     const timeMs = this.#askTimeAtMs > this.#node.turn.now ? this.#askTimeAtMs : Infinity;
     return Math.min(
       timeMs, this.#transactions?.dueMs ?? Infinity, this.#predecessors.dueMs,
-      this.presence.dueMs, this.#pipeline.dueMs);
+      this.presence.dueMs, this.#pipeline.dueMs, this.reports.dueMs);
   }
 
   /** Called when the database has everything up to `slot` on disk. */
@@ -648,21 +694,32 @@ export class Group {
     }
     const actor = this.spaces.loaded(space, stored);
     if (actor === undefined) return;
-    // The commit for which the space is held was made for the rows as they are.
-    this.#whenFree(actor, () => this.#lift(actor));
+    // The commit for which a space is held was made for the rows as they are.
+    if (actor.mustLift && this.isHeld(space)) this.#whenFree(actor, () => this.spaces.admit(space));
     this.spaces.open(actor);
   }
 
-  /** Converts rows that were written by an older version of the app. */
-  #lift(actor: SpaceActor): void {
+  /**
+   * Converts rows that were written by an older version of the app. Returns why that is impossible
+   * now: nobody may use the space then.
+   */
+  #lift(actor: SpaceActor): Unserved | undefined {
     const { space } = actor;
-    const { outputs, turn, config: { app: { version } } } = this.#node;
+    if (!actor.mustLift || this.isHeld(space)) return undefined;
+    const { outputs, turn, config: { app: { version }, olderApps } } = this.#node;
+    if (this.#unliftable.has(actor)) return migrationStopped(space);
+    const older = olderApps?.() ?? [];
+    if (older.length > 0) return migrationWaits(space, older);
     const failed = ({ code, message }: OxbowError): void =>
       outputs.log('error', 'row-not-migrated', { space, code, reason: message });
     const commits = actor.lift(turn.now, failed);
     this.add(actor, commits);
-    if (commits.length === 0) return;
+    if (actor.mustLift) {
+      this.#unliftable.add(actor);
+      return migrationStopped(space);
+    }
     outputs.log('info', 'space-migrated', { space, version, commits: commits.length });
+    return undefined;
   }
 
   /** Deletes a space or its history. The answer is `NodeOutputs.erased`. */
@@ -714,6 +771,16 @@ export class Group {
 }
 
 const NO_PARTS: NonNullable<Executed['parts']> = [];
+
+const migrationWaits = (space: SpaceId, nodes: readonly string[]): Unserved => ({
+  code: 'migration-waits',
+  message: `'${space}' is migrated to the new version of the app when all servers have it. Still to be updated: ${nodes.join(', ')}.`,
+});
+
+const migrationStopped = (space: SpaceId): Unserved => ({
+  code: 'migration-stopped',
+  message: `The server had to stop a migration of '${space}' that does not end. Its log names the table. Deploy a corrected app.`,
+});
 
 const lacksTime = ({ name }: Update, retryMs: number): Taken => ({
   kind: 'refused', code: 'clock-unbound', retryMs,

@@ -8,6 +8,7 @@ import { OxbowError, type Effect, type LedgerLine } from '@oxbow/sdk/protocol';
 import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 import { isMap } from '../clients/rights.js';
 import { IMPORT_FORMAT } from '../log/log-format.js';
+import { wasStopped } from '../space/app-code.js';
 import type { SpaceActor } from '../space/actor.js';
 import { importEffect, importMarkOf } from '../space/import-mark.js';
 import {
@@ -84,7 +85,7 @@ function carryOut(order: ImportOrder, actor: SpaceActor, tools: TaskTools): Impo
   if (mark?.id === id && mark.endCsn !== undefined) return progress();
   mustSuit(order, actor, config);
   if (mark?.id !== id) mustBeFree(order, actor);
-  const { writes, ledger } = itemsOf(order, actor, config);
+  const { writes, ledger } = itemsOf(order, actor, tools);
 
   if (step === 'begin' && mark === undefined) {
     const form = formEffect({ version: version ?? config.app.version });
@@ -138,8 +139,7 @@ function mustBeFree({ mayFillDeleted }: ImportOrder, actor: SpaceActor): void {
 type Write = readonly [number: number, effect: Effect];
 
 /** Errors: `import-invalid`. */
-function itemsOf(order: ImportOrder, actor: SpaceActor, config: NodeConfig) {
-  const { app, asApp = (run) => run() } = config;
+function itemsOf(order: ImportOrder, actor: SpaceActor, { config: { app }, code }: TaskTools) {
   const isOlder = (order.version ?? app.version) < app.version;
   const rules = { dates: order.dates, isUnchecked: order.isUnchecked === true || isOlder };
   const writes: Write[] = [];
@@ -155,9 +155,10 @@ function itemsOf(order: ImportOrder, actor: SpaceActor, config: NodeConfig) {
     const { table, key, row } = item;
     // This server has none of the bytes that these rows speak of.
     if (table === FILE_TABLE && key !== undefined) continue;
-    let effect = key !== undefined
-      ? { table, key, row }
-      : asApp(() => effectOfPlain(item, number, app.shapes.get(table), rules));
+    const ran = key === undefined && code.run({ what: 'import', space: actor.space, name: table }, () =>
+      effectOfPlain(item, number, app.shapes.get(table), rules));
+    if (ran && ran.kind === 'stopped') throw badLine(number, `has a row whose schema ${wasStopped(ran)}`);
+    let effect = ran ? ran.result : { table, key: key ?? '', row };
     if (table.startsWith('.') && !OWN_TABLES.includes(table)) {
       throw badLine(number, `has a row of '${table}', which this server does not know. Update the server.`);
     }

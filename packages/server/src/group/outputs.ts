@@ -93,6 +93,8 @@ export interface NodeOutputs extends ConnectionOutputs {
    * updates that come until then share one log entry.
    */
   endTurnSoon(): void;
+  /** Counts a commit that rejects its update. */
+  rejected?(code: string): void;
   /**
    * The answer to `drain`: all accepted updates are in the database, and were sent to clients. The
    * server may stop.

@@ -127,7 +127,8 @@ export class Predecessors {
   #mayRead(space: SpaceId, readers: Readers): boolean | SpaceId {
     if (readers === undefined) return true;
     if (this.#rule === undefined) return false;
-    const inquiry = new Inquiry(this.#rule, (other) => this.#spaces.actor(other)?.rows);
+    const inquiry = new Inquiry(this.#rule, (other) =>
+      (this.#spaces.isServed(other) ? this.#spaces.actor(other)?.rows : undefined));
     const mayAll = readers.every((user) => includesRead(inquiry.ask(user, space)));
     if (inquiry.failure !== undefined) this.#rule.report(inquiry.failure);
     return inquiry.missing ?? mayAll;

@@ -9,10 +9,11 @@
  * 4. If the space has no later commit, the rows in memory are those of the moment. Otherwise the
  *    task reads them from the database, page by page.
  * 5. It runs `map`. That blocks the server, so each turn runs only one, and for a limited time.
+ *    The user who has had the least time goes first (user-time.ts).
  *
  * The leader keeps nothing of a task after its answer. If it fails, the client asks the next one.
  */
-import { FORM_TABLE, formRowOf, Tables, type Reader } from '@oxbow/sdk/model';
+import { FORM_TABLE, formRowOf, type Reader } from '@oxbow/sdk/model';
 import {
   decodeTaskArgs, limits as protocolLimits, OxbowError, type PageRow, type ReportTask,
   type SpaceId, type TaskResult,
@@ -22,10 +23,12 @@ import type { Claims } from '../clients/outputs.js';
 import { asks, isMap, rightTo } from '../clients/rights.js';
 import { ACCESS_FAILED } from '../space/access-rule.js';
 import type { SpaceActor } from '../space/actor.js';
+import type { AppCode } from '../space/app-code.js';
+import { IndexedRows, tablesWithoutIndexes } from '../space/indexed-rows.js';
 import { includesRead } from '../space/right.js';
 import type { PastFound } from '../space/state-store.js';
 import { rowBytes } from '../transactions/row-bytes.js';
-import type { NodeParts, Timed } from './config.js';
+import { uptimeMs, type NodeParts } from './config.js';
 import type { PastReader, PastReads } from './past-reads.js';
 import { RightWatch, type RightWatches } from './right-watches.js';
 import type { SpaceDirectory } from './space-directory.js';
@@ -45,6 +48,7 @@ export interface TaskCall {
 
 export interface ReportTasksParts {
   readonly node: NodeParts;
+  readonly code: AppCode;
   readonly spaces: Pick<SpaceDirectory, 'want' | 'leave'>;
   readonly past: Pick<PastReads, 'ask'>;
   readonly watches: RightWatches | undefined;
@@ -54,6 +58,7 @@ export interface ReportTasksParts {
 const READING_MAX = 2;
 /** These rows do not count as those of open spaces, so a task gets a part of a space's room. */
 const READ_SHARE = 1 / 8;
+const RESTED_MS = 10;
 
 /** The tasks of one group. */
 export class ReportTasks {
@@ -72,19 +77,47 @@ export class ReportTasks {
 
   /** True if another turn is needed. */
   get isDue(): boolean {
-    return this.#due.size > 0 || (this.#toRead.size > 0 && this.#reading.size < READING_MAX);
+    return this.#next() !== undefined ||
+      (this.#reading.size < READING_MAX && this.#toRead.size > 0);
+  }
+
+  /** When to look again whether a user has rested, as a time of day. */
+  get dueMs(): number {
+    return this.#due.size > 0 ? this.parts.node.turn.now + RESTED_MS : Infinity;
   }
 
   /** Call this at the end of each turn, after `PastReads.tick`. */
   tick(): void {
-    const [next] = this.#due;
-    if (next !== undefined && this.#due.delete(next)) next.takeTurn();
-    for (const [task, read] of this.#toRead) {
-      if (this.#reading.size >= READING_MAX) return;
+    const { config, budgets: { time } } = this.parts.node;
+    const next = this.#next();
+    if (next !== undefined && this.#due.delete(next)) {
+      const fromMs = uptimeMs(config);
+      next.takeTurn();
+      time.spend(next.user, fromMs, uptimeMs(config));
+    }
+    while (this.#reading.size < READING_MAX && this.#toRead.size > 0) {
+      const readers = [...this.#reading].map(({ user }) => user);
+      const waiting = [...this.#toRead];
+      const [task, read] = waiting.find(([{ user }]) => !readers.includes(user)) ?? waiting[0] ?? [];
+      if (task === undefined) return;
       this.#toRead.delete(task);
       this.#reading.add(task);
-      read();
+      read?.();
     }
+  }
+
+  /** The first task of the user who has had the least time, unless that user must rest. */
+  #next(): Task | undefined {
+    if (this.#due.size === 0) return undefined;
+    const { config, budgets: { time } } = this.parts.node;
+    const nowMs = uptimeMs(config);
+    let [best, leastMs]: [Task | undefined, number] = [undefined, Infinity];
+    for (const task of this.#due) {
+      const aheadMs = time.aheadMs(task.user, nowMs);
+      if (aheadMs === 0) return task;
+      if (aheadMs < leastMs) [best, leastMs] = [task, aheadMs];
+    }
+    return best && !time.mustRest(best.user, nowMs) ? best : undefined;
   }
 
   awaitTurn(task: Task): void {
@@ -130,6 +163,8 @@ export class Task implements PastReader {
   #read: (() => void) | undefined;
   readonly #pastRows = new Map<string, PageRow[]>();
   #pastBytes = 0;
+  /** The same rows for `map`. It keeps its indexes from turn to turn. */
+  #past: Reader | undefined;
   #isOver = false;
 
   constructor(tasks: ReportTasks, call: TaskCall) {
@@ -204,9 +239,12 @@ export class Task implements PastReader {
     const isUnchanged = this.#tasks.isUnchangedSince(actor, this.#call.task.at);
     const csn = isUnchanged ? actor.chosenCsn : undefined;
     if (read === undefined) {
-      const past = { rows: new Tables(app), form: formRowOf(actor.rows) };
-      for (const [table, rows] of this.#pastRows) past.rows.load(table, rows.sort(byKey));
-      return this.#map(() => inPresentForm(app, past, this.#noteNotMigrated()), csn);
+      const past = { rows: tablesWithoutIndexes(), form: formRowOf(actor.rows) };
+      if (this.#past === undefined) {
+        for (const [table, rows] of this.#pastRows) past.rows.load(table, rows.sort(byKey));
+      }
+      return this.#map(() => (this.#past ??= new IndexedRows(
+        app, inPresentForm(app, past, this.#noteNotMigrated()), this.#tasks.parts.code)), csn);
     }
     // A server that keeps no past must say so, whether a space is busy or not.
     if (isUnchanged && limits.historyMs > 0) return this.#map(() => actor.rows, csn);
@@ -253,19 +291,20 @@ export class Task implements PastReader {
 
   /** `rowsOf` runs within the time limit, too, because migrations are code of the app. */
   #map(rowsOf: () => Reader, csn: number | undefined): void {
-    const { config, tally } = this.#tasks.parts.node;
-    const { app, dev, history, limits: { reportMapMs }, asApp = (run) => run() } = config;
+    const { code, node: { config, tally } } = this.#tasks.parts;
+    const { app, dev, history, limits: { reportMapMs } } = config;
     const { space, task: { report, args } } = this.#call;
     if (this.#watch?.isInDoubt() === true) return this.fail('store-busy');
     const run = (): TaskResult['pairs'] =>
       mapSpace(app, rowsOf(), { report, space, dev, args: decodeTaskArgs(args) });
-    const timed = this.#failing(() => asApp((): Timed<TaskResult['pairs']> =>
-      config.withinTime?.(reportMapMs, run) ?? { kind: 'done', result: run() }));
+    const call = { what: 'report', space, user: this.user, name: report } as const;
+    const ran = this.#failing(() => code.attempt(call, run, reportMapMs));
+    if (ran?.kind === 'indexing') return this.#tasks.awaitTurn(this);
     tally.add('report_tasks');
-    if (timed?.kind === 'done') this.#answer({ result: { pairs: timed.result, history, csn } });
-    else if (timed?.kind === 'starved') this.fail('report-too-slow');
-    else if (timed?.kind === 'too-slow') {
-      this.fail('report-too-slow', `The report '${report}' was stopped after ${reportMapMs} ms in '${space}'. Look for an endless loop, or narrow it by an index.`);
+    if (ran?.kind === 'done') this.#answer({ result: { pairs: ran.result, history, csn } });
+    else if (ran !== undefined) {
+      const when = ran.why === 'time' ? `after ${reportMapMs} ms` : 'for taking too much memory';
+      this.fail('report-too-slow', `The report '${report}' was stopped ${when} in '${space}'. Look for an endless loop, or narrow it by an index.`);
     }
   }
 
@@ -296,6 +335,7 @@ export class Task implements PastReader {
   cancel(): void {
     this.#isOver = true;
     this.#pastRows.clear();
+    this.#past = undefined;
     this.#tasks.ended(this);
     this.#watch?.end();
     this.#tasks.parts.spaces.leave(this.#call.space, this);

@@ -12,6 +12,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { mapApp } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
+import { AppCode } from '../space/app-code.js';
 import { SpaceActor } from '../space/actor.js';
 import type { ActorConfig } from '../space/actor.js';
 import { SPACE_IMPORTING } from '../space/import-mark.js';
@@ -72,6 +73,20 @@ interface OpenSpace {
   countsFor: Guest | undefined;
 }
 
+/** Why an open space is not served now. Its clients try again. */
+export interface Unserved {
+  readonly code: string;
+  readonly message: string;
+}
+
+/** What the directory asks its group. */
+export interface DirectoryOwner {
+  /** True while a transaction over several groups holds the space. */
+  isHeld(space: SpaceId): boolean;
+  /** Called before a guest gets the space. */
+  prepare(actor: SpaceActor): Unserved | undefined;
+}
+
 const MOVED = 'Another group has this space.';
 const NOBODY: ReadonlySet<Guest> = new Set();
 const FULL = 'The server holds as many spaces as it can. Try again later.';
@@ -92,8 +107,7 @@ export const FILLING = 0.8;
 export class SpaceDirectory {
   readonly #node: NodeParts;
   readonly #actorConfig: ActorConfig;
-  /** True while a transaction over several groups holds the space. */
-  readonly #isHeld: (space: SpaceId) => boolean;
+  readonly #owner: DirectoryOwner;
   readonly #spaces = new Map<SpaceId, Held>();
   /**
    * The open spaces that no client uses, with the time when the last client left. The longest
@@ -117,12 +131,10 @@ export class SpaceDirectory {
    */
   readonly #shares = new Shares<SpaceId>();
 
-  constructor(
-    node: NodeParts, actorConfig: ActorConfig, isHeld: (space: SpaceId) => boolean = () => false,
-  ) {
+  constructor(node: NodeParts, actorConfig: ActorConfig, owner: DirectoryOwner) {
     this.#node = node;
     this.#actorConfig = actorConfig;
-    this.#isHeld = isHeld;
+    this.#owner = owner;
     node.budgets.join(this);
   }
 
@@ -149,6 +161,12 @@ export class SpaceDirectory {
     return held?.kind === 'open' ? held.actor : undefined;
   }
 
+  /** False if the space is not open, or waits for a migration that nothing else delays. */
+  isServed(space: SpaceId): boolean {
+    const actor = this.actor(space);
+    return actor !== undefined && (!actor.mustLift || this.#owner.isHeld(space));
+  }
+
   guests(space: SpaceId): ReadonlySet<Guest> {
     return this.#spaces.get(space)?.guests ?? NOBODY;
   }
@@ -158,7 +176,7 @@ export class SpaceDirectory {
     const held = this.#spaces.get(space);
     if (held !== undefined) return this.#join(held, space, guest);
     // A held space stays in this group until it has its commit.
-    if (this.#node.config.hasSpace?.(space) === false && !this.#isHeld(space)) {
+    if (this.#node.config.hasSpace?.(space) === false && !this.#owner.isHeld(space)) {
       return guest.spaceRefused(space, SPACE_MOVED, MOVED, true);
     }
     const { budgets, turn, config: { limits: { spacesMax } } } = this.#node;
@@ -176,6 +194,18 @@ export class SpaceDirectory {
     if (held.countsFor === guest) this.#countForFirst(space, held);
     if (held.guests.size === 0) this.#rest(space);
     this.#maybeEndImport(space, held);
+  }
+
+  /** Prepares an open space for its guests. If that fails, sends them away and returns false. */
+  admit(space: SpaceId): boolean {
+    const actor = this.actor(space);
+    const unserved = actor && this.#owner.prepare(actor);
+    if (unserved === undefined) return true;
+    for (const guest of [...this.guests(space)]) {
+      this.leave(space, guest);
+      guest.spaceRefused(space, unserved.code, unserved.message, true);
+    }
+    return false;
   }
 
   /** Call this when an import has begun. Sends all others away, and they try again. */
@@ -243,7 +273,7 @@ export class SpaceDirectory {
 
   /**
    * Call this when the space was read from disk. Returns the object for the open space. The caller
-   * must apply newer commits to it and then call `open`. Returns undefined if the space cannot be
+   * must then call `open`. Returns undefined if the space cannot be
    * opened now.
    */
   loaded(space: SpaceId, stored: StoredSpace | undefined): SpaceActor | undefined {
@@ -267,6 +297,7 @@ export class SpaceDirectory {
     this.#node.tally.add('spaces_loaded');
     if (guests.size === 0) this.#rest(space);
     if (actor.isImporting) this.closeToOthers(space);
+    this.admit(space);
     // A guest may let another one in, which `want` then tells.
     for (const guest of [...guests]) if (guests.has(guest)) guest.spaceReady(actor);
   }
@@ -307,7 +338,7 @@ export class SpaceDirectory {
   #configOf(space: SpaceId): ActorConfig {
     if (space !== MAP_SPACE || this.#node.config.hasSpace === undefined) return this.#actorConfig;
     const { dev, limits } = this.#actorConfig;
-    return { app: mapApp, dev, limits };
+    return { app: mapApp, dev, limits, code: new AppCode() };
   }
 
   #hydrated(space: SpaceId, stored: StoredSpace | undefined): SpaceActor | undefined {
@@ -401,7 +432,7 @@ export class SpaceDirectory {
     this.#idle.delete(space);
     if (held.countsFor === undefined) this.#countFor(guest, space, held);
     if (held.actor.isImporting && guest.isImporter !== true) this.closeToOthers(space);
-    else guest.spaceReady(held.actor);
+    else if (this.admit(space)) guest.spaceReady(held.actor);
   }
 
   #load(space: SpaceId, guests: Set<Guest>, bytesMax = this.#smallBytes): void {
@@ -504,7 +535,7 @@ export class SpaceDirectory {
    * update that has run and waits for other groups.
    */
   #canDrop(space: SpaceId): boolean {
-    return (this.actor(space)?.entriesInFlight ?? 0) === 0 && !this.#isHeld(space);
+    return (this.actor(space)?.entriesInFlight ?? 0) === 0 && !this.#owner.isHeld(space);
   }
 
   /** Removes the space from memory. Returns false if that is impossible now. */

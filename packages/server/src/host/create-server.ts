@@ -11,8 +11,7 @@ import { resolveAdminToken, type AdminOptions } from '../admin/admin-http.js';
 import { answerBackup } from '../admin/backup-http.js';
 import type { PastWanted } from '../backup/past-state.js';
 import type { HttpServer, Readiness, SharedPort } from '../admin/http.js';
-import { asApp } from '../drivers/process/app-work.js';
-import { withinTime } from '../drivers/process/time-limit.js';
+import { openAppGuard } from '../drivers/app-guard/app-guard.js';
 import { openAuditLog, type AuditLog } from '../drivers/process/audit-log.js';
 import { systemClock } from '../drivers/process/host-clock.js';
 import { createLogger, type Logger } from '../drivers/process/log.js';
@@ -342,16 +341,16 @@ export class NodeServer implements OxbowServer {
   }
 
   async #newNode(prepared: PreparedEngine, http: HttpServer): Promise<Node> {
-    const { app, shared } = this.#options;
+    const { app, data, shared } = this.#options;
     const { dev = process.env['NODE_ENV'] !== 'production' } = this.#options;
     const [limits, logger, metrics] = [this.#limits, this.#logger, this.#metrics];
     const keep = this.#keep;
+    const asApp = await openAppGuard({ data, name: `${app.name} ${prepared.node}` }, logger);
     const open = await prepared.connect({
       host: http.address.address, urlAt: (known) => urlOf(http, known),
     });
     this.#node = new Node({
       app, dev, limits, logger, asApp, name: prepared.node, meter: metrics, clock: datedClock(),
-      withinTime,
       verifier: this.#verifier,
       certifier: this.#certifier,
       files: this.#files, keep: keep && ((node) => new NodeKeep(node, keep)),

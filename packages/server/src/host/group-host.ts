@@ -29,7 +29,6 @@ import type { Claims } from '../clients/outputs.js';
 import { isMap } from '../clients/rights.js';
 import type { Readable } from '../group/right-check.js';
 import type { FenceOutputs, NodeOutputs } from '../group/outputs.js';
-import type { AsApp } from '../space/actor.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
 import type { FileAnswer, FileOrder, FileRefusal } from '../space/file-orders.js';
 import {
@@ -54,11 +53,12 @@ export interface GroupHostParts {
    */
   readonly dev: boolean;
   readonly limits?: NodeLimits;
-  readonly asApp?: AsApp;
+  /** See `NodeConfig.asApp`. */
+  readonly asApp?: NodeConfig['asApp'];
   /** Default: that of Node's `Buffer`, which is faster than `TextEncoder`. */
   readonly utf8?: NodeConfig['utf8'];
-  /** See `NodeConfig.withinTime`. */
-  readonly withinTime?: NodeConfig['withinTime'];
+  /** See `NodeConfig.olderApps`. */
+  readonly olderApps?: NodeConfig['olderApps'];
   /** See `NodeConfig.certifier`. */
   readonly certifier?: NodeConfig['certifier'];
   /** See `NodeConfig.tickets`. */
@@ -391,12 +391,11 @@ export class GroupHost {
       timestamp: (leastUs: number) => this.#parts.log.timestamp?.(leastUs),
       hasPassed: (timestampUs: number) => this.#parts.log.hasPassed?.(timestampUs),
       tickets: this.#parts.tickets,
-      withinTime: this.#parts.withinTime,
+      asApp, olderApps: this.#parts.olderApps,
       date: this.#parts.clock.date, uptime: this.#parts.clock.uptime, share: this.#parts.share,
       awaitsTime: () => this.#parts.log.awaitsTime?.() === true,
       isDateAhead: () => this.#parts.log.isDateAhead?.() === true,
       lacksTime: () => this.#parts.log.lacksTime?.() === true,
-      ...(asApp === undefined ? {} : { asApp }),
       ...(hasSpace === undefined ? {} : { hasSpace }),
       ...(budgets === undefined ? {} : { budgets }),
     };
@@ -452,6 +451,7 @@ export class GroupHost {
       drained: () => this.#drained?.(),
       count: (counter, by) => meter?.count(counter, by),
       observe: (histogram, value) => meter?.observe(histogram, value),
+      rejected: (code) => meter?.rejected?.(code),
     };
   }
 

@@ -31,7 +31,7 @@ import { SpaceSearch } from './space-search.js';
 
 export interface NodeParts extends Pick<
   GroupHostParts,
-  'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp' | 'withinTime'
+  'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp'
 > {
   readonly name: string;
   readonly limits: NodeLimits;

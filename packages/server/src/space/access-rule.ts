@@ -7,6 +7,7 @@ import { observe } from '@oxbow/sdk/model';
 import type { AppDefinition, Reader, ReadSet } from '@oxbow/sdk/model';
 import { errorMessage, isSpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceId } from '@oxbow/sdk/protocol';
+import { wasStopped, type AppCode } from './app-code.js';
 import type { Ask, Right } from './right.js';
 
 export const ACCESS_FAILED = 'access-failed';
@@ -26,14 +27,14 @@ export interface Answer {
 export interface AccessRuleConfig {
   readonly app: AppDefinition;
   readonly dev: boolean;
-  /** See `AsApp`. */
-  readonly asApp: <T>(run: () => T) => T;
+  readonly code: AppCode;
   readonly areAlwaysInOneGroup: (space: SpaceId, ruleSpace: SpaceId) => boolean;
   readonly log: (failure: RuleFailure) => void;
 }
 
 /** For how many spaces the rule space is remembered. Each update needs it. */
 const KNOWN_MAX = 4_096;
+const NO_READS: ReadSet = { keys: new Map(), ranges: [] };
 
 export class AccessRule {
   readonly #config: AccessRuleConfig;
@@ -49,10 +50,12 @@ export class AccessRule {
   spaceOf(space: SpaceId): SpaceId | RuleFailure {
     const known = this.#ruleSpaces.get(space);
     if (known !== undefined) return known;
-    const { app, asApp, areAlwaysInOneGroup } = this.#config;
+    const { app, code, areAlwaysInOneGroup } = this.#config;
     let named: unknown;
     try {
-      named = asApp(() => app.access?.from(space));
+      const ran = code.run({ what: 'access', space }, () => app.access?.from(space));
+      if (ran.kind === 'stopped') return { space, reason: `access.from ${wasStopped(ran)}` };
+      named = ran.result;
     } catch (error) {
       return { space, reason: `access.from has thrown: ${errorMessage(error)}` };
     }
@@ -68,9 +71,13 @@ export class AccessRule {
 
   /** `rows`: those of the rule space. */
   answer(rows: Reader, user: string, space: SpaceId): Answer {
-    const { app, asApp, dev } = this.#config;
-    const run = asApp(() =>
+    const { app, code, dev } = this.#config;
+    const ran = code.run({ what: 'access', space, user }, () =>
       observe(app, rows, (tx): unknown => app.access?.right(tx, user, space), dev));
+    if (ran.kind === 'stopped') {
+      return { right: { space, reason: `access.right ${wasStopped(ran)}` }, reads: NO_READS };
+    }
+    const run = ran.result;
     const { reads } = run;
     const failed = (reason: string): Answer => ({ right: { space, reason }, reads });
     if (!run.ok) return failed(`access.right has thrown: ${errorMessage(run.error)}`);

@@ -4,8 +4,10 @@
  * majority of the servers has it on disk ("chosen"). (Terry et al., SOSP'95 §4.1 describes such a
  * primary server. Here a commit must also be on disk first.)
  */
-import { Refusals, Tables, execute, formIn, isNewer, refusalByNeeds } from '@oxbow/sdk/model';
-import type { AppDefinition, Execution, Guard, Reader, ReadSet, Standing } from '@oxbow/sdk/model';
+import { Refusals, execute, formIn, isNewer, refusalByNeeds } from '@oxbow/sdk/model';
+import type {
+  AppDefinition, Execution, Guard, Reader, ReadSet, Standing, Tables,
+} from '@oxbow/sdk/model';
 import {
   ALREADY_RUN, hasRun, OtherSpaces, remembering, TRANSACT, transactApp, workIdOf,
 } from '@oxbow/sdk/several-spaces';
@@ -19,6 +21,7 @@ import type {
 import { BATCH_HEAD_CHARS } from '../log/limits.js';
 import { ACCESS_FAILED, Inquiry } from './access-rule.js';
 import type { AccessRule, RuleFailure } from './access-rule.js';
+import { wasStopped, type AppCode, type Stopped } from './app-code.js';
 import { includesWrite } from './right.js';
 import type { Ask, Right } from './right.js';
 import type { Rejection, Visit } from '../transactions/message.js';
@@ -28,10 +31,11 @@ import type { Made } from '../transactions/message.js';
 import { GivenSnapshot } from './given-snapshot.js';
 import type { StateSnapshot } from './given-snapshot.js';
 import { IMPORT, importMarkOf } from './import-mark.js';
+import { IndexedRows, tablesWithoutIndexes } from './indexed-rows.js';
 import { KeptLog } from './kept-log.js';
 import type { KeptLogBounds } from './kept-log.js';
 import { Ledger, type Stamped } from './ledger.js';
-import { birthEffects, isAhead, LIFT, LIFTER, pieces } from './lift.js';
+import { birthEffects, isAhead, isBehind, LIFT, LIFTER, pieces } from './lift.js';
 import { Outcomes, OUTCOMES } from './outcomes.js';
 import { PART } from './part-entry.js';
 import { Reissued } from './reissued.js';
@@ -93,6 +97,8 @@ export type Intake =
    * update the author had already seen.
    */
   | { readonly kind: 'gap' }
+  /** A part of an index was built that the update needs. Try it again in a later turn. */
+  | { readonly kind: 'indexing' }
   /** These spaces must be opened first. The update was not executed. */
   | { readonly kind: 'spaces-missing'; readonly spaces: readonly SpaceId[] }
   | {
@@ -161,18 +167,12 @@ export interface ActorBounds extends KeptLogBounds, SizeBounds {
   readonly liftCharsMax: number;
 }
 
-/**
- * Runs code of the app. The app may leave work behind that fails later, and this lets the host
- * recognize such errors.
- */
-export type AsApp = <T>(run: () => T) => T;
-
 export interface ActorConfig {
   readonly app: AppDefinition;
   readonly dev: boolean;
-  readonly guard?: Guard;
+  readonly guard?: Guard | undefined;
   readonly limits: ActorBounds;
-  readonly asApp?: AsApp;
+  readonly code: AppCode;
   /** Returns the timestamp for a new commit. Default: commits have none. */
   readonly timestamp?: () => number | undefined;
   /** See `NodeConfig.date`. */
@@ -188,8 +188,6 @@ export interface ActorConfig {
   } | undefined;
 }
 
-const plainly: AsApp = (run) => run();
-
 /**
  * The name of a commit that changes nothing. Names of mutations contain no dot, so no mutation can
  * have this name.
@@ -198,6 +196,7 @@ const STEP = '.step';
 const EMPTY_HEAD: SpaceHead = { csn: 0, at: 0, lamport: 0 };
 const DUPLICATE: Intake = { kind: 'duplicate' };
 const GAP: Intake = { kind: 'gap' };
+const INDEXING: Intake = { kind: 'indexing' };
 const NO_EFFECTS: CommitEntry['effects'] = [];
 
 /** What an update does. `steps` is undefined if no mutation has run. */
@@ -207,6 +206,8 @@ interface Decision extends Pick<CommitEntry, 'outcome' | 'effects'> {
   readonly parts?: readonly DecidedPart[] | undefined;
   /** If this is set, nothing is decided yet, because these spaces must be opened first. */
   readonly missing?: readonly SpaceId[] | undefined;
+  /** If this is true, nothing is decided yet either. See `Intake`. */
+  readonly isIndexing?: boolean | undefined;
   /** The other spaces of this group that the update has used. Each of them may still reject it. */
   readonly visited?: readonly VisitedPart[] | undefined;
   /** The other spaces that a `Trial` has used, of this group and of others. */
@@ -250,7 +251,9 @@ export class SpaceActor {
   readonly space: SpaceId;
   readonly files: SpaceFiles;
   readonly #config: ActorConfig;
-  readonly #tables: Tables;
+  readonly #tables = tablesWithoutIndexes();
+  /** The same rows, as the app's code reads them. */
+  readonly #rows: IndexedRows;
   readonly #size: SpaceSize;
   readonly #ledger: Ledger;
   readonly #kept: KeptLog;
@@ -276,6 +279,7 @@ export class SpaceActor {
    */
   #latest: StateSnapshot | undefined;
   #isImporting: boolean;
+  #isBehind: boolean;
 
   constructor(space: SpaceId, config: ActorConfig, stored: StoredSpace | undefined) {
     this.space = space;
@@ -284,7 +288,7 @@ export class SpaceActor {
     this.#chosenCsn = this.#head.csn;
     this.#deleted = stored?.deleted;
     this.#ledger = new Ledger(stored?.ledger ?? [], config.limits.replicasActiveMax);
-    this.#tables = new Tables(config.app);
+    this.#rows = new IndexedRows(config.app, this.#tables, config.code);
     if (stored !== undefined) fill(this.#tables, stored.rows);
     const mark = importMarkOf(this.#tables);
     this.#isImporting = mark !== undefined && mark.endCsn === undefined;
@@ -304,6 +308,7 @@ export class SpaceActor {
     this.#size = new SpaceSize(config.app, config.limits, this.#tables, stored?.rows ?? []);
     this.files = new SpaceFiles(this.#tables);
     if (isAhead(config.app, this.#tables)) throw ahead(space, config.app.version);
+    this.#isBehind = this.#head.csn > 0 && !this.#isImporting && isBehind(config.app, this.#tables);
     this.#outcomes = new Outcomes({
       tables: this.#tables, bounds: config.limits, entries, csn: this.#head.csn,
     });
@@ -311,20 +316,27 @@ export class SpaceActor {
 
   /**
    * Converts rows that an older version of the app has written, before anything else is executed
-   * (lift.ts). `failed` is called for each row that cannot be converted.
+   * (lift.ts). `failed` is called for each row that cannot be converted. If a migration had to be
+   * stopped, `mustLift` stays true.
    */
   lift(now: number, failed: (error: OxbowError) => void): readonly Executed[] {
-    const { app, limits: { liftCharsMax: charsMax } } = this.#config;
+    const { app, code, limits: { liftCharsMax: charsMax } } = this.#config;
     const done: Executed[] = [];
-    // The space is empty. Its first commit will record the version of its rows.
-    if (this.#head.csn === 0 || this.#isImporting) return done;
-    for (const effects of pieces({ app, tables: this.#tables, charsMax, failed })) {
+    if (!this.mustLift) return done;
+    const { space } = this;
+    for (const effects of pieces({ app, code, space, tables: this.#tables, charsMax, failed })) {
       // Only the newest commits are kept in memory, and they contain the results of their updates.
       // Each new commit may push an old one out. So first store the results that clients may not
       // know yet.
       done.push(...this.keepOutcomes(now), this.#commitOwn(LIFT, effects, now));
     }
+    this.#isBehind = isBehind(app, this.#tables);
     return done;
+  }
+
+  /** An empty space needs nothing: its first commit will record the version of its rows. */
+  get mustLift(): boolean {
+    return this.#isBehind;
   }
 
   /**
@@ -775,6 +787,7 @@ export class SpaceActor {
     const decision = this.#decide(update, author, now);
     const { missing } = decision;
     if (missing !== undefined) return { kind: 'spaces-missing', spaces: missing };
+    if (decision.isIndexing === true) return INDEXING;
     const writesElsewhere = (decision.parts ?? []).length > 0;
     const outdated = writesElsewhere ? this.#config.neighbours?.outdatedNodes() ?? [] : [];
     if (outdated.length > 0) {
@@ -868,7 +881,7 @@ export class SpaceActor {
 
   /** The present rows. They include commits that the log has not chosen yet. */
   get rows(): Reader {
-    return this.#tables;
+    return this.#rows;
   }
 
   /** The number of the next commit. */
@@ -890,6 +903,7 @@ export class SpaceActor {
     this.#size.change(entry.effects);
     this.files.change(entry.effects);
     this.#tables.apply(entry.effects);
+    this.#rows.apply(entry.effects);
     this.#ledger.execute(update, user);
     this.#refusals.note(entry);
     this.#reissued.note(entry);
@@ -912,7 +926,7 @@ export class SpaceActor {
       return this.#decideAs(update, author, now, elsewhere);
     }
     const inquiry = new Inquiry(access.rule, (space) =>
-      (space === this.space ? this.#tables : this.#rowsOf(space, elsewhere)));
+      (space === this.space ? this.#rows : this.#rowsOf(space, elsewhere)));
     const entitled: Author = {
       ...author,
       mayWrite: rightTo(this.space, inquiry.ask) === 'rw',
@@ -921,7 +935,7 @@ export class SpaceActor {
     let decision = this.#decideAs(update, entitled, now, elsewhere);
     const { missing, failure, reads } = inquiry;
     if (missing !== undefined) return { ...FORBIDDEN, missing: [missing] };
-    if (decision.missing !== undefined) return decision;
+    if (decision.missing !== undefined || decision.isIndexing === true) return decision;
     if (failure !== undefined) {
       const detail = { space: failure.space };
       const { isUnentitled } = decision;
@@ -950,7 +964,7 @@ export class SpaceActor {
   /** The rows of another space. Undefined if the update must wait for them. */
   #rowsOf(space: SpaceId, elsewhere: Elsewhere | undefined): Reader | undefined {
     const actor = this.#config.neighbours?.actorOf(space, elsewhere !== undefined);
-    return actor === undefined ? elsewhere?.rowsOf(space) : actor.#tables;
+    return actor === undefined ? elsewhere?.rowsOf(space) : actor.#rows;
   }
 
   #decideAs(update: Update, author: Author, now: number, elsewhere?: Elsewhere): Decision {
@@ -959,13 +973,12 @@ export class SpaceActor {
       ?? this.#outcomes.earlierOf(update, user);
     const isUnentitled = !mayWrite || this.#isBarred(this.space, author);
     if (outcome !== undefined) return { outcome, effects: NO_EFFECTS, isUnentitled };
-    const { asApp = plainly } = this.#config;
     if (isUnentitled) return FORBIDDEN;
     if (update.name === TRANSACT && hasAll?.(this.space) !== true) return forbiddenIn(this.space);
     if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
-    const decision = asApp(() => this.#run(update, author, now, elsewhere));
+    const decision = this.#run(update, author, now, elsewhere);
     const { parts = [], missing, visited = [] } = decision;
-    if (missing !== undefined) return decision;
+    if (missing !== undefined || decision.isIndexing === true) return decision;
     const isReadOnly = (space: SpaceId): boolean =>
       !mayWriteTo(space, author) || this.#isBarred(space, author);
     const readOnly = parts.find(({ actor }) => isReadOnly(actor.space))?.actor.space ??
@@ -1014,7 +1027,7 @@ export class SpaceActor {
     given: Update, author: Author, now: number, elsewhere?: Elsewhere,
   ): Decision {
     const { user, rightTo, hasAll, refusal: decided } = author;
-    const { app, dev, neighbours } = this.#config;
+    const { app, dev, neighbours, code } = this.#config;
     const guard = elsewhere?.isUnwatched === true ? undefined : this.#config.guard;
     const { formerly } = given;
     // New rows get keys that are calculated from the first id of the update. Ignore that id if it
@@ -1028,33 +1041,39 @@ export class SpaceActor {
     const side = 'server';
     const refusal = decided ??
       refusalByNeeds(update.needs, (id) => this.standingOf(id, update) ?? 'unknown');
-    const others = neighbours && new OtherSpaces({
-      home: this.space,
-      rowsOf: (space) => this.#rowsOf(space, elsewhere),
-      isForbidden: (space) => (isTransact
-        ? hasAll?.(space) !== true
-        : space !== this.space && (rightTo?.(space) ?? 'none') === 'none'),
+    const { space } = this;
+    const { name, id } = given;
+    const context = app.definitions.get(name)?.server && serverContext({
+      space, serverNow: this.atOf(this.#config.date?.() ?? now),
+      isBackend: hasAll?.(space) === true, uptime: this.#config.uptime?.(),
+    }, author.payload);
+    const run = (): Execution => execute(isTransact ? transactApp(app) : app, this.#rows, {
+      update, user, side, dev, refusal, guard, space, serverContext: context,
+      parsed: isTransact ? undefined : guard?.parse(update),
+      others: neighbours && new OtherSpaces({
+        home: space,
+        rowsOf: (other) => this.#rowsOf(other, elsewhere),
+        isForbidden: (other) => (isTransact
+          ? hasAll?.(other) !== true
+          : other !== space && (rightTo?.(other) ?? 'none') === 'none'),
+      }),
     });
-    const parsed = isTransact ? undefined : guard?.parse(update);
-    const invocation = {
-      update, user, side, dev, refusal, others, guard, parsed, space: this.space,
-      serverContext: app.definitions.get(update.name)?.server && serverContext({
-        space: this.space, serverNow: this.atOf(this.#config.date?.() ?? now),
-        isBackend: hasAll?.(this.space) === true, uptime: this.#config.uptime?.(),
-      }, author.payload),
-    } as const;
-    const asked = isTransact ? transactApp(app) : app;
-    const ran = execute(asked, this.#tables, invocation);
+    const call = { what: 'mutation', space, user, name, id: `${id.replica}/${id.seq}` } as const;
+    // A transaction holds spaces of other groups, so it does not wait for an index.
+    const attempt = elsewhere === undefined ? code.attempt(call, run) : code.run(call, run);
+    if (attempt.kind === 'indexing') return { ...FORBIDDEN, isIndexing: true };
+    if (attempt.kind === 'stopped') return rejectedAsStopped(attempt);
+    const ran = attempt.result;
     const { outcome, steps, missing, parts } = ran;
     const decision = { outcome, effects: ran.effects, steps, missing };
     if (parts === undefined) return decision;
     // Any space of a `transact` may have its id, even one that the work does not touch this time.
     const used = [...parts].filter(([, part]) => isTransact || isUsed(part));
     const visited: VisitedPart[] = [];
-    for (const [space, { effects }] of used) {
-      const actor = neighbours?.actorOf(space, elsewhere !== undefined);
+    for (const [other, { effects }] of used) {
+      const actor = neighbours?.actorOf(other, elsewhere !== undefined);
       if (actor === undefined) continue;
-      const visit = this.#visitTo(space, given);
+      const visit = this.#visitTo(other, given);
       visited.push({ actor, visit, effects: actor.partEffects(effects, visit, now) });
     }
     const written = visited.filter(({ effects }) => effects.length > 0);
@@ -1062,7 +1081,7 @@ export class SpaceActor {
     const here = visited.map(({ actor }) => actor.space);
     return {
       ...decision, parts: written, visited, here,
-      elsewhere: new Map(used.filter(([space]) => !here.includes(space))),
+      elsewhere: new Map(used.filter(([other]) => !here.includes(other))),
     };
   }
 
@@ -1223,6 +1242,9 @@ function rejectedBy({ space, why }: Rejection): Decision {
 
 const rejected = (why: { readonly code: string; readonly detail?: object }): Decision =>
   ({ outcome: { kind: 'rejected', ...why }, effects: NO_EFFECTS });
+
+const rejectedAsStopped = (stopped: Stopped): Decision =>
+  rejected({ code: 'limit-exceeded', detail: { message: `The mutation ${wasStopped(stopped)}` } });
 
 const TOO_LARGE = new Error('too large');
 

@@ -133,6 +133,15 @@ export class Guard {
     }
   }
 
+  /** Puts the global functions back after a server has stopped a mutation, without its `finally`. */
+  reset(): void {
+    if (this.#mutation === undefined) return;
+    for (const watch of this.#watches) watch.stop();
+    this.#mutation = undefined;
+    this.#untold = [];
+    delete ear[MARK];
+  }
+
   /**
    * Runs the mutation as `watch` does. Also reports rejections that were not returned, and rows
    * that their schema would change again.

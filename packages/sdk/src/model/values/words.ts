@@ -89,8 +89,18 @@ const folded = (text: string): string => text.replace(/[A-Z]+|[\u0080-\uffff]/g,
 const split = (text: string): string[] =>
   (text.match(WORD) ?? []).map((word) => word.slice(0, modelLimits.wordCharsMax));
 
+/** By char code. Normalizing a char takes ten times as long as looking it up. */
+const FOLDS = new Map<number, string>();
+
 function fold(chars: string): string {
-  if (chars < '\u0080') return chars.toLowerCase();
+  const code = chars.charCodeAt(0);
+  if (code < 0x80) return chars.toLowerCase();
+  let plain = FOLDS.get(code);
+  if (plain === undefined) FOLDS.set(code, plain = foldChar(chars));
+  return plain;
+}
+
+function foldChar(chars: string): string {
   if (!FOLDED.test(chars)) return chars.normalize('NFD').replace(IGNORED, '');
   const bare = chars.normalize('NFKD').replace(IGNORED, '');
   // The way through upper case turns ß into ss, and the final sigma into the ordinary one.

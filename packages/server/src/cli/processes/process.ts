@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { Order } from '../../cluster/order.js';
+import { watchdog } from '../../drivers/app-guard/watchdog.js';
 import { systemClock } from '../../drivers/process/host-clock.js';
 import { createLogger, logWritten, type Logger } from '../../drivers/process/log.js';
 import { createNode, type NodeServer } from '../../host/create-server.js';
@@ -24,7 +25,8 @@ const LAST_LINES_MS = 1_000;
 process.on('disconnect', () => process.exit(1));
 // A terminal or a supervisor may send its signals to all processes. Only the main process decides
 // what they mean.
-for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, () => undefined);
+for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
+watchdog.onSigint(() => undefined);
 process.once('message', (message: ToProcess) => {
   if (message.kind === 'begin') void run(message.task);
 });

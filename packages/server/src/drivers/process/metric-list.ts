@@ -134,6 +134,8 @@ const COMMITS = {
   updates_refused_total: counter('Updates that were refused, because of a missing right or a wrong form'),
   entries_committed_total: counter(
     'Commits on disk, rejections included. In the built-in cluster, each node with a copy counts them'),
+  rejections_total: counter('The same as `entries_rejected_total`, by the code of the rejection', 'code'),
+  app_code_stops_total: counter('Runs of the app\'s code that were stopped, because they took too much time or memory'),
   entries_rejected_total: counter('Commits whose outcome is a rejection. Only the leader counts them'),
   commit_seconds: histogram("Time from the arrival of a batch's first update until the batch is on disk", SECONDS),
   slot_entries: histogram('Commits in one batch. Only the leader counts them, so the sum has each commit once', ENTRIES),

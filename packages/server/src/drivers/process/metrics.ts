@@ -11,6 +11,7 @@ export interface Meter {
   count(counter: NodeCounter, by: number): void;
   observe(histogram: NodeHistogram, value: number): void;
   linkClosed(code: string): void;
+  rejected?(code: string): void;
 }
 
 export interface MetricsParts {
@@ -45,6 +46,10 @@ const OF_GROUPS: Readonly<Record<NodeHistogram, readonly [HistogramName, number]
  * becomes a label, so that clients cannot create endless new ones.
  */
 const CODE = /^[a-z0-9-]{1,64}$/;
+
+/** The app chooses the codes of its rejections, and may put a user's text into them. */
+const REJECTION_CODES_MAX = 200;
+const OWN_CODES = ['mutation-failed', 'mutation-unknown', 'args-invalid', 'limit-exceeded'];
 
 /**
  * Everybody may request the metrics, and it costs more to write the text than to request it. So for
@@ -82,8 +87,15 @@ export function createMetrics({ engine, version, figures }: MetricsParts): Metri
 
   const add: Metrics['add'] = (name, by = 1, labels = {}) => counters.get(name)?.inc(labels, by);
   const record: Metrics['record'] = (name, value) => histograms.get(name)?.observe(value);
+  // A series must exist before its first event, or `increase` misses that event.
+  const codes = new Set(OWN_CODES);
+  for (const code of codes) add('rejections_total', 0, { code });
   return {
     add, record,
+    rejected: (code) => {
+      if (CODE.test(code) && codes.size < REJECTION_CODES_MAX) codes.add(code);
+      add('rejections_total', 1, { code: codes.has(code) ? code : 'other' });
+    },
     count: (counter, by) => add(`${counter}_total`, by),
     observe: (histogram, value) => {
       const [name, units] = OF_GROUPS[histogram];

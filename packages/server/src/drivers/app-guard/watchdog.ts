@@ -1,0 +1,166 @@
+/**
+ * Stops code of the app that runs for too long or takes too much memory. A thread watches a counter,
+ * and sends SIGINT to its own process. That ends a script which runs with `breakOnSigint`, and every
+ * function that the script has called. A call costs two microseconds this way.
+ *
+ * It needs the signal for itself. So on Windows, and in a program that listens for SIGINT, each call
+ * gets a timer instead (docs/internals/app-code.md).
+ */
+import { Script } from 'node:vm';
+import { isMainThread, Worker } from 'node:worker_threads';
+import type { Ran, Stopped } from '../../space/app-code.js';
+import { processBytes } from '../process/process-memory.js';
+import { withTimer } from './timer-guard.js';
+import { CELL, WATCHDOG_THREAD, type ThreadData } from './watchdog-thread.js';
+
+const TEXT_BYTES = 16 * 1024;
+const GROWTH_BYTES_MAX = 256 * 1024 * 1024;
+const BY_SIGNAL = { breakOnSigint: true, displayErrors: false };
+/** A script reaches only global names. A process may have two copies of this module. */
+const JOB = `oxbowJob${Math.random().toString(36).slice(2)}`;
+const CALL = new Script(`${JOB}()`);
+
+/** `isNoted`: the thread has added the call to the file. */
+export type Watched<T> = Ran<T> & { readonly isNoted?: boolean };
+
+class Watchdog {
+  readonly #cells = new Int32Array(new SharedArrayBuffer(4 * Object.keys(CELL).length));
+  readonly #text = Buffer.from(new SharedArrayBuffer(TEXT_BYTES));
+  readonly #listeners: (() => void)[] = [];
+  #started: Promise<void> | undefined;
+  #hasSignal = false;
+  #count = 0;
+  #job: (() => void) | undefined;
+
+  /** Use this in place of `process.on('SIGINT')`, before `start`. */
+  onSigint(listener: () => void): void {
+    if (canSignal()) this.#listeners.push(listener);
+    else process.on('SIGINT', listener);
+    Atomics.store(this.#cells, CELL.isHeard, 1);
+    // Until the thread receives the signal, the process does.
+    if (this.#listeners.length === 1) process.on('SIGINT', this.#tell);
+  }
+
+  readonly #tell = (): void => this.#listeners.forEach((listener) => listener());
+
+  /** Starts the thread once for the process. If it fails, calls still have their timers. */
+  start(): Promise<void> {
+    return this.#started ??= new Promise((resolve, reject) => {
+      const isFree = (): boolean => process.listeners('SIGINT').every((one) => one === this.#tell);
+      const takesSignal = canSignal() && isFree();
+      if (takesSignal) process.off('SIGINT', this.#tell);
+      const workerData: ThreadData = {
+        cells: this.#cells, text: this.#text, takesSignal,
+        growthBytesMax: Math.min(GROWTH_BYTES_MAX, processBytes() / 4),
+      };
+      this.#hasSignal = takesSignal;
+      process.on('newListener', (event) => {
+        if (event !== 'SIGINT') return;
+        this.#hasSignal = false;
+        Atomics.store(this.#cells, CELL.isHeard, 1);
+        // The new listener takes the signal from the thread.
+        if (takesSignal) queueMicrotask(() => this.#listen());
+      });
+      Object.defineProperty(globalThis, JOB, { value: () => this.#job?.() });
+      const worker = new Worker(WATCHDOG_THREAD, {
+        eval: true, execArgv: [], workerData, resourceLimits: { maxYoungGenerationSizeMb: 1 },
+      });
+      worker.on('error', (error) => {
+        this.#hasSignal = false;
+        this.#listen();
+        reject(error);
+      });
+      worker.on('message', (message: 'ready' | 'signal') => {
+        worker.unref();
+        if (message === 'ready') resolve();
+        else this.#passOn();
+      });
+    });
+  }
+
+  #listen(): void {
+    const isMissing = this.#listeners.length > 0 && !process.listeners('SIGINT').includes(this.#tell);
+    if (isMissing) process.on('SIGINT', this.#tell);
+  }
+
+  /** The thread has got a real SIGINT, and Node has put its default handler back. */
+  #passOn(): void {
+    this.#hasSignal = false;
+    const listeners = process.rawListeners('SIGINT');
+    process.removeAllListeners('SIGINT');
+    // reason: `rawListeners` forgets the type that `on` has checked.
+    for (const listener of listeners) process.on('SIGINT', listener as () => void);
+    this.#listen();
+    if (!process.emit('SIGINT', 'SIGINT')) process.kill(process.pid, 'SIGINT');
+  }
+
+  /** `text`: see `ThreadData.text`. Errors: those of `run`. */
+  run<T>(text: string, limitMs: number, run: () => T): Watched<T> {
+    const cells = this.#cells;
+    cells[CELL.bytes] = this.#text.write(text);
+    const bySignal = this.#hasSignal ? this.#bySignal(limitMs, run) : undefined;
+    if (bySignal !== undefined) return bySignal;
+    cells[CELL.isBySignal] = 0;
+    // The timer comes first, unless it cannot stop the code.
+    cells[CELL.limitMs] = 2 * limitMs;
+    let isNoted = false;
+    const ran = withTimer(limitMs, run, {
+      begin: () => this.#begin(),
+      end: () => void (isNoted = this.#end() !== undefined || isNoted),
+    });
+    return { ...ran, isNoted };
+  }
+
+  /** Undefined: a real SIGINT has ended the call. */
+  #bySignal<T>(limitMs: number, run: () => T): Watched<T> | undefined {
+    const cells = this.#cells;
+    cells[CELL.isBySignal] = 1;
+    cells[CELL.limitMs] = limitMs;
+    let ran: Ran<T> | undefined;
+    this.#job = () => {
+      this.#begin();
+      try {
+        ran = { kind: 'done', result: run() };
+      } finally {
+        // If the signal is on its way, wait for it here. Later it would count as a real one.
+        if (!this.#hasEndedInTime()) Atomics.wait(cells, CELL.sleep, 0);
+      }
+    };
+    try {
+      CALL.runInThisContext(BY_SIGNAL);
+      return ran;
+    } catch (error) {
+      const { code }: { readonly code?: unknown } = Object(error);
+      if (code !== 'ERR_SCRIPT_EXECUTION_INTERRUPTED') throw error;
+      const why = this.#end();
+      if (why !== undefined) return { ...ran ?? { kind: 'stopped', why }, isNoted: true };
+      this.#hasSignal = false;
+      process.kill(process.pid, 'SIGINT');
+      return ran;
+    } finally {
+      this.#job = undefined;
+    }
+  }
+
+  #begin(): void {
+    this.#count = (this.#count + 2) % 2 ** 30;
+    Atomics.store(this.#cells, CELL.call, this.#count + 1);
+  }
+
+  #hasEndedInTime(): boolean {
+    return Atomics.compareExchange(this.#cells, CELL.call, this.#count + 1, this.#count) !== -1;
+  }
+
+  /** Returns why the thread wanted to stop the call, if it did. */
+  #end(): Stopped['why'] | undefined {
+    if (this.#hasEndedInTime()) return undefined;
+    const cells = this.#cells;
+    Atomics.wait(cells, CELL.why, 0);
+    Atomics.store(cells, CELL.call, this.#count);
+    return Atomics.exchange(cells, CELL.why, 0) === 2 ? 'memory' : 'time';
+  }
+}
+
+const canSignal = (): boolean => isMainThread && process.platform !== 'win32';
+
+export const watchdog = new Watchdog();

@@ -1,0 +1,39 @@
+/**
+ * Logs the updates that were rejected because of a mistake in the app, so that a bad release is
+ * seen. Thousands of devices may make the same mistake, so the number of lines is bounded.
+ */
+import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+
+const MISTAKES: ReadonlySet<string> =
+  new Set(['mutation-failed', 'mutation-unknown', 'args-invalid', 'limit-exceeded']);
+/** In each period, a mutation gets one line for each code. */
+const PERIOD_MS = 60_000;
+const LINES_MAX = 30;
+
+export class FailureLog {
+  readonly #logged = new Set<string>();
+  #sinceMs = -Infinity;
+  #unlogged = 0;
+
+  /** Returns the fields of a line, if the commit should get one. */
+  lineOf(
+    space: SpaceId, { outcome, user, body }: CommitEntry, now: number,
+  ): Readonly<Record<string, unknown>> | undefined {
+    if (outcome.kind !== 'rejected' || !MISTAKES.has(outcome.code)) return undefined;
+    if (Math.abs(now - this.#sinceMs) >= PERIOD_MS) {
+      this.#sinceMs = now;
+      this.#logged.clear();
+    }
+    const { code, detail } = outcome;
+    const kind = `${code} ${body?.name}`;
+    if (this.#logged.has(kind) || this.#logged.size >= LINES_MAX) {
+      this.#unlogged += 1;
+      return undefined;
+    }
+    this.#logged.add(kind);
+    const unlogged = this.#unlogged;
+    this.#unlogged = 0;
+    const { message: reason }: { readonly message?: unknown } = Object(detail);
+    return { code, mutation: body?.name, version: body?.version, user, space, reason, unlogged };
+  }
+}
