@@ -30,21 +30,17 @@ if (!existsSync(peers)) {
   spawnSync(process.execPath, ['packages/server/bin/oxbow.js', 'peers-key', peers], { cwd: root });
 }
 console.error('Starting the server …');
-children.push(
-  run('server', [
-    'packages/server/bin/oxbow.js', 'serve', '--app', 'packages/examples/calendar/dist-app/app.js',
-    '--data', data, '--port', syncPort, '--dev-auth', '--peers', peers, '--log-level', 'warn',
-  ]),
-  run('page', ['packages/examples/calendar/serve.mjs', '--port', pagePort, '--quiet']),
-);
+children.push(run('server', [
+  'packages/examples/calendar/serve-all.mjs', '--data', data, '--peers', peers,
+  '--port', pagePort, '--sync-port', syncPort,
+]));
 await answers(`http://127.0.0.1:${syncPort}/readyz`);
 await answers(`http://127.0.0.1:${pagePort}/`);
 if (!stopping) {
-  const query = syncPort === '8787' ? '' : `?server=ws://localhost:${syncPort}/sync`;
   console.log(`
-  Open the demo:   http://localhost:${pagePort}/demo.html${query}
+  Open the demo:   http://localhost:${pagePort}/demo.html
 
-  Plain calendar:  http://localhost:${pagePort}/${query}
+  Plain calendar:  http://localhost:${pagePort}/
   Sync server:     ws://localhost:${syncPort}/sync
   Data:            ${data}   (Ctrl-C stops, npm start goes on from there)
 `);

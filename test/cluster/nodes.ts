@@ -193,10 +193,10 @@ export class Nodes {
   }
 
   /**
-   * Starts the node. `program` can replace the program `oxbow` and the app that the cluster was
-   * started with.
+   * Starts the node. `program` can replace the program `oxbow`, the app and the flags that the
+   * cluster was started with.
    */
-  spawn(node: number, program: Partial<Pick<NodesOptions, 'app' | 'command'>> = {}): void {
+  spawn(node: number, program: Partial<Pick<NodesOptions, 'app' | 'command' | 'flags'>> = {}): void {
     const {
       app, command: oxbow = 'packages/server/bin/oxbow.js', execArgv = [], logLevel = 'warn', flags = [],
       auth = ['--dev-auth'], isAlone = false, engine, env, hosts,

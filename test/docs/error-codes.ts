@@ -698,6 +698,14 @@ export const errors: readonly CodeGroup[] = [
         'The client runs a newer version of the app than the server.',
         'Update the server first. Clients try again by themselves.',
       ],
+      'migration-waits': [
+        'The space must be migrated, and a node with an older app still runs. Updates wait.',
+        'Finish [the update](upgrades.md#several-nodes), or go back.',
+      ],
+      'migration-stopped': [
+        'A `migrate` step does not end, so the server has stopped it. The space stays closed, and updates wait.',
+        'Deploy a corrected app. The log event `app-code-stopped` names the table.',
+      ],
       'app-older': [
         'The rows of the space belong to a newer version of the app than the server runs. This happens during a rolling update.',
         'Update the server. Clients try again by themselves.',
@@ -935,8 +943,8 @@ export const errors: readonly CodeGroup[] = [
         "Look at the database's log, and run `oxbow engine check`.",
       ],
       'database-away': [
-        'The database cannot be reached, has closed the connection, or has not answered for 10 s.',
-        'Start the database, or mend the network.',
+        'The database cannot be reached, has closed the connection, or has not answered for 10 s. Or a connection has reached a second primary.',
+        'Start the database, or mend the network. Stop an old primary.',
       ],
       'database-standby': [
         'The database is a standby or read-only.',
@@ -947,7 +955,7 @@ export const errors: readonly CodeGroup[] = [
         'Give it more space.',
       ],
       'database-connections': [
-        'The database allows no more connections. Each node needs up to 4.',
+        'The database allows no more connections. Each node needs up to 4, and one for files.',
         'Raise `max_connections` or the limit of the user, or use PgBouncer.',
       ],
       'database-busy': [
@@ -1119,20 +1127,20 @@ export const errors: readonly CodeGroup[] = [
         'Wait until the file is `stored`. A device that has it uploads it when it is online.',
       ],
       'files-quota-used': [
-        '507: the space has as many files, or as many bytes in files, as [the limits](files-server.md#limits) allow.',
-        'Raise `--files-quota` or `--files-per-space`. Files that no row names count until they are deleted.',
+        '507: the space has as many files, or as many bytes in files, as [the limits](files-server.md#limits) allow. Or the user has uploaded as much lately.',
+        'Raise `--files-quota`, `--files-per-space` or `--user-files-mb`, or add room. Files that no row names count until they are deleted.',
       ],
       'files-disk-full': [
-        '507: the server keeps the rest of its disk for the log. Updates go on.',
-        'Free some room, or use a larger disk. Uploads then go on by themselves.',
+        '507: the server keeps the rest of its disk for the log, or the files in the database have used their room. Updates go on.',
+        'Free some room, use a larger disk, or raise `--files-in-database`. Uploads then go on by themselves.',
       ],
       'files-unavailable': [
         '503: the server cannot reach its store of files or enough copies, or may not change its S3 store. Updates go on. A device also gives this code if it cannot reach the server.',
         'Run `oxbow cluster doctor`, or look for `files-failed` in the log. Devices try again by themselves.',
       ],
       'files-off': [
-        '501: the app has no `files`, or the server has no store or no secret for them. The server logs the latter two at its start. A group without a server takes no files.',
-        'Add `files: {}` to the app. Give the server a store, and [a secret](files-server.md#who-gets-a-file).',
+        '501: the app has no `files`, or the server has no secret for them. The server logs the latter at its start. A group without a server takes no files.',
+        'Add `files: {}` to the app. Give the server [a secret](files-server.md#who-gets-a-file).',
       ],
       'ticket-ended': [
         '401: the ticket with which the URL was signed has ended, or the space was deleted since.',
@@ -1384,6 +1392,14 @@ export const errors: readonly CodeGroup[] = [
         'The processor of a node is overloaded.',
         'Give the machine less other work, or more cores.',
       ],
+      'app-versions-differ': [
+        'The nodes run different versions of the app. Migrations and updates over several spaces may wait.',
+        'Finish [the update](upgrades.md#several-nodes), or go back.',
+      ],
+      'data-set-back': [
+        'A client has more commits than the server, so the data was set back, as by an older disk image. Such clients wait.',
+        'Begin a new history: `oxbow engine new-history` on a database, otherwise a backup and a restore.',
+      ],
       'versions-differ': [
         'The nodes run different builds. This is normal during a rolling update.',
         'Finish the update.',
@@ -1411,6 +1427,30 @@ export const errors: readonly CodeGroup[] = [
       'database-slow': [
         'Batches take long in the database, and every commit waits for one.',
         'Look at the load of the database, and run the nodes near it.',
+      ],
+      'database-blocked': [
+        'The nodes wait for a lock of another session, which the message names.',
+        'End that session.',
+      ],
+      'spaces-locked': [
+        'Another session has locked rows of these spaces, or a trigger waits. They are closed, and other spaces go on.',
+        'End that session.',
+      ],
+      'database-old-transaction': [
+        'An old open transaction keeps `vacuum` from cleaning up, so commits get slower.',
+        'End that session. Send long queries to a standby.',
+      ],
+      'database-standby-missing': [
+        'Commits wait for a synchronous standby that does not answer.',
+        'Start it, or change `synchronous_standby_names`.',
+      ],
+      'files-nearly-full': [
+        'The files in the database take over four fifths of their room.',
+        'Raise `--files-in-database`, or move the files [to S3](files-server.md#backups).',
+      ],
+      'files-folder-of-one-node': [
+        'This node keeps files in a folder, and other nodes run. Each may find only the files that it has taken.',
+        'Keep files in the database or in S3.',
       ],
       'database-not-synchronous': [
         'The nodes have `--engine-synchronous`, but commits do not wait for a standby.',
@@ -1652,8 +1692,8 @@ export const rejections: CodeGroup = {
       'Write it again if it is still wanted.',
     ],
     'limit-exceeded': [
-      'The mutation did more work than [the limits](app.md#limits) allow.',
-      'Split the work over several updates.',
+      'The mutation did more work than [the limits](app.md#limits) allow, or the server had to stop its code.',
+      'Split the work over several updates. Look for an endless loop.',
     ],
     'space-full': [
       'The update would make the space larger than the server allows.',

@@ -93,12 +93,14 @@ test('the processes of a server are nodes that share the partitions, and link wi
 test('the printed views, the grants, the query and the outbox of the docs work', async () => {
   const { out } = await oxbow('engine', 'views', '--app', file('app.mjs'));
   await postgres.admin('create role analyst');
-  for (const sql of [out, printed('grant usage'), printed('create table public.outbox')]) await query(postgres.url, sql);
+  for (const sql of [out, printed('grant usage')]) await query(postgres.url, sql);
+  // The administrator owns the outbox, and the role of the nodes has no right on it.
+  await postgres.admin(printed('create table public.outbox'), postgres.url);
   await book('team', '1');
   expect(await oxbow('engine', 'views', '--app', file('app.mjs'), ...engine, '--apply', '--drop-first')).toMatchObject({ code: 0 });
   expect(await postgres.admin(`set role analyst; ${printed('select space')}`, postgres.url))
     .toEqual([{ space: 'team', room: 'blue', count: '1' }]);
-  expect(await query(postgres.url, 'select space, value from outbox')).toEqual([{ space: 'team', value: '["1",{"id":"1","room":"blue"}]' }]);
+  expect(await postgres.admin('select space, value from outbox', postgres.url)).toEqual([{ space: 'team', value: '["1",{"id":"1","room":"blue"}]' }]);
 });
 
 test('deleting a space empties its view, and says what Oxbow cannot scrub', async () => {

@@ -19,6 +19,8 @@
  * the right `w`. --rights 2: also, rights end. --erasure 1: spaces are deleted. --files 1: people
  * carry files of unsynced updates. --closing 1: clients close spaces and open them again.
  * --members 1: rights come from rows. Clients also forget spaces, and keep queries across them.
+ * --world app-code: servers stop mutations, and build indexes in parts. --world guest: the same on
+ * a database in which other programs lock rows and fill the disk.
  * --combined 1: the seed draws which features are on together (combined.ts).
  * --regrouping 1: groups are split and merged, and nodes are killed at each step (regrouping.ts).
  * --backends 1: backends play their roles (backends/). The seed draws the engine, unless

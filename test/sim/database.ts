@@ -48,6 +48,9 @@ export interface DatabaseSwarm {
    * Probability that a node is frozen while it loads a space, or that an old `trim` arrives then.
    */
   readonly hitsLoads: number;
+  /** How often another program locks the rows of a space, and how often the disk is full. */
+  readonly lockEveryMs?: number;
+  readonly fullEveryMs?: number;
 }
 
 /** What servers/database-outage.ts can cause. */

@@ -100,6 +100,10 @@ type SceneFaults =
   };
 
 export interface Swarm {
+  /** Probability that a server stops the code of a mutation, before or after it has run. */
+  readonly stopsCode?: number;
+  /** See `NodeLimits.indexUnitsPerTurn`. */
+  readonly indexUnits?: number;
   readonly spaces: readonly string[];
   readonly rooms: readonly string[];
   readonly money: Money;

@@ -2,6 +2,9 @@
 import { HEALING } from './healing.js';
 import type { Scene } from './swarm.js';
 
+/** Servers stop mutations, and build each index row by row. */
+const APP_CODE = { stopsCode: 0.03, indexUnits: 1 };
+
 export const WORLDS: Readonly<Record<string, Scene>> = {
   main: {},
   node: { servers: 1, browsers: 0 },
@@ -14,6 +17,8 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   clocks: { servers: 3, browsers: 0, partitions: 2, clocks: 1 },
   past: { servers: 3, browsers: 0, partitions: 2, clocks: 1, history: 1 },
   postgres: { postgres: 1 },
+  'app-code': { faults: APP_CODE },
+  guest: { postgres: 1, faults: { ...APP_CODE, database: { lockEveryMs: 3_000, fullEveryMs: 5_000 } } },
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },
   presence: { presence: 1 },

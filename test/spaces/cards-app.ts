@@ -61,6 +61,8 @@ export const app = defineApp({
         for (const name of [space, ...copies]) tx.in(name).card.put({ id, title: `${tx.now}` });
       },
     }),
+    /** Adds a card. On the server it also does what its title names (cards-server.ts). */
+    misbehave: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
     /** Adds a card, and a job with its title. */
     order: mutation({
       args: unchecked<Card & { queue: string }>(),

@@ -2,7 +2,26 @@
 import { reject, withServerRules } from '@oxbow/sdk/model';
 import { app } from './cards-app.js';
 
+const MISTAKES: Readonly<Record<string, () => unknown>> = {
+  loop() {
+    for (;;) {
+      try {
+        for (;;);
+      } catch {
+        // An error must not be the way in which the server stops this.
+      }
+    }
+  },
+  allocation() {
+    for (const kept = []; ;) kept.push(new Array(1_000).fill(kept.length));
+  },
+  regexp: () => /^(a+)+$/.test(`${'a'.repeat(60)}!`),
+  builtin: () => Array.prototype.includes.call({ length: Number.MAX_SAFE_INTEGER }, 1),
+  error: () => JSON.parse('{') as unknown,
+};
+
 export default withServerRules(app, {
+  misbehave: { after: (_tx, { title }) => void MISTAKES[title]?.() },
   approve: {
     authorize: (_tx, _args, { claims }) => claims?.['role'] === 'manager' || reject('no-manager'),
     after: (tx, { id }, { space, serverNow }) =>

@@ -25,13 +25,16 @@ import { presence } from './topics/presence.js';
 import { quotas } from './topics/quotas.js';
 import { reauthorize } from './topics/reauthorize.js';
 import { reports } from './topics/reports.js';
+import { rewind } from './topics/rewind.js';
 import { rules } from './topics/rules.js';
+import { runaway } from './topics/runaway.js';
 import { transactions } from './topics/transactions.js';
 import type { Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
-  import: importing, presence, jobs, changeFeed, reports, files: filesInRows, keep, damage, backups,
+  import: importing, presence, jobs, changeFeed, reports, files: filesInRows, rewind, runaway, keep,
+  damage, backups,
 };
 /** These restart their nodes so often that they take as long as all others together. */
 const ONLY_AT_LENGTH: readonly unknown[] = [erasure, damage, backups];

@@ -20,20 +20,18 @@ export default defineConfig(({ command, mode, isSsrBuild }) => ({
     command === 'serve' && mode !== 'test' && backend(),
   ],
   build: { outDir: 'dist/page', copyPublicDir: !isSsrBuild, chunkSizeWarningLimit: 1000 },
-  server: {
-    // Vite serves every file of this folder unless it is denied. The first four are its defaults.
-    fs: { deny: ['.env', '.env.*', '*.{crt,pem}', '**/.git/**', '**/.data/**'] },
-    watch: { ignored: ['**/.data/**'] },
-  },
 }));
 
 /** Sync and sign-in for `npm run dev`. In production, server/main.ts serves them. */
 function backend(): PluginOption {
   const accounts = new Accounts('.data');
+  const DATA = ['**/.data/**'];
   return [
     oxbow({ app: './src/app.ts', data: '.data/sync', auth: { secret: accounts.secret } }),
     {
       name: 'sign-in',
+      // Vite serves every file that is not denied. This adds to the list that oxbow() has begun.
+      config: () => ({ server: { fs: { deny: DATA }, watch: { ignored: DATA } } }),
       configureServer(vite) {
         vite.middlewares.use(signInRoutes(accounts));
         const { printUrls } = vite;

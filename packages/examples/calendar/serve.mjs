@@ -102,11 +102,15 @@ async function serve({ root, servers }, request, response) {
 
 /**
  * Resolves with the server when it listens. With `port` 0 it listens on any free port. `servers`
- * are the URLs of the sync servers that the page connects to.
+ * are the URLs of the sync servers that the page connects to. `sync`: one to mount here.
  */
-export function servePage({ root, port, host, servers = [] }) {
+export function servePage({ root, port, host, servers = [], sync }) {
   const server = createServer((request, response) => {
+    if (sync?.handleRequest(request, response)) return;
     serve({ root, servers }, request, response).catch(() => answer(response, 500, 'Failed.'));
+  });
+  server.on('upgrade', (request, socket, head) => {
+    if (!sync?.handleUpgrade(request, socket, head)) socket.destroy();
   });
   return new Promise((listening, reject) => {
     server.once('error', reject);

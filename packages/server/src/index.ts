@@ -13,3 +13,4 @@ export type { Logger, LoggerOptions } from './drivers/process/log.js';
 export type { Claims } from './clients/outputs.js';
 export type { NodeLimits } from './clients/limits.js';
 export { OxbowError } from '@oxbow/sdk/protocol';
+export type { Secret, Secrets } from './host/secrets.js';

@@ -13,6 +13,7 @@ import { FEED_BUGS } from './feed.js';
 import { FILE_BUGS } from './files.js';
 import { KEEP_BUGS } from './keep.js';
 import { HEALING_BUGS } from './healing.js';
+import { HOSTING_BUGS } from './hosting.js';
 import { MEMBER_BUGS } from './members.js';
 import { NEARBY_BUGS, SNAPSHOT_BUGS } from './nearby.js';
 import { ONE_SERVER_BUGS } from './one-server.js';
@@ -36,7 +37,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...SNAPSHOT_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS,
-  ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS,
+  ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS,
 ];
 
 /**

@@ -204,7 +204,7 @@ const bugs: readonly ListedBug[] = [
     name: 'rows-lifted-twice',
     what: 'a new leader migrates rows again that were migrated before',
     file: `${server}/space/lift.ts`,
-    find: 'if (formAt(form, name, key) === to) continue;',
+    find: '.filter(([key]) => formAt(form, name, key) !== to)',
     put: '',
   },
   {

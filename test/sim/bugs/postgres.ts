@@ -52,10 +52,11 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
       name: 'unknown-result-settled-by-reading',
       what: 'a node reads its fence to learn whether a failed batch is committed',
       file: `${engine}/batches.ts`,
-      find: 'database.write(guard, batch, done);',
+      find: 'database.write(guard, batch, done)',
       put: `database.write(guard, batch, (answer) => answer.kind !== 'passing' ? done(answer)
         : calls.persist((read) => database.settle(term, read), (count) =>
-          count === guard.batch ? this.#forget(flight) : this.#settle(flight, guard)));`,
+          count !== guard.batch ? this.#settle(flight, guard)
+            : (this.#forget(flight), this.#isWriting = false, this.#maybeBegin())))`,
     },
     {
       name: 'new-commits-in-a-repeated-batch',
@@ -114,7 +115,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     name: 'load-without-its-barrier',
     what: 'a node uses what it has loaded without proving that it still owns the space',
     file: `${engine}/database-store.ts`,
-    find: '(finish) => this.#parts.afterWrite(() => {',
+    find: '(finish) => afterProof(() => {',
     put: '(finish) => ((then) => then())(() => {',
   }]),
   ...inOnly({

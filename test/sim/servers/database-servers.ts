@@ -95,6 +95,8 @@ export class DatabaseServers implements Part {
     turmoil.every(swarm.crashEveryMs, () => this.#traced('crashes', () => this.#database.crash(random.exponential(300))));
     turmoil.every(swarm.outageEveryMs, () => this.#traced('is away', () => this.#database.outage(random.pick([2_000, 7_000, 30_000]))));
     turmoil.every(swarm.failoverEveryMs, () => this.#traced('fails over', () => this.#failOver(0)));
+    turmoil.every(swarm.lockEveryMs ?? 0, () => this.#lock(this.#anySpace()));
+    turmoil.every(swarm.fullEveryMs ?? 0, () => this.#traced('is full', () => this.#fill()));
     if (restore !== undefined) this.#planLoss(restore);
   }
 
@@ -102,6 +104,8 @@ export class DatabaseServers implements Part {
     const { world, swarm: { app, servers } } = this.#setting;
     this.#turmoil.end();
     this.#database.faults = NO_FAULTS;
+    this.#database.lockedSpaces.clear();
+    this.#database.isFull = false;
     this.#links.faults = QUIET_NODE_NETWORK;
     this.#links.healAll();
     // Clients know only the addresses of the first nodes.
@@ -172,6 +176,17 @@ export class DatabaseServers implements Part {
     const { partitions, together } = this.#swarm;
     const term = this.#database.tables.look().owners[matcherOf(together)(space) ? 0 : partitionOf(space, partitions)];
     return term === undefined ? undefined : this.#nodes.find((node) => node.term === term);
+  }
+
+  #lock(space: SpaceId): void {
+    const { lockedSpaces } = this.#database;
+    this.#traced(`locks ${space}`, () => lockedSpaces.add(space));
+    this.#turmoil.later(2_000, () => lockedSpaces.delete(space));
+  }
+
+  #fill(): void {
+    this.#database.isFull = true;
+    this.#turmoil.later(2_000, () => (this.#database.isFull = false));
   }
 
   // Faults of nodes.

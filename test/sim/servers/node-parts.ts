@@ -1,15 +1,18 @@
 /**
  * What a simulated server needs on any engine: its app, tokens, limits and log, and its clients.
  */
+import { TRANSACT } from '@oxbow/sdk/model';
 import { nodeLimits } from '../../../packages/server/src/clients/limits.js';
 import type { ServingEngine } from '../../../packages/server/src/engine/engine.js';
 import type { Node, NodeParts } from '../../../packages/server/src/host/node.js';
+import type { AsApp } from '../../../packages/server/src/space/app-code.js';
 import { Violation } from '../checks/checkers.js';
 import { appOf, type Version } from '../clients/app.js';
 import type { Setting } from '../setting.js';
 import { keptCharsMaxOf, payloadBytesMaxOf, TRUSTED_PPM, type Swarm } from '../swarm.js';
 import { userNamed } from '../world/network.js';
-import type { Process } from '../world/world.js';
+import type { Random } from '../world/random.js';
+import type { Process, World } from '../world/world.js';
 
 /** A server that is paused notices later that a token has expired. */
 const TOKEN_LATE_MS = 15_000;
@@ -31,9 +34,21 @@ const YEARS_MS = 1e13;
 const haveRightDates = ({ database, servers: { hasClocks, driftPpm, wallJumpEveryMs } }: Swarm): boolean =>
   database === undefined && !hasClocks && driftPpm <= TRUSTED_PPM && wallJumpEveryMs === 0;
 
+/**
+ * As the real guard, this may run the code twice, and may stop it when it has already read rows.
+ */
+const stopping = (world: World, { stopsCode = 0, turmoilMs }: Swarm, random: Random): AsApp =>
+  (call, _limitMs, run) => {
+    if (random.chance(0.5)) run();
+    // The backends of the simulation expect all their work to be done.
+    const mayStop = call.what === 'mutation' && call.name !== TRANSACT;
+    const isStopped = mayStop && world.now < turmoilMs && random.chance(stopsCode);
+    return isStopped ? { kind: 'stopped', why: 'time' } : { kind: 'done', result: run() };
+  };
+
 /** `logged` gets each event of the node's log, after it was traced. */
 export function nodePartsOf(
-  { world, swarm, rights, certifier, files, keepOf }: Setting, process: Process, version: Version,
+  { world, swarm, seeds, rights, certifier, files, keepOf }: Setting, process: Process, version: Version,
   logged: (event: string, fields: Readonly<Record<string, unknown>>) => void,
 ): NodeParts {
   const { name } = process;
@@ -45,6 +60,7 @@ export function nodePartsOf(
   return {
     name, app: appOf(swarm, version), dev: true, clock, certifier, files: files()?.driversOf(process),
     keep: keepOf?.(process),
+    asApp: swarm.stopsCode === undefined ? undefined : stopping(world, swarm, seeds.fork(`stops of ${run}`)),
     verifier: {
       warnings: [],
       verify: (token, _replica, done) => {
@@ -75,6 +91,7 @@ export function nodePartsOf(
         fileGraceMs: swarm.uploads.graceMs, fileSearchMs: swarm.uploads.searchMs,
         fileTicketMs: haveRightDates(swarm) ? 2_000 : YEARS_MS,
       }),
+      ...(swarm.indexUnits !== undefined && { indexUnitsPerTurn: swarm.indexUnits }),
       stepsPerTurnMax: STEPS_PER_TURN_MAX,
       toldCharsPerTurnMax: TOLD_CHARS_PER_TURN_MAX,
     },

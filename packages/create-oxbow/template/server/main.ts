@@ -1,8 +1,6 @@
 /** `npm start`: serves the built page, sign-in and sync on one port. */
-import { createServer as createWebServer, request as send, type RequestListener } from 'node:http';
-import { connect } from 'node:net';
+import { createServer as createWebServer } from 'node:http';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream';
 import { createLogger, createServer } from '@oxbow/server';
 import sirv from 'sirv';
 import app from '../src/app.ts';
@@ -22,43 +20,33 @@ const sync = createServer({
   logger: createLogger({ level: 'warn' }),
   onFailure: () => process.exit(1),
 });
-const syncUrl = new URL((await sync.listen().catch(cannotStart)).url);
+await sync.listen().catch(cannotStart);
 
 const api = signInRoutes(accounts);
 const page = sirv(join(import.meta.dirname, '../page'), { single: true, etag: true, maxAge: 0 });
 
-// Pass only /sync and /sync/files/ on to the sync server. Its other routes are for operators.
-const files: RequestListener = (request, response) => {
-  const { method, url: path, headers } = request;
-  const inner = send(`http://${syncUrl.host}`, { method, path, headers }, (answer) => {
-    response.writeHead(answer.statusCode ?? 502, answer.headers);
-    pipeline(answer, response, () => inner.destroy());
-  });
-  inner.on('error', () => response.headersSent || response.destroy());
-  response.on('close', () => inner.destroy());
-  request.pipe(inner);
-};
+// This serves /sync and /sync/files/. The routes for operators stay on the sync server's own port.
 const web = createWebServer((request, response) => {
-  if (request.url?.startsWith('/sync/files/')) files(request, response);
-  else api(request, response, () => page(request, response));
+  if (sync.handleRequest(request, response)) return;
+  // The page needs no ranges, and sirv would throw at one that runs backwards.
+  delete request.headers.range;
+  try {
+    api(request, response, () => page(request, response));
+  } catch (error) {
+    console.error(error);
+    response.destroy();
+  }
 });
 web.on('upgrade', (request, socket, head) => {
-  if (request.url?.split('?')[0] !== '/sync') return void socket.destroy();
-  const inner = connect({ port: Number(syncUrl.port), host: syncUrl.hostname, noDelay: true });
-  const headers = Object.entries(request.headers).map(([name, value]) => `${name}: ${value}\r\n`);
-  inner.write(`GET ${request.url} HTTP/1.1\r\n${headers.join('')}\r\n`, 'latin1');
-  inner.write(head);
-  // A broken connection is normal: the page connects again.
-  pipeline(socket, inner, socket, () => inner.destroy());
+  if (!sync.handleUpgrade(request, socket, head)) socket.destroy();
 });
 
 web.on('error', cannotStart).listen(Number(PORT), HOST, () => {
   console.log(`The app runs at ${ORIGIN}`);
   accounts.printFirstInvitation(new URL(ORIGIN).href);
 });
-for (const signal of ['SIGINT', 'SIGTERM']) {
-  process.once(signal, () => void sync.close().then(() => process.exit()));
-}
+// Ctrl-C just ends the process, which loses nothing. A listener for SIGINT would slow down updates.
+process.once('SIGTERM', () => void sync.close().then(() => process.exit()));
 
 function cannotStart(error: Error): never {
   console.error(`Cannot start (PORT=${PORT}, DATA=${DATA}): ${error.message}`);

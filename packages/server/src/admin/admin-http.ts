@@ -21,13 +21,14 @@ import { pastWanted, type PastWanted } from '../backup/past-state.js';
 import {
   spaceUnknown, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
 } from '../backup/space-figures.js';
+import { paced } from '../backup/paced.js';
 import { isPlace, pieceOfName } from '../files/chunk-store.js';
-import { answerImport, type GiveImport } from './import-http.js';
+import { answerImport, answerRewind, type GiveImport, type GiveRewind } from './import-http.js';
 import { statusPage } from './status-page.js';
 
 export interface AdminOptions {
-  /** The admin token. Undefined: every request that needs it is refused. */
-  readonly token: string | undefined;
+  /** The admin tokens. Without any, every request that needs one is refused. */
+  tokens(): readonly string[];
   status(): unknown;
   doctor(): Promise<unknown>;
   /** Sends a backup of the state or its past. If it cannot send one, resolves with the reason. */
@@ -41,12 +42,14 @@ export interface AdminOptions {
   order(order: Order | SpaceOrder, done: (result: OrderResult) => void): void;
   /** See `OxbowServer.reauthorize`. */
   reauthorize(user: string): Promise<void>;
+  reauthorizeAll(): Promise<void>;
   /** Says which partitions the order would move. It changes nothing. */
   preview(order: Order): OrderResult;
   /** Says which nodes have removed the deleted data of a partition from their disks. */
   erasedBy(place: ErasedPlace): Promise<readonly NodeErased[]>;
   readonly files: FileOrders;
   readonly import: GiveImport;
+  readonly rewind: GiveRewind;
 }
 
 /** What operators ask about files. Errors: `server-starting`, and the codes of `FILE_STATUS`. */
@@ -105,7 +108,7 @@ export function answerAdmin(
     page(response);
     return;
   }
-  const refusal = refuse(request, options.token);
+  const refusal = refuse(request, options.tokens());
   if (refusal !== undefined) {
     json(response, refusal.code === 'admin-disabled' ? 403 : 401, refusal);
     return;
@@ -117,6 +120,13 @@ export function answerAdmin(
     answerPreview(response, url, options);
   } else if (url.pathname === '/cluster/reauthorize') {
     answerReauthorize(request, response, url.searchParams.get('user') ?? '', options);
+  } else if (url.pathname === '/cluster/reauthorize-all') {
+    answerReauthorize(request, response, undefined, options);
+  } else if (url.pathname === '/cluster/space/rewind') {
+    answerRewind(request, url.searchParams, options.rewind).then(
+      ([status, answer]) => json(response, status, answer),
+      (error: unknown) => json(response, 500, failure(error)),
+    );
   } else if (url.pathname === '/cluster/space/import') {
     answerImport(request, url.searchParams.get('name'), options.import).then(
       ([status, answer]) => json(response, status, answer),
@@ -243,7 +253,7 @@ function sendLines(response: ServerResponse, lines: Lines): void {
   });
   // This fails if the client has left, or if the state cannot be read. Cut the connection then, so
   // that the client does not take the answer for complete.
-  pipeline(Readable.from(lines), response).catch(() => response.destroy());
+  pipeline(Readable.from(paced(lines)), response).catch(() => response.destroy());
 }
 
 const nodeOf = (kind: Order['kind'] | undefined, query: URLSearchParams): string =>
@@ -263,13 +273,14 @@ function answerOrder(
 }
 
 function answerReauthorize(
-  { method }: IncomingMessage, response: ServerResponse, user: string, options: AdminOptions,
+  { method }: IncomingMessage, response: ServerResponse, user: string | undefined,
+  options: AdminOptions,
 ): void {
   if (method !== 'POST') {
     return json(response, 405, { code: 'method-not-allowed', message: 'Use POST to give orders.' });
   }
-  const message = `All connections of '${user}' were checked again.`;
-  options.reauthorize(user).then(
+  const message = `All connections${user === undefined ? '' : ` of '${user}'`} were checked again.`;
+  (user === undefined ? options.reauthorizeAll() : options.reauthorize(user)).then(
     () => json(response, 200, { code: 'done', message }),
     (error: unknown) => {
       const result = failure(error);
@@ -291,15 +302,15 @@ function answerPreview(
   }
 }
 
-function refuse({ headers }: IncomingMessage, token: string | undefined): OrderResult | undefined {
-  if (token === undefined) {
+function refuse({ headers }: IncomingMessage, tokens: readonly string[]): OrderResult | undefined {
+  if (tokens.length === 0) {
     const message = 'This node has no admin token: start it with --admin-token-file or a cluster secret.';
     return { code: 'admin-disabled', message };
   }
   const given = headers.authorization ?? '';
   // Digests have equal lengths, so the comparison takes the same time for every given token.
   const digest = (text: string): Buffer => createHmac('sha256', 'compare').update(text).digest();
-  if (timingSafeEqual(digest(given), digest(`Bearer ${token}`))) return undefined;
+  if (tokens.some((token) => timingSafeEqual(digest(given), digest(`Bearer ${token}`)))) return undefined;
   const message = 'Give the admin token: the one of --admin-token-file, or that of the cluster\'s secret ' +
     '(`oxbow cluster token`).';
   return { code: 'admin-unauthorized', message };

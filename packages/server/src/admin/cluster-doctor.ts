@@ -24,6 +24,8 @@ import type { Finding } from './finding.js';
 
 /** Measurements of the server on which the command runs. */
 export interface Checkup extends EngineCheckup {
+  /** A space of which a client has lately had more commits than this server. */
+  readonly aheadIn?: string | undefined;
   /** When the server's certificate expires. Undefined if the servers use a secret instead. */
   readonly certificateEndsAtMs?: number | undefined;
   /** How full the fullest open space is. At 1 it accepts no more updates. */
@@ -55,6 +57,8 @@ export function diagnose(status: ServerStatus, checkup: Checkup): readonly Findi
   return [
     ...(isOnDatabase(status) ? diagnoseDatabase(status, checkup.database) : groupsOf(status)),
     ...versionsOf(status),
+    ...appVersionsOf(status),
+    ...setBackOf(checkup),
     ...diskOf(checkup),
     ...roomOf(checkup),
     ...setAsideOf(checkup),
@@ -355,6 +359,24 @@ function lagOf(node: NodeStatus): Finding[] {
   if (lagSlots === undefined || isLevel(node) || role === 'outside') return [];
   const message = `'${name}' is ${lagSlots} slots behind: it is being filled, or its disk is too slow.`;
   return [{ level: 'warning', code: 'node-behind', message }];
+}
+
+function appVersionsOf(status: ServerStatus): Finding[] {
+  const told = status.nodes.filter(({ appVersion }) => appVersion !== undefined);
+  if (new Set(told.map(({ appVersion }) => appVersion)).size <= 1) return [];
+  const effect = isOnDatabase(status) && status.nodes.some(({ partitions }) => partitions === 0)
+    ? 'Only the nodes of one version own spaces. The others take over when the last of these stops.'
+    : 'Migrations and updates over several spaces may wait until all nodes have the same one.';
+  const list = told.map(({ name, appVersion = 0 }) => `${name} ${appVersion}`).join(', ');
+  const message = `The nodes run different versions of the app: ${list}. ${effect} Finish the update, or go back.`;
+  return [{ level: 'warning', code: 'app-versions-differ', message }];
+}
+
+function setBackOf({ aheadIn }: Checkup): Finding[] {
+  if (aheadIn === undefined) return [];
+  const message = `A client has more commits of '${aheadIn}' than this server. So the data was set back, as by an older disk ` +
+    'image, and such clients wait. Begin a new history: on a database with `oxbow engine new-history`, otherwise with a backup and a restore.';
+  return [{ level: 'error', code: 'data-set-back', message }];
 }
 
 function versionsOf({ nodes }: ServerStatus): Finding[] {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { DatabaseFacts, DatabaseNode, DatabaseStatus } from '../cluster/status/database-status.js';
+import type { DatabaseCheckup } from '../engine/prepared-engine.js';
 import { diagnose } from './cluster-doctor.js';
 
 const spread = { count: 9, p50: 1, p99: 3, max: 4 };
@@ -15,7 +16,7 @@ interface Changes {
   readonly b?: Partial<DatabaseNode>;
   readonly database?: Partial<DatabaseFacts>;
   readonly status?: Partial<DatabaseStatus>;
-  readonly settings?: Partial<typeof SETTINGS> | { readonly error: string };
+  readonly settings?: Partial<DatabaseCheckup> | { readonly error: string };
 }
 
 function troublesOf({ b, database, status, settings }: Changes): string[] {
@@ -32,6 +33,9 @@ function troublesOf({ b, database, status, settings }: Changes): string[] {
 }
 
 const untimed = { lineage: { origin: 'o' } };
+const session = { pid: 7, user: 'analyst', application: 'psql', seconds: 3, age: 5 };
+const activity = (more: Partial<NonNullable<DatabaseCheckup['activity']>>) =>
+  ({ activity: { blockers: [], oldest: session, standbys: 1, awaitsStandby: false, ...more } });
 
 test.each<[string, Changes, string[]]>([
   ['all is well', {}, []],
@@ -54,6 +58,14 @@ test.each<[string, Changes, string[]]>([
   ['nothing is promised', { settings: { standbyNames: '' }, database: { isSynchronous: false } }, []],
   ['a distributed database keeps the promise', { settings: { standbyNames: '' }, database: untimed }, []],
   ['failovers go unnoticed', { database: { ...untimed, isSynchronous: false } }, ['warning timeline-unknown']],
+  ['versions of the app differ', { status: { nodes: [nodeOf('a', { appVersion: 1 }), nodeOf('b', { appVersion: 2, partitions: 0 })] } },
+    ['warning app-versions-differ']],
+  ['another session is at work', { settings: activity({}) }, []],
+  ['a session blocks', { settings: activity({ blockers: [session] }) }, ['error database-blocked']],
+  ['rows are locked', { settings: activity({}), database: { lockedSpaces: ['team'] } }, ['error spaces-locked']],
+  ['a transaction is old', { settings: activity({ oldest: { ...session, seconds: 900 } }) }, ['warning database-old-transaction']],
+  ['the synchronous standby is gone', { settings: activity({ standbys: 0 }) }, ['error database-standby-missing']],
+  ['no standby is wanted', { settings: { ...activity({ standbys: 0 }), standbyNames: '' }, database: { isSynchronous: false } }, []],
   ['connections run out', { settings: { connections: 95 } }, ['warning database-connections-low']],
   ['the clock of the database is behind', { settings: { clockAheadMs: -9_000 } }, ['warning clock-offset']],
 ])('the doctor judges nodes on a database when %s', (_, changes, expected) => {

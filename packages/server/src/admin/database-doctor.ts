@@ -1,6 +1,6 @@
 /** The checks of `oxbow cluster doctor` that only nodes on a database need. */
 import type { DatabaseNode, DatabaseStatus } from '../cluster/status/database-status.js';
-import type { DatabaseCheckup } from '../engine/prepared-engine.js';
+import type { DatabaseCheckup, DatabaseSession } from '../engine/prepared-engine.js';
 import type { Finding } from './finding.js';
 
 /** Every commit waits for one batch or two. A database in the same region needs far less. */
@@ -9,15 +9,20 @@ const SLOW_BATCH_MS = 50;
 const CONNECTIONS_SHARE = 0.9;
 /** Clients read the past by their own dates, and the nodes check tokens by theirs. */
 const CLOCK_OFFSET_MS = 2_000;
+/** Each batch leaves an old version of its fence, which the next ones must step over. */
+const [OLD_SECONDS, OLD_AGE] = [300, 10_000];
+const DAY_MS = 86_400_000;
 
 export function diagnoseDatabase(
   status: DatabaseStatus, checkup: DatabaseCheckup | undefined,
 ): readonly Finding[] {
   const { problem } = status.database;
-  // While the database is away, the list of nodes and owners is out of date.
-  if (problem !== undefined) return [{ level: 'error', ...problem }];
   const settings = checkup === undefined || 'error' in checkup ? undefined : checkup;
+  const waits = [...waitsOf(status, settings), ...renewalOf(status)];
+  // While the database is away, the list of nodes and owners is out of date.
+  if (problem !== undefined) return [{ level: 'error', ...problem }, ...waits];
   return [
+    ...waits,
     speedOf(status),
     toleranceOf(status),
     ...sharesOf(status),
@@ -34,6 +39,43 @@ const warning = (code: string, message: string): Finding => ({ level: 'warning',
 
 const unreadable = (why: string): Finding =>
   warning('database-unchecked', `The settings of the database cannot be read, so they were not checked. ${why}`);
+
+function sessionText({ pid, user, application, seconds }: DatabaseSession): string {
+  const program = application ? `, application '${application}'` : '';
+  return `session ${pid} (user '${user ?? '?'}'${program}${seconds === null ? '' : `, open for ${seconds} s`})`;
+}
+
+/** What the nodes wait for in the database. */
+function waitsOf({ database }: DatabaseStatus, settings?: Settings): Finding[] {
+  const { lockedSpaces = [] } = database;
+  if (settings?.activity === undefined) return [];
+  const { blockers, oldest, standbys, awaitsStandby } = settings.activity;
+  const error = (code: string, message: string): Finding => ({ level: 'error', code, message });
+  const cure = ({ pid }: DatabaseSession): string => `End it, if need be with: select pg_terminate_backend(${pid}).`;
+  const findings = blockers.map((session) =>
+    error('database-blocked', `The nodes wait for a lock of ${sessionText(session)}. ${cure(session)}`));
+  if (lockedSpaces.length > 0) {
+    const suspect = oldest ? ` The oldest transaction is that of ${sessionText(oldest)}. ${cure(oldest)}` : '';
+    findings.push(error('spaces-locked', `Another session has locked rows of ${lockedSpaces.join(', ')}, so these spaces are closed.${suspect}`));
+  }
+  if (oldest && ((oldest.seconds ?? 0) >= OLD_SECONDS || oldest.age >= OLD_AGE)) {
+    findings.push(warning('database-old-transaction', `The oldest open transaction is that of ${sessionText(oldest)}, and ${oldest.age} ` +
+      `have begun since. It keeps \`vacuum\` from cleaning up, so commits get slower. ${cure(oldest)}`));
+  }
+  const isWanted = settings.standbyNames !== '' && WAITING.includes(settings.synchronousCommit);
+  if (isWanted && (standbys === 0 || awaitsStandby)) {
+    findings.push(error('database-standby-missing', `Commits wait for a synchronous standby (${settings.standbyNames}) that does not answer. ` +
+      `${standbys} standbys are connected. Start it, or change \`synchronous_standby_names\`.`));
+  }
+  return findings;
+}
+
+function renewalOf({ database: { renewedAtMs }, wallMs }: DatabaseStatus): Finding[] {
+  if (renewedAtMs === undefined || wallMs - renewedAtMs > DAY_MS) return [];
+  const message = `At ${new Date(renewedAtMs).toISOString()} this node found that the database may have been set back, by a ` +
+    'failover or a restore. A new history has begun, and the authors of lost commits are told.';
+  return [{ level: 'ok', code: 'history-renewed', message }];
+}
 
 function speedOf({ database: { url, schema, roundTrip: { p50, p99 } } }: DatabaseStatus): Finding {
   const message = `The database is ${url}, schema '${schema}'. A batch takes ${p50.toFixed(2)} ms (median), ` +
@@ -57,6 +99,8 @@ function sharesOf({ partitions, nodes }: DatabaseStatus): Finding[] {
       'for a few seconds after a node has started or stopped. If it lasts, read the logs of the nodes.';
     return [warning('partitions-unowned', message)];
   }
+  // Nodes with another version of the app may own nothing.
+  if (new Set(nodes.map(({ appVersion }) => appVersion)).size > 1) return [];
   const sorted = [...nodes].sort((a, b) => a.partitions - b.partitions);
   const [least, most] = [sorted[0], sorted.at(-1)];
   if (least === undefined || most === undefined) return [];

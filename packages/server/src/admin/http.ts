@@ -17,7 +17,7 @@ import { ADMIN_PATH } from './admin-http.js';
 
 export interface Readiness {
   readonly ready: boolean;
-  /** `starting`, `ready`, `draining`, `failed`. */
+  /** `starting`, `ready`, `unavailable`, `draining`, `failed`. */
   readonly state: string;
   /** Why the node is not ready, as a code of docs/errors.md, if the cause is outside the node. */
   readonly reason?: string | undefined;
@@ -201,7 +201,7 @@ function reply(response: ServerResponse, status: number, type: string, text: str
   response.end(text);
 }
 
-function pathOf({ url = '' }: IncomingMessage): string {
+export function pathOf({ url = '' }: { readonly url?: string | undefined }): string {
   return url.replace(/[?#].*$/s, '');
 }
 

@@ -1,13 +1,30 @@
-/** `POST /cluster/space/import?name=`: passes one order of `oxbow space import` to the leader. */
+/** Passes the orders of `oxbow space import` and `oxbow space rewind` to the leader of a space. */
 import type { IncomingMessage } from 'node:http';
 import { isSpaceId, limits, type SpaceId } from '@oxbow/sdk/protocol';
 import { isImportOrder, type ImportAnswer, type ImportOrder } from '../group/import-task.js';
+import type { RewindAnswer, RewindOrder } from '../group/rewind-task.js';
 
+export type GiveRewind = (space: SpaceId, order: RewindOrder) => Promise<RewindAnswer>;
 export type GiveImport = (space: SpaceId, order: ImportOrder) => Promise<ImportAnswer>;
 
 /** The longest row as JSON within JSON. It still fits into a frame between nodes. */
 const BODY_BYTES_MAX = 6 * limits.rowCharsMax;
 
+/** `POST /cluster/space/rewind?name=&at=`. With `trial`, nothing is changed. */
+export async function answerRewind(
+  { method }: IncomingMessage, query: URLSearchParams, give: GiveRewind,
+): Promise<readonly [status: number, answer: RewindAnswer]> {
+  const [space, at] = [query.get('name'), query.get('at') ?? ''];
+  if (method !== 'POST') return [405, { code: 'method-not-allowed', message: 'Use POST to give orders.' }];
+  if (!isSpaceId(space)) return [400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` }];
+  if (!/^\d+$/.test(at) || !Number.isSafeInteger(Number(at))) {
+    return [400, { code: 'bad-moment', message: 'Give `at` in microseconds since 1970.' }];
+  }
+  const answer = await give(space, { atUs: Number(at), isTrial: query.has('trial') });
+  return ['code' in answer ? 409 : 200, answer];
+}
+
+/** `POST /cluster/space/import?name=`. */
 export async function answerImport(
   request: IncomingMessage, space: string | null, give: GiveImport,
 ): Promise<readonly [status: number, answer: ImportAnswer]> {

@@ -41,7 +41,7 @@ test('sound partitions are counted, and the doctor finds nothing', () => {
   const status = withGroups([group(1), group(2, { leader: 'a' }), group(3)]);
   expect(status.partitions).toMatchObject({ here: 3, led: 1, leaderless: 0, stopped: 0, frail: 0 });
   expect(statusText(status)).toContain('256 partitions, 3 of them here. None has to move.');
-  expect(statusText(status)).toMatch(/^a .* 256 +85 +\S+$/m);
+  expect(statusText(status)).toMatch(/^a .* 256 +85 +\S+ +\S+$/m);
   expect(found(status)).toEqual([]);
 });
 
@@ -108,7 +108,7 @@ test('the status shows moves, and what a drained node still has', () => {
   const status = withGroups([group(1)], { moves: { ...atRest, isAtRest: false, underWay: 8, waiting: 4, nodes } });
   expect(statusText(status)).toContain('Moving now: 8. Copies that will move after them: 4. ' +
     "'a' is being emptied: 12 left. 'b' is empty: you can remove it.");
-  expect(statusText(status)).toMatch(/^a .* 12 \(drained\) +3 +\S+$/m);
+  expect(statusText(status)).toMatch(/^a .* 12 \(drained\) +3 +\S+ +\S+$/m);
   expect(diagnose(status, { syncs: { p50: 0.5, p99: 2 }, setAside: [] }).filter(({ code }) => code === 'node-drained'))
     .toMatchObject([{ level: 'ok', message: "'a' is being emptied: 12 partitions are left." }, { level: 'ok' }]);
   expect(found(status)).toEqual([]);

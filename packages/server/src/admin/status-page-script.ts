@@ -113,6 +113,7 @@ function nodeCard(node, status) {
     ['loop late', ms(node.loopLagMs)],
     ['clock', node.isSelf ? '–' : offset(node.clockOffsetMs)],
     ['version', node.version || '–'],
+    ['app version', node.appVersion || '–'],
     ...(share ? [['partitions', share.copies + ', leads ' + share.leads]] : []),
   ]);
 }
@@ -292,6 +293,7 @@ function drawDatabase(status) {
     ['peer address', node.peerAddress],
     ['round trip', node.via ? 'through ' + node.via : ms(node.roundTripMs)],
     ['version', node.version],
+    ['app version', node.appVersion || '–'],
   ])));
   const most = Math.max(1, ...nodes.map((node) => node.partitions));
   find('spread').hidden = false;

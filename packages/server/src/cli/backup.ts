@@ -12,10 +12,13 @@ import { rowLinesIn, spaceUnknown } from '../backup/space-figures.js';
 import { DatabaseData } from '../engine/postgres/backup/database-data.js';
 import { restoreDatabase } from '../engine/postgres/backup/restore.js';
 import { readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js';
+import type { StateExport } from '../snapshots/state-transfer.js';
+import type { Place } from './space-place.js';
+import { S3Store } from '../drivers/files/s3-store.js';
 import { folderKey } from '../files/chunk-store.js';
 import { timeLimits } from '../time/limits.js';
 import { readNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
-import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './engine-flags.js';
+import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './asking/database-flags.js';
 import {
   openFolder, pruneFiles, restoreFiles, saveFiles, verifyFiles,
 } from './files/backup-files.js';
@@ -92,17 +95,18 @@ function restore(flags: RestoreFlags): Promise<void> {
     const to = store ?? flags.data;
     const isWanted = folder !== undefined || flags.filesOnly === true;
     if (isWanted && to === undefined) {
-      throw new OxbowError('config-invalid', 'Cannot restore files: give --data, or --files-store with an S3 store.');
+      throw new OxbowError('config-invalid', 'Cannot restore files: give --data, --engine, or --files-store with an S3 store.');
     }
     const { files } =
       await (flags.filesOnly === true ? checked(flags.from) : restoreState(flags));
-    if (to !== undefined && (isWanted || (store !== undefined && files.length > 0))) {
+    const isS3 = store instanceof S3Store;
+    if (to !== undefined && (isWanted || (isS3 && files.length > 0))) {
       say(await restoreFiles(files, folder, to));
     } else if (files.length > 0) {
       complain(`The backup names ${files.length} files. Unless the server's store still has them, ` +
         'run this command again with --files-only and --files.');
     }
-    if (store === undefined || flags.filesOnly === true) return;
+    if (!isS3 || flags.filesOnly === true) return;
     say('If another cluster has used this S3 store, the new one only reads files until you run `oxbow files adopt`.');
   });
 }
@@ -174,9 +178,6 @@ async function backup(flags: BackupFlags): Promise<void> {
   return withStore(url === undefined ? flags : {}, async (store) => {
     const sources = url !== undefined ? [nodeSource({ ...flags, url })]
       : store !== undefined ? [sourceOf(store)] : data !== undefined ? dataSources(data) : [];
-    if (sources.length === 0 && flags.engine !== undefined) {
-      throw invalid('a database has no bytes of files. Name their S3 store with --files-store, or give --url');
-    }
     const { files } = await backupState(flags);
     (flags.to === PIPE ? complain : say)(await saveFiles(files, sources, folder));
   });
@@ -261,18 +262,23 @@ async function fetchPast(node: NodeFlags, atUs: number, space?: SpaceId): Promis
  * its rows. Errors: `space-unknown`, and those of a backup.
  */
 export async function exportPast(
-  place: { readonly data: string } | { readonly node: NodeFlags }, space: SpaceId, at: string,
+  place: Place, space: SpaceId, at: string,
   write: (lines: AsyncIterable<string>) => Promise<void>,
 ): Promise<void> {
   const now = Date.now();
   const atUs = readMoment(at, now);
   if ('node' in place) return exportFrom(await fetchPast(place.node, atUs, space), space, write);
-  return withStoppedStore(place.data, async ({ picture, isWhole }) => {
-    const caution = isWhole ? undefined : UNCLEAN;
-    const taking = { takenAt: new Date(now).toISOString(), atUs, caution };
-    const bytes = backupBytes(await picture(pastWanted(atUs, now, space)), taking);
-    await exportFrom(await BackupReader.open({ name: place.data, bytes }), space, write);
-  });
+  const wanted = pastWanted(atUs, now, space);
+  const read = async (name: string, picture: StateExport, caution?: string): Promise<void> => {
+    const bytes = backupBytes(picture, { takenAt: new Date(now).toISOString(), atUs, caution });
+    await exportFrom(await BackupReader.open({ name, bytes }), space, write);
+  };
+  if ('database' in place) {
+    const { picture } = await new DatabaseData(place.database).backup(wanted);
+    return read(place.database.description, picture);
+  }
+  return withStoppedStore(place.data, async ({ picture, isWhole }) =>
+    read(place.data, await picture(wanted), isWhole ? undefined : UNCLEAN));
 }
 
 async function exportFrom(

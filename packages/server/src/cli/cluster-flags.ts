@@ -78,11 +78,19 @@ function listOf(
   return parseNodeList(`${node}=${flags.peer}`);
 }
 
+export function clusterSecretFileOf(
+  flags: ClusterFlags,
+  file: ClusterFile = flags.config === undefined ? {} : readClusterFile(flags.config),
+): string | undefined {
+  return flags.clusterSecretFile ??
+    (flags.clusterTlsCa === undefined ? file.secretFile : undefined);
+}
+
 export function trustOf(
   flags: ClusterFlags, file: ClusterFile,
 ): Pick<ClusterOptions, 'secret' | 'tls'> {
   const { clusterTlsCa: ca, clusterTlsCert: cert, clusterTlsKey: key } = flags;
-  const secretFile = flags.clusterSecretFile ?? (ca === undefined ? file.secretFile : undefined);
+  const secretFile = clusterSecretFileOf(flags, file);
   const isGiven = [ca, cert, key].filter((path) => path !== undefined).length;
   if (isGiven > 0 && isGiven < 3) {
     throw invalid('--cluster-tls-ca, --cluster-tls-cert and --cluster-tls-key belong together');

@@ -84,7 +84,7 @@ async function status(flags: AdminFlags): Promise<void> {
 async function doctor(flags: AdminFlags): Promise<void> {
   const { status: seen, findings } = await askNode<Diagnosis>(flags, { path: '/cluster/doctor' });
   if (flags.json === true) say(JSON.stringify({ status: seen, findings }, undefined, 2));
-  else say([`'${seen.node}' runs Oxbow ${seen.version}.`, ...findings.map(findingText)].join('\n'));
+  else say([`'${seen.node}' runs Oxbow ${seen.version}${appText(seen)}.`, ...findings.map(findingText)].join('\n'));
   if (findings.some(({ level }) => level === 'error')) process.exitCode = 1;
 }
 
@@ -112,14 +112,14 @@ export function statusText(seen: ClusterStatus): string {
       `the group survives ${survives} more failing.`;
   const moves = seen.partitions?.moves;
   const rows = seen.nodes.map((one) =>
-    [...rowOf(one), ...(moves === undefined ? [] : shareOf(one, moves)), one.version ?? '-']);
+    [...rowOf(one), ...(moves === undefined ? [] : shareOf(one, moves)), ...versionsOf(one)]);
   const text = [head, ...(cluster === undefined ? [] : [group])];
   if (seen.partitions !== undefined) text.push(partitionsText(seen.partitions));
   for (const one of seen.partitions?.regroupings ?? []) {
     text.push(`${regroupingText(one)} ${whyStuck(one) ?? ''}`.trim());
   }
   if (seen.time !== undefined) text.push(timeText(seen.time));
-  text.push('', table([...HEADS, ...(moves === undefined ? [] : ['partitions', 'leads']), 'version'], rows));
+  text.push('', table([...HEADS, ...(moves === undefined ? [] : ['partitions', 'leads']), 'version', 'app'], rows));
   for (const found of [advice, disputed]) {
     if (found !== undefined) text.push('', `${found.code}: ${found.message}`);
   }
@@ -145,10 +145,11 @@ function databaseText({ node, state, database, partitions, nodes }: DatabaseStat
   const rows = nodes.map((one) => [
     one.name, `${linkText(one)}${one.via === undefined ? '' : ` via ${one.via}`}`,
     one.isSilent ? 'SILENT' : 'writes', String(one.partitions), one.roundTripMs?.toFixed(2) ?? '-',
-    one.peerAddress ?? '-', one.clientUrl ?? '-', one.version ?? '-',
+    one.peerAddress ?? '-', one.clientUrl ?? '-', ...versionsOf(one),
   ]);
   const heads = [
     'node', 'link', 'database', 'partitions', 'round trip ms', 'peer address', 'clients', 'version',
+    'app',
   ];
   return [...text, '', table(heads, rows), ...linkProblems(nodes)].join('\n');
 }
@@ -237,3 +238,9 @@ function rowOf(node: NodeStatus): readonly string[] {
     isSelf ? '-' : number(roundTripMs, 2), isSelf ? '-' : number(clockOffsetMs),
   ];
 }
+
+const versionsOf = (node: Pick<NodeStatus, 'version' | 'appVersion'>): string[] =>
+  [node.version ?? '-', String(node.appVersion ?? '-')];
+
+const appText = ({ appVersion }: Pick<NodeStatus, 'appVersion'>): string =>
+  (appVersion === undefined ? '' : `, and version ${appVersion} of the app`);

@@ -6,7 +6,7 @@ import { checkDatabase } from '../engine/postgres/sql/check.js';
 import { DEFAULT_SCHEMA, readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js';
 import { applyViews } from '../engine/postgres/views/apply.js';
 import { viewsOf } from '../engine/postgres/views/views.js';
-import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './engine-flags.js';
+import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './asking/database-flags.js';
 import { loadApp } from './program/load-app.js';
 import { complain, say } from './program/terminal.js';
 

@@ -11,7 +11,7 @@ import { clusterCommand } from './cluster.js';
 import type { DevFlags } from './dev.js';
 import { variablesBehind, withVariables } from './environment.js';
 import { engineCommand } from './engine.js';
-import { withDatabaseOptions } from './engine-flags.js';
+import { withDatabaseOptions } from './asking/database-flags.js';
 import { filesCommand } from './files/files.js';
 import { withS3Options } from './files/store-flags.js';
 import type { ServeFlags } from './serve.js';
@@ -76,7 +76,10 @@ function serveCommand(): Command {
     .option('--files-quota <MB>', 'size of all files of one space (default: 10 GiB)')
     .option('--files-per-space <count>', 'number of files of one space (default: 100000)')
     .option('--files-grace <time>', 'how long a file stays after the last row has named it (default: 30d)')
+    .option('--files-in-database <MB>', 'size of all files that --engine keeps itself (default: 10 GiB)')
+    .option('--user-files-mb <MB>', 'what one user may upload to one node in about a week (default: as much as is left for others)')
     .option('--files-key-file <file>', 'secret for the tickets of files, the same on all nodes (default: the cluster\'s secret)')
+    .option('--migrate-at-once', 'migrate spaces although other nodes run an older app, and cannot serve them then')
     .option('--reset-time', 'once, after a wrong date: let the time of the server go back to that of its clock')
     .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file')
     .option('--keep <quorum>', 'keep signed updates while a space cannot commit, as in n=3,w=1,r=2; needs --peers')
@@ -84,7 +87,7 @@ function serveCommand(): Command {
   withDatabaseOptions(command.optionsGroup('On a database, instead of --data:'), 'keep all data in this database')
     .option('--engine-synchronous', 'you promise that a failover of the database loses no commit');
   withS3Options(command.optionsGroup('Files in S3:')
-    .option('--files <url>', 'keep the bytes of files in s3://bucket/prefix (default: in --data; --engine has no default)'));
+    .option('--files <url>', 'keep the bytes of files in s3://bucket/prefix, or with --engine and one node in a /folder (default: in --data or the database)'));
   // Loading the server takes longer than most other commands run.
   return withClusterOptions(command)
     .action(async (flags: ServeFlags) => (await import('./serve.js')).serve(flags));

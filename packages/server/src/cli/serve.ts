@@ -2,9 +2,9 @@
  * `oxbow serve`: runs a server until SIGTERM or SIGINT, and then stops it cleanly. A second signal
  * ends the process at once.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { watchdog } from '../drivers/app-guard/watchdog.js';
-import { createLogger, logWritten } from '../drivers/process/log.js';
+import { createLogger, logWritten, type Logger } from '../drivers/process/log.js';
 import { readPem, readSecret } from '../drivers/settings/settings-file.js';
 import { createVerifier, type AuthOptions, type TokenRules } from '../drivers/tokens/auth.js';
 import { NODES_MAX } from '../engine/postgres/operating/options.js';
@@ -12,25 +12,24 @@ import { createServer } from '../host/create-server.js';
 import type { OxbowServer } from '../host/server-options.js';
 import type { NodeLimits } from '../clients/limits.js';
 import { clusterOf, togetherOf } from './cluster-flags.js';
-import { engineOf, type EngineFlags } from './engine-flags.js';
-import { s3Of, type S3Flags } from './files/store-flags.js';
+import { engineOf } from './engine-flags.js';
+import { folderOf, s3Of } from './files/store-flags.js';
 import { surviveApp } from './program/left-behind.js';
 import { loadApp } from './program/load-app.js';
+import { secretsOf, type SecretFlags } from './secret-files.js';
 import type { CommonOptions } from './processes/messages.js';
 import { ProcessTeam } from './processes/team.js';
 
-export interface ServeFlags extends EngineFlags, S3Flags {
+export interface ServeFlags extends SecretFlags {
   readonly app: string;
   readonly port: string;
   readonly host: string;
-  readonly jwtSecretFile?: string;
   readonly jwtPublicKey?: string;
   readonly jwks?: string;
   readonly issuer?: string;
   readonly audience?: string;
   readonly devAuth?: boolean;
   readonly origin?: readonly string[];
-  readonly adminTokenFile?: string;
   readonly behindProxy?: boolean;
   readonly auditLog?: string;
   readonly peers?: string;
@@ -39,23 +38,30 @@ export interface ServeFlags extends EngineFlags, S3Flags {
   readonly userQuota?: string;
   readonly userQuotaMb?: string;
   readonly history?: string;
-  readonly files?: string;
   readonly filesQuota?: string;
   readonly filesPerSpace?: string;
   readonly filesGrace?: string;
-  readonly filesKeyFile?: string;
-  readonly processes?: string;
+  readonly filesInDatabase?: string;
+  readonly userFilesMb?: string;
+  readonly migrateAtOnce?: boolean;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent';
 }
 
 export async function serve(flags: ServeFlags): Promise<void> {
   const isAtTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
+  const logger = createLogger({ level: flags.logLevel });
   const server = flags.processes === undefined
-    ? await oneProcess(flags) : teamOf(flags, flags.processes);
+    ? await oneProcess(flags, logger) : teamOf(flags, flags.processes, logger);
+  server.replaceSecrets(secretsOf(flags));
   const stopped = new Promise<void>((stop) => {
     for (const signal of isAtTerminal ? END_SIGNALS_AT_TERMINAL : END_SIGNALS) {
       let count = 0;
-      const heard = (): void => (++count === 1 ? stop() : process.exit(1));
+      const heard = (): void => {
+        const isFirst = ++count === 1;
+        logger.log(isFirst ? 'info' : 'warn', 'signal', { signal, message: isFirst ? STOPS : ENDS });
+        if (isFirst) stop();
+        else void exit(1);
+      };
       if (signal === 'SIGINT') watchdog.onSigint(heard);
       else process.on(signal, heard);
     }
@@ -64,6 +70,12 @@ export async function serve(flags: ServeFlags): Promise<void> {
     process.on('SIGHUP', () => {
       server.reloadCertificates();
       server.reopenAuditLog();
+      try {
+        server.replaceSecrets(secretsOf(flags));
+        logger.log('info', 'secrets-read', {});
+      } catch (error) {
+        logger.log('error', 'secrets-not-read', { message: `${errorMessage(error)} The former secrets stay in use.` });
+      }
     });
   }
   // A node waits in `listen` until its cluster is complete. A signal must be able to end this wait.
@@ -73,11 +85,10 @@ export async function serve(flags: ServeFlags): Promise<void> {
   await exit(0);
 }
 
-async function oneProcess(flags: ServeFlags): Promise<OxbowServer> {
+async function oneProcess(flags: ServeFlags, logger: Logger): Promise<OxbowServer> {
   const options = optionsOf(flags);
   const isEmbedded = options.engine === undefined;
   const cluster = isEmbedded ? clusterOf(flags) : undefined;
-  const logger = createLogger({ level: flags.logLevel });
   if (isEmbedded && flags.together !== undefined && cluster?.partitions === undefined) {
     logger.log('warn', 'together-ignored', { message: '--together has no effect without --partitions.' });
   }
@@ -96,7 +107,7 @@ async function oneProcess(flags: ServeFlags): Promise<OxbowServer> {
 /** Each process has a log of its own, and all of them wait for the same disk. */
 const PROCESSES_MAX = 8;
 
-function teamOf(flags: ServeFlags, processes: string): ProcessTeam {
+function teamOf(flags: ServeFlags, processes: string, logger: Logger): ProcessTeam {
   const count = countOf('--processes', processes);
   const countMax = flags.engine === undefined ? PROCESSES_MAX : NODES_MAX;
   if (count > countMax) {
@@ -108,7 +119,7 @@ function teamOf(flags: ServeFlags, processes: string): ProcessTeam {
     logLevel: flags.logLevel,
     options: optionsOf(flags),
     together: flags.engine === undefined ? togetherOf(flags) : [],
-    logger: createLogger({ level: flags.logLevel }),
+    logger,
     onFailure: () => void exit(1),
   });
 }
@@ -129,9 +140,10 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     ...(flags.keep === undefined ? {} : { keep: keepOf(flags.keep) }),
     behindProxy: flags.behindProxy === true,
     resetTime: flags.resetTime === true,
+    migrateAtOnce: flags.migrateAtOnce === true,
     files: {
       key: flags.filesKeyFile && readSecret(flags.filesKeyFile, 'key for files'),
-      s3: s3Of(flags.files, flags),
+      s3: s3Of(flags.files, flags), folder: folderOf(flags.files),
     },
     limits: { ...quotasOf(flags), ...historyOf(flags), ...fileLimitsOf(flags) },
   };
@@ -154,9 +166,11 @@ function placeOf(flags: ServeFlags): Pick<CommonOptions, 'data' | 'engine'> {
 const END_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 /**
  * A terminal sends SIGHUP when its window is closed, so the server must end. A server without a
- * terminal reads its certificates again on SIGHUP, and opens its audit log again.
+ * terminal reads its certificates and secrets again on SIGHUP, and opens its audit log again.
  */
 const END_SIGNALS_AT_TERMINAL = [...END_SIGNALS, 'SIGHUP'] as const;
+const STOPS = 'The server finishes what it has accepted, and ends.';
+const ENDS = 'A second signal ends the server at once. Nothing that it has acknowledged is lost.';
 const LAST_LINES_MS = 1_000;
 
 async function exit(code: number): Promise<never> {
@@ -212,8 +226,13 @@ function historyOf({ history }: ServeFlags): Partial<NodeLimits> {
   return { historyMs: history === 'off' ? 0 : durationOf('--history', history) };
 }
 
-function fileLimitsOf({ filesQuota, filesPerSpace, filesGrace }: ServeFlags): Partial<NodeLimits> {
+function fileLimitsOf(flags: ServeFlags): Partial<NodeLimits> {
+  const { filesQuota, filesPerSpace, filesGrace, filesInDatabase, userFilesMb } = flags;
   return {
+    ...(filesInDatabase === undefined
+      ? {} : { databaseFileBytesMax: countOf('--files-in-database', filesInDatabase) * MEGABYTE }),
+    ...(userFilesMb === undefined
+      ? {} : { userFileBytesMax: countOf('--user-files-mb', userFilesMb) * MEGABYTE }),
     ...(filesQuota === undefined
       ? {} : { spaceFileBytesMax: countOf('--files-quota', filesQuota) * MEGABYTE }),
     ...(filesPerSpace === undefined

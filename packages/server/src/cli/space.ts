@@ -1,10 +1,11 @@
 /**
- * `oxbow space …`: commands for single spaces, on a running server (`--url`) or on the data of a
- * stopped one (`--data`).
+ * `oxbow space …`: commands for single spaces, on a running server (`--url`), on the data of a
+ * stopped one (`--data`), or on a database (`--engine`).
  */
 import { createWriteStream } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
 import { Readable } from 'node:stream';
+import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, Option } from 'commander';
@@ -13,10 +14,13 @@ import type { NodeErased, OrderResult, SpaceOrder } from '../cluster/order.js';
 import { withStoppedStore } from '../backup/backup-data.js';
 import {
   detailsOf, listSpaces, readSpace, rowLines, spaceUnknown, type SpaceDetails, type SpaceFigures,
+  type SpacePart,
 } from '../backup/space-figures.js';
 import { printable } from '../drivers/process/printable.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 import { isOnDatabase, type ServerStatus } from '../cluster/status/database-status.js';
+import { DatabaseData } from '../engine/postgres/backup/database-data.js';
+import type { DatabaseUrl } from '../engine/postgres/sql/url.js';
 import { askNode, readNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
 import { exportPast } from './backup.js';
 import { openFolder } from './files/backup-files.js';
@@ -25,16 +29,15 @@ import { exportFiles, notingFiles } from './files/export-files.js';
 import { filesOf } from './files/sources.js';
 import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
 import { giveThrough, importFile, type ImportFlags } from './import/import-file.js';
-import { AT_FLAG, AT_HELP } from './moment.js';
+import { withDatabaseOptions } from './asking/database-flags.js';
+import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
+import { rewind } from './rewind.js';
+import { nodeIn, placeOf, type Place, type PlaceFlags } from './space-place.js';
 import { table } from './table.js';
 import { complain, say } from './program/terminal.js';
 
-interface SpaceFlags extends StoreFlags {
+interface SpaceFlags extends StoreFlags, PlaceFlags {
   readonly files?: string;
-  readonly data?: string;
-  readonly url?: string;
-  readonly adminTokenFile?: string;
-  readonly clusterSecretFile?: string;
   readonly json?: boolean;
   readonly to?: string;
   readonly at?: string;
@@ -45,9 +48,6 @@ interface SpaceImportFlags extends SpaceFlags, Omit<ImportFlags, 'space' | 'appV
   readonly space?: string;
   readonly appVersion?: string;
 }
-
-/** Where the command finds the spaces: in a data directory, or on a running node. */
-type Place = { readonly data: string } | { readonly node: NodeFlags };
 
 /**
  * The exit code if the command has done its work, but something may be missing or left. It has
@@ -60,7 +60,7 @@ const DATABASE_COPIES = 'The rows are deleted in the database, but Oxbow cannot 
   'standbys or its backups. See docs/erasing.md, "On a database".';
 
 export function spaceCommand(): Command {
-  const command = new Command('space').description('Lists, shows, exports, imports and erases single spaces.');
+  const command = new Command('space').description('Lists, shows, exports, imports, rewinds and erases single spaces.');
   command.addCommand(part('list', 'Prints all spaces: rows, size, last change.')
     .option('--json', 'prints one line of JSON for each')
     .action((flags: SpaceFlags) => list(flags)));
@@ -83,6 +83,12 @@ export function spaceCommand(): Command {
     .option('--unchecked', 'takes the rows of such a file even if they do not fit their schemas')
     .option('--into-deleted', 'also fills spaces that an operator has deleted')
     .action((path: string, flags: SpaceImportFlags) => importSpaces(path, flags)));
+  command.addCommand(ofNode(new Command('rewind'))
+    .description('Sets the rows of spaces back to a moment of the past. A second rewind can take that back.')
+    .argument('<spaces...>', 'their names; `acme/*` stands for all that begin with acme/')
+    .requiredOption(AT_FLAG, AT_HELP)
+    .option('--yes', 'does not ask whether you are sure')
+    .action((names: string[], flags: SpaceFlags & { at: string }) => rewindSpaces(names, flags)));
   command.addCommand(erasing('delete', 'Deletes a space for good: here, on all nodes, and on the devices that hold it.')
     .action((name: string, flags: SpaceFlags) => erase({ kind: 'delete-space', name: mustName(name) }, flags)));
   command.addCommand(erasing('forget-history', 'Keeps the rows of a space, and erases all that was deleted or overwritten in it.')
@@ -94,7 +100,7 @@ const part = (name: string, description: string): Command => ofNode(new Command(
   .description(description)
   .option('--data <folder>', 'data directory of a server that is stopped'));
 
-const ofNode = (command: Command): Command => command
+const ofNode = (command: Command): Command => withDatabaseOptions(command, 'a database; changes go through one of its nodes')
   .option(URL_FLAG, 'a running server, any node: http://127.0.0.1:8787')
   .option('--admin-token-file <file>', 'the token of its operators, for --url')
   .option('--cluster-secret-file <file>', 'the cluster\'s secret, instead of that token');
@@ -108,7 +114,7 @@ async function list(flags: SpaceFlags): Promise<void> {
   const place = placeOf(flags);
   const spaces = 'data' in place
     ? await withStoppedStore(place.data, async ({ picture }) => listSpaces(await picture()))
-    : await figuresFrom(place.node);
+    : await ('node' in place ? figuresFrom(place.node) : new DatabaseData(place.database).listSpaces());
   if (flags.json === true) await print(linesOf(spaces));
   else say(table(HEADS, spaces.map(rowOf)));
 }
@@ -127,8 +133,18 @@ async function show(space: SpaceId, flags: SpaceFlags): Promise<void> {
   say(flags.json === true ? JSON.stringify(details, undefined, 2) : textOf(details));
 }
 
-function detailsIn(place: Place, space: SpaceId): Promise<SpaceDetails> {
+async function partIn(database: DatabaseUrl, space: SpaceId, part: SpacePart): Promise<Lines> {
+  const lines = await new DatabaseData(database).readSpace(space, part);
+  if (lines === undefined) throw unknown(space);
+  return lines;
+}
+
+async function detailsIn(place: Place, space: SpaceId): Promise<SpaceDetails> {
   if ('node' in place) return askNode<SpaceDetails>(place.node, { path: pathOf('', space) });
+  if ('database' in place) {
+    // reason: these lines are `SpaceDetails`.
+    return await json(Readable.from(await partIn(place.database, space, 'details'))) as SpaceDetails;
+  }
   return withStoppedStore(place.data, async ({ store }) => {
     const stored = await readSpace(store, space);
     if (stored === undefined) throw unknown(space);
@@ -143,13 +159,15 @@ async function exportSpace(space: SpaceId, flags: SpaceFlags): Promise<void> {
   openFolder(files, { isMade: true });
   const ids = new Set<FileId>();
   await exportRows(place, space, at, (lines) => write(notingFiles(textIn(lines), ids), to));
-  complain(await exportFiles(place, space, ids, { ...flags, files }));
+  // Only a leader knows where the bytes of a file are.
+  complain(await exportFiles(await writablePlace(flags), space, ids, { ...flags, files }));
 }
 
 async function exportRows(
   place: Place, space: SpaceId, at: string | undefined, take: (lines: Lines) => Promise<void>,
 ): Promise<void> {
   if (at !== undefined) return exportPast(place, space, at, take);
+  if ('database' in place) return take(await partIn(place.database, space, 'rows'));
   if ('node' in place) {
     await take(await readNode(place.node, { path: pathOf('/rows', space), waitMs: Infinity }));
     return;
@@ -166,12 +184,12 @@ async function exportRows(
 }
 
 async function importSpaces(path: string, flags: SpaceImportFlags): Promise<void> {
-  const { url, space: name, appVersion } = flags;
-  if (url === undefined) throw invalid('give --url: an import needs a running server');
+  const { space: name, appVersion } = flags;
+  const node = await runningNode(flags);
   const imported = await importFile(path, {
     ...flags, space: name === undefined ? undefined : mustName(name),
     appVersion: appVersion === undefined ? undefined : mustVersion(appVersion),
-  }, giveThrough({ ...flags, url }));
+  }, giveThrough(node));
   if (imported.length === 0) say('The group has no spaces, so there is nothing to import.');
   for (const { space, rows, wasThere, namesFiles } of imported) {
     say(wasThere ? `'${space}' was imported before, and stays as it is.` : `'${space}': ${rows} rows imported.`);
@@ -181,15 +199,31 @@ async function importSpaces(path: string, flags: SpaceImportFlags): Promise<void
   }
 }
 
+async function rewindSpaces(names: string[], flags: SpaceFlags & { at: string }): Promise<void> {
+  const atUs = readMoment(flags.at, Date.now());
+  const node = await runningNode(flags);
+  const known = (await figuresFrom(node)).map(({ space }) => mustName(space));
+  const spaces = names.map(mustName).flatMap((name) => {
+    const found = known.filter((space) =>
+      (name.endsWith('*') ? space.startsWith(name.slice(0, -1)) : space === name));
+    if (found.length === 0) throw unknown(name);
+    return found;
+  });
+  await rewind(node, [...new Set(spaces)], atUs, (what) => mustBeSure(what, names[0] ?? '', flags));
+}
+
 function mustVersion(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
   throw invalid(`cannot use --app-version '${text}': give a whole number from 1`);
 }
 
 async function erase(order: SpaceOrder, flags: SpaceFlags): Promise<void> {
-  const place = placeOf(flags);
-  const details = await detailsIn(place, order.name);
-  await mustBeSure(order, details, flags);
+  const place = await writablePlace(flags);
+  const { space, rows } = await detailsIn(place, order.name);
+  const what = order.kind === 'delete-space'
+    ? `This deletes '${space}' with ${rows} rows, also on all devices that hold it. It cannot be taken back.`
+    : `This erases all that was deleted or overwritten in '${space}'. Its ${rows} rows stay.`;
+  await mustBeSure(what, space, flags);
   if ('node' in place) {
     // The rows of files go first, so that the history forgets them, too.
     if (order.kind === 'forget-history') await eraseFiles(place.node, 'collect', order.name);
@@ -215,17 +249,12 @@ async function eraseStopped(data: string, order: SpaceOrder, flags: StoreFlags):
   }
 }
 
-async function mustBeSure(
-  { kind }: SpaceOrder, { space, rows }: SpaceDetails, { yes }: SpaceFlags,
-): Promise<void> {
+async function mustBeSure(what: string, space: string, { yes }: SpaceFlags): Promise<void> {
   if (yes === true) return;
-  const what = kind === 'delete-space'
-    ? `This deletes '${space}' with ${rows} rows, also on all devices that hold it. It cannot be taken back.`
-    : `This erases all that was deleted or overwritten in '${space}'. Its ${rows} rows stay.`;
   if (!process.stdin.isTTY) throw invalid(`${what} If you are sure, say --yes`);
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   try {
-    const answer = await terminal.question(`${what}\nType the name of the space to go on: `);
+    const answer = await terminal.question(`${what}\nType ${space} to go on: `);
     if (answer.trim() !== space) throw invalid('that is not its name, and nothing was changed');
   } finally {
     terminal.close();
@@ -280,12 +309,16 @@ async function erasedInGroupZero(node: NodeFlags, slot: number): Promise<readonl
 const pathOf = (what: string, space: SpaceId): string =>
   `/cluster/space${what}?name=${encodeURIComponent(space)}`;
 
-function placeOf({ data, url, adminTokenFile, clusterSecretFile }: SpaceFlags): Place {
-  if (data !== undefined && url === undefined) return { data };
-  if (url !== undefined && data === undefined) {
-    return { node: { url, adminTokenFile, clusterSecretFile } };
-  }
-  throw invalid('give either --data (a stopped server) or --url (a running one)');
+/** For a command that writes. */
+async function writablePlace(flags: SpaceFlags): Promise<Exclude<Place, { database: unknown }>> {
+  const place = placeOf(flags);
+  return 'database' in place ? { node: await nodeIn(place.database, flags) } : place;
+}
+
+async function runningNode(flags: SpaceFlags): Promise<NodeFlags> {
+  const place = (flags.url ?? flags.engine) === undefined ? undefined : await writablePlace(flags);
+  if (place !== undefined && 'node' in place) return place.node;
+  throw invalid('give --url or --engine: this command needs a running server');
 }
 
 type Lines = AsyncIterable<Uint8Array | string> | Iterable<string>;

@@ -24,7 +24,7 @@ import type {
 import {
   EXPIRED, FAILED, LATE, NOT_RENEWED, SILENT, TOO_DEEP, TOO_MANY_PATTERNS, type Refused,
 } from './refused.js';
-import { Renewal } from './renewal.js';
+import { EVERYBODY, Renewal } from './renewal.js';
 import { isExpired } from './rights.js';
 import type { Turn } from './turn.js';
 
@@ -230,7 +230,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const phase = this.#phase;
     if (phase.kind === 'live') this.#onRenewed(result, phase);
     if (phase.kind !== 'verifying') return undefined;
-    const isOutdated = this.#changedUsers?.has(result.user) === true;
+    const isOutdated = [result.user, EVERYBODY].some((user) => this.#changedUsers?.has(user));
     this.#changedUsers = undefined;
     if (isOutdated) {
       this.#parts.outputs.verify(this.id, phase.hello.token, phase.hello.replica);
@@ -285,7 +285,8 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const phase = this.#phase;
     const { outputs, turn } = this.#parts;
     if (phase.kind === 'verifying') (this.#changedUsers ??= new Set()).add(user);
-    if (phase.kind !== 'live' || this.isForwarded || this.#user !== user) return done();
+    const isMeant = user === EVERYBODY || user === this.#user;
+    if (phase.kind !== 'live' || this.isForwarded || !isMeant) return done();
     const { token, replica } = phase.client.hello;
     this.#renewal ??= new Renewal(token, {
       now: () => turn.elapsedMs,

@@ -89,6 +89,13 @@ export interface NodeLimits {
    */
   readonly spaceFilesMax: number;
   readonly spaceFileBytesMax: number;
+  /**
+   * How many bytes of files one user may upload to one node in about a week. By default, only the
+   * rule holds that a user leaves as much room for others (files/upload-shares.ts).
+   */
+  readonly userFileBytesMax: number;
+  /** The size of all files together, if PostgreSQL keeps them. Further uploads wait. */
+  readonly databaseFileBytesMax: number;
   /** A file is deleted when no row has named it for this long, and for `historyMs`. */
   readonly fileGraceMs: number;
   /** How often the server searches changed spaces for files that no row names. */
@@ -217,6 +224,8 @@ export const nodeLimits: NodeLimits = {
   historyMs: 0,
   spaceFilesMax: 100_000,
   spaceFileBytesMax: 10 * KI * MI,
+  userFileBytesMax: Number.MAX_SAFE_INTEGER,
+  databaseFileBytesMax: 10 * KI * MI,
   fileGraceMs: 30 * DAY_MS,
   fileSearchMs: DAY_MS,
   fileTicketMs: DAY_MS / 24,
@@ -298,7 +307,10 @@ export interface SocketLimits {
   readonly transfersMax: number;
   /** Such a request is cut if no byte moves for this long. */
   readonly transferSilentMs: number;
-  /** How long an HTTP connection stays open without a request. */
+  /**
+   * How long an HTTP connection stays open without a request. If a load balancer kept it for
+   * longer, it would send a request just as the server closes. Google's keep theirs for 600 s.
+   */
   readonly keepAliveMs: number;
   /**
    * A backup is cancelled if its receiver reads nothing for this long. While a backup is open, the
@@ -326,7 +338,7 @@ export const socketLimits: SocketLimits = {
   headerBytesMax: 16 * KI,
   transfersMax: 256,
   transferSilentMs: 30_000,
-  keepAliveMs: 5_000,
+  keepAliveMs: 620_000,
   unreadMs: 60_000,
   drainMs: 10_000,
 };

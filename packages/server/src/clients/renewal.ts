@@ -78,3 +78,6 @@ export class Renewal {
     if (!isDone) this.#parts.verify(this.#token);
   }
 }
+
+/** In place of a user whose connections are to be checked again. No user has an empty name. */
+export const EVERYBODY = '';

@@ -7,15 +7,19 @@
 /** The name of a user. All users without a name are counted as one. */
 export type Sharer = string | null | undefined;
 
-/** A user with this many items or fewer never has to give one up. */
-const FEW = 16;
 const NOTHING: ReadonlySet<never> = new Set();
 
 export class Shares<Item> {
   readonly #itemsByUser = new Map<Sharer, Set<Item>>();
   /** For each number, the users who have exactly that many items. */
   readonly #usersByCount = new Map<number, Set<Sharer>>();
+  readonly #few: number;
   #most = 0;
+
+  /** A user with `few` items or fewer never has to give one up. */
+  constructor(few = 16) {
+    this.#few = few;
+  }
 
   /** All items of the user who has the most. The oldest item comes first. */
   get ofMost(): ReadonlySet<Item> {
@@ -28,7 +32,7 @@ export class Shares<Item> {
    * as `newcomer`, and has more than a few.
    */
   canSpare(user: Sharer, newcomer: Sharer): boolean {
-    return this.#countOf(user) > Math.max(FEW, this.#countOf(newcomer) + 1);
+    return this.countOf(user) > Math.max(this.#few, this.countOf(newcomer) + 1);
   }
 
   add(user: Sharer, item: Item): void {
@@ -44,7 +48,7 @@ export class Shares<Item> {
     this.#counted(user, items.size + 1, items.size);
   }
 
-  #countOf(user: Sharer): number {
+  countOf(user: Sharer): number {
     return this.#itemsByUser.get(user)?.size ?? 0;
   }
 

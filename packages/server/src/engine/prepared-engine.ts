@@ -11,7 +11,11 @@ import type { DiskUse } from '../drivers/process/disk-use.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { EngineFigures } from '../drivers/process/metric-list.js';
 import type { Metrics } from '../drivers/process/metrics.js';
+import type { ChunkStore } from '../files/chunk-store.js';
 import type { Engine, EngineHost } from './engine.js';
+
+/** The first one is used, and all are accepted. */
+type Values = readonly string[] | undefined;
 
 /** What a server tells every engine. */
 export interface EngineContext {
@@ -23,6 +27,8 @@ export interface EngineContext {
   readonly endsPast?: boolean;
   readonly logger: Logger;
   readonly metrics: Metrics;
+  /** The present values, if the operator has replaced those of the options. */
+  readonly secrets?: Partial<Record<'cluster' | 'databasePassword', () => Values>> | undefined;
   /** Aborted when the server closes. */
   readonly closing: AbortSignal;
 }
@@ -59,7 +65,35 @@ export type DatabaseCheckup = { readonly error: string } | {
   readonly connectionsMax: number;
   /** How far its clock is certainly ahead of the node's. Negative: it is behind. */
   readonly clockAheadMs: number;
+  /** Undefined: the database does not tell. */
+  readonly activity?: DatabaseActivity | undefined;
 };
+
+export interface DatabaseActivity {
+  /** The sessions of other programs for whose locks the nodes wait. */
+  readonly blockers: readonly DatabaseSession[];
+  /** The session whose transaction keeps `vacuum` back the most. */
+  readonly oldest: DatabaseSession | undefined;
+  readonly standbys: number;
+  /** True if a commit of a node has waited for a standby for over a second. */
+  readonly awaitsStandby: boolean;
+}
+
+export interface DatabaseSession {
+  readonly pid: number;
+  readonly user: string | null;
+  readonly application: string | null;
+  /** How long its transaction has run. Null: the user lacks `pg_read_all_stats`. */
+  readonly seconds: number | null;
+  /** How many transactions have begun since its own. */
+  readonly age: number;
+}
+
+export interface EngineFiles {
+  store(bytesMax: number): ChunkStore;
+  /** Makes room for files, and returns a secret for their tickets that all nodes get. */
+  prepare(): Promise<string>;
+}
 
 export interface PreparedEngine {
   /** The name of the node. */
@@ -73,6 +107,8 @@ export interface PreparedEngine {
   readonly obstacle: Advice | undefined;
   /** Undefined: the server runs alone, or is not connected yet. */
   readonly links: ListeningNodeLinks | undefined;
+  /** Undefined: the engine keeps no files. Call it after `connect`. */
+  readonly files?: EngineFiles | undefined;
   /** For the metrics. */
   figures(): EngineFigures;
   /** Measures what `oxbow cluster doctor` judges. */

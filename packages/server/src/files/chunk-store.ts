@@ -19,6 +19,8 @@ export type Found<T> = (value: T | undefined, error?: OxbowError) => void;
 export interface ChunkStore {
   /** True: all nodes use the same store, so one `put` counts as a majority. */
   readonly isShared: boolean;
+  /** How much more it would take, as of its last `put`. Undefined: it does not know. */
+  readonly freeBytes?: number | undefined;
   /** The piece is durable when `done` is called. A crash never leaves a part of it. */
   put(folder: Folder, piece: Piece, bytes: Uint8Array, done: Done): void;
   /** Undefined without an error: the store lacks the piece. */

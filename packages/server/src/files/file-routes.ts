@@ -14,6 +14,7 @@ import type { FileParts } from './file-parts.js';
 import type { FileService } from './file-service.js';
 import { readTarget } from './requests.js';
 import type { Tickets } from './tickets.js';
+import { UploadShares } from './upload-shares.js';
 
 /** A request with a valid ticket. */
 export interface Admitted extends Omit<FileRequest, 'grant'> {
@@ -39,6 +40,8 @@ type Taken = (why?: FileRefusal) => void;
 
 const MISSING_TOLD_MAX = 1_024;
 const FAILURES_LOGGED_MS = 60_000;
+const SHARE_USED = 'This user has uploaded as much lately as is left for all others, or as --user-files-mb ' +
+  'allows. Further uploads wait. If they are wanted, give the files more room.';
 const TAKEN: Reply = { status: 204, body: new Uint8Array() };
 
 const REFUSALS = {
@@ -48,6 +51,7 @@ const REFUSALS = {
   forbidden: 'You may read the files of this space, but not add any. Ask for the right.',
   'file-missing': 'The server does not have this. A device that has the file uploads it.',
   'file-hash-wrong': 'The bytes do not fit the id of the file. Send them again.',
+  'files-quota-used': 'You have uploaded as much lately as this server takes from one user. The file waits on this device.',
   'files-disk-full': 'The server has no room for files. Its operator must free some.',
   'files-unavailable': 'The server cannot reach its files now. Its log says why. Try again.',
 } as const;
@@ -66,12 +70,14 @@ export class FileRoutes {
   readonly #parts: FileParts;
   readonly #service: FileService;
   readonly #tickets: Tickets;
+  readonly #shares: UploadShares;
   readonly #loggedAt = new Map<string, number>();
 
   constructor(parts: FileParts, service: FileService, tickets: Tickets) {
     this.#parts = parts;
     this.#service = service;
     this.#tickets = tickets;
+    this.#shares = new UploadShares(parts.limits.userFileBytesMax);
   }
 
   get chunkBytes(): number {
@@ -86,7 +92,7 @@ export class FileRoutes {
   }
 
   admit(method: string, target: string): Admitted | FileRefusal {
-    const { clock, rules: { bytesMax, chunkBytes } } = this.#parts;
+    const { clock, store, rules: { bytesMax, chunkBytes } } = this.#parts;
     const request = readTarget(target);
     if (request === undefined || (method !== 'GET' && method !== 'POST')) return refusal('bad-request');
     const grant = this.#tickets.grantOf(method, request);
@@ -100,6 +106,12 @@ export class FileRoutes {
     if (sizeOfFile(id) > bytesMax) {
       const message = `The file has ${sizeOfFile(id)} bytes, and the app allows ${bytesMax} (files.bytesMax).`;
       return { code: 'file-too-large', message };
+    }
+    if (!this.#shares.hasRoom(grant.user, store.freeBytes, clock.now())) {
+      if (this.#isNews('files-share-used')) {
+        this.#parts.log('warn', 'files-share-used', { user: grant.user, message: SHARE_USED });
+      }
+      return refusal('files-quota-used');
     }
     return { ...request, grant, bodyBytes: pieceBytes(id, piece, chunkBytes) };
   }
@@ -154,7 +166,8 @@ export class FileRoutes {
       const complete = (mayPut: boolean): void => this.#service.complete(file, (missing, error) => {
         if (missing === undefined) return refuse(this.#failure(error));
         if (mayPut && missing[0] === 'list') {
-          return this.#put(file, 'list', bytes, (why) => (why ? refuse(why) : complete(false)));
+          return this.#put(file, 'list', { user, bytes }, (why) =>
+            (why ? refuse(why) : complete(false)));
         }
         const state: FileRow['state'] = missing.length === 0 ? 'stored' : 'coming';
         then({ state, missing: missing.filter((one) => one !== 'list').slice(0, MISSING_TOLD_MAX) });
@@ -167,14 +180,18 @@ export class FileRoutes {
     this.find(request, done, (file) => this.#service.hashOf(file, chunk, (wanted, error) => {
       if (wanted === undefined) return done(this.#failure(error));
       if (hash !== wanted) return done(refusal('file-hash-wrong'));
-      this.#put(file, chunk, bytes, done);
+      this.#put(file, chunk, { user: request.grant.user, bytes }, done);
     }));
   }
 
   /** The row may be deleted and its folder swept during the put, which makes the folder again. */
-  #put(file: PlacedFile, piece: Piece, bytes: Uint8Array, done: Taken): void {
+  #put(
+    file: PlacedFile, piece: Piece, { user, bytes }: Pick<Grant, 'user'> & Pick<Body, 'bytes'>,
+    done: Taken,
+  ): void {
     const { space, id, place } = file;
     this.#service.copies.put(file, piece, bytes, (error) => {
+      if (error === undefined) this.#shares.add(user, bytes.length, this.#parts.clock.now());
       this.#parts.ask(space, { kind: 'find', id }, (answer) => {
         if ('code' in answer) done(answer);
         else if (answer.files[0]?.place === place) done(error && this.#failure(error));
@@ -189,11 +206,15 @@ export class FileRoutes {
     const { code, message } = error;
     if (code === 'not-leader' || code === 'server-busy') return { code, message };
     if (code === 'file-missing') return refusal(code);
-    const { clock, log } = this.#parts;
-    if (Math.abs(clock.now() - (this.#loggedAt.get(code) ?? -Infinity)) >= FAILURES_LOGGED_MS) {
-      this.#loggedAt.set(code, clock.now());
-      log('error', 'files-failed', { code, message });
-    }
+    if (this.#isNews(code)) this.#parts.log('error', 'files-failed', { code, message });
     return refusal(code === 'files-disk-full' ? code : 'files-unavailable');
+  }
+
+  /** False if this kind of failure was logged a short time ago. */
+  #isNews(kind: string): boolean {
+    const now = this.#parts.clock.now();
+    if (Math.abs(now - (this.#loggedAt.get(kind) ?? -Infinity)) < FAILURES_LOGGED_MS) return false;
+    this.#loggedAt.set(kind, now);
+    return true;
   }
 }

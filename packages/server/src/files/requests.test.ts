@@ -24,7 +24,7 @@ test('the address of a file is read as it was written, whatever its texts contai
 });
 
 test('a damaged address is refused, or it still has the file and the grant that were signed', () => {
-  const tickets = new Tickets('secret', 'app', hmac);
+  const tickets = new Tickets(() => ['secret'], 'app', hmac);
   const granted: Grant = { space: 'team' as SpaceId, user: 'ann', right: 'r', endsAt: 1_000, csn: 3 };
   const { grant, key } = tickets.issue(granted, 0);
   const valid = fileTarget({ id, piece: 0, grant, signature: hmac(key, signableFile('GET', id)), name: 'a photo' });
@@ -44,10 +44,10 @@ test('a damaged address is refused, or it still has the file and the grant that 
 });
 
 test('the ticket of one app opens nothing in another with the same secret', () => {
-  const { grant, key } = new Tickets('secret', 'one', hmac)
+  const { grant, key } = new Tickets(() => ['secret'], 'one', hmac)
     .issue({ space: 'team' as SpaceId, user: null, right: 'r', endsAt: 1, csn: 0 }, 0);
   const request = { id, grant, signature: hmac(key, signableFile('GET', id)) };
-  expect(new Tickets('secret', 'other', hmac).grantOf('GET', request)).toBeUndefined();
+  expect(new Tickets(() => ['secret'], 'other', hmac).grantOf('GET', request)).toBeUndefined();
 });
 
 test.each([

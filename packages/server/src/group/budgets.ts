@@ -2,9 +2,11 @@
  * Limits that the groups of a node share. A node of a partitioned cluster has hundreds of groups,
  * and any other node has one. Memory and the users' quotas belong to the node as a whole.
  */
+import { presenceLimits } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../clients/limits.js';
 import { UserQuotas } from '../clients/user-quotas.js';
 import { FailureLog } from './failure-log.js';
+import { PresenceRoom } from './presence-room.js';
 import { UserTime } from './user-time.js';
 
 /** The spaces that one group has in memory. */
@@ -29,8 +31,9 @@ export class NodeBudgets {
   waitingChars = 0;
   /** The length of the commits that are executed and not chosen yet. */
   charsInFlight = 0;
-  /** The size of the entries in all tables of presence. */
-  presenceChars = 0;
+  readonly presence = new PresenceRoom(presenceLimits.nodeCharsMax);
+  /** The last time that a client had more commits of a space than this server. */
+  ahead: { readonly space: string; readonly history: string; readonly atMs: number } | undefined;
   #groups: readonly HeldSpaces[] = [];
   /** The last group that had no room for a space. */
   #short: { readonly group: HeldSpaces; readonly atMs: number } | undefined;

@@ -13,8 +13,10 @@ import {
   csnOfPlace, type FileAnswer, type FileOrder, type FileRefusal,
 } from '../space/file-orders.js';
 import { fileDeletion, fileEffect, withoutMark } from '../space/space-files.js';
+import type { PastAsk, PastFound } from '../space/state-store.js';
 import type { Barriers } from './barriers.js';
 import type { NodeConfig, NodeParts } from './config.js';
+import type { PastReads } from './past-reads.js';
 import type { Guest, SpaceDirectory } from './space-directory.js';
 
 /** What the tasks need of their group. */
@@ -22,6 +24,7 @@ export interface FileGroup {
   readonly code: AppCode;
   readonly spaces: SpaceDirectory;
   readonly barriers: Barriers;
+  readonly past: Pick<PastReads, 'ask'>;
   readonly isFull: boolean;
   isHeld(space: SpaceId): boolean;
   add(actor: SpaceActor, commits: readonly Executed[]): void;
@@ -38,6 +41,8 @@ export interface TaskTools {
   readonly add: FileGroup['add'];
   readonly untilWritable: (actor: SpaceActor) => Steps<void>;
   readonly closeToOthers: (actor: SpaceActor) => void;
+  /** Reads a page of the space's past. A text is the code of a failure. */
+  readonly readPast: (ask: Pick<PastAsk, 'atUs' | 'after'>) => Steps<PastFound | string>;
 }
 
 type Order<Kind> = FileOrder & { readonly kind: Kind };
@@ -95,6 +100,7 @@ export class FileTasks {
   /** The steps come from outside, so that a primary in a page does not load them. */
   beginImport<Answer>(
     space: SpaceId, steps: TaskSteps<Answer>, done: (answer: Answer | FileRefusal) => void,
+    patienceMs = IMPORT_MS,
   ): void {
     const tools: TaskTools = {
       config: this.#node.config,
@@ -103,9 +109,22 @@ export class FileTasks {
       add: (actor, commits) => this.#group.add(actor, commits),
       untilWritable: (actor) => this.#untilWritable(actor),
       closeToOthers: (actor) => this.#group.spaces.closeToOthers(actor.space),
+      readPast: (ask) => this.#readPast({ ...ask, space }),
     };
-    this.#begin(
-      space, (actor) => steps(actor, tools), done, { patienceMs: IMPORT_MS, isImporter: true });
+    this.#begin(space, (actor) => steps(actor, tools), done, { patienceMs, isImporter: true });
+  }
+
+  *#readPast(ask: Pick<PastAsk, 'space' | 'atUs' | 'after'>): Steps<PastFound | string> {
+    let answer: PastFound | string | undefined;
+    const reader = {
+      user: null, spaceReady: ignore, spaceRefused: ignore, spaceChanged: ignore,
+      barrierReached: ignore, barrierFailed: ignore,
+      pastFound: (_space: SpaceId, _id: number, found: PastFound) => void (answer = found),
+      pastFailed: (_space: SpaceId, _id: number, code: string) => void (answer = code),
+    };
+    this.#group.past.ask({ ...ask, id: 0, reader });
+    while (answer === undefined) yield () => answer !== undefined;
+    return answer;
   }
 
   #begin<Answer>(

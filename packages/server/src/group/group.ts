@@ -72,7 +72,9 @@ type Phase =
   | { readonly kind: 'draining' }
   | { readonly kind: 'drained' };
 
-/** `waits`: the update waits for another group, or for its turn. Try it again when the wait is over. */
+/**
+ * `waits`: the update waits for another group, or for its turn. Try it again when the wait is over.
+ */
 export type Taken =
   | Exclude<Intake, { readonly kind: 'indexing' }>
   | { readonly kind: 'waits'; readonly wait: Wait };
@@ -239,7 +241,9 @@ export class Group {
     // A commit would get too low a timestamp now, because this node has just started or slept.
     if (config.awaitsTime?.() === true) return this.#until(() => config.awaitsTime?.() !== true);
     const fromMs = uptimeMs(config);
-    if (time.mustRest(user, fromMs)) return this.#until(() => !time.mustRest(user, uptimeMs(config)));
+    if (time.mustRest(user, fromMs)) {
+      return this.#until(() => !time.mustRest(user, uptimeMs(config)));
+    }
     const taken = this.#take(actor, update, sender);
     const toMs = uptimeMs(config);
     time.spend(user, fromMs, toMs);

@@ -333,12 +333,12 @@ export class GroupMachine {
 
   /** See `FileTasks.beginImport`. */
   orderImport<Answer>(
-    space: SpaceId, steps: TaskSteps<Answer>, done: (answer: Answer | FileRefusal) => void,
-    now: number,
+    { space, patienceMs }: { readonly space: SpaceId; readonly patienceMs?: number | undefined },
+    steps: TaskSteps<Answer>, done: (answer: Answer | FileRefusal) => void, now: number,
   ): void {
     this.#begin(now);
     if (!this.isLeading) return done(NO_LEADER);
-    this.#group.files.beginImport(space, steps, done);
+    this.#group.files.beginImport(space, steps, done, patienceMs);
     if (!this.#isTicking) this.#wake();
   }
 

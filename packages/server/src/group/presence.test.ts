@@ -147,7 +147,7 @@ describe('presence at the leader', () => {
     const budgets = new NodeBudgets(nodeLimits);
     const { server, ann, bob } = two(new TestServer({ app, budgets }).start());
     const gone = () => toldTo(ann).flatMap(({ entries = [] }) => entries).flatMap(([, seat, , value]) => (value === null ? seat : []));
-    const before = budgets.presenceChars;
+    const before = budgets.presence.chars;
     show(bob, '', 'a', { seat: 0, tabs: [[0, 'b0'], [1, 'b1'], [2, 'b2']] });
     server.pass(batchMs);
     server.machine.linkClosed(bob.link, server.now);
@@ -155,7 +155,7 @@ describe('presence at the leader', () => {
     expect(gone()).toEqual([0]);
     show(server.client('r2', 'bob').open('a'), '', 'a', { tabs: [[1, 'b1']] });
     server.pass(graceMs);
-    expect([gone(), budgets.presenceChars]).toEqual([[0, 2], before]);
+    expect([gone(), budgets.presence.chars]).toEqual([[0, 2], before]);
   });
 
   it('bounds the memory of a link and of the node, and frees it when the links end', () => {
@@ -164,11 +164,11 @@ describe('presence at the leader', () => {
     const tabs = Array.from({ length: 64 }, (_, seat) => [seat, 'x'.repeat(valueCharsMax)]);
     for (const space of 'bcdefgh') show(bob.open(space), '', space, { tabs });
     expect(codesOf(bob)).toEqual(['presence-too-large']);
-    budgets.presenceChars += presenceLimits.nodeCharsMax;
+    budgets.presence.add('others', 2 * presenceLimits.nodeCharsMax);
     show(ann, 'a longer value');
     expect(codesOf(ann)).toEqual(['presence-flood']);
     for (const { link } of [ann, bob]) server.machine.linkClosed(link, server.now);
-    expect(budgets.presenceChars).toBe(presenceLimits.nodeCharsMax);
+    expect(budgets.presence.chars).toBe(2 * presenceLimits.nodeCharsMax);
   });
 
   it('takes any frame of presence, or ends only that link with bad-message', () => {

@@ -10,7 +10,7 @@ import type {
 import type { Turn } from '../clients/turn.js';
 import type { NodeBudgets } from './budgets.js';
 
-const { entryCostChars, framesMax, graceMs, linkCharsMax, nodeCharsMax, repeatMs } = presenceLimits;
+const { entryCostChars, framesMax, graceMs, linkCharsMax, repeatMs } = presenceLimits;
 /** More orphans than these leave their lists at once. */
 const ORPHANS_MAX = 1_024;
 
@@ -130,7 +130,7 @@ export class ClientPresence {
     if (hasLargeValue(tabs) || this.#chars + growth > linkCharsMax) {
       return this.#refuse(space, own, 'presence-too-large');
     }
-    if (budgets.presenceChars + growth > nodeCharsMax) {
+    if (!budgets.presence.mayGrow(user, growth)) {
       return this.#refuse(space, own, 'presence-flood');
     }
     tables.change(space, (table) => {
@@ -156,11 +156,11 @@ export class ClientPresence {
 
   /** The tabs behind the leading one stay listed while one of them takes over. */
   end(): void {
-    const { tables, budgets } = this.#parts;
+    const { tables, budgets, user } = this.#parts;
     for (const [space, own] of this.#spaces) {
       const gone = own.entries.filter((entry) =>
         own.seat === undefined || entry[1] === own.seat || !tables.addOrphan(space, entry));
-      budgets.presenceChars -= charsOf(own.entries) - charsOf(gone);
+      budgets.presence.add(user, charsOf(gone) - charsOf(own.entries));
       own.entries = gone;
       this.leave(space);
     }
@@ -193,7 +193,7 @@ export class ClientPresence {
   #replace(table: PresenceTable, own: Attendance, entries: readonly TabEntry[]): void {
     const growth = charsOf(entries) - charsOf(own.entries);
     this.#chars += growth;
-    this.#parts.budgets.presenceChars += growth;
+    this.#parts.budgets.presence.add(this.#parts.user, growth);
     for (const former of own.entries) {
       if (!entries.some(([, seat]) => seat === former[1])) table.delete(former);
     }

@@ -98,7 +98,8 @@ export class ReportTasks {
     while (this.#reading.size < READING_MAX && this.#toRead.size > 0) {
       const readers = [...this.#reading].map(({ user }) => user);
       const waiting = [...this.#toRead];
-      const [task, read] = waiting.find(([{ user }]) => !readers.includes(user)) ?? waiting[0] ?? [];
+      const ofOther = waiting.find(([{ user }]) => !readers.includes(user));
+      const [task, read] = ofOther ?? waiting[0] ?? [];
       if (task === undefined) return;
       this.#toRead.delete(task);
       this.#reading.add(task);

@@ -291,6 +291,8 @@ export class ServedClient implements ClientHandler, PastReader {
   #refuseIfAhead(space: SpaceId): void {
     if (this.#feeds.get(space)?.isClientAhead !== true) return;
     this.#leave(space);
+    const { budgets, config: { history }, turn } = this.#node;
+    budgets.ahead = { space, history, atMs: turn.now };
     this.#node.outputs.log('error', 'history-ahead', { ...this.#connection.who, space });
     this.#exchanges.refuse(space, 'history-ahead', AHEAD);
   }

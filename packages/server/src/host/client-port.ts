@@ -26,8 +26,12 @@ export interface PortOptions extends
   readonly logger: Logger;
 }
 
+export type ClientRoutes = Pick<HttpOptions, 'upgrade' | 'files'>;
+
 export interface OpenPort {
   readonly http: HttpServer;
+  /** For another HTTP server of the process (mount.ts). */
+  readonly routes: ClientRoutes;
   /** Closes the connections of all clients with this code. */
   readonly endLinks: (code: string) => void;
 }
@@ -55,11 +59,13 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
     full: (address) => fullness.refused(tooManyLinks(bounds), performance.now(), address),
   });
   const files = new FilesHttp({ origins, logger, routes: options.fileRoutes });
-  const http = await listenHttp({
-    ...options,
-    connectionsMax: bounds.connectionsMax,
+  const routes: ClientRoutes = {
     upgrade: (request, socket, head) => links.upgrade(request, socket, head),
     files: (request, response) => files.answer(request, response),
+  };
+  const http = await listenHttp({
+    ...options, ...routes,
+    connectionsMax: bounds.connectionsMax,
     failedToAccept: (error) => logger.log('error', 'http-accept-failed', { error }),
     admin: (request, response) => {
       const address = clientAddress(request, behindProxy);
@@ -74,7 +80,7 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
       answerAdmin(request, response, options.admin);
     },
   });
-  return { http, endLinks: (code) => links.closeAll(code) };
+  return { http, routes, endLinks: (code) => links.closeAll(code) };
 }
 
 /**

@@ -382,7 +382,7 @@ test('the metrics describe the whole cluster, and a server that is down does not
   await expect.poll(async () => {
     const ready = await fetch(`${leader.http}/readyz`);
     return [ready.status, await ready.json()];
-  }, WAIT).toMatchObject([503, { ready: false, state: 'ready', reason: 'no-leader' }]);
+  }, WAIT).toMatchObject([503, { ready: false, state: 'unavailable', reason: 'no-leader' }]);
   // For up to a second, the server repeats the metrics that it has computed before.
   await expect.poll(scrape, WAIT).toContain('oxbow_ready 0');
 });

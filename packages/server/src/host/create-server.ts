@@ -5,6 +5,7 @@
 import type { ServerResponse } from 'node:http';
 import { mustBeApp } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { withApp } from '../cluster/app-version.js';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
 import { mustBeOrigin } from '../drivers/client-links/origins.js';
 import { resolveAdminToken, type AdminOptions } from '../admin/admin-http.js';
@@ -24,6 +25,7 @@ import { createVerifier, type Verifier } from '../drivers/tokens/auth.js';
 import { isUser } from '../drivers/tokens/claims.js';
 import type { Certifier } from '../clients/certifier.js';
 import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/limits.js';
+import { EVERYBODY } from '../clients/renewal.js';
 import type { UserQuotas } from '../clients/user-quotas.js';
 import { diagnose } from '../admin/cluster-doctor.js';
 import { resolveCluster } from '../engine/embedded/cluster-options.js';
@@ -35,13 +37,16 @@ import { PreparedPostgres } from '../engine/postgres/operating/open.js';
 import { resolveEngine } from '../engine/postgres/operating/options.js';
 import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js';
 import type { NodeCopies } from '../files/copies/removal.js';
-import { openPort, urlOf } from './client-port.js';
+import { openPort, urlOf, type ClientRoutes } from './client-port.js';
 import { FileAdmin } from './file-admin.js';
 import { EMPTY_GAUGES } from './group-host.js';
+import { mountedRequest, mountedUpgrade } from './mount.js';
 import { Node, notYet } from './node.js';
 import { NodeKeep } from './node-keep.js';
+import { olderApps } from './older-apps.js';
 import { checkFilesOptions, openFiles, type OpenFiles } from './open-files.js';
 import { openKeep, type OpenKeep } from './open-keep.js';
+import { ReplacedSecrets, type Secrets } from './secrets.js';
 import type { OxbowServer, ServerOptions } from './server-options.js';
 import { SERVER_VERSION } from './version.js';
 
@@ -73,12 +78,13 @@ export function createNode(options: ServerOptions, shared?: SharedPlace): NodeSe
   mustBePort(options);
   checkFilesOptions(options);
   const plainLogger = options.logger ?? createLogger({ level: 'info' });
-  const verifier = createVerifier(options.auth, plainLogger);
+  const secrets = new ReplacedSecrets();
+  const verifier = createVerifier(options.auth, plainLogger, () => secrets.of('jwt'));
   if (options.auditLog === undefined) {
-    return new NodeServer({ ...options, logger: plainLogger, shared }, verifier);
+    return new NodeServer({ ...options, logger: plainLogger, shared, secrets }, verifier);
   }
   const { audit, logger } = openAuditLog(options.auditLog, plainLogger);
-  return new NodeServer({ ...options, logger, shared }, verifier, audit);
+  return new NodeServer({ ...options, logger, shared, secrets }, verifier, audit);
 }
 
 /**
@@ -138,10 +144,13 @@ const NO_ADMIN = 'This node has certificates and no admin token: it refuses `oxb
  * disk must be broken.
  */
 const NEW_STARTS_MAX = 3;
+/** For so long `doctor` tells that a client had more commits than the server. */
+const AHEAD_TOLD_MS = 3_600_000;
 
 interface NodeOptions extends ServerOptions {
   readonly logger: Logger;
   readonly shared: SharedPlace | undefined;
+  readonly secrets: ReplacedSecrets;
 }
 
 export class NodeServer implements OxbowServer {
@@ -168,6 +177,7 @@ export class NodeServer implements OxbowServer {
   readonly #fileAdmin: FileAdmin;
   #newStarts = 0;
   #http: HttpServer | undefined;
+  #routes: ClientRoutes | undefined;
   readonly #abort = new AbortController();
   /**
    * Resolves when all files and connections are open. `close` waits for this, because it must close
@@ -194,13 +204,13 @@ export class NodeServer implements OxbowServer {
     this.#adminToken = resolveAdminToken(options.adminToken, this.#chosen.trust);
     this.#fileAdmin = new FileAdmin({
       node: () => this.#presentNode, files: () => this.#files,
-      hasAppFiles: options.app.files !== undefined,
+      hasAppFiles: options.app.files !== undefined, folder: options.files?.folder,
     });
     this.#origins = options.origins?.map(mustBeOrigin);
     const metrics = createMetrics({
       engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
       figures: () => ({
-        ...this.#prepared?.figures(), node: this.#gauges(),
+        ...this.#prepared?.figures(), node: this.#gauges(), appVersion: options.app.version,
         files: this.#node?.files?.keeper?.status(), kept: this.#node?.keep?.figures,
       }),
     });
@@ -286,19 +296,46 @@ export class NodeServer implements OxbowServer {
     if (!isUser(user)) {
       throw new OxbowError('bad-argument', 'Expected the name of a user, as in `sub` of a token.');
     }
+    return this.#reauthorize(user);
+  }
+
+  reauthorizeAll(): Promise<void> {
+    return this.#reauthorize(EVERYBODY);
+  }
+
+  async #reauthorize(user: string): Promise<void> {
     const node = this.#node;
     const unanswered = node &&
       await new Promise<readonly string[] | undefined>((done) => node.reauthorize(user, done));
     if (unanswered === undefined) {
       throw new OxbowError('server-starting', 'This node does not serve yet, or any more. Ask another one, or try again.');
     }
-    this.#logger.log('info', 'reauthorized', { user, unanswered });
+    this.#logger.log('info', 'reauthorized', { user: user || undefined, unanswered });
     if (unanswered.length === 0) return;
+    const who = user === EVERYBODY ? 'users' : `'${user}'`;
     throw new OxbowError(
       'node-unreachable',
-      `No answer from ${unanswered.join(', ')}: if they run, '${user}' may keep the old rights there. ` +
+      `No answer from ${unanswered.join(', ')}: if they run, ${who} may keep the old rights there. ` +
         'All other nodes have checked them. Start or update these nodes, and try again.',
     );
+  }
+
+  handleRequest(...given: Parameters<OxbowServer['handleRequest']>): boolean {
+    return mountedRequest(this.#routes, ...given);
+  }
+
+  handleUpgrade(...given: Parameters<OxbowServer['handleUpgrade']>): boolean {
+    return mountedUpgrade(this.#routes, ...given);
+  }
+
+  replaceSecrets(given: Secrets): void {
+    const { auth, engine, secrets } = this.#options;
+    secrets.replace(given, [
+      ...'secret' in auth ? [] : ['jwt' as const],
+      ...this.#chosen.trust?.secret === undefined ? ['cluster' as const] : [],
+      ...engine === undefined ? ['databasePassword' as const] : [],
+    ]);
+    if (given.s3 !== undefined) this.#files?.bucket?.renew(given.s3);
   }
 
   reloadCertificates(): void {
@@ -315,14 +352,18 @@ export class NodeServer implements OxbowServer {
   }
 
   async #open(): Promise<{ readonly node: Node; readonly url: string }> {
+    const { app, secrets } = this.#options;
     const prepared = await this.#chosen.prepare({
-      app: this.#options.app.name, version: SERVER_VERSION, limits: this.#limits,
+      app: app.name, version: withApp(SERVER_VERSION, app), limits: this.#limits,
+      secrets: {
+        cluster: () => secrets.of('cluster'), databasePassword: () => secrets.of('databasePassword'),
+      },
       logger: this.#logger, metrics: this.#metrics, closing: this.#abort.signal,
       endsPast: this.#options.limits?.historyMs === 0,
     });
     this.#prepared = prepared;
     this.#mustGoOn();
-    this.#files = await openFiles(this.#options, this.#logger, () => this.#cluster());
+    if (this.#options.engine === undefined) await this.#openFiles(prepared);
     // Listen first, so that health checks get an answer while the log is read: the server is alive,
     // but not ready.
     const http = await this.#listenHttp();
@@ -334,6 +375,17 @@ export class NodeServer implements OxbowServer {
     const node = await this.#openNode();
     this.#mustGoOn();
     return { node, url };
+  }
+
+  async #openFiles({ files: engine }: PreparedEngine): Promise<void> {
+    const { secrets, files: { key } = {} } = this.#options;
+    const files = await openFiles(this.#options, {
+      engine, logger: this.#logger, limits: this.#limits, credentials: secrets.s3,
+      cluster: () => this.#cluster(),
+    });
+    const replacedKeys = (): readonly string[] | undefined =>
+      secrets.of('filesKey') ?? (key === undefined ? secrets.of('cluster') : undefined);
+    this.#files = { ...files, replacedKeys };
   }
 
   #mustGoOn(): void {
@@ -349,7 +401,11 @@ export class NodeServer implements OxbowServer {
     const open = await prepared.connect({
       host: http.address.address, urlAt: (known) => urlOf(http, known),
     });
+    if (this.#files === undefined) await this.#openFiles(prepared);
+    const startedMs = performance.now();
     this.#node = new Node({
+      olderApps: this.#options.migrateAtOnce === true ? undefined : () =>
+        olderApps(this.#engine.status(this.#figures()), app.version, performance.now() - startedMs),
       app, dev, limits, logger, asApp, name: prepared.node, meter: metrics, clock: datedClock(),
       verifier: this.#verifier,
       certifier: this.#certifier,
@@ -363,7 +419,7 @@ export class NodeServer implements OxbowServer {
 
   async #listenHttp(): Promise<HttpServer> {
     const { auth, behindProxy = false, shared, host = '127.0.0.1', port = 8787 } = this.#options;
-    const { http, endLinks } = await openPort({
+    const { http, routes, endLinks } = await openPort({
       host, port, behindProxy, shared: shared?.port, logger: this.#logger,
       origins: this.#origins ?? ('devAuth' in auth && auth.devAuth ? 'near' : undefined),
       accept: (link) => this.#node?.accept(link) ?? notYet(link),
@@ -373,12 +429,15 @@ export class NodeServer implements OxbowServer {
       fileRoutes: () => this.#node?.files?.routes ?? (this.#node ? FILES_OFF : FILES_STARTING),
     });
     this.#endLinks = endLinks;
+    this.#routes = routes;
     return http;
   }
 
   #adminOptions(): AdminOptions {
+    const { secrets, adminToken } = this.#options;
     return {
-      token: this.#adminToken,
+      tokens: () => secrets.adminTokens(adminToken === undefined) ??
+        (this.#adminToken === undefined ? [] : [this.#adminToken]),
       status: () => this.#status(),
       doctor: () => this.#doctor(),
       backup: (response, past) => this.#backup(response, past),
@@ -387,11 +446,14 @@ export class NodeServer implements OxbowServer {
       leaderOf: (space) => this.#engine.leaderOf(this.#engine.groupOf(space)),
       order: (order, done) => this.order(order, done),
       reauthorize: (user) => this.reauthorize(user),
+      reauthorizeAll: () => this.reauthorizeAll(),
       preview: (order) => this.#node?.engine.preview(order) ?? STARTING,
       erasedBy: async (place) => this.#node?.engine.erasedBy(place) ?? [],
       files: this.#fileAdmin,
       import: (space, order) => new Promise((done) =>
         (this.#node ? this.#node.import(space, order, done) : done(STARTING))),
+      rewind: (space, order) => new Promise((done) =>
+        (this.#node ? this.#node.rewind(space, order, done) : done(STARTING))),
     };
   }
 
@@ -432,6 +494,8 @@ export class NodeServer implements OxbowServer {
       endListening(error);
       return;
     }
+    const { code, message } = error;
+    this.#logger.log('error', 'server-gives-up', { code, message });
     void this.close().then(() => this.#options.onFailure?.(error));
   }
 
@@ -474,7 +538,10 @@ export class NodeServer implements OxbowServer {
 
   async #doctor(): Promise<unknown> {
     const keeper = this.#node?.files?.keeper;
+    const { ahead } = this.#node?.budgets ?? {};
+    const isRecent = systemClock.now() - (ahead?.atMs ?? 0) < AHEAD_TOLD_MS;
     const checkup = {
+      aheadIn: isRecent && ahead?.history === this.#cluster() ? ahead?.space : undefined,
       ...await this.#prepared?.checkup(),
       files: keeper && await new Promise<readonly NodeCopies[]>((done) => keeper.statusOfAll(done)),
       certificateEndsAtMs: this.#prepared?.links?.certificateEndsAtMs,
@@ -524,6 +591,7 @@ export class NodeServer implements OxbowServer {
       if (!isDrained) this.#logger.log('error', 'drain-timeout', { waitedMs: socketLimits.drainMs });
     }
     this.#endListening?.(stopping());
+    this.#routes = undefined;
     this.#endLinks('server-stopping');
     if (http !== undefined) await within(socketLimits.drainMs, (done) => http.close(done));
     this.#http = undefined;

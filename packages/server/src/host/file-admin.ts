@@ -1,21 +1,25 @@
 /** Carries out what operators ask of a node about files, and looks at the store for `doctor`. */
-import { OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
 import type { FileOrders } from '../admin/admin-http.js';
 import type { Finding } from '../admin/finding.js';
 import { called, changed } from '../backup/file-copying.js';
 import type { OrderResult } from '../cluster/order.js';
 import { foreignText } from '../drivers/files/s3-owner.js';
+import { sizeText } from '../drivers/process/disk-room.js';
+import { ChunkTable } from '../engine/postgres/sql/chunk-table.js';
 import type { FileService } from '../files/file-service.js';
 import type { FileAnswer, FileFacts } from '../space/file-orders.js';
 import type { Node } from './node.js';
-import { NO_KEY, NO_STORE, type OpenFiles } from './open-files.js';
+import { NO_KEY, type OpenFiles } from './open-files.js';
 
 export interface FileAdminParts {
   /** Errors: `server-starting`. */
   readonly node: () => Node;
-  /** Undefined: the server has no place for files. */
+  /** Undefined: the server is starting. */
   readonly files: () => OpenFiles | undefined;
   readonly hasAppFiles: boolean;
+  /** `files.folder` of the options. */
+  readonly folder: string | undefined;
 }
 
 export class FileAdmin implements FileOrders {
@@ -29,7 +33,7 @@ export class FileAdmin implements FileOrders {
     { space, id, place: given }: Parameters<FileOrders['read']>[0], piece: Piece,
   ): Promise<Uint8Array | undefined> {
     const service = this.#parts.node().files?.service;
-    if (service === undefined) throw new OxbowError('files-off', NO_STORE);
+    invariant(service !== undefined, 'every server has a place for files');
     const place = given ??
       (await facts((done) => service.ask(space, { kind: 'find', id }, done))).files[0]?.place;
     return place === undefined
@@ -60,7 +64,16 @@ export class FileAdmin implements FileOrders {
   async findings(): Promise<readonly Finding[]> {
     const files = this.#parts.files();
     if (this.#parts.hasAppFiles && files?.key === undefined) {
-      return [{ level: 'error', code: 'files-off', message: files === undefined ? NO_STORE : NO_KEY }];
+      return [{ level: 'error', code: 'files-off', message: NO_KEY }];
+    }
+    if (this.#parts.hasAppFiles && files?.store instanceof ChunkTable) {
+      return [await roomIn(files.store)];
+    }
+    const { folder } = this.#parts;
+    if (folder !== undefined && (this.#parts.node().engine.nodes?.length ?? 1) > 1) {
+      const message = `This node keeps files in '${folder}', and other nodes run. Unless they see the same folder, ` +
+        'each finds only the files that it has taken. Keep files in the database or in S3.';
+      return [{ level: 'warning', code: 'files-folder-of-one-node', message }];
     }
     const owner = files?.owner;
     if (owner === undefined) return [];
@@ -84,6 +97,19 @@ export class FileAdmin implements FileOrders {
     if (hasAppFiles || store === undefined) return service;
     const places = await called<readonly string[]>((done) => store.places(space, done));
     return places?.length === 0 ? undefined : service;
+  }
+}
+
+async function roomIn(table: ChunkTable): Promise<Finding> {
+  try {
+    const used = await table.measure();
+    const message = `The files in the database take ${sizeText(used)} of ${sizeText(used + table.freeBytes)}.`;
+    if (table.freeBytes > used / 4) return { level: 'ok', code: 'files-store', message };
+    const cure = 'Raise --files-in-database, or move the files to S3.';
+    return { level: 'warning', code: 'files-nearly-full', message: `${message} ${cure}` };
+  } catch (error) {
+    if (!(error instanceof OxbowError)) throw error;
+    return { level: 'warning', code: 'database-unchecked', message: error.message };
   }
 }
 

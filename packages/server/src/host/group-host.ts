@@ -234,9 +234,10 @@ export class GroupHost {
   /** `done` is not called if the group stops first. */
   orderImport<Answer>(
     space: SpaceId, steps: TaskSteps<Answer>, done: (answer?: Answer | FileRefusal) => void,
+    patienceMs?: number,
   ): void {
     if (this.#machine === undefined || this.#isOver()) return done();
-    this.#input((machine, now) => machine.orderImport(space, steps, done, now));
+    this.#input((machine, now) => machine.orderImport({ space, patienceMs }, steps, done, now));
   }
 
   /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */

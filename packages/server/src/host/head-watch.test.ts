@@ -161,6 +161,20 @@ test('a user has a bounded number of watches, and those of a silent client end',
   expect(ann.news()).toHaveLength(ann.answers.length);
 });
 
+test('when the node has no room for watches, the users with the most give one up', () => {
+  const { pass, connect } = scene(namesOf(10));
+  const greedy = Array.from({ length: 8 }, (_, n) => connect(`eve-${n}`));
+  for (const eve of greedy) {
+    eve.state.isReading = false;
+    for (let id = 1; id <= 64; id++) eve.ask(id);
+  }
+  const ann = connect();
+  ann.ask();
+  pass(10);
+  expect(ann.heads.size).toBe(10);
+  expect(greedy.flatMap(({ answers }) => answers.filter((answer) => 'code' in answer))).toEqual([{ code: 'server-busy' }]);
+});
+
 test('a user who ends each watch at once cannot pile up questions at the leaders', () => {
   const { pass, connect } = scene(namesOf(10));
   const [eve, ann] = [connect('eve'), connect()];

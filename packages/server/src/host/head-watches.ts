@@ -2,6 +2,7 @@
 import type { HeadsAnswer, HeadsQuestion } from '@oxbow/sdk/protocol';
 import { watchedRanges } from '../clients/listing.js';
 import type { Claims, ClientWatches } from '../clients/outputs.js';
+import { Shares } from '../clients/shares.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import { HeadWatch, type HeadWatchParts } from './head-watch.js';
 
@@ -26,6 +27,7 @@ export class HeadWatches {
   readonly #parts: HeadWatchesParts;
   /** With their users. */
   readonly #all = new Map<HeadWatch, Claims['user']>();
+  readonly #shares = new Shares<HeadWatch>(1);
   /** How many questions to leaders are open for each user. */
   readonly #open = new Map<Claims['user'], number>();
   #begun = 0;
@@ -43,7 +45,7 @@ export class HeadWatches {
       const isNew = turn === 0 && id > highestId;
       highestId = Math.max(highestId, id);
       if (!isNew) return void send(id, { code: 'watch-ended' });
-      if (!this.#hasRoomFor(claims.user)) return void send(id, { code: 'server-busy' });
+      if (!this.#makeRoomFor(claims.user)) return void send(id, { code: 'server-busy' });
       const { ranges, asks } = watchedRanges(claims, pattern);
       const watch: HeadWatch = new HeadWatch(parts, {
         claims, ranges, asks: asks && this.#parts.hasRule,
@@ -52,10 +54,12 @@ export class HeadWatches {
         ended: () => {
           own.delete(id);
           this.#all.delete(watch);
+          this.#shares.delete(claims.user, watch);
         },
       });
       own.set(id, watch);
       this.#all.set(watch, claims.user);
+      this.#shares.add(claims.user, watch);
       return watch;
     };
     return {
@@ -86,11 +90,16 @@ export class HeadWatches {
     };
   }
 
-  #hasRoomFor(user: Claims['user']): boolean {
+  /** If the node has no room, the user with the most watches loses the newest one. */
+  #makeRoomFor(user: Claims['user']): boolean {
     const groups = Math.max(1, this.#parts.engine.servingGroups.length);
     if ((this.#open.get(user) ?? 0) >= QUESTIONS_PER_USER_MAX * groups) return false;
-    const users = [...this.#all.values()];
-    return users.length < ALL_MAX && users.filter((one) => one === user).length < PER_USER_MAX;
+    if (this.#shares.countOf(user) >= PER_USER_MAX) return false;
+    if (this.#all.size < ALL_MAX) return true;
+    const newest = [...this.#shares.ofMost].at(-1);
+    if (newest === undefined || !this.#shares.canSpare(this.#all.get(newest), user)) return false;
+    newest.end('server-busy');
+    return true;
   }
 
   /** Call this when a group has a new leader, or partitions have moved. */

@@ -23,6 +23,8 @@ export interface FileDrivers {
   readonly store: ChunkStore;
   /** The secret for tickets, the same on all nodes. Undefined: clients get no files. */
   readonly key: string | undefined;
+  /** Returns the values that have replaced `key`, if any. */
+  readonly replacedKeys?: () => readonly string[] | undefined;
   /** 16 random hex digits. */
   readonly random: () => string;
   readonly copyLimits?: CopyLimits;
@@ -96,8 +98,11 @@ export class NodeFiles {
 }
 
 /** Undefined: the app has no `files`, or the node has no key. */
-export const ticketsOf = (app: AppDefinition, drivers?: FileDrivers): Tickets | undefined =>
-  (app.files && drivers?.key !== undefined ? new Tickets(drivers.key, app.name, hmac) : undefined);
+export function ticketsOf(app: AppDefinition, drivers?: FileDrivers): Tickets | undefined {
+  const { key, replacedKeys } = drivers ?? {};
+  if (app.files === undefined || key === undefined) return undefined;
+  return new Tickets(() => replacedKeys?.() ?? [key], app.name, hmac);
+}
 
 const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 

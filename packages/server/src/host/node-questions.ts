@@ -4,11 +4,12 @@
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { allDone } from '../clients/all-done.js';
-import { RENEWAL_MS } from '../clients/renewal.js';
+import { EVERYBODY, RENEWAL_MS } from '../clients/renewal.js';
 import { OpenQuestions } from '../cluster/open-questions.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import { IMPORT_MS, patienceFor } from '../group/file-tasks.js';
 import type { ImportAnswer, ImportOrder } from '../group/import-task.js';
+import { REWIND_MS, type RewindAnswer, type RewindOrder } from '../group/rewind-task.js';
 import type { FileAnswer, FileOrder } from '../space/file-orders.js';
 import type { HeadsAsk, HeadsDone, HeadsFound } from '../group/head-changes.js';
 import { BRING_MS } from '../group/kept-updates.js';
@@ -24,7 +25,8 @@ export type NodeQuestion =
     readonly groups: readonly (readonly [group: number, spaces: readonly SpaceId[]])[];
   }
   | { readonly what: 'heads'; readonly group: number; readonly ask: HeadsAsk }
-  | { readonly what: 'reauthorize'; readonly user: string };
+  | { readonly what: 'reauthorize'; readonly user: string }
+  | { readonly what: 'reauthorize-all' };
 
 /** One item for each group of the question. Undefined: no answer. */
 export type NodeAnswer = readonly NamesFound[] | undefined;
@@ -49,12 +51,18 @@ export interface ImportQuestion {
   readonly order: ImportOrder;
 }
 
+export interface RewindQuestion extends Omit<ImportQuestion, 'what' | 'order'> {
+  readonly what: 'rewind';
+  readonly order: RewindOrder;
+}
+
 type Question =
-  | NodeQuestion | FileQuestion | SweepQuestion | ImportQuestion
+  | NodeQuestion | FileQuestion | SweepQuestion | ImportQuestion | RewindQuestion
   | { readonly what: 'keep'; readonly order: KeepOrder };
 type Answer =
   | NodeAnswer | FileAnswer | HeadsFound
-  | { readonly kept: KeepAnswer } | { readonly imported: ImportAnswer };
+  | { readonly kept: KeepAnswer } | { readonly imported: ImportAnswer }
+  | { readonly rewound: RewindAnswer };
 
 type Message =
   | { readonly number: number; readonly question: Question }
@@ -72,6 +80,7 @@ export interface NodeQuestionsParts {
   readonly keepHere?: (order: KeepOrder, done: (answer?: KeepAnswer) => void) => void;
   /** Undefined: this node takes no imports. */
   readonly importHere?: (question: ImportQuestion, done: (answer?: ImportAnswer) => void) => void;
+  readonly rewindHere?: (question: RewindQuestion, done: (answer?: RewindAnswer) => void) => void;
 }
 
 const SEARCH_MS = 4_000;
@@ -92,7 +101,7 @@ export class NodeQuestions {
   }
 
   ask(node: string, question: NodeQuestion, done: (answer: NodeAnswer) => void): void {
-    const ms = question.what === 'reauthorize' ? REAUTHORIZE_MS : SEARCH_MS;
+    const ms = question.what.startsWith('reauthorize') ? REAUTHORIZE_MS : SEARCH_MS;
     this.#ask(node, question, ms, (answer) => done(answer && 'length' in answer ? answer : undefined));
   }
 
@@ -109,6 +118,13 @@ export class NodeQuestions {
   ): void {
     this.#ask(node, question, IMPORT_MS, (answer) =>
       done(answer && 'imported' in answer ? answer.imported : undefined));
+  }
+
+  askForRewind(
+    node: string, question: RewindQuestion, done: (answer?: RewindAnswer) => void,
+  ): void {
+    this.#ask(node, question, REWIND_MS, (answer) =>
+      done(answer && 'rewound' in answer ? answer.rewound : undefined));
   }
 
   askForHeads(node: string, group: number, ask: HeadsAsk, done: HeadsDone): void {
@@ -151,7 +167,7 @@ export class NodeQuestions {
   }
 
   #answer(question: Question, done: (answer: Answer) => void): void {
-    const { hostOf, reauthorizeHere, keepHere, importHere } = this.#parts;
+    const { hostOf, reauthorizeHere, keepHere, importHere, rewindHere } = this.#parts;
     const ofAll = (found: readonly (NamesFound | undefined)[]): void =>
       done(found.every((one) => one !== undefined) ? found : undefined);
     switch (question.what) {
@@ -185,6 +201,11 @@ export class NodeQuestions {
         return keepHere(question.order, (kept) => done(kept && { kept }));
       case 'reauthorize':
         return reauthorizeHere(question.user, () => done([]));
+      case 'reauthorize-all':
+        return reauthorizeHere(EVERYBODY, () => done([]));
+      case 'rewind':
+        if (rewindHere === undefined) return done(undefined);
+        return rewindHere(question, (rewound) => done(rewound && { rewound }));
       default:
         // A newer node has asked.
         return done(undefined);

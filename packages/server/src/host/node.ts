@@ -11,6 +11,7 @@
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import { allDone } from '../clients/all-done.js';
 import type { NodeLimits } from '../clients/limits.js';
+import { EVERYBODY } from '../clients/renewal.js';
 import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
 import type { Gauges } from '../drivers/process/metric-list.js';
 import {
@@ -19,19 +20,20 @@ import {
 import type { Tickets } from '../files/tickets.js';
 import { NodeBudgets } from '../group/budgets.js';
 import { importSteps, type ImportAnswer, type ImportOrder } from '../group/import-task.js';
+import { REWIND_MS, rewindSteps, type RewindAnswer, type RewindOrder } from '../group/rewind-task.js';
 import type { KeepAnswer, KeepOrder } from '../keep/surroundings.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
 import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';
 import { HeadWatches } from './head-watches.js';
 import type { NodeKeep, NodeKeepParts } from './node-keep.js';
-import { NodeQuestions } from './node-questions.js';
+import { NodeQuestions, type NodeQuestion } from './node-questions.js';
 import { RouterHost } from './router-host.js';
 import { SpaceSearch } from './space-search.js';
 
 export interface NodeParts extends Pick<
   GroupHostParts,
-  'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp'
+  'app' | 'dev' | 'clock' | 'verifier' | 'certifier' | 'logger' | 'meter' | 'asApp' | 'olderApps'
 > {
   readonly name: string;
   readonly limits: NodeLimits;
@@ -52,7 +54,8 @@ export interface NodeEvents {
 
 export interface NodeReadiness {
   readonly ready: boolean;
-  readonly state: HostState;
+  /** `unavailable`: it has started, and lacks its cluster or its database. */
+  readonly state: HostState | 'unavailable';
   /** Why the node is not ready, as an error code, if the cause is outside the node. */
   readonly reason: string | undefined;
 }
@@ -122,6 +125,10 @@ export class Node<E extends ServingEngine = Engine> {
         const host = hostOf(group);
         return host ? host.orderImport(space, importSteps(order), done) : done();
       },
+      rewindHere: ({ group, space, order }, done) => {
+        const host = hostOf(group);
+        return host ? host.orderImport(space, rewindSteps(order), done, REWIND_MS) : done();
+      },
     });
     this.files = parts.files &&
       new NodeFiles({ ...parts, engine, questions: this.#questions }, parts.files, this.#tickets);
@@ -163,10 +170,11 @@ export class Node<E extends ServingEngine = Engine> {
   reauthorize(user: string, done: (unanswered: readonly string[] | undefined) => void): void {
     const { nodes } = this.engine;
     const asked = [...new Set([this.#parts.name, ...nodes ?? []])].sort();
+    const question: NodeQuestion =
+      user === EVERYBODY ? { what: 'reauthorize-all' } : { what: 'reauthorize', user };
     allDone<string, boolean>(
       asked,
-      (node, next) => this.#questions.ask(node, { what: 'reauthorize', user }, (answer) =>
-        next(answer !== undefined)),
+      (node, next) => this.#questions.ask(node, question, (answer) => next(answer !== undefined)),
       (answered) => done(nodes && asked.filter((_, at) => answered[at] !== true)));
   }
 
@@ -180,15 +188,25 @@ export class Node<E extends ServingEngine = Engine> {
 
   /** Passes an order of `oxbow space import` to the leader of the space. */
   import(space: SpaceId, order: ImportOrder, done: (answer: ImportAnswer) => void): void {
-    const group = this.engine.groupOf(space);
-    const leader = this.engine.access === 'none' ? undefined : this.engine.leaderOf(group);
-    const none = {
-      code: 'not-leader',
-      message: `'${space}' has no leader that answers. All nodes must run a version that knows imports.`,
-    };
+    const { group, leader, none } = this.#leaderOf(space, 'imports');
     if (leader === undefined) return done(none);
     const question = { what: 'import', group, space, order } as const;
     this.#questions.askForImport(leader, question, (answer) => done(answer ?? none));
+  }
+
+  /** The same for `oxbow space rewind`. */
+  rewind(space: SpaceId, order: RewindOrder, done: (answer: RewindAnswer) => void): void {
+    const { group, leader, none } = this.#leaderOf(space, 'this command');
+    if (leader === undefined) return done(none);
+    const question = { what: 'rewind', group, space, order } as const;
+    this.#questions.askForRewind(leader, question, (answer) => done(answer ?? none));
+  }
+
+  #leaderOf(space: SpaceId, what: string) {
+    const group = this.engine.groupOf(space);
+    const message = `'${space}' has no leader that answers. All nodes must run a version that knows ${what}.`;
+    const leader = this.engine.access === 'none' ? undefined : this.engine.leaderOf(group);
+    return { group, leader, none: { code: 'not-leader', message } };
   }
 
   #serve(group: OpenGroup): GroupHost {
@@ -257,7 +275,10 @@ export class Node<E extends ServingEngine = Engine> {
   readiness(): NodeReadiness {
     const state = this.#hosts.get(this.#main)?.state ?? 'new';
     const { ready, reason } = this.engine.readiness();
-    return { state, reason, ready: ready && state === 'ready' };
+    return {
+      state: state === 'ready' && !ready ? 'unavailable' : state,
+      reason, ready: ready && state === 'ready',
+    };
   }
 
   /** The figures of all groups together. */

@@ -1,59 +1,80 @@
 /** Chooses where a server keeps files, and the secret from which it makes their tickets. */
 import { randomBytes } from 'node:crypto';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import type { NodeLimits } from '../clients/limits.js';
 import { noteFile } from '../drivers/disk/note-file.js';
 import { filesIn, FolderStore } from '../drivers/files/folder-store.js';
 import { S3Bucket } from '../drivers/files/s3-bucket.js';
-import { resolveS3, type S3Place } from '../drivers/files/s3-options.js';
+import { resolveS3, type S3Options, type S3Place } from '../drivers/files/s3-options.js';
 import { S3Owner, type OwnerParts } from '../drivers/files/s3-owner.js';
 import { S3Store } from '../drivers/files/s3-store.js';
 import type { Logger } from '../drivers/process/log.js';
+import type { EngineFiles } from '../engine/prepared-engine.js';
 import type { FileDrivers } from './node-files.js';
+import { mustBeFilesKey } from './secrets.js';
 import type { ServerOptions } from './server-options.js';
 
 export interface OpenFiles extends FileDrivers {
-  /** Undefined: the store is not in S3. */
+  /** Both are undefined if the store is not in S3. */
   readonly owner?: S3Owner;
+  readonly bucket?: S3Bucket;
   /** Call this after the node has stopped. */
   close(): Promise<void>;
 }
 
-const KEY_CHARS_MIN = 32;
-export const NO_STORE = 'The app has files, and a node on a database has no disk for them. ' +
-  'Give all nodes the same --files s3://bucket/prefix.';
+export interface FilesParts {
+  readonly logger: Logger;
+  readonly limits: Pick<NodeLimits, 'databaseFileBytesMax'>;
+  /** See `OwnerParts`. */
+  readonly cluster: () => string | undefined;
+  /** Undefined: the engine keeps no files. */
+  readonly engine: EngineFiles | undefined;
+  /** Undefined: those of the options still hold. */
+  readonly credentials: S3Options['credentials'];
+}
+
 export const NO_KEY = 'The app has files, and the nodes have no common secret for their tickets. ' +
   'Give all nodes the same --files-key-file.';
 
 /** Errors: `config-invalid`. */
-export function checkFilesOptions({ files: { key, s3 } = {} }: ServerOptions): void {
+export function checkFilesOptions({ engine, files }: ServerOptions): void {
+  const { key, s3, folder } = files ?? {};
   if (s3 !== undefined) resolveS3(s3);
-  if (key === undefined || (typeof key === 'string' && key.length >= KEY_CHARS_MIN)) return;
-  const message = `Cannot use the key for files: give at least ${KEY_CHARS_MIN} random characters.`;
+  if (key !== undefined) mustBeFilesKey(key);
+  if (folder === undefined || (typeof folder === 'string' && folder !== '' && engine && !s3)) return;
+  const message = 'Cannot use this folder for files: it is for a server with `engine` and without S3. ' +
+    'For S3, write s3://bucket/prefix. Other servers keep files in their data directory.';
   throw new OxbowError('config-invalid', message);
 }
 
 /**
- * Call this while the data directory is locked. Undefined: the server has no place for files.
- * `cluster`: see `OwnerParts`. Errors: `data-unavailable`, `package-missing`.
+ * Call this while the data directory is locked, or the database is open. Errors:
+ * `data-unavailable`, `package-missing`, `database-…`.
  */
-export async function openFiles(
-  options: ServerOptions, logger: Logger, cluster: () => string | undefined,
-): Promise<OpenFiles | undefined> {
-  const { app, data, engine, files: { s3 } = {} } = options;
-  const key = app.files && keyOf(options);
-  const passesOn = engine !== undefined;
-  const place = s3 !== undefined ? await inS3(resolveS3(s3), { cluster, passesOn })
-    : data !== undefined ? inFolder(data) : undefined;
-  if (app.files !== undefined && (place === undefined || key === undefined)) {
-    logger.log('warn', 'files-off', { message: place === undefined ? NO_STORE : NO_KEY });
+export async function openFiles(options: ServerOptions, parts: FilesParts): Promise<OpenFiles> {
+  const { app, data, files: { s3, folder } = {} } = options;
+  const { logger, limits, cluster, engine, credentials } = parts;
+  const path = folder ?? (data === undefined ? undefined : filesIn(data));
+  let place: Place;
+  if (s3 !== undefined) {
+    const given = { ...resolveS3(s3), ...(credentials && { credentials }) };
+    place = await inS3(given, { cluster, passesOn: engine !== undefined });
+  } else if (path !== undefined) place = inFolder(path);
+  else {
+    invariant(engine !== undefined, 'a server has a data directory or a database');
+    place = { store: engine.store(limits.databaseFileBytesMax), close: () => Promise.resolve() };
   }
-  return place && { ...place, key, random: () => randomBytes(8).toString('hex') };
+  // Whoever may read the database must not get into the bucket by that.
+  const stored = app.files && s3 === undefined ? await engine?.prepare() : undefined;
+  const key = app.files && (keyOf(options) ?? stored);
+  if (app.files !== undefined && key === undefined) logger.log('warn', 'files-off', { message: NO_KEY });
+  return { ...place, key, random: () => randomBytes(8).toString('hex') };
 }
 
-type Place = Pick<OpenFiles, 'store' | 'owner' | 'close'>;
+type Place = Pick<OpenFiles, 'store' | 'owner' | 'bucket' | 'close'>;
 
-function inFolder(data: string): Place {
-  const store = new FolderStore(filesIn(data));
+function inFolder(path: string): Place {
+  const store = new FolderStore(path);
   return { store, close: () => store.close() };
 }
 
@@ -62,7 +83,7 @@ async function inS3(place: S3Place, parts: OwnerParts): Promise<Place> {
   const bucket = await S3Bucket.open(place);
   const owner = new S3Owner(bucket, parts);
   return {
-    owner, store: new S3Store(bucket, owner),
+    owner, bucket, store: new S3Store(bucket, owner),
     close: () => {
       owner.stop();
       return Promise.resolve(bucket.close());

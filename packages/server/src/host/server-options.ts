@@ -1,4 +1,7 @@
 /** What programs give to `createServer`, and what they get back. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
+import type { Duplex } from 'node:stream';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../clients/limits.js';
@@ -7,18 +10,21 @@ import type { Logger } from '../drivers/process/log.js';
 import type { AuthOptions } from '../drivers/tokens/auth.js';
 import type { ClusterOptions } from '../engine/embedded/cluster-options.js';
 import type { EngineOptions } from '../engine/postgres/operating/options.js';
+import type { Secrets } from './secrets.js';
 
 export interface FilesOptions {
   /**
    * The secret from which all nodes make the tickets for files, at least 32 characters. Default:
-   * the cluster's secret. A single server with `data` makes its own.
+   * the cluster's secret. Without one, a single server or a database without S3 makes its own.
    */
   readonly key?: string | undefined;
   /**
    * Keeps the bytes in S3: `s3://bucket/prefix`, or an object with more options. Give all nodes the
-   * same. It needs the package `@aws-sdk/client-s3`. With `engine`, there is no other place.
+   * same. It needs the package `@aws-sdk/client-s3`.
    */
   readonly s3?: string | S3Options | undefined;
+  /** Keeps the bytes in this folder, for a single node with `engine`. */
+  readonly folder?: string | undefined;
 }
 
 export interface ServerOptions {
@@ -34,9 +40,12 @@ export interface ServerOptions {
    * more options. The server then needs no disk. All servers with the same `engine` share the work.
    */
   readonly engine?: string | EngineOptions;
-  /** For an app with `files`. By default, their bytes are kept in `data`. */
+  /** For an app with `files`. By default, their bytes are kept in `data` or in the database. */
   readonly files?: FilesOptions;
-  /** The port on which the server listens. Default: 8787. 0 means any free port. */
+  /**
+   * The port on which the server listens. Default: 8787. 0 means any free port. A server that is
+   * mounted in yours (`handleRequest`) has it for health checks, metrics and operators.
+   */
   readonly port?: number;
   /**
    * The network interface to listen on. Default: 127.0.0.1, which only this machine can reach. Use
@@ -61,6 +70,11 @@ export interface ServerOptions {
    * logged. Default: true unless NODE_ENV is `production`.
    */
   readonly dev?: boolean;
+  /**
+   * Migrates the rows of a space although other nodes run an older app, and cannot serve it then.
+   * Default: such a space waits until all nodes have the new app.
+   */
+  readonly migrateAtOnce?: boolean;
   /**
    * Lets the timestamps go back to the wall clock, if a wrong date has set them ahead. Give it for
    * one start. In a cluster, stop all nodes first, and give it to all. Default: false.
@@ -127,12 +141,29 @@ export interface OxbowServer {
   /** The address on which the server listens. Undefined before `listen` and after `close`. */
   readonly address: { readonly host: string; readonly port: number } | undefined;
   /**
+   * Mounts the server in your own HTTP server, together with `handleUpgrade`. Answers a request
+   * below `/sync/files/` and returns true, or returns false and leaves the request alone. Call it
+   * before anything reads the body. The routes for operators are never served this way.
+   */
+  handleRequest(
+    request: IncomingMessage | Http2ServerRequest, response: ServerResponse | Http2ServerResponse,
+  ): boolean;
+  /** Call it for the event `upgrade`. Takes a WebSocket at `/sync`, and otherwise returns false. */
+  handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean;
+  /**
    * Checks the rights of the user's open connections again, on all nodes. Call it after you have
    * changed them. `authorize` is called again, and clients are asked for a fresh token. Resolves
    * when each connection has its new rights or is closed. Errors: `node-unreachable` names the
    * nodes that have not answered; `server-starting`, `bad-argument`.
    */
   reauthorize(user: string): Promise<void>;
+  /** The same for all users, as after a secret has leaked. */
+  reauthorizeAll(): Promise<void>;
+  /**
+   * Replaces secrets without a restart, also before `listen`. Connections that are open stay.
+   * Errors: `config-invalid`, and then all secrets stay as they were.
+   */
+  replaceSecrets(secrets: Secrets): void;
   /**
    * Reads the certificates of the cluster again at once. The server also notices by itself when the
    * files have changed.

@@ -193,6 +193,7 @@ export interface ActorConfig {
  * have this name.
  */
 const STEP = '.step';
+const REWIND = '.rewind';
 const EMPTY_HEAD: SpaceHead = { csn: 0, at: 0, lamport: 0 };
 const DUPLICATE: Intake = { kind: 'duplicate' };
 const GAP: Intake = { kind: 'gap' };
@@ -345,6 +346,10 @@ export class SpaceActor {
    */
   step(now: number): Executed {
     return this.#commitOwn(STEP, NO_EFFECTS, now);
+  }
+
+  commitRewind(effects: readonly Effect[], now: number): Executed {
+    return this.#commitOwn(REWIND, effects, now);
   }
 
   /** Writes `.file` rows. */

@@ -129,7 +129,7 @@ export class AppCode {
   #rememberedOf(call: AppCall): Stopped | undefined {
     if (call.what !== 'access') return undefined;
     const known = this.#remembered.get(JSON.stringify(call));
-    return known !== undefined && known.untilMs > this.#parts.elapsedMs() ? known.stopped : undefined;
+    return known && known.untilMs > this.#parts.elapsedMs() ? known.stopped : undefined;
   }
 
   /** Begins an index that nobody else has seen yet. So it does no harm if a stop hits this work. */

@@ -53,7 +53,11 @@ const sync = createServer({
   onFailure: () => process.exit(1),
 });
 const page: Files = new Map();
+web.on('upgrade', (request, socket, head) => {
+  if (!sync.handleUpgrade(request, socket, head)) socket.destroy();
+});
 web.on('request', (request, response) => {
+  if (sync.handleRequest(request, response)) return;
   const [path = '/'] = (request.url ?? '/').split('?');
   if (!path.startsWith('/api/auth/')) return sendFile(path, response);
   accounts.answer(request, response).catch((error: unknown) => {
@@ -91,7 +95,7 @@ for (const name of ['backend-1', 'backend-2']) {
     onError: (error) => console.warn(`${name}:`, error),
   }));
 }
-for (const [path, content] of await buildPage(url)) page.set(path, content);
+for (const [path, content] of await buildPage(`${origin.replace('http', 'ws')}/sync`)) page.set(path, content);
 console.log(`
   Inspections: ${origin}/
   Sync server: ${url}

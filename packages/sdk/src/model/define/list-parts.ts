@@ -39,9 +39,9 @@ export function each<const F extends string>(field: F): Each<F> {
  * field holds a text or a list of texts.
  */
 export function words<const F extends string>(...fields: readonly [F, ...F[]]): Words<F> {
-  const entriesBy = (split: typeof wordsOf) => (row: Row): string[] => fields
-    .flatMap((field): Value => row[field])
-    .flatMap((text) => (typeof text === 'string' ? split(text) : []));
+  // A line break ends a word.
+  const entriesBy = (split: typeof wordsOf) => (row: Row): string[] => split(fields
+    .flatMap((field): Value => row[field]).filter((text) => typeof text === 'string').join('\n'));
   return {
     kind: 'words', fields, split: wordsOf,
     entries: entriesBy(wordsOf), formerEntries: entriesBy(formerWordsOf),

@@ -133,7 +133,9 @@ export class Guard {
     }
   }
 
-  /** Puts the global functions back after a server has stopped a mutation, without its `finally`. */
+  /**
+   * Puts the global functions back after a server has stopped a mutation, without its `finally`.
+   */
   reset(): void {
     if (this.#mutation === undefined) return;
     for (const watch of this.#watches) watch.stop();

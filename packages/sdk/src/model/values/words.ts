@@ -84,19 +84,20 @@ export function wordsOf(text: string): string[] {
 /** The words as version 0.3 has them. */
 export const formerWordsOf = (text: string): string[] => split(folded(text));
 
-const folded = (text: string): string => text.replace(/[A-Z]+|[\u0080-\uffff]/g, fold);
+const folded = (text: string): string => text.replace(/[A-Z]+|[\u0080-\uffff]+/g, fold);
 
 const split = (text: string): string[] =>
   (text.match(WORD) ?? []).map((word) => word.slice(0, modelLimits.wordCharsMax));
 
 /** By char code. Normalizing a char takes ten times as long as looking it up. */
-const FOLDS = new Map<number, string>();
+const FOLDS: string[] = [];
 
 function fold(chars: string): string {
-  const code = chars.charCodeAt(0);
-  if (code < 0x80) return chars.toLowerCase();
-  let plain = FOLDS.get(code);
-  if (plain === undefined) FOLDS.set(code, plain = foldChar(chars));
+  if (chars < '\x80') return chars.toLowerCase();
+  let plain = '';
+  for (let at = 0; at < chars.length; at++) {
+    plain += FOLDS[chars.charCodeAt(at)] ??= foldChar(chars.charAt(at));
+  }
   return plain;
 }
 

@@ -8,9 +8,10 @@
  * a mistake, new connections wait at the gate. Refusing them would make clients back off.
  */
 import { existsSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import type { Duplex } from 'node:stream';
+import { duplexPair, type Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
@@ -64,6 +65,8 @@ export class DevServer {
   #rebuildAtMs = Infinity;
   /** Each connection that waits, with what it has sent. */
   readonly #waiting = new Map<Duplex, Buffer>();
+  /** The requests of those that came through Vite's HTTP server. */
+  readonly #upgrades = new WeakMap<Duplex, IncomingMessage>();
   /** Each connection that was let through, with its connection to the server. */
   readonly #passed = new Map<Duplex, Duplex>();
   #isClosed = false;
@@ -120,6 +123,12 @@ export class DevServer {
     const [oldest] = this.#waiting.keys();
     if (this.#waiting.size > WAITING_MAX) oldest?.destroy();
     this.#letThrough();
+  }
+
+  /** The same for a WebSocket whose request another HTTP server has read. */
+  upgrade(request: IncomingMessage, client: Duplex, head: Buffer): void {
+    this.#upgrades.set(client, request);
+    this.accept(client, head);
   }
 
   async close(): Promise<void> {
@@ -198,10 +207,13 @@ export class DevServer {
   }
 
   #letThrough(): void {
-    const address = this.#server?.address;
-    if (address === undefined || this.#files.hasChanged) return;
+    const running = this.#server;
+    const address = running?.address;
+    if (running === undefined || address === undefined || this.#files.hasChanged) return;
     for (const [client, sent] of this.#waiting) {
-      const server = connect({ ...address, noDelay: true });
+      const request = this.#upgrades.get(client);
+      const server = request ? upgraded(running, request) : connect({ ...address, noDelay: true });
+      server.on('close', () => client.end());
       server.on('error', () => client.destroy());
       server.on('drain', () => client.resume());
       server.write(sent);
@@ -222,6 +234,15 @@ export class DevServer {
     if (server === undefined) client.destroy();
     else if (!server.write(bytes)) client.pause();
   }
+}
+
+/** The gate must see each byte before the server does, so the server does not get the socket. */
+function upgraded(server: OxbowServer, request: IncomingMessage): Duplex {
+  const [near, far] = duplexPair();
+  near.on('close', () => far.destroy());
+  far.on('close', () => near.destroy());
+  server.handleUpgrade(request, far, Buffer.alloc(0));
+  return near;
 }
 
 const LOOPBACK = /^(localhost|127(\.\d+){3}|::1|\[::1\])$|\.localhost$/u;

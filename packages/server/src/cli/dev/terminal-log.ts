@@ -1,5 +1,6 @@
 /** Shows a developer the warnings and errors of the server's log, as text instead of JSON. */
 import { createLogger, type Logger } from '../../drivers/process/log.js';
+import { printable } from '../../drivers/process/printable.js';
 
 export interface Terminal {
   info(text: string): void;
@@ -19,7 +20,8 @@ export const terminalLogger = (terminal: Terminal): Logger => createLogger({
     if (NEEDLESS.includes(event)) return;
     const facts = Object.entries(fields).filter(([name]) => name !== 'time')
       .map(([name, value]) => `\n  ${name}: ${textOf(value)}`);
-    terminal[level](event + facts.join(''));
+    // Parsing has turned escaped control characters into real ones again.
+    terminal[level](printable(event + facts.join('')));
   },
 });
 

@@ -3,9 +3,9 @@
  * own origin, and see the mistakes of the app in Vite's overlay.
  */
 import { realpathSync } from 'node:fs';
-import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { resolve } from 'node:path';
-import { pipeline, type Duplex } from 'node:stream';
+import type { Duplex } from 'node:stream';
 import { invariant } from '@oxbow/sdk/protocol';
 import {
   createIdResolver, normalizePath, resolveConfig,
@@ -13,6 +13,7 @@ import {
 } from 'vite';
 import { SYNC_PATH } from '../../drivers/client-links/client-links.js';
 import { printable } from '../../drivers/process/printable.js';
+import { mountedRequest } from '../../host/mount.js';
 import type { OxbowServer } from '../../host/server-options.js';
 import { DevServer, type DevServerOptions } from './dev-server.js';
 import type { Mistake } from './mistake.js';
@@ -65,8 +66,10 @@ export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions):
     configureServer(server) {
       vite = server;
       server.middlewares.use((request, response, next) => {
-        if (request.url?.startsWith(`${SYNC_PATH}/files/`) !== true) return next();
-        passOn(request, response, running?.server?.address);
+        const sync = running?.server;
+        const isTaken = sync?.handleRequest(request, response) ??
+          mountedRequest(undefined, request, response);
+        if (!isTaken) next();
       });
     },
     async buildStart() {
@@ -80,8 +83,7 @@ export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions):
       await dev.start();
       running = dev;
       httpServer.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-        if (request.url?.split('?')[0] !== SYNC_PATH) return;
-        dev.accept(socket, Buffer.concat([bytesOf(request), head]));
+        if (request.url?.split('?')[0] === SYNC_PATH) dev.upgrade(request, socket, head);
       });
     },
     async buildEnd() {
@@ -90,22 +92,6 @@ export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions):
       await dev?.close();
     },
   };
-}
-
-/** While the server is away, the connection is cut. The page then tries again, as if offline. */
-function passOn(
-  request: IncomingMessage, response: ServerResponse, address: OxbowServer['address'],
-): void {
-  if (address === undefined) return void response.destroy();
-  const { method, url: path, headers } = request;
-  const inner = httpRequest({ ...address, method, path, headers }, (answer) => {
-    response.writeHead(answer.statusCode ?? 502, answer.headers);
-    pipeline(answer, response, () => inner.destroy());
-  });
-  // The server may refuse a chunk before it has read it. That answer must still arrive.
-  inner.on('error', () => response.headersSent || response.destroy());
-  response.on('close', () => inner.destroy());
-  request.pipe(inner);
 }
 
 function devServerIn(
@@ -145,9 +131,3 @@ const overlayOf = ({ message, place, detail = '' }: Mistake): ErrorPayload => ({
     ? { plugin: 'oxbow', message, stack: detail }
     : { plugin: 'oxbow', message, stack: '', frame: detail, loc: place },
 });
-
-/** Vite's HTTP server has read the request. The sync server must read it, too. */
-function bytesOf({ method, url, rawHeaders }: IncomingMessage): Buffer {
-  const headers = rawHeaders.map((text, at) => (at % 2 === 0 ? `${text}: ` : `${text}\r\n`));
-  return Buffer.from(`${method} ${url} HTTP/1.1\r\n${headers.join('')}\r\n`, 'latin1');
-}

@@ -1,17 +1,27 @@
-/** Reads the flags that name an S3 store, for `oxbow serve` and for commands without a server. */
+/**
+ * Reads the flags that name a store of files, for `oxbow serve` and for commands without a server.
+ */
 import { Option, type Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { memberNotes } from '../../drivers/disk/member-note.js';
+import { FolderStore } from '../../drivers/files/folder-store.js';
 import { S3Bucket } from '../../drivers/files/s3-bucket.js';
 import { resolveS3, type S3Options } from '../../drivers/files/s3-options.js';
 import { S3Owner } from '../../drivers/files/s3-owner.js';
 import { S3Store } from '../../drivers/files/s3-store.js';
 import { readSecret } from '../../drivers/settings/settings-file.js';
+import { ChunkTable } from '../../engine/postgres/sql/chunk-table.js';
+import { Connection } from '../../engine/postgres/sql/connection.js';
+import { Lane } from '../../engine/postgres/sql/lane.js';
+import { readDatabaseUrl, type DatabaseUrl } from '../../engine/postgres/sql/url.js';
+import type { ChunkStore } from '../../files/chunk-store.js';
+import { databaseOf, type DatabaseFlags } from '../asking/database-flags.js';
 
 export interface S3Flags {
   readonly s3Endpoint?: string;
   readonly s3Region?: string;
   readonly s3AccessKeyId?: string;
+  readonly s3AccessKeyIdFile?: string;
   readonly s3SecretFile?: string;
 }
 
@@ -23,20 +33,27 @@ export const withS3Options = (command: Command): Command => command
   .option('--s3-endpoint <url>', 'the address of a store other than Amazon\'s')
   .option('--s3-region <name>', 'its region (default: AWS_REGION; with --s3-endpoint, us-east-1)')
   .option('--s3-access-key-id <id>', 'the id of an access key (default: as the AWS tools find one)')
+  .option('--s3-access-key-id-file <file>', 'the same in a file, so that the key can be replaced without a restart')
   .option('--s3-secret-file <file>', 'the secret of that key');
 
 /** In these commands `--files` is a folder. They find the store in the variables of a node. */
 export const withStoreOptions = (command: Command): Command => withS3Options(command.addOption(
-  new Option('--files-store <url>', 'with --data or --engine: the s3:// of --files of serve').env('OXBOW_FILES')));
+  new Option('--files-store <url>', 'with --data or --engine: what --files of serve names').env('OXBOW_FILES')));
 
 /** The variable of `serve --files` must not give a folder. */
 export const folderOption = (variable: string, description: string): Option =>
   new Option('--files <folder>', description).env(variable);
 
-/** Undefined: there is no `url`. Errors: `config-invalid`. */
+/** Any other text is taken for a URL, so that a mistyped one does not become a folder. */
+export const folderOf = (place: string | undefined): string | undefined =>
+  (place !== undefined && /^(?:\.{0,2}[/\\]|[a-z]:\\)/iu.test(place) ? place : undefined);
+
+/** Undefined: `url` is missing, or names a folder. Errors: `config-invalid`. */
 export function s3Of(url: string | undefined, flags: S3Flags): S3Options | undefined {
-  const { s3Endpoint: endpoint, s3Region: region, s3AccessKeyId: id, s3SecretFile: file } = flags;
-  if (url === undefined) {
+  const { s3Endpoint: endpoint, s3Region: region, s3AccessKeyIdFile, s3SecretFile: file } = flags;
+  const id = s3AccessKeyIdFile === undefined
+    ? flags.s3AccessKeyId : readSecret(s3AccessKeyIdFile, 'S3 access key id');
+  if (url === undefined || folderOf(url) !== undefined) {
     if ((endpoint ?? region ?? id ?? file) === undefined) return undefined;
     throw new OxbowError('config-invalid', 'Cannot use --s3-… without a store: name it as s3://bucket/prefix, too.');
   }
@@ -50,18 +67,28 @@ export function s3Of(url: string | undefined, flags: S3Flags): S3Options | undef
 }
 
 /**
- * `use` gets undefined if the flags name no store. With `data`, it can change the store only if the
- * server of that directory owns it. Errors: `config-invalid`, `package-missing`.
+ * `use` gets undefined if the files are in a data directory. With `data`, it can change an S3 store
+ * only if the server of that directory owns it. Errors: `config-invalid`, `package-missing`.
  */
 export async function withStore<T>(
-  flags: StoreFlags, use: (store: S3Store | undefined) => Promise<T>, data?: string,
+  flags: StoreFlags & DatabaseFlags, use: (store: ChunkStore | undefined) => Promise<T>,
+  data?: string,
 ): Promise<T> {
   const options = s3Of(flags.filesStore, flags);
-  if (options === undefined) return use(undefined);
+  const folder = folderOf(flags.filesStore);
+  if (folder !== undefined) return use(new FolderStore(folder));
+  const place = flags.engine === undefined ? undefined : databaseOf(flags);
+  if (!options) return place ? inDatabase(readDatabaseUrl(place), use) : use(undefined);
   const bucket = await S3Bucket.open(resolveS3(options));
   const owner = data === undefined ? undefined
     : new S3Owner(bucket, { cluster: () => clusterIn(data), passesOn: false });
   return use(new S3Store(bucket, owner)).finally(() => bucket.close());
+}
+
+/** It connects at the first call, because a restore makes the schema only later. */
+function inDatabase<T>(url: DatabaseUrl, use: (store: ChunkStore) => Promise<T>): Promise<T> {
+  const lane = new Lane(url, 1, () => Connection.open(url));
+  return use(new ChunkTable(lane, url.schema, Infinity)).finally(() => lane.renew());
 }
 
 function clusterIn(data: string): string | undefined {

@@ -5,6 +5,7 @@
 import type { AddressInfo } from 'node:net';
 import type { Order } from '../../cluster/order.js';
 import type { EngineOptions } from '../../engine/postgres/operating/options.js';
+import type { Secrets } from '../../host/secrets.js';
 import type { ServerOptions } from '../../host/server-options.js';
 import type { Spent } from '../../clients/user-quotas.js';
 import type { LoggerOptions } from '../../drivers/process/log.js';
@@ -23,6 +24,7 @@ export interface Task {
   /** The name of its node. */
   readonly name: string;
   readonly options: CommonOptions & Pick<ServerOptions, 'cluster'>;
+  readonly secrets: Secrets;
   /** The address at which the main process listens for clients. */
   readonly address: AddressInfo;
   /** How many processes there are. */
@@ -50,6 +52,7 @@ export type ToProcess =
   | { readonly kind: 'all-metrics'; readonly metrics: MetricsText }
   /** What users have written in another process. */
   | { readonly kind: 'spent'; readonly spent: readonly Spent[] }
+  | { readonly kind: 'secrets'; readonly secrets: Secrets }
   | { readonly kind: 'reopen-audit-log' }
   | { readonly kind: 'stop' };
 

@@ -22,7 +22,10 @@ const RETRY_MS = 500;
 const LAST_LINES_MS = 1_000;
 
 // Without the main process, nobody could reach this one, and its data would stay locked.
-process.on('disconnect', () => process.exit(1));
+process.on('disconnect', () => {
+  complain('oxbow: the main process is gone, so this one ends, too. Start `oxbow serve` again.');
+  process.exit(1);
+});
 // A terminal or a supervisor may send its signals to all processes. Only the main process decides
 // what they mean.
 for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
@@ -39,6 +42,7 @@ async function run(task: Task): Promise<void> {
   };
   surviveApp(task.app, logger);
   let server: NodeServer | undefined;
+  let { secrets } = task;
   let isStopping = false;
   let accept = (socket: Socket): void => void socket.destroy();
   let wanted: ((metrics: MetricsText) => void)[] = [];
@@ -60,6 +64,9 @@ async function run(task: Task): Promise<void> {
         wanted = [];
         return;
       case 'spent': return server?.quotas?.reported(message.spent, systemClock.now());
+      case 'secrets':
+        secrets = message.secrets;
+        return server?.replaceSecrets(secrets);
       case 'reopen-audit-log': return server?.reopenAuditLog();
       case 'stop':
         isStopping = true;
@@ -79,6 +86,7 @@ async function run(task: Task): Promise<void> {
         tell({ kind: 'metrics-wanted' });
       }),
     });
+    server.replaceSecrets(secrets);
     report(server, task.isFirst);
     const { userUpdatesPerHourMax, userCharsPerHourMax } = options.limits ?? {};
     if ((userUpdatesPerHourMax ?? userCharsPerHourMax) !== undefined) shareQuotas(server);

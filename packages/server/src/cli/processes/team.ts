@@ -29,6 +29,7 @@ import { listenError } from '../../admin/http.js';
 import type { Logger } from '../../drivers/process/log.js';
 import { resolveCluster } from '../../engine/embedded/cluster-options.js';
 import { parsePeer, peerText, resolveEngine, type EngineOptions } from '../../engine/postgres/operating/options.js';
+import { checkSecrets, type Secrets } from '../../host/secrets.js';
 import type { OxbowServer } from '../../host/server-options.js';
 import { MetricsRound } from './joined-metrics.js';
 import type { CommonOptions, FromProcess, Task, ToProcess } from './messages.js';
@@ -116,12 +117,14 @@ const FAILURES_MANY = 3;
  */
 const LOCKED_MAX = 5;
 
-export class ProcessTeam implements Omit<OxbowServer, 'address' | 'reauthorize'> {
+export class ProcessTeam implements
+  Pick<OxbowServer, 'listen' | 'close' | 'replaceSecrets' | 'reloadCertificates' | 'reopenAuditLog'> {
   readonly #options: TeamOptions;
   readonly #logger: Logger;
   readonly #server: Server;
   /** With this the nodes prove to each other that they belong together. Nobody else needs it. */
   readonly #secret = randomBytes(32).toString('hex');
+  #secrets: Secrets = {};
   #address: AddressInfo | undefined;
   #members: readonly Member[] = [];
   /** Ends the wait of `listen`. Undefined: a process has served clients already. */
@@ -168,6 +171,12 @@ export class ProcessTeam implements Omit<OxbowServer, 'address' | 'reauthorize'>
 
   /** The processes notice by themselves when the files have changed. */
   reloadCertificates(): void {}
+
+  replaceSecrets(secrets: Secrets): void {
+    checkSecrets(secrets);
+    this.#secrets = secrets;
+    for (const member of this.#members) member.tell({ kind: 'secrets', secrets });
+  }
 
   reopenAuditLog(): void {
     for (const member of this.#members) member.tell({ kind: 'reopen-audit-log' });
@@ -226,6 +235,7 @@ export class ProcessTeam implements Omit<OxbowServer, 'address' | 'reauthorize'>
     const task: Task = {
       app, logLevel, name: member.name, address: this.#address, options: this.#optionsOf(member),
       isFirst: member.isFirst && member.data !== undefined, processes: this.#members.length,
+      secrets: this.#secrets,
     };
     // Two processes cannot use one port for their debuggers.
     const execArgv = process.execArgv.filter((flag) => !flag.startsWith('--inspect'));
@@ -241,7 +251,7 @@ export class ProcessTeam implements Omit<OxbowServer, 'address' | 'reauthorize'>
       // The system could not start the process. Then there is no event `exit`.
       if (child.pid === undefined) this.#ended(member, error.message);
     });
-    child.once('exit', (code, signal) => this.#ended(member, `It ended with ${signal ?? `exit code ${code}`}.`));
+    child.once('exit', (code, signal) => this.#ended(member, howEnded(code, signal)));
     member.tell({ kind: 'begin', task });
     this.#logger.log('info', 'process-started', { name: member.name, pid: child.pid });
   }
@@ -397,6 +407,10 @@ function onDatabase(count: number, engine: EngineOptions): readonly Member[] {
   return numbersUpTo(count).map((number) =>
     new Member(number, nameOf(node, number), undefined, port === 0 ? 0 : port + number - 1));
 }
+
+const howEnded = (code: number | null, signal: string | null): string =>
+  `It ended with ${signal ?? `exit code ${code}`}.` + (signal === 'SIGKILL' || signal === 'SIGABRT'
+    ? ' Unless a line above says why, it has probably run out of memory. Give it more, or start fewer processes.' : '');
 
 const endedEarly = (how: string): OxbowError => new OxbowError(
   'process-ended', `The first process ended before it could serve anybody. ${how} The lines above may say why.`,

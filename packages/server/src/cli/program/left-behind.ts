@@ -16,6 +16,9 @@ import { complain } from './terminal.js';
 const CURE = 'The app\'s code failed after its mutation had ended. The server goes on. Catch it there: ' +
   '`.catch(…)` behind a promise, `try` in a callback, `on(\'error\', …)` on a connection.';
 
+const BUG = 'Nothing has caught this error, so the process ends. Nothing that it has acknowledged is lost. ' +
+  'Start it again. If the stack names no code of yours, report it as a bug of Oxbow.';
+
 /**
  * Handles errors that nothing has caught, until the returned function is called. `app`: the path of
  * the app's module.
@@ -30,6 +33,7 @@ export function surviveApp(app: string, logger: Logger): () => void {
       logger.log('error', 'callback-failed', { reason: error, message: CURE });
       return;
     }
+    logger.log('error', 'process-fails', { error, message: BUG });
     complain(inspect(error));
     process.exit(1);
   };

@@ -2,6 +2,7 @@
  * The state of the whole cluster as one server sees it, for operators. The status page shows it,
  * `oxbow cluster status` prints it, and `oxbow cluster doctor` looks for problems in it.
  */
+import { splitVersion } from '../app-version.js';
 import type { Announcement, HeardPosition, StuckSpaceOfGroup } from '../cluster-message.js';
 import type { ClusterMachine } from '../machine.js';
 import { detoursOf, type NodeLinkState } from '../node-links.js';
@@ -51,6 +52,8 @@ export interface NodeStatus {
   readonly peerAddress: string | undefined;
   readonly clientUrl: string | undefined;
   readonly version: string | undefined;
+  /** Undefined: the node is down, or too old to tell it. */
+  readonly appVersion?: number | undefined;
   readonly chosenSlot: number | undefined;
   readonly appliedSlot: number | undefined;
   /** How many committed log entries the server's tables do not include yet. */
@@ -69,6 +72,7 @@ export interface NodeStatus {
 export interface ClusterStatus {
   readonly node: string;
   readonly version: string;
+  readonly appVersion?: number | undefined;
   readonly cluster: string | undefined;
   readonly standing: string;
   /** `starting`, `ready`, `draining` (it is stopping) or `failed`. */
@@ -196,7 +200,7 @@ export function clusterStatus(view: StatusView): ClusterStatus {
   const [votersUp, votersLevel] = [up.length, up.filter(isLevel).length];
   const quorum = configuration === undefined ? 0 : quorumSize(configuration);
   return {
-    node, version, state, isLeading, fsync, commit,
+    node, ...splitVersion(version), state, isLeading, fsync, commit,
     cluster: machine?.belonging?.cluster,
     standing: machine?.standing ?? 'starting',
     advice: machine?.advice(),
@@ -307,6 +311,7 @@ function nodeStatus(name: string, view: StatusView): NodeStatus {
   const configured = configuredAs(name, machine?.configuration);
   const chosen = newestSlot(view);
   const member = configured?.member;
+  const told = isSelf ? view.version : said?.version;
   return {
     name, isSelf,
     isUp: isSelf || link?.isUp === true,
@@ -316,7 +321,7 @@ function nodeStatus(name: string, view: StatusView): NodeStatus {
     cluster: isSelf ? machine?.belonging?.cluster : said?.cluster,
     peerAddress: said?.peerAddress ?? member?.peerAddress ?? list.get(name)?.peerAddress,
     clientUrl: said?.clientUrl ?? member?.clientUrl,
-    version: isSelf ? view.version : said?.version,
+    ...(told === undefined ? { version: undefined } : splitVersion(told)),
     chosenSlot: position?.chosenSlot,
     appliedSlot: position?.appliedSlot,
     lagSlots: position === undefined ? undefined : Math.max(0, chosen - position.appliedSlot),

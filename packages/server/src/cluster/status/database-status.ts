@@ -6,7 +6,8 @@ import type { Advice } from '../outputs.js';
 import type { ClusterStatus, NodeStatus } from './cluster-status.js';
 
 export interface DatabaseStatus extends Pick<
-  ClusterStatus, 'node' | 'version' | 'state' | 'commit' | 'commits' | 'proposalsInFlight' | 'wallMs'
+  ClusterStatus,
+  'node' | 'version' | 'appVersion' | 'state' | 'commit' | 'commits' | 'proposalsInFlight' | 'wallMs'
 > {
   readonly engine: 'postgres';
   readonly database: DatabaseFacts;
@@ -29,11 +30,16 @@ export interface DatabaseFacts {
   readonly roundTrip: ClusterStatus['fsync'];
   /** Why this node cannot write at present. */
   readonly problem: Advice | undefined;
+  /** The spaces of this node whose rows another session has locked. */
+  readonly lockedSpaces?: readonly string[] | undefined;
+  /** When this node began a new history, because the database may have lost commits. */
+  readonly renewedAtMs?: number | undefined;
 }
 
 export interface DatabaseNode extends Pick<
   NodeStatus,
-  'name' | 'isSelf' | 'isUp' | 'peerAddress' | 'clientUrl' | 'version' | 'roundTripMs' | 'problem'
+  | 'name' | 'isSelf' | 'isUp' | 'peerAddress' | 'clientUrl' | 'version' | 'appVersion'
+  | 'roundTripMs' | 'problem'
 > {
   /** How many partitions the node owns. */
   readonly partitions: number;

@@ -1,13 +1,13 @@
 /**
- * Runs the app's code for one server, under the watchdog. One long function of V8 cannot be stopped,
- * such as `fill` on a huge array. The process then ends, and a file names the call. The next process
- * refuses that call, or else the device would end it with the same update.
+ * Runs the app's code for one server, under the watchdog. One long function of V8 cannot be
+ * stopped, such as `fill` on a huge array. The process then ends, and a file names the call. The
+ * next process refuses that call, or else the device would end it with the same update.
  */
 import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { AsApp } from '../../space/app-code.js';
+import type { AppCall, AsApp } from '../../space/app-code.js';
 import { asApp } from '../process/app-work.js';
 import { systemClock } from '../process/host-clock.js';
 import type { Logger } from '../process/log.js';
@@ -44,15 +44,18 @@ export async function openAppGuard(place: GuardPlace, logger: Logger): Promise<A
     refused = readCalls(file);
   });
   return (call, limitMs, run) => {
-    const text = JSON.stringify(call);
-    const atMs = refused.size === 0 ? undefined : refused.get(text);
+    const atMs = refused.size === 0 ? undefined : refused.get(JSON.stringify(textOf(call)));
     if (atMs !== undefined && isRecent(atMs)) return { kind: 'stopped', why: 'ended' };
-    const ran = asApp(() => watchdog.run(`${file}\n${text}`, limitMs, run));
+    const ran = asApp(() => watchdog.run(file, call, limitMs, run));
     // The process has survived this call.
     if (ran.isNoted === true && file !== '') tried(() => writeCalls(file, refused));
     return ran;
   };
 }
+
+/** As the watchdog's thread notes it. */
+const textOf = ({ what, space, id = '', name = '', user }: AppCall): string =>
+  `${what}\n${space}\n${id}\n${name}\n${user ?? ''}`;
 
 function fileOf({ data, name }: GuardPlace): string {
   if (data !== undefined) return join(data, 'stopped-calls.txt');
@@ -68,7 +71,7 @@ function fileOf({ data, name }: GuardPlace): string {
 
 const isRecent = (atMs: number): boolean => Math.abs(systemClock.now() - atMs) < REFUSED_MS;
 
-/** Each line has a time in milliseconds, a blank, and a call. */
+/** Each line has a time in milliseconds, a blank, and the text of a call as JSON. */
 function readCalls(file: string): Map<string, number> {
   if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return new Map();
   const lines = [...readFileSync(file, 'utf8').matchAll(/^(\d+) ([^\n]+)/gmu)];

@@ -1,6 +1,6 @@
 /**
- * Stops synchronous code with the `timeout` of `node:vm`. That works everywhere, but starts a thread
- * for each call, and does not watch memory.
+ * Stops synchronous code with the `timeout` of `node:vm`. That works everywhere, but starts a
+ * thread for each call, and does not watch memory.
  */
 import { createContext, Script, type Context } from 'node:vm';
 import type { Ran } from '../../space/app-code.js';

@@ -9,7 +9,7 @@ export const CELL = {
   call: 0,
   limitMs: 1,
   /** The length of the call's text. */
-  bytes: 2,
+  chars: 2,
   /** Why the call must stop: 1 for time, 2 for memory. It is set when the note is written. */
   why: 3,
   /** 1 if the call is stopped by SIGINT. Otherwise it has a timer, and the thread only watches. */
@@ -22,14 +22,16 @@ export const CELL = {
 
 export interface ThreadData {
   readonly cells: Int32Array;
-  /** The file for the note, a newline, and the call as JSON. */
-  readonly text: Uint8Array;
+  /** Lines: the file for the note, and `what`, `space`, `id`, `name` and `user` of the call. */
+  readonly text: Uint16Array;
   readonly growthBytesMax: number;
   readonly takesSignal: boolean;
 }
 
 const LOOK_MS = 40;
-/** After this much more processor time, the call is in one function of V8 that cannot be stopped. */
+/**
+ * After this much more processor time, the call is in one function of V8 that cannot be stopped.
+ */
 const HOPELESS_MS = 2_500;
 const ENDS = "The app's code cannot be stopped, so the process ends. Start it again: it will refuse " +
   'this call. Look for a huge array or text in that code.';
@@ -56,9 +58,10 @@ globalThis.watch = () => {
     // Other threads add to the processor time, and other programs to the wall time.
     else spentMs += Math.min(nowMs - lastMs, nowUsedMs - lastUsedMs);
     [lastMs, lastUsedMs] = [nowMs, nowUsedMs];
-    const [file, json] = Buffer.from(text.slice(0, cells[CELL.bytes])).toString().split('\\n');
+    const [file, ...fields] = String.fromCharCode(...text.subarray(0, cells[CELL.chars])).split('\\n');
     if (spentMs > dueMs) {
-      const line = { level: 'error', time: new Date(), event: 'app-code-ends-process', ...JSON.parse(json) };
+      const [what, space, id, name, ...user] = fields;
+      const line = { level: 'error', time: new Date(), event: 'app-code-ends-process', what, space, id, name, user: user.join('\\n') };
       tried(() => writeSync(2, JSON.stringify({ ...line, unnoted, message: ${JSON.stringify(ENDS)} }) + '\\n'));
       // The first process of a container cannot kill itself. Its liveness probe does that.
       process.kill(process.pid, 'SIGKILL');
@@ -69,7 +72,7 @@ globalThis.watch = () => {
     const isBySignal = Atomics.load(cells, CELL.isBySignal) === 1;
     if (Atomics.compareExchange(cells, CELL.call, call, -1) !== call) continue;
     // The note comes first: V8 may end the process by itself, for lack of memory.
-    unnoted = tried(() => appendFileSync(file, Date.now() + ' ' + json + '\\n'));
+    unnoted = tried(() => appendFileSync(file, Date.now() + ' ' + JSON.stringify(fields.join('\\n')) + '\\n'));
     [seen, dueMs] = [-1, spentMs + ${HOPELESS_MS}];
     Atomics.store(cells, CELL.why, why);
     if (isBySignal) process.kill(process.pid, 'SIGINT');

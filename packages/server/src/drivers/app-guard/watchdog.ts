@@ -1,19 +1,20 @@
 /**
- * Stops code of the app that runs for too long or takes too much memory. A thread watches a counter,
- * and sends SIGINT to its own process. That ends a script which runs with `breakOnSigint`, and every
- * function that the script has called. A call costs two microseconds this way.
+ * Stops code of the app that runs for too long or takes too much memory. A thread watches a
+ * counter, and sends SIGINT to its own process. That ends a script which runs with `breakOnSigint`,
+ * and every function that the script has called. That costs a tenth of what a timer costs.
  *
- * It needs the signal for itself. So on Windows, and in a program that listens for SIGINT, each call
- * gets a timer instead (docs/internals/app-code.md).
+ * It needs the signal for itself. So on Windows, and in a program that listens for SIGINT, each
+ * call gets a timer instead (docs/internals/app-code.md).
  */
 import { Script } from 'node:vm';
 import { isMainThread, Worker } from 'node:worker_threads';
-import type { Ran, Stopped } from '../../space/app-code.js';
+import type { AppCall, Ran, Stopped } from '../../space/app-code.js';
 import { processBytes } from '../process/process-memory.js';
 import { withTimer } from './timer-guard.js';
 import { CELL, WATCHDOG_THREAD, type ThreadData } from './watchdog-thread.js';
 
-const TEXT_BYTES = 16 * 1024;
+const TEXT_CHARS = 8 * 1024;
+const NEWLINE = 10;
 const GROWTH_BYTES_MAX = 256 * 1024 * 1024;
 const BY_SIGNAL = { breakOnSigint: true, displayErrors: false };
 /** A script reaches only global names. A process may have two copies of this module. */
@@ -25,11 +26,13 @@ export type Watched<T> = Ran<T> & { readonly isNoted?: boolean };
 
 class Watchdog {
   readonly #cells = new Int32Array(new SharedArrayBuffer(4 * Object.keys(CELL).length));
-  readonly #text = Buffer.from(new SharedArrayBuffer(TEXT_BYTES));
+  readonly #text = new Uint16Array(new SharedArrayBuffer(2 * TEXT_CHARS));
   readonly #listeners: (() => void)[] = [];
   #started: Promise<void> | undefined;
   #hasSignal = false;
   #count = 0;
+  /** The first line of `#text`. */
+  #file: string | undefined;
   #job: (() => void) | undefined;
 
   /** Use this in place of `process.on('SIGINT')`, before `start`. */
@@ -94,10 +97,15 @@ class Watchdog {
     if (!process.emit('SIGINT', 'SIGINT')) process.kill(process.pid, 'SIGINT');
   }
 
-  /** `text`: see `ThreadData.text`. Errors: those of `run`. */
-  run<T>(text: string, limitMs: number, run: () => T): Watched<T> {
+  /** `file`: where the thread notes a call that it must stop. Errors: those of `run`. */
+  run<T>(file: string, call: AppCall, limitMs: number, run: () => T): Watched<T> {
     const cells = this.#cells;
-    cells[CELL.bytes] = this.#text.write(text);
+    if (file !== this.#file) this.#writeLine(0, this.#file = file);
+    let at = this.#writeLine(file.length + 1, call.what);
+    at = this.#writeLine(at, call.space);
+    at = this.#writeLine(at, call.id ?? '');
+    at = this.#writeLine(at, call.name ?? '');
+    cells[CELL.chars] = this.#writeLine(at, call.user ?? '') - 1;
     const bySignal = this.#hasSignal ? this.#bySignal(limitMs, run) : undefined;
     if (bySignal !== undefined) return bySignal;
     cells[CELL.isBySignal] = 0;
@@ -109,6 +117,14 @@ class Watchdog {
       end: () => void (isNoted = this.#end() !== undefined || isNoted),
     });
     return { ...ran, isNoted };
+  }
+
+  /** Joining and encoding the lines would cost half as much as the rest of the guard. */
+  #writeLine(from: number, line: string): number {
+    const text = this.#text;
+    for (let at = 0; at < line.length; at++) text[from + at] = line.charCodeAt(at);
+    text[from + line.length] = NEWLINE;
+    return from + line.length + 1;
   }
 
   /** Undefined: a real SIGINT has ended the call. */

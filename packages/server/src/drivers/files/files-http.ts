@@ -42,6 +42,10 @@ const SAFE_HEADERS = new Map([
 const PIECE_BYTES_MAX = 1_048_576;
 const SPARE_BUFFERS_MAX = 8;
 const BUSY: FileRefusal = { code: 'server-busy', message: 'Too many files are under way. Try again.' };
+const READ_BEFORE: FileRefusal = {
+  code: 'files-unavailable',
+  message: 'Other code has read the body of this request. Call handleRequest before any body parser.',
+};
 const FOREIGN: FileRefusal =
   { code: 'origin-refused', message: 'Pages of this origin may not use this server (--origin).' };
 
@@ -70,16 +74,20 @@ export class FilesHttp {
       this.#options;
     const { method = '', url = '', headers } = request;
     response.setTimeout(transferSilentMs, () => response.destroy());
-    response.setHeaders(SAFE_HEADERS);
-    if (origins !== undefined && !mayConnect(origins, headers)) {
+    for (const [name, value] of SAFE_HEADERS) response.setHeader(name, value);
+    const host = headers.host ?? String(headers[':authority']);
+    if (origins !== undefined && !mayConnect(origins, { ...headers, host })) {
       return refuseEarly(request, response, FOREIGN);
     }
     response.setHeader('Access-Control-Allow-Origin', origins ? headers.origin ?? '*' : '*');
-    if (method === 'OPTIONS') return void response.writeHead(204, { Connection: 'close' }).end();
+    if (method === 'OPTIONS') return void closing(request, response).writeHead(204).end();
     const routes = this.#options.routes();
     if ('code' in routes) return refuseEarly(request, response, routes);
     const admitted = routes.admit(method === 'HEAD' ? 'GET' : method, url.slice(FILES_PATH.length));
     if ('code' in admitted) return refuseEarly(request, response, admitted);
+    if (admitted.bodyBytes !== undefined && request.readableEnded) {
+      return send(response, refused(READ_BEFORE));
+    }
 
     // A user gets no more than is left for all others.
     const { user } = admitted.grant;
@@ -107,7 +115,7 @@ export class FilesHttp {
       const isFull = piece !== 'list' && bodyBytes === PIECE_BYTES_MAX;
       const buffer = (isFull ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(bodyBytes);
       const body = await readBody(request, buffer);
-      if (body === undefined) response.setHeader('Connection', 'close');
+      if (body === undefined) closing(request, response);
       const reply = await answer(body);
       // After a failure, a store may still be writing the bytes.
       if (isFull && reply.status === 204 && spare.length < SPARE_BUFFERS_MAX) spare.push(buffer);
@@ -144,6 +152,9 @@ function readBody(request: IncomingMessage, bytes: Buffer): Promise<Body | undef
 async function sendFile(
   routes: FileRoutes, admitted: Admitted, request: IncomingMessage, response: ServerResponse,
 ): Promise<void> {
+  // A response of HTTP/2 has no `destroyed`.
+  let isCut = false;
+  response.once('close', () => (isCut = true));
   const file = await new Promise<PlacedFile | FileRefusal>((done) =>
     routes.find(admitted, done, done));
   if ('code' in file) return send(response, refused(file));
@@ -166,7 +177,7 @@ async function sendFile(
   for (let chunk = Math.floor(from / chunkBytes); chunk * chunkBytes < to; chunk++) {
     const bytes = await new Promise<Uint8Array | FileRefusal>((done) =>
       routes.read(file, chunk, done, done));
-    if (response.destroyed) return;
+    if (isCut) return;
     // After the headers, only a cut can show that the file is not complete.
     if ('code' in bytes) return response.headersSent ? void response.destroy() : send(response, refused(bytes));
     if (!response.headersSent) begin();
@@ -211,9 +222,13 @@ function dispositionOf(type: string, name = ''): string {
 function refuseEarly(request: IncomingMessage, response: ServerResponse, why: FileRefusal): void {
   const { 'content-length': length = 0, 'transfer-encoding': encoding } = request.headers;
   const isBounded = encoding === undefined && Number(length) <= PIECE_BYTES_MAX;
-  if (!isBounded) response.setHeader('Connection', 'close');
+  if (!isBounded) closing(request, response);
   send(response, refused(why));
 }
+
+/** Ends the connection after the answer. In HTTP/2, each request has a stream of its own. */
+const closing = ({ httpVersionMajor }: IncomingMessage, response: ServerResponse): ServerResponse =>
+  (httpVersionMajor < 2 ? response.setHeader('Connection', 'close') : response);
 
 function send(response: ServerResponse, { status, body, isJson }: Reply): void {
   response.writeHead(status, status === 204 ? {} : {

@@ -27,6 +27,7 @@ const SYNCED_FOLDERS_MAX = 1_024;
 
 export class FolderStore implements ChunkStore {
   readonly isShared = false;
+  freeBytes: number | undefined;
   readonly #root: string;
   readonly #measure: MeasureDisk;
   readonly #changes = new Lane();
@@ -115,7 +116,8 @@ export class FolderStore implements ChunkStore {
     ensureSubfolder(this.#root);
     const { bavail, blocks, bsize } = await this.#measure(this.#root);
     const reserved = reservedBytes(blocks * bsize);
-    if (bavail * bsize - bytes >= reserved) return;
+    this.freeBytes = bavail * bsize - bytes - reserved;
+    if (this.freeBytes >= 0) return;
     const message = `Only ${sizeText(bavail * bsize)} are free for '${this.#root}', and ` +
       `${sizeText(reserved)} are kept for the log. Uploads wait until you make room.`;
     throw new OxbowError('files-disk-full', message);

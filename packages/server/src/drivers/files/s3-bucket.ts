@@ -2,6 +2,8 @@
  * The objects below one prefix of an S3 bucket. Only this file knows the client of AWS, which is an
  * optional package. Every call fails with `files-unavailable` if the store does not do it.
  */
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import type * as Aws from '@aws-sdk/client-s3';
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import type { S3Place } from './s3-options.js';
@@ -16,8 +18,8 @@ const DELETED_MAX = 1_000;
 export class S3Bucket {
   readonly url: string;
   readonly #aws: typeof Aws;
-  readonly #client: Aws.S3Client;
-  readonly #place: S3Place;
+  #client: Aws.S3Client;
+  #place: S3Place;
   readonly #callMs: number;
   readonly #calls = new Set<AbortController>();
   #isClosed = false;
@@ -28,12 +30,16 @@ export class S3Bucket {
   }
 
   private constructor(aws: typeof Aws, place: S3Place, callMs: number) {
-    const { endpoint, region, credentials } = place;
     this.url = place.url;
     this.#aws = aws;
     this.#place = place;
     this.#callMs = callMs;
-    this.#client = new aws.S3Client({
+    this.#client = this.#newClient();
+  }
+
+  #newClient(): Aws.S3Client {
+    const { endpoint, region, credentials } = this.#place;
+    return new this.#aws.S3Client({
       // Other stores seldom have a host name for each bucket.
       ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true, region: 'us-east-1' }),
       ...(region === undefined ? {} : { region }),
@@ -45,12 +51,23 @@ export class S3Bucket {
     });
   }
 
-  /** `ifNew`: leaves an object as it is if it exists. */
+  /** Later calls get their credentials anew. Those that are under way go on. */
+  renew(credentials = this.#place.credentials): void {
+    const old = this.#client;
+    this.#place = { ...this.#place, ...(credentials && { credentials }) };
+    this.#client = this.#newClient();
+    setTimeout(() => old.destroy(), this.#callMs).unref();
+  }
+
+  /** `ifNew`: leaves an object as it is if it exists, in stores that can do that. */
   put(key: string, bytes: Uint8Array, { ifNew = false } = {}): Promise<void> {
-    const input = { ...this.#at(key), Body: bytes, ...(ifNew ? { IfNoneMatch: '*' } : {}) };
     return this.#call('write to', async (options) => {
-      await this.#client.send(new this.#aws.PutObjectCommand(input), options)
-        .catch(unless('PreconditionFailed'));
+      const put = (more: object): Promise<unknown> => this.#client.send(
+        new this.#aws.PutObjectCommand({ ...this.#at(key), Body: bytes, ...more }), options);
+      if (!ifNew) return void await put({});
+      // Backblaze B2 knows no conditions.
+      await put({ IfNoneMatch: '*' }).catch(unless('PreconditionFailed'))
+        .catch((error: unknown) => unless('NotImplemented')(error) ?? put({}));
     });
   }
 
@@ -79,7 +96,9 @@ export class S3Bucket {
       names.push(
         ...objects.map(({ Key = '' }) => Key.slice(Prefix.length)),
         ...folders.map(({ Prefix: path = '' }) => path.slice(Prefix.length, -1)));
-      next = page.NextContinuationToken;
+      // Some stores put an empty token on the last page, or repeat the one that they were given.
+      const token = page.NextContinuationToken;
+      next = page.IsTruncated === false || token === '' || token === next ? undefined : token;
     } while (next !== undefined);
     return names;
   }
@@ -90,9 +109,14 @@ export class S3Bucket {
         .map((key) => ({ Key: this.#at(key).Key }));
       const input = { Bucket: this.#place.bucket, Delete: { Objects, Quiet: true } };
       await this.#call('delete in', async (options) => {
-        // The request succeeds even if no object was deleted.
-        const { Errors: [first] = [] } =
-          await this.#client.send(new this.#aws.DeleteObjectsCommand(input), options);
+        const command = new this.#aws.DeleteObjectsCommand(input);
+        command.middlewareStack.add((next) => (args) => {
+          addMd5(args.request);
+          return next(args);
+        }, { step: 'build' });
+        // The request succeeds even if no object was deleted. Garage reports absent keys there.
+        const { Errors: errors = [] } = await this.#client.send(command, options);
+        const first = errors.find(({ Code }) => Code !== 'NoSuchKey');
         if (first !== undefined) throw new Error(`${first.Code}: ${first.Message}`);
       });
     }
@@ -113,12 +137,18 @@ export class S3Bucket {
     verb: string, send: (options: { abortSignal: AbortSignal }) => Promise<T>,
   ): Promise<T> {
     const call = new AbortController();
-    const timer = setTimeout(
-      () => call.abort(new Error(`no answer within ${this.#callMs} ms`)), this.#callMs);
+    const client = this.#client;
+    const timer = setTimeout(() => {
+      call.abort(new Error(`no answer within ${this.#callMs} ms`));
+      // All calls of a client share its request for the credentials of a role, which may hang.
+      if (this.#client === client && !this.#isClosed) this.renew();
+    }, this.#callMs);
+    // The client looks at the signal only when it has its credentials.
+    const aborted = once(call.signal, 'abort').then(() => Promise.reject(new Error('aborted')));
     this.#calls.add(call);
     try {
       if (this.#isClosed) throw new Error('the server stops');
-      return await send({ abortSignal: call.signal });
+      return await Promise.race([send({ abortSignal: call.signal }), aborted]);
     } catch (error) {
       const cause: unknown = call.signal.reason ?? error;
       throw new OxbowError(
@@ -130,6 +160,13 @@ export class S3Bucket {
       this.#calls.delete(call);
     }
   }
+}
+
+/** The client sends only a CRC32 with a list to delete. Dell ECS and older MinIO demand an MD5. */
+function addMd5(request: unknown): void {
+  const { body, headers }: { body?: string | Uint8Array; headers: Record<string, string> } =
+    Object(request);
+  if (body !== undefined) headers['content-md5'] = createHash('md5').update(body).digest('base64');
 }
 
 const unless = (name: string) => (error: unknown): undefined => {

@@ -21,7 +21,8 @@ export const PEER_PROTOCOL = 1;
 const HEX = /^[0-9a-f]{32,64}$/;
 
 export type NodeProof =
-  | { readonly kind: 'secret'; readonly key: Buffer }
+  /** `accepted`: the key of a second secret, which the other side may use instead. */
+  | { readonly kind: 'secret'; readonly key: Buffer; readonly accepted?: Buffer | undefined }
   /** See node-keys.ts. Undefined: the public key of that node is not known. */
   | { readonly kind: 'keys'; sharedWith(name: string): Buffer | undefined }
   /** `certifies` tells whether the certificate, which TLS has checked, was issued for this name. */
@@ -161,20 +162,23 @@ export class Greeting {
   #isProven({ name }: Proven, role: Role, { mac }: Fields): boolean {
     const { proof } = this.#me;
     if (proof.kind === 'certificate') return proof.certifies(name);
-    const expected = this.#mac(name, role);
-    if (!isHex(mac) || expected === undefined) return false;
+    if (!isHex(mac)) return false;
     const given = Buffer.from(mac, 'hex');
-    return given.length === expected.length && timingSafeEqual(given, expected);
+    return this.#keysFor(name).map((key) => this.#mac(key, role))
+      .some((expected) => given.length === expected?.length && timingSafeEqual(given, expected));
   }
 
   #proofOf(peer: string, role: Role): Fields {
-    return { mac: this.#mac(peer, role)?.toString('hex') };
+    return { mac: this.#mac(this.#keysFor(peer)[0], role)?.toString('hex') };
   }
 
-  #mac(peer: string, role: Role): Buffer | undefined {
+  #keysFor(peer: string): readonly (Buffer | undefined)[] {
     const { proof } = this.#me;
-    if (proof.kind === 'certificate') return undefined;
-    const key = proof.kind === 'secret' ? proof.key : proof.sharedWith(peer);
+    if (proof.kind === 'certificate') return [];
+    return proof.kind === 'secret' ? [proof.key, proof.accepted] : [proof.sharedWith(peer)];
+  }
+
+  #mac(key: Buffer | undefined, role: Role): Buffer | undefined {
     if (key === undefined) return undefined;
     const sha256 = (bytes: Buffer): Buffer => createHash('sha256').update(bytes).digest();
     return createHmac('sha256', key)

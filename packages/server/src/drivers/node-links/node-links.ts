@@ -43,6 +43,8 @@ export interface NodeLinksOptions {
   /** 0 means any free port. */
   readonly port: number;
   readonly trust: NodeTrust;
+  /** Returns the values that have replaced the secret of `trust`. The first one is used. */
+  readonly secrets?: (() => readonly string[] | undefined) | undefined;
   readonly logger: Logger;
   readonly limits?: NodeLinkLimits;
   /** The channels that this node dials and accepts, besides `files`. Default: `oldChannels`. */
@@ -320,8 +322,11 @@ class TcpNodeLinks implements ListeningNodeLinks {
   }
 
   #proofOf(socket: Socket): NodeProof {
-    const { trust } = this.#options;
-    if (this.#key !== undefined) return { kind: 'secret', key: this.#key };
+    const { trust, secrets } = this.#options;
+    if (this.#key !== undefined) {
+      const [key = this.#key, accepted] = secrets?.()?.map(mustKey) ?? [];
+      return { kind: 'secret', key, accepted };
+    }
     if (trust.kind === 'keys') {
       const addressOf = (name: string): string => this.#pairs.get(keyOf(name, 'control'))?.address ?? '';
       return { kind: 'keys', sharedWith: (name) => trust.keys.sharedWith(addressOf(name)) };
@@ -485,7 +490,7 @@ const farEnd = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddre
  * Computes a key from the cluster secret. The secret is used for other purposes, too, and each one
  * has its own key.
  */
-function mustKey(secret: string): Buffer {
+export function mustKey(secret: string): Buffer {
   if (Buffer.byteLength(secret) < SECRET_BYTES_MIN) {
     const message = `Cannot use the cluster's secret: it needs at least ${SECRET_BYTES_MIN} bytes. ` +
       'Make one with `openssl rand -hex 32` and give all nodes the same file.';

@@ -64,6 +64,7 @@ export interface EngineFigures {
 
 export interface Figures extends EngineFigures {
   readonly node: Gauges;
+  readonly appVersion?: number | undefined;
   readonly files?: CopiesStatus | undefined;
   readonly kept?: KeptFigures | undefined;
 }
@@ -107,6 +108,7 @@ const SERVER = {
     ...gauge('Always 1. `engine` is `embedded` or `postgres`, and `version` that of the server', () => undefined),
     labels: ['engine', 'version'],
   },
+  app_version: gauge('The version of the app that this node runs', ({ appVersion }) => appVersion),
   ...only('embedded', {
     loop_late_seconds: gauge(
       'Longest delay of the event loop in the last seconds, which shows an overloaded processor',

@@ -80,14 +80,19 @@ const ANY_AUDIENCE =
   'Tokens for any audience are accepted. A key set usually signs the tokens of several apps, and ' +
   'those of the others open this server, too. Name this app with --audience.';
 
+/** Returns the values that have replaced `secret`, if any. */
+type Replaced = () => readonly string[] | undefined;
+
 /** Errors: `config-invalid`. The `logger` reports key sets that cannot be read again. */
-export function createVerifier(given: AuthOptions, logger = silentLogger): Verifier {
+export function createVerifier(
+  given: AuthOptions, logger = silentLogger, replaced?: Replaced,
+): Verifier {
   const options = mustBeOneWay(given);
   if ('devAuth' in options) return verifier([DEV_WARNING], devClaims);
   if ('authorize' in options) {
     return verifier([], (token, replica) => askOperator(options.authorize, token, replica));
   }
-  const check = tokenCheck(options, logger);
+  const check = tokenCheck(options, logger, replaced);
   const expiry = new ExpiryWatch(logger);
   const warnings = 'jwks' in options && options.audience === undefined ? [ANY_AUDIENCE] : [];
   return verifier(warnings, async (token) => {
@@ -155,7 +160,7 @@ function devClaims(token: string | undefined): Claims | Refusal {
 
 type TokenCheck = (token: string) => Promise<JWTPayload>;
 
-function tokenCheck(options: KeyOptions, logger: Logger): TokenCheck {
+function tokenCheck(options: KeyOptions, logger: Logger, replaced?: Replaced): TokenCheck {
   const rules: JWTVerifyOptions = {
     clockTolerance: options.clockToleranceS ?? TOLERANCE_S,
     ...(options.issuer === undefined ? {} : { issuer: options.issuer }),
@@ -164,7 +169,15 @@ function tokenCheck(options: KeyOptions, logger: Logger): TokenCheck {
   if ('secret' in options) {
     const key = secretKey(options.secret);
     const expected = { ...rules, algorithms: ['HS256'] };
-    return async (token) => (await jwtVerify(token, key, expected)).payload;
+    return async (token) => {
+      const [used = key, other] = replaced?.()?.map(secretKey) ?? [];
+      const { payload } = await jwtVerify(token, used, expected).catch((error: unknown) => {
+        const isForeign = error instanceof errors.JWSSignatureVerificationFailed;
+        if (other === undefined || !isForeign) throw error;
+        return jwtVerify(token, other, expected);
+      });
+      return payload;
+    };
   }
   if ('publicKey' in options) {
     const { key, algorithms } = publicKey(options.publicKey);

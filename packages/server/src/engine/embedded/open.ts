@@ -105,6 +105,7 @@ interface PartsOptions {
   /** The URL at which clients reach this server. */
   readonly clientUrl: string;
   readonly version: string;
+  readonly secrets?: EngineContext['secrets'];
   readonly logger: Logger;
   readonly metrics?: Pick<Metrics, 'barrier' | 'record'>;
 }
@@ -143,7 +144,8 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
   }), segmentLogLimits, isPartitioned ? afterTurnEnd : undefined);
   const share = isPartitioned ? new LogShare({ wal: segments, groupOf: groupOfRecord }) : undefined;
   const channels = isPartitioned ? nodeChannels : oldChannels;
-  const links = door && await listenNodeLinks({ node, logger, channels, ...door });
+  const links = door &&
+    await listenNodeLinks({ node, logger, channels, secrets: options.secrets?.cluster, ...door });
 
   const files: StateFile[] = [];
   let opened: EmbeddedEngine | undefined;

@@ -5,6 +5,9 @@
  * After an error, nobody knows whether the batch is committed. Reading would not tell, because the
  * first attempt may still be running. So the same batch is sent again, and never with more commits.
  * If that attempt is fenced, the number of the term's fence says what has happened (`#settle`).
+ *
+ * Two failures may last for hours, so a batch does not keep its place then. If the disk is full, it
+ * goes back into the queue, and reads pass it. If rows are locked, its commits are given up.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { makeMemberId } from '../../cluster/node-name.js';
@@ -12,9 +15,10 @@ import type { AppliedState, CommitLogEvents } from '../../log/commit-log.js';
 import type { SpaceEntries } from '../../space/state-store.js';
 import type { GroupLog } from '../engine.js';
 import { batchOf, EMPTY_BATCH, erasureBatch, type SpaceLog } from './batch.js';
-import type { Calls } from './calls.js';
+import { pauseMs, type Calls } from './calls.js';
 import type { DatabaseTime } from './database-time.js';
 import type { Batch, Database, Guard, Member, Written } from './database.js';
+import type { LockedSpaces } from './locked-spaces.js';
 import type { Tidying } from './tidying.js';
 
 /** Why a term cannot go on. */
@@ -30,6 +34,7 @@ export interface BatchesParts {
   readonly timeline: string | undefined;
   readonly keepsPast: boolean;
   readonly tidying: Pick<Tidying, 'written'>;
+  readonly locked: Pick<LockedSpaces, 'close'>;
   readonly loadLog: (space: SpaceId, then: (log: SpaceLog) => void) => void;
   /** A batch is committed. `attempts` is 1 if nothing went wrong. */
   readonly written: (batch: Batch, durationMs: number, attempts: number) => void;
@@ -44,8 +49,13 @@ interface Slot {
   readonly spaces: readonly SpaceEntries[];
 }
 
-/** A function waits for a batch that begins after it was queued. */
-type Queued = Slot | (() => void);
+/** Waits for a batch that begins after it was queued. `mayPass`: it need not wait for slots. */
+interface Waiter {
+  readonly then: () => void;
+  readonly mayPass: boolean;
+}
+
+type Queued = Slot | Waiter;
 
 interface Flight {
   readonly queued: readonly Queued[];
@@ -53,6 +63,8 @@ interface Flight {
   readonly borrowed: ReadonlySet<SpaceId>;
   readonly sinceMs: number;
   attempts: number;
+  /** True if no attempt can have taken effect. */
+  isUnwritten: boolean;
 }
 
 export const HEARTBEAT_MS = 1_000;
@@ -60,13 +72,16 @@ export const HEARTBEAT_MS = 1_000;
 const COMMITS_MAX = 1_000;
 const BYTES_MAX = 4 * 1024 * 1024;
 
-const isSlot = (queued: Queued): queued is Slot => typeof queued !== 'function';
+const isSlot = (queued: Queued): queued is Slot => 'payload' in queued;
+const mayPass = (queued: Queued): boolean => !isSlot(queued) && queued.mayPass;
 
 export class Batches implements GroupLog {
   readonly #parts: BatchesParts;
   #events: CommitLogEvents | undefined;
   #queue: Queued[] = [];
   #isWriting = false;
+  /** True during the pause after the disk was full. */
+  #isFull = false;
   #count = 0;
   /** The batches up to this one were acknowledged. Nobody has been told of later ones. */
   #sureCount = 0;
@@ -87,7 +102,7 @@ export class Batches implements GroupLog {
   /** Once a second, writes an empty batch unless another one is under way. */
   beat(): void {
     if (this.#isStopped) return;
-    if (!this.#isWriting) this.afterWrite(() => undefined);
+    if (!this.#isWriting) this.afterProof(() => undefined);
     this.#parts.calls.after(HEARTBEAT_MS, () => this.beat());
   }
 
@@ -104,25 +119,33 @@ export class Batches implements GroupLog {
    * after this call has succeeded. So the term still had its partitions at the time of this call.
    */
   afterWrite(then: () => void): void {
-    this.#queue.push(then);
+    this.#queue.push({ then, mayPass: false });
+    this.#maybeBegin();
+  }
+
+  /** Like `afterWrite`, but slots for which the disk has no room may be unwritten. */
+  afterProof(then: () => void): void {
+    this.#queue.push({ then, mayPass: true });
     this.#maybeBegin();
   }
 
   barrier(done: (slot: number | undefined) => void): void {
-    this.afterWrite(() => done(this.#slot));
+    this.afterProof(() => done(this.#slot));
   }
 
   #maybeBegin(): void {
     if (this.#isWriting || this.#queue.length === 0) return;
     const { keepsPast, loadLog, time, monotonicMs } = this.#parts;
+    const queued = this.#isFull ? this.#takePassing() : this.#queue.splice(0, fitting(this.#queue));
+    if (queued.length === 0) return;
     this.#isWriting = true;
-    const queued = this.#queue.splice(0, fitting(this.#queue));
     const spaces = queued.filter(isSlot).flatMap((slot) => slot.spaces);
     const loans = [...new Set(spaces.flatMap(({ loan }) => loan ?? []))];
     const lent = spaces.filter(({ loan }) => loan !== undefined);
     const borrowed = new Set(lent.map(({ space }) => space));
-    const write = (batch: Batch): void =>
-      this.#write({ queued, batch, borrowed, sinceMs: monotonicMs(), attempts: 0 }, batch, loans);
+    const write = (batch: Batch): void => this.#write(
+      { queued, batch, borrowed, sinceMs: monotonicMs(), attempts: 0, isUnwritten: true },
+      batch, loans);
     const erasure = spaces[0]?.erasure;
     if (erasure === undefined) write(batchOf(spaces, keepsPast));
     else loadLog(erasure.space, (log) => write(erasureBatch(erasure, log, time.next())));
@@ -131,18 +154,24 @@ export class Batches implements GroupLog {
   #write(flight: Flight, batch: Batch, loans: readonly string[]): void {
     const { database, calls, time, monotonicMs, timeline, member: { term } } = this.#parts;
     const guard: Guard = { term, loans, timeline, batch: this.#count, highestUs: time.highestUs };
-    let sentMs = 0;
-    calls.persist<Written>((done) => {
-      sentMs = monotonicMs();
+    const attempt = (failures: number): void => {
+      const sentMs = monotonicMs();
       flight.attempts += 1;
-      database.write(guard, batch, done);
-    }, (written) => {
-      if (written.kind === 'fenced') return this.#settle(flight, guard);
-      this.#count += 1;
-      this.#sureCount = this.#count;
-      time.read(written.clockUs, sentMs);
-      this.#tellWhenPassed(flight, guard.highestUs);
-    });
+      calls.once<Written>((done) => database.write(guard, batch, done), (written) => {
+        if (written.kind === 'fenced') return this.#settle(flight, guard);
+        if (written.kind === 'locked') return this.#closeLocked(flight, written.spaces);
+        this.#count += 1;
+        this.#sureCount = this.#count;
+        time.read(written.clockUs, sentMs);
+        this.#tellWhenPassed(flight, guard.highestUs);
+      }, ({ code }) => {
+        const hasNoRoom = code === 'database-full' && batch.commits.length > 0;
+        if (hasNoRoom) return flight.isUnwritten ? this.#putBack(flight) : this.#giveUp(flight);
+        flight.isUnwritten = false;
+        calls.after(pauseMs(failures), () => attempt(failures + 1));
+      });
+    };
+    attempt(0);
   }
 
   #tellWhenPassed(flight: Flight, highestUs: number): void {
@@ -152,7 +181,7 @@ export class Batches implements GroupLog {
     tidying.written(flight.batch, flight.borrowed);
     written(flight.batch, monotonicMs() - flight.sinceMs, flight.attempts);
     for (const queued of flight.queued) {
-      if (!isSlot(queued)) queued();
+      if (!isSlot(queued)) queued.then();
       else {
         this.#inFlightBytes -= queued.payload.length;
         this.#slot += 1;
@@ -161,6 +190,42 @@ export class Batches implements GroupLog {
     }
     this.#isWriting = false;
     this.#maybeBegin();
+  }
+
+  // If a batch cannot be written for long.
+
+  #putBack({ queued }: Flight): void {
+    this.#queue = [...queued, ...this.#queue];
+    this.#isFull = true;
+    this.#parts.calls.after(HEARTBEAT_MS, () => {
+      this.#isFull = false;
+      this.#maybeBegin();
+    });
+    this.#isWriting = false;
+    // The other nodes must see that this one lives.
+    this.afterProof(() => undefined);
+  }
+
+  #takePassing(): readonly Queued[] {
+    const passing = this.#queue.filter(mayPass);
+    if (passing.length > 0) this.#queue = this.#queue.filter((one) => !mayPass(one));
+    return passing;
+  }
+
+  /** A borrowed space is not opened here. So the space of the update that needs it is closed. */
+  #closeLocked(flight: Flight, spaces: readonly SpaceId[]): void {
+    const homes = flight.queued.filter(isSlot).flatMap((slot) => slot.spaces)
+      .filter(({ space, loan }) => loan !== undefined && spaces.includes(space))
+      .flatMap(({ entries }) => entries.flatMap(({ of }) => of?.space ?? []));
+    const rows = flight.batch.rows.filter(({ space }) => spaces.includes(space));
+    this.#parts.locked.close([...new Set([...spaces, ...homes])], rows);
+    this.#giveUp(flight);
+  }
+
+  /** An empty batch takes the number of this one, so that no late attempt can still be written. */
+  #giveUp(flight: Flight): void {
+    const forget = { then: () => this.#forget(flight), mayPass: false };
+    this.#write({ ...flight, queued: [forget], batch: EMPTY_BATCH }, EMPTY_BATCH, []);
   }
 
   // After a batch was fenced.
@@ -177,8 +242,11 @@ export class Batches implements GroupLog {
         return this.#write(flight, EMPTY_BATCH, []);
       }
       // With loans, the timeline may be new, too. The next batch shows that.
-      if (guard.loans.length > 0) this.#forget(flight);
-      else ended('new-timeline');
+      if (guard.loans.length === 0) return ended('new-timeline');
+      this.#parts.loanLost();
+      this.#forget(flight);
+      this.#isWriting = false;
+      this.#maybeBegin();
     });
   }
 
@@ -186,11 +254,8 @@ export class Batches implements GroupLog {
   #forget({ queued }: Flight): void {
     this.#queue = [...queued, ...this.#queue].filter((one) => !isSlot(one));
     this.#inFlightBytes = 0;
-    this.#parts.loanLost();
     this.resign();
     this.#lead();
-    this.#isWriting = false;
-    this.#maybeBegin();
   }
 
   // Leadership.
@@ -224,7 +289,7 @@ export class Batches implements GroupLog {
   stop(done: () => void): void {
     const wasStopped = this.#isStopped;
     this.#isStopped = true;
-    if (wasStopped || !this.#isWriting) done();
+    if (wasStopped || (!this.#isWriting && this.#queue.length === 0)) done();
     else this.afterWrite(done);
   }
 

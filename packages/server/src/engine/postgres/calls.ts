@@ -13,6 +13,8 @@ export interface CallsParts {
   readonly failed: (error: OxbowError) => void;
 }
 
+type Otherwise = (error: OxbowError) => void;
+
 const PAUSE_MIN_MS = 10;
 /** Well below the time after which other nodes take a silent one for dead. */
 const PAUSE_MAX_MS = 1_000;
@@ -36,12 +38,12 @@ export class Calls {
   }
 
   /** `otherwise`: the call has failed for now, and may have taken effect. */
-  once<T>(call: (done: Done<T>) => void, then: (value: T) => void, otherwise: () => void): void {
+  once<T>(call: (done: Done<T>) => void, then: (value: T) => void, otherwise: Otherwise): void {
     this.#run(() => call((answer) => this.#run(() => {
       if (answer.kind === 'done') return then(answer.value);
       if (answer.kind === 'fatal') return this.#fail(answer.error);
       this.#parts.troubled(answer.error);
-      otherwise();
+      otherwise(answer.error);
     })));
   }
 

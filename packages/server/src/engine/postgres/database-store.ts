@@ -17,6 +17,7 @@ import { spaceLogOf, type SpaceLog } from './batch.js';
 import type { Calls } from './calls.js';
 import type { DatabaseTime } from './database-time.js';
 import type { Database, Done, RowPage } from './database.js';
+import type { LockedSpaces } from './locked-spaces.js';
 import type { Tidying } from './tidying.js';
 
 export interface DatabaseStoreParts {
@@ -26,8 +27,10 @@ export interface DatabaseStoreParts {
   readonly tidying: Pick<Tidying, 'loaded' | 'hasDeletedRows'>;
   readonly history: string;
   readonly historyMs: number;
-  /** See `Batches.afterWrite`. */
+  /** See `Batches`. */
   readonly afterWrite: (then: () => void) => void;
+  readonly afterProof: (then: () => void) => void;
+  readonly locked: Pick<LockedSpaces, 'whenOpen'>;
 }
 
 type Rows = StoredSpace['rows'][number][];
@@ -46,12 +49,13 @@ export class DatabaseStore implements GroupStore {
   }
 
   load(space: SpaceId, done: Loaded, bytesMax = Infinity): void {
+    const { locked, afterProof } = this.#parts;
     this.#loads.set(space, done);
-    this.#read(space, bytesMax, (finish) => this.#parts.afterWrite(() => {
+    locked.whenOpen(space, () => this.#read(space, bytesMax, (finish) => afterProof(() => {
       if (this.#loads.get(space) !== done) return;
       this.#loads.delete(space);
       answerWith<StoredSpace | undefined>(finish, done);
-    }));
+    })));
   }
 
   /** `finish` throws if the space is too large or cannot be decoded. */

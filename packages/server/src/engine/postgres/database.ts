@@ -152,7 +152,9 @@ export type Written =
   /** `clockUs`: what the clock of the database showed while the statement ran. */
   | { readonly kind: 'written'; readonly clockUs: number }
   /** A condition of the `Guard` does not hold, and this call has written nothing. */
-  | { readonly kind: 'fenced' };
+  | { readonly kind: 'fenced' }
+  /** Another program has locked rows of these spaces, and this call has written nothing. */
+  | { readonly kind: 'locked'; readonly spaces: readonly SpaceId[] };
 
 export interface RowPage {
   readonly rows: readonly { readonly table: string; readonly value: string | null }[];
@@ -187,6 +189,8 @@ export interface Database {
 
   /** Calls have their own connection, so they never wait for reads. Never cancel one. */
   write(guard: Guard, batch: Batch, done: Done<Written>): void;
+  /** Which spaces would a batch with these rows still find locked? */
+  locked(rows: readonly RowRecord[], done: Done<readonly SpaceId[]>): void;
   /** The number of the term's fence. Undefined: the fence is gone. */
   settle(term: TermId, done: Done<number | undefined>): void;
 

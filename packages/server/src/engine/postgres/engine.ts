@@ -7,6 +7,7 @@
  *         │                               ├─ DatabaseStore  reads spaces
  *       Peers ── the other nodes          ├─ Owners         takes and releases partitions
  *                                         ├─ Loans          lets other nodes write its spaces
+ *                                         ├─ LockedSpaces   waits for the locks of others
  *                                         └─ Tidying        deletes what is no longer needed
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
@@ -71,6 +72,8 @@ export class PostgresEngine implements ServingEngine {
   #addresses = '';
   #writtenMs = -Infinity;
   #trouble: { readonly error: OxbowError; readonly loggedMs: number } | undefined;
+  #fullMs = -Infinity;
+  #renewedAtMs: number | undefined;
   #isStopping = false;
 
   constructor(parts: PostgresParts, host: EngineHost) {
@@ -119,6 +122,7 @@ export class PostgresEngine implements ServingEngine {
     const { logger, meter } = this.#parts;
     if (history !== before.history) {
       meter?.count('new-history');
+      this.#renewedAtMs = this.#parts.clock.now();
       logger.log('error', 'history-renewed', { from: before.lineage, to: lineage, message: LOST });
     }
     if (before.settings !== undefined && !areEqual(before.settings, settings)) {
@@ -180,6 +184,7 @@ export class PostgresEngine implements ServingEngine {
     const { logger, meter, monotonicMs } = this.#parts;
     const { code, message } = error;
     meter?.troubled(code);
+    if (code === 'database-full') this.#fullMs = monotonicMs();
     const last = this.#trouble;
     if (last?.error.code === code && monotonicMs() - last.loggedMs < TROUBLE_LOG_MS) return;
     this.#trouble = { error, loggedMs: monotonicMs() };
@@ -317,7 +322,13 @@ export class PostgresEngine implements ServingEngine {
 
   /** Why the node cannot write. Undefined: it can, or no statement has failed yet. */
   get trouble(): OxbowError | undefined {
-    return this.#isAway ? this.#trouble?.error : undefined;
+    const isFull = this.#parts.monotonicMs() - this.#fullMs < AWAY_MS;
+    return this.#isAway || isFull ? this.#trouble?.error : undefined;
+  }
+
+  /** When this node found that the database may have lost commits, in ms since 1970. */
+  get renewedAtMs(): number | undefined {
+    return this.#renewedAtMs;
   }
 
   /** Deletes a space or its history, on the node that owns it. */

@@ -9,7 +9,7 @@ import { HEARTBEAT_MS } from './batches.js';
 import type { Calls } from './calls.js';
 import type { DatabaseTime } from './database-time.js';
 import type { Database, Look, Tenure, TermId } from './database.js';
-import { shareOf } from './shares.js';
+import { servingTerms, shareOf } from './shares.js';
 
 export interface OwnersParts {
   readonly database: Database;
@@ -158,7 +158,9 @@ export class Owners {
 
     const living = this.#members.filter(({ term, batch, silentMs }) =>
       term === own || (batch > 0 && silentMs < SILENT_MS));
-    const { toTake, excess } = shareOf(own, living.map(({ term }) => term), this.#owners);
+    const serving = servingTerms(living, this.#owners);
+    const { toTake, excess } = serving.includes(own)
+      ? shareOf(own, serving, this.#owners) : { toTake: [], excess: this.#turns.size };
     const wanted = [...toTake, ...this.#strays];
     if (wanted.length > 0) return this.#take(wanted, changed);
     if (excess > 0 && this.#leaving === undefined) this.#leave(Math.min(excess, RELEASED_AT_ONCE));

@@ -3,7 +3,8 @@
  * this from the same table, so none has to plan for the others. If two nodes have seen different
  * tables, one of them gets less than it asks for, and asks again.
  */
-import type { TermId } from './database.js';
+import { migrates, splitVersion } from '../../cluster/app-version.js';
+import type { Member, TermId } from './database.js';
 
 export interface Share {
   /** The free partitions that the term should take. */
@@ -37,4 +38,22 @@ export function shareOf(
     taken += lack;
   }
   return { toTake: [], excess: 0 };
+}
+
+/**
+ * The terms that get partitions. If the app has migrations, one version of it serves at a time: the
+ * one that owns partitions already. Nodes with another version forward their clients, and take over
+ * when the last of the others has gone. Released nodes do not know this rule, so beside them all
+ * nodes serve.
+ */
+export function servingTerms(
+  living: readonly Member[], owners: readonly (TermId | undefined)[],
+): readonly TermId[] {
+  const terms = living.map(({ term, version }) =>
+    ({ term, app: splitVersion(version).appVersion }));
+  const owning = terms.filter(({ term }) => owners.includes(term));
+  const served = Math.min(...(owning.length > 0 ? owning : terms).map(({ app = 0 }) => app));
+  const doAllServe = terms.some(({ app }) => app === undefined) ||
+    !living.some(({ version }) => migrates(version));
+  return terms.filter(({ app }) => doAllServe || app === served).map(({ term }) => term);
 }

@@ -14,6 +14,7 @@ import { DatabaseStore } from './database-store.js';
 import { DatabaseTime } from './database-time.js';
 import type { Database, Kept, Lineage, Member, Settings, TermId } from './database.js';
 import { Loans } from './loans.js';
+import { LockedSpaces } from './locked-spaces.js';
 import { Owners, type OwnersParts } from './owners.js';
 import { Tidying } from './tidying.js';
 
@@ -47,6 +48,7 @@ export class Term {
   readonly settings: Settings;
   readonly time: DatabaseTime;
   readonly owners: Owners;
+  readonly locked: LockedSpaces;
   readonly server: GroupServer;
   readonly #parts: TermParts;
   readonly #calls: Calls;
@@ -66,12 +68,14 @@ export class Term {
     this.#isTogether = matcherOf(together);
     this.time = new DatabaseTime(parts.monotonicMs);
     this.#calls = new Calls(parts);
-    const shared = { ...parts, historyMs, calls: this.#calls, time: this.time };
+    const locked = this.locked = new LockedSpaces({ ...parts, calls: this.#calls });
+    const shared = { ...parts, historyMs, locked, calls: this.#calls, time: this.time };
     this.#tidying = new Tidying({
       ...shared, isFirst: () => this.owners.members.every((member) => member.term >= term),
     });
     const store = new DatabaseStore({
       ...shared, tidying: this.#tidying, afterWrite: (then) => this.#batches.afterWrite(then),
+      afterProof: (then) => this.#batches.afterProof(then),
     });
     this.#batches = new Batches({
       ...shared,

@@ -46,6 +46,7 @@ const AGAIN = 'The file is cut off or was changed. Use it as it was exported, or
 /** Errors: `import-invalid`. */
 export function readExportLine(text: string, number: number): ExportLine {
   const fields = fieldsIn(text, number);
+  mustNotRound(text, number);
   const { oxbow, format, app, space, outcomesSince, table, end } = fields;
   if (oxbow === GROUP_EXPORT && format === EXPORT_FORMAT && typeof app === 'string') {
     return { kind: 'head', app };
@@ -83,7 +84,11 @@ function fieldsIn(text: string, number: number): Fields {
   return value;
 }
 
-function readRow(table: string, { key, row, types }: Fields, number: number): RowItem {
+function readRow(table: string, { key, row, types, ...rest }: Fields, number: number): RowItem {
+  const stray = Object.keys(rest).find((name) => name !== 'table');
+  if (stray !== undefined) {
+    throw badLine(number, `has the field ${JSON.stringify(stray.slice(0, 64))} beside \`table\`, \`row\` and \`types\`. Correct its name, or move it into \`row\`.`);
+  }
   if (!isFields(row) || !(key === undefined || typeof key === 'string')) {
     throw badLine(number, `has no object in \`row\`, or no text in \`key\`. ${AGAIN}`);
   }
@@ -93,6 +98,18 @@ function readRow(table: string, { key, row, types }: Fields, number: number): Ro
   mustBeStorable({ table, key: key ?? '', row: asRow(row) }, number);
   const hasTypes = types !== undefined || key !== undefined;
   return { kind: 'row', table, key, row: asRow(row), hasTypes };
+}
+
+/** `JSON.parse` rounds a long integer, such as an id of another database, without a word. */
+function mustNotRound(text: string, number: number): void {
+  if (!/\d{16}/.test(text)) return;
+  const outsideTexts = text.replace(/\\./g, '').replace(/"[^"]*"/g, '');
+  const rounded = outsideTexts.match(/-?[\d.eE+-]{16,}/g)
+    ?.find((found) => /^-?\d+$/.test(found) && String(Number(found)) !== found &&
+      (!Number.isFinite(Number(found)) || BigInt(Number(found)) !== BigInt(found)));
+  if (rounded === undefined) return;
+  throw badLine(number, `has the integer ${rounded.slice(0, 40)}, which a number cannot hold exactly. Put it in quotes: ` +
+    'it is then a text, or a bigint if the schema or `types` says so.');
 }
 
 /** Checks the row as every reader of its commit will. Errors: `import-invalid`. */

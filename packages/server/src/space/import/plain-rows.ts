@@ -56,6 +56,7 @@ type Guess = (json: unknown) => readonly unknown[];
 /** The path of an issue ends at a union, and may not lead into a set or a map. */
 const GUESSES: readonly Guess[] = [
   (json) => (datesIn(json, []).length > 0 ? [withDates(json)] : []),
+  (json) => asType(json, 'Date'),
   (json) => asType(json, 'bigint'),
   ...['Set', 'Map'].flatMap((type): Guess[] =>
     [(json) => asType(json, type), (json) => asType(withDates(json), type)]),

@@ -72,12 +72,16 @@ export function asType(json: unknown, type: string): readonly unknown[] {
   return NUMBERS.includes(type) && json === null ? [Number(type)] : [];
 }
 
-/** RFC 3339. Without its zone, a time would be ambiguous. */
-const EDITED_DATE = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:\.\d{1,3})?(?:Z|[+-]\d\d:\d\d))$/;
+/**
+ * RFC 3339, and what PostgreSQL prints. Without its zone, a time would be ambiguous. A `Date` keeps
+ * three digits of the fraction.
+ */
+const EDITED_DATE =
+  /^(\d{4}-\d\d-\d\d)[T ]([\d:]{8}(?:\.\d{1,3})?)(?:(?<=\.\d{3})\d{1,6})?(Z|[+-]\d\d(?::\d\d)?)$/;
 
 function editedDate(json: unknown): readonly Date[] {
-  const [, day, time] = (typeof json === 'string' ? EDITED_DATE.exec(json) : undefined) ?? [];
-  const date = new Date(`${day}T${time}`);
+  const [, day, time, zone = ''] = (typeof json === 'string' ? EDITED_DATE.exec(json) : undefined) ?? [];
+  const date = new Date(`${day}T${time}${zone}${zone.length === 3 ? ':00' : ''}`);
   // `Date` takes 30 February for a day in March.
   return looksLikeDate(`${day}T00:00:00.000Z`) && !Number.isNaN(date.getTime()) ? [date] : [];
 }

@@ -11,13 +11,15 @@ import type { EngineFigures } from '../../../drivers/process/metric-list.js';
 import { slowFigure } from '../../../drivers/process/slow-figure.js';
 import type { Engine, EngineHost } from '../../engine.js';
 import type {
-  ClientPort, EngineCheckup, EngineContext, PreparedEngine,
+  ClientPort, EngineCheckup, EngineContext, EngineFiles, PreparedEngine,
 } from '../../prepared-engine.js';
 import { pauseMs } from '../calls.js';
 import { gaugesOf, meterOf } from '../meter.js';
 import { OperatedEngine } from './operations.js';
 import { NODES_MAX, peerText, type ResolvedEngine } from './options.js';
 import { checkUp } from '../sql/checkup.js';
+import { ChunkTable, ensureChunkTable } from '../sql/chunk-table.js';
+import { Connection } from '../sql/connection.js';
 import { failureOf } from '../sql/failures.js';
 import { SqlDatabase } from '../sql/sql-database.js';
 
@@ -36,14 +38,24 @@ export class PreparedPostgres implements PreparedEngine {
   readonly node: string;
   obstacle: Advice | undefined;
   links: ListeningNodeLinks | undefined;
+  files: EngineFiles | undefined;
+  #hasActivity = false;
   readonly #options: ResolvedEngine;
   readonly #context: EngineContext;
   #engine: OperatedEngine | undefined;
   #tables: (() => EngineFigures['tables']) | undefined;
 
   constructor(options: ResolvedEngine, context: EngineContext) {
+    const { url } = options;
+    const passwords = (): readonly string[] | undefined => context.secrets?.databasePassword?.();
     this.node = options.node;
-    this.#options = options;
+    this.#options = {
+      ...options,
+      url: {
+        ...url, password: () => passwords()?.[0] ?? url.password(),
+        otherPassword: () => passwords()?.[1],
+      },
+    };
     this.#context = context;
   }
 
@@ -52,14 +64,20 @@ export class PreparedPostgres implements PreparedEngine {
     const { node, url, trust, peer, together = [], synchronous = false } = this.#options;
     const { app, version, logger, limits, metrics } = this.#context;
     // It has no connection before its first statement, so a failure below leaves nothing open.
-    const database = await this.#openDatabase();
+    const database = await this.#awaited((signal) => SqlDatabase.open(url, { signal }));
+    this.#hasActivity = database.probes.hasActivity;
+    this.files = {
+      store: (bytesMax) => new ChunkTable(database.files, url.schema, bytesMax),
+      prepare: () => this.#awaited((signal) =>
+        Connection.using(url, (one) => ensureChunkTable(one, url.schema), { signal })),
+    };
     const host = peer.host ?? ownAddress({ routed: await this.#routed(), listening: port.host });
     // A host that the operator names may belong to a router or a service, and not to this machine.
     const isOwn = peer.host === undefined || isLoopback(host);
     const { peerHost = isOwn ? host : undefined } = this.#options;
     const links = await listenNodeLinks({
       node, trust, logger, host: peerHost, port: peer.port, channels: nodeChannels,
-      limits: LINK_LIMITS,
+      limits: LINK_LIMITS, secrets: this.#context.secrets?.cluster,
     });
     this.links = links;
     const address = peerText({ host, port: links.address.port });
@@ -88,14 +106,15 @@ export class PreparedPostgres implements PreparedEngine {
     return { database: this.#engine && gaugesOf(this.#engine), tables: this.#tables?.() };
   }
 
-  async #openDatabase(): Promise<SqlDatabase> {
+  /** Repeats the work while the database is away. */
+  async #awaited<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { logger, metrics, closing: signal } = this.#context;
     let loggedMs = -Infinity;
     for (let failures = 0; ; failures++) {
       try {
-        const database = await SqlDatabase.open(this.#options.url, { signal });
+        const result = await work(signal);
         this.obstacle = undefined;
-        return database;
+        return result;
       } catch (thrown) {
         signal.throwIfAborted();
         const { kind, error } = failureOf(thrown);
@@ -120,7 +139,7 @@ export class PreparedPostgres implements PreparedEngine {
   }
 
   async checkup(): Promise<EngineCheckup> {
-    return { database: await checkUp(this.#options.url, this.#context.closing) };
+    return { database: await checkUp(this.#options.url, this.#context.closing, this.#hasActivity) };
   }
 
   /** The engine has closed the database and the links. */

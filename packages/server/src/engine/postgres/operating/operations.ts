@@ -3,6 +3,7 @@ import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { WholePicture } from '../../../backup/cluster-data.js';
 import type { PastWanted } from '../../../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../../../backup/space-figures.js';
+import { splitVersion } from '../../../cluster/app-version.js';
 import type { NodeErased, Order, OrderResult, SpaceOrder } from '../../../cluster/order.js';
 import type { DatabaseNode, DatabaseStatus } from '../../../cluster/status/database-status.js';
 import { withoutKey } from '../../../drivers/node-links/node-keys.js';
@@ -82,13 +83,15 @@ export class OperatedEngine extends PostgresEngine implements Engine {
     const nodes = this.#nodes();
     const owned = nodes.reduce((sum, { partitions }) => sum + partitions, 0);
     return {
-      engine: 'postgres', node, version, state, commit, commits, proposalsInFlight, nodes,
+      engine: 'postgres', node, ...splitVersion(version), state, commit, commits, nodes,
+      proposalsInFlight,
       wallMs: clock.now(),
       partitions: count === 0 ? undefined : { count, unowned: count - owned },
       database: {
         isSynchronous, url: url.description, schema: url.schema, history: term?.history,
         lineage: term?.lineage, roundTrip: this.#batches.spread(),
         problem: trouble && { code: trouble.code, message: trouble.message },
+        lockedSpaces: term?.locked.spaces, renewedAtMs: this.renewedAtMs,
       },
     };
   }
@@ -110,7 +113,7 @@ export class OperatedEngine extends PostgresEngine implements Engine {
         links.find((link) => link.name === name && link.channel === channel));
       const isSelf = member.term === own.term;
       return {
-        name, clientUrl, version, isSelf,
+        name, clientUrl, ...splitVersion(version), isSelf,
         peerAddress: withoutKey(address),
         partitions: shares.get(member.term) ?? 0,
         isSilent: silentMs >= SILENT_MS,

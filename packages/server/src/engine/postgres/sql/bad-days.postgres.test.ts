@@ -174,7 +174,7 @@ describe('TLS', () => {
       [`${named}?sslmode=require&sslrootcert=${other}`, 'self-signed certificate'],
       [`${secure.url}?sslmode=verify-full&sslrootcert=${ca}`, 'does not match'],
       [`${named}?sslrootcert=${ca}.gone`, 'ENOENT'],
-      [`${named}?sslrootcert=${folder.write('text', 'hello')}`, 'not a PEM file'],
+      [`${named}?sslrootcert=${folder.write('text', 'hello')}`, 'Save it as PEM'],
       [`${named}?sslmode=disable`, 'no encryption'],
       [`${server.url}?sslmode=require`, 'does not support SSL'],
       [`${server.url}?channel_binding=require`, 'no channel binding'],

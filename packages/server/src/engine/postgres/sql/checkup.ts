@@ -1,8 +1,9 @@
 /** Reads the settings of the database that `oxbow cluster doctor` judges. */
 import { invariant } from '@oxbow/sdk/protocol';
-import type { DatabaseCheckup } from '../../prepared-engine.js';
+import type { DatabaseActivity, DatabaseCheckup, DatabaseSession } from '../../prepared-engine.js';
 import { Connection } from './connection.js';
 import { failureOf } from './failures.js';
+import { MARK } from './statements.js';
 import type { DatabaseUrl } from './url.js';
 
 /** The command must answer while the database does not. */
@@ -17,9 +18,27 @@ const SETTINGS = `select
   current_setting('max_connections')::int as "connectionsMax",
   (extract(epoch from clock_timestamp()) * 1000)::bigint as "clockMs"`;
 
+/** Any user may see these columns of other users' sessions, except `xact_start`. */
+const sessions = (condition: string): string => `select pid, usename as "user",
+  application_name as application, extract(epoch from clock_timestamp() - xact_start)::int as seconds,
+  coalesce(greatest(age(backend_xid), age(backend_xmin)), 0) as age
+  from pg_catalog.pg_stat_activity where pid <> pg_backend_pid() and ${condition}`;
+const OF_NODES = `from pg_catalog.pg_stat_activity where query like '${MARK}%'
+  and clock_timestamp() - query_start > interval '200 ms'`;
+const BLOCKERS = sessions(`query not like '${MARK}%'
+  and pid in (select unnest(pg_blocking_pids(pid)) ${OF_NODES}) order by age desc limit 5`);
+const OLDEST = sessions(`usename is not null and (backend_xid is not null or backend_xmin is not null)
+  order by age desc limit 1`);
+const STANDBYS = `select (select count(*) from pg_catalog.pg_stat_replication) as standbys,
+  exists (select ${OF_NODES} and wait_event = 'SyncRep'
+    and clock_timestamp() - query_start > interval '1 s') as "awaitsStandby"`;
+
 type Found = Omit<Exclude<DatabaseCheckup, { error: string }>, 'clockAheadMs'> & { clockMs: number };
 
-export async function checkUp(url: DatabaseUrl, signal: AbortSignal): Promise<DatabaseCheckup> {
+/** `hasActivity`: see `Probes`. */
+export async function checkUp(
+  url: DatabaseUrl, signal: AbortSignal, hasActivity: boolean,
+): Promise<DatabaseCheckup> {
   let connection: Connection | undefined;
   try {
     connection = await Connection.open(url, { signal, silenceMs: SILENCE_MS });
@@ -28,10 +47,20 @@ export async function checkUp(url: DatabaseUrl, signal: AbortSignal): Promise<Da
     invariant(found !== undefined, 'a select without a table has a row');
     const { clockMs, ...settings } = found;
     const nearestMs = Math.min(Math.max(clockMs, askedMs), Date.now());
-    return { ...settings, clockAheadMs: clockMs - nearestMs };
+    const activity = hasActivity ? await activityIn(connection) : undefined;
+    return { ...settings, activity, clockAheadMs: clockMs - nearestMs };
   } catch (error) {
     return { error: failureOf(error).error.message };
   } finally {
     await connection?.close();
   }
+}
+
+async function activityIn(connection: Connection): Promise<DatabaseActivity> {
+  const blockers = await connection.query<DatabaseSession>(BLOCKERS);
+  const [oldest] = await connection.query<DatabaseSession>(OLDEST);
+  const [found] =
+    await connection.query<Pick<DatabaseActivity, 'standbys' | 'awaitsStandby'>>(STANDBYS);
+  invariant(found !== undefined, 'a select without a table has a row');
+  return { ...found, blockers, oldest };
 }

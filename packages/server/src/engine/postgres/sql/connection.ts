@@ -5,10 +5,10 @@
  * It never cancels a statement: PostgreSQL could then commit without its synchronous standby. After
  * too long a silence it closes the socket, and the outcome is unknown.
  */
-import { readFile } from 'node:fs/promises';
 import type { ConnectionOptions } from 'node:tls';
 import type { Client, QueryResultRow } from 'pg';
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { readPem } from '../../../drivers/settings/settings-file.js';
 import type { Failure } from '../database.js';
 import { databaseError, explained, failureOf, NO_TLS, sqlStateOf } from './failures.js';
 import type { DatabaseHost, DatabaseUrl } from './url.js';
@@ -20,6 +20,8 @@ export interface ConnectOptions {
   readonly silenceMs?: number | undefined;
   /** Closes the connection, also while it opens. */
   readonly signal?: AbortSignal | undefined;
+  /** Runs on each new connection. If it fails, the connection of another host may be taken. */
+  readonly opened?: ((connection: Connection) => Promise<void>) | undefined;
 }
 
 export interface QueryOptions {
@@ -28,7 +30,7 @@ export interface QueryOptions {
   readonly silenceMs?: number | undefined;
 }
 
-const SILENCE_MS = 10_000;
+export const SILENCE_MS = 10_000;
 const INT8 = 20;
 
 export class Connection {
@@ -40,11 +42,17 @@ export class Connection {
   #silence: NodeJS.Timeout | undefined;
   #lacksStandby = false;
 
-  /**
-   * Tries all hosts at once, because a dead machine would hold up the others for 10 s.
-   * Errors: `database-…`.
-   */
-  static async open(url: DatabaseUrl, options: ConnectOptions = {}): Promise<Connection> {
+  /** Errors: `database-…`. */
+  static open(url: DatabaseUrl, options: ConnectOptions = {}): Promise<Connection> {
+    return Connection.#openAny(url, options).catch((error: unknown) => {
+      const other = url.otherPassword?.();
+      if (other === undefined || failureOf(error).error.code !== 'database-login') throw error;
+      return Connection.#openAny({ ...url, password: () => other }, options);
+    });
+  }
+
+  /** Tries all hosts at once, because a dead machine would hold up the others for 10 s. */
+  static async #openAny(url: DatabaseUrl, options: ConnectOptions): Promise<Connection> {
     const attempts = url.hosts.map((host) => {
       const own = new AbortController();
       const signal = AbortSignal.any([own.signal, ...options.signal ? [options.signal] : []]);
@@ -86,7 +94,7 @@ export class Connection {
   ): Promise<Connection> {
     const { default: pg } = await import('pg');
     let refusal: unknown;
-    for (const ssl of await tlsAttempts(host, url)) {
+    for (const ssl of tlsAttempts(host, url)) {
       if (options.signal?.aborted === true) throw closed(url);
       let isBound = false;
       const mustBeBound = (): void => {
@@ -109,11 +117,12 @@ export class Connection {
       });
       const connection = new Connection(client, url, options);
       try {
-        await connection.#awaited(client.connect(), connection.#silenceMs);
+        await connection.#awaited(client.connect(), connection.#silenceMs, true);
         mustBeBound();
         // TLS has replaced the stream by now.
         client.connection.stream.on('data', () => connection.#silence?.refresh());
         await connection.#mustSuit(options);
+        await options.opened?.(connection);
         return connection;
       } catch (error) {
         connection.#cut(closed(url));
@@ -166,12 +175,16 @@ export class Connection {
 
   /**
    * Each statement of `work` sees all that was committed before it, whatever the default isolation
-   * level is. The idle timeout frees the locks of a frozen node.
+   * level is. The idle timeout frees the locks of a frozen node. The operator's timeouts are
+   * lifted, because work that they end would be repeated for ever. `transaction_timeout` is new in
+   * 17.
    */
   async transaction<T>(work: () => Promise<T>): Promise<T> {
     try {
       await this.query('begin isolation level read committed; ' +
-        "set local idle_in_transaction_session_timeout = '5s'");
+        "set local idle_in_transaction_session_timeout = '5s'; set local statement_timeout = 0; " +
+        "select set_config('transaction_timeout', '0', true) " +
+        "where current_setting('transaction_timeout', true) is not null");
       const result = await work();
       await this.query('commit');
       return result;
@@ -198,7 +211,7 @@ export class Connection {
     this.#client.connection.stream.destroy();
   }
 
-  async #awaited<T>(answer: Promise<T>, silenceMs: number): Promise<T> {
+  async #awaited<T>(answer: Promise<T>, silenceMs: number, isOpening = false): Promise<T> {
     this.#silence = setTimeout(() => {
       const cause = `it has not answered for ${silenceMs / 1000} s`;
       this.#cut(databaseError('database-away', this.url, cause));
@@ -206,7 +219,7 @@ export class Connection {
     try {
       return await answer;
     } catch (thrown) {
-      const error = this.#ended ?? explained(thrown, this.url);
+      const error = this.#ended ?? explained(thrown, this.url, isOpening);
       // The next connection may find the new primary.
       if (error.code === 'database-away' || error.code === 'database-standby') this.#cut(error);
       throw error;
@@ -244,21 +257,19 @@ const closed = (url: DatabaseUrl): OxbowError =>
   databaseError('database-away', url, 'the connection was closed');
 
 /** What to try, in order. The files are read each time, so renewing them needs no restart. */
-async function tlsAttempts(
-  { host }: DatabaseHost, url: DatabaseUrl,
-): Promise<(ConnectionOptions | false)[]> {
+function tlsAttempts({ host }: DatabaseHost, url: DatabaseUrl): (ConnectionOptions | false)[] {
   const { sslMode, tlsFiles } = url;
   if (sslMode === 'disable' || host.startsWith('/')) return [false];
-  const read = async (path: string | undefined): Promise<string | undefined> => {
-    if (path === undefined) return undefined;
-    const text = await readFile(path, 'utf8').catch((error: unknown) => {
-      throw databaseError('database-tls', url, `cannot read a file (${errorMessage(error)})`);
-    });
-    if (text.includes('-----BEGIN ')) return text;
-    throw databaseError('database-tls', url, `${path} is not a PEM file`);
+  const read = (path: string | undefined, what: string): string | undefined => {
+    try {
+      return path === undefined ? undefined : readPem(path, what);
+    } catch (error) {
+      throw databaseError('database-tls', url, errorMessage(error).replace(/^C(.*?)\.?$/su, 'c$1'));
+    }
   };
   const tls: ConnectionOptions = {
-    ca: await read(tlsFiles.ca), cert: await read(tlsFiles.cert), key: await read(tlsFiles.key),
+    ca: read(tlsFiles.ca, 'sslrootcert'), cert: read(tlsFiles.cert, 'sslcert'),
+    key: read(tlsFiles.key, 'sslkey'),
     rejectUnauthorized: sslMode === 'verify-full' || tlsFiles.ca !== undefined,
     ...(sslMode === 'verify-full' ? {} : { checkServerIdentity: () => undefined }),
   };

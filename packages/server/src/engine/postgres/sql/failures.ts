@@ -9,15 +9,16 @@ import type { DatabaseUrl } from './url.js';
 const CURES = {
   'database-away': 'Check that the database runs, and that this node can reach its host and port.',
   'database-busy': 'If this lasts, look for long transactions, locks and a lack of memory there.',
-  'database-connections': 'Each node needs up to 4 connections. Raise max_connections or the ' +
-    'limit of the user, or put PgBouncer in front of the database.',
+  'database-connections': 'Each node needs up to 4 connections, and one for files. Raise ' +
+    'max_connections or the limit of the user, or put PgBouncer in front of the database.',
   'database-full': 'Give the database more disk space. No acknowledged commit is lost.',
   'database-standby': 'Name the primary in the URL, or all members: postgres://USER@A,B,C/NAME.',
   'database-login': 'Check the user and the password in the URL, and pg_hba.conf. In a password, ' +
     'write % as %25.',
   'database-missing': 'Correct the name at the end of the URL, or run CREATE DATABASE.',
   'database-privilege': 'The user needs CONNECT on the database, and must own the schema. Run ' +
-    'GRANT CREATE ON DATABASE name TO user, or CREATE SCHEMA name AUTHORIZATION user.',
+    'GRANT CREATE ON DATABASE name TO user, or CREATE SCHEMA name AUTHORIZATION user. If a ' +
+    'trigger of yours has failed, declare its function SECURITY DEFINER.',
   'database-schema-missing': 'Check the database and ?schema= in the URL. If the schema was ' +
     'dropped, restore a backup. `oxbow serve` creates an empty one.',
   'database-tls': 'Check sslmode in the URL. Name the file of the authority that signed the ' +
@@ -73,8 +74,8 @@ export function databaseError(
   return new OxbowError(code, message, sqlState === undefined ? {} : { cause: { sqlState } });
 }
 
-/** `error`: what `pg` has thrown. */
-export function explained(error: unknown, url: DatabaseUrl): OxbowError {
+/** `error`: what `pg` has thrown. `isOpening`: it has ended an attempt to connect. */
+export function explained(error: unknown, url: DatabaseUrl, isOpening = false): OxbowError {
   if (error instanceof OxbowError) return error;
   const code = field(error, 'code') ?? '';
   // The error for a name with several addresses has only a code.
@@ -87,7 +88,9 @@ export function explained(error: unknown, url: DatabaseUrl): OxbowError {
     const isOfTls = OF_TLS.test(code) || said === NO_TLS;
     return databaseError(isOfTls ? 'database-tls' : 'database-away', url, said);
   }
-  return databaseError(codeOf(code, severity, said, url), url, `${said} (${code})`, code);
+  // An error that ends a login is fatal for the connection, whatever a proxy calls it.
+  const kind = codeOf(code, isOpening ? 'FATAL' : severity, said, url);
+  return databaseError(kind, url, `${said} (${code})`, code);
 }
 
 function codeOf(state: string, severity: string, said: string, { sslMode }: DatabaseUrl): Code {
@@ -96,7 +99,9 @@ function codeOf(state: string, severity: string, said: string, { sslMode }: Data
     return 'database-tls';
   }
   // A database that takes no connections for now, or a proxy that has no server.
-  if (/^(?:55|XX)000$/.test(state) && /FATAL|PANIC/.test(severity)) return 'database-away';
+  if (/^(?:55|XX)000$/.test(state) && /FATAL|PANIC/.test(severity)) {
+    return /authentication failed/i.test(said) ? 'database-login' : 'database-away';
+  }
   const ofPooler = state === '08P01' ? OF_POOLER.find(([words]) => words.test(said)) : undefined;
   return ofPooler?.[1] ?? STATES[state] ?? STATES[state.slice(0, 2)] ?? 'database-failed';
 }

@@ -21,13 +21,15 @@ export interface Probes {
   readonly hasTimelines: boolean;
   readonly hasSystemId: boolean;
   readonly hasLockTimeout: boolean;
+  /** A session can see what others wait for, and cancel their statements. */
+  readonly hasActivity: boolean;
 }
 
 /** `pg_control_checkpoint` would still name the old timeline after a promotion. */
 export const TIMELINE = 'left(pg_walfile_name(pg_current_wal_lsn()), 8)';
-const SYSTEM_ID = '(select system_identifier::text from pg_control_system())';
+export const SYSTEM_ID = '(select system_identifier::text from pg_control_system())';
 /** Holds until the end of the transaction. */
-export const LOCK_TIMEOUT = "set_config('lock_timeout', '8s', true)";
+export const LOCK_TIMEOUT = "set_config('lock_timeout', '3s', true)";
 
 export async function probe(connection: Connection): Promise<Probes> {
   const has = async (expression: string): Promise<boolean> => {
@@ -44,6 +46,7 @@ export async function probe(connection: Connection): Promise<Probes> {
   return {
     hasTimelines: await has(TIMELINE), hasSystemId: await has(SYSTEM_ID),
     hasLockTimeout: await has(LOCK_TIMEOUT),
+    hasActivity: await has('wait_event_type, pg_cancel_backend(pid) from pg_catalog.pg_stat_activity where false'),
   };
 }
 
@@ -178,7 +181,7 @@ export async function finishSchema(
 }
 
 /** How PostgreSQL says that another transaction has created the same thing first. */
-const CREATED_BY_ANOTHER = ['23505', '42P06', '42P07', '42710'];
+export const CREATED_BY_ANOTHER = ['23505', '42P06', '42P07', '42710'];
 
 /** Creates the schema if it is missing or empty. Any number of nodes may do so at once. */
 export async function ensureSchema(connection: Connection, schema: string): Promise<void> {

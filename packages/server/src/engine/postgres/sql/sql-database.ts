@@ -1,6 +1,6 @@
 /**
  * The `Database` on PostgreSQL. A node has at most four connections: one for batches, one for
- * terms, partitions and loans, and two for reading and tidying up.
+ * partitions and loans, and two for reading and tidying up. Files get a fifth if they are here.
  */
 import { createHash } from 'node:crypto';
 import type { QueryResultRow } from 'pg';
@@ -10,11 +10,13 @@ import type { Deletion } from '../../../space/erasure.js';
 import { withoutUser } from '../batch.js';
 import type {
   Answer, Batch, CommitRecord, Database, Done, ErasureRecord, Guard, Kept, Lineage, Look, Member,
-  Meta, RowPage, Settings, Tenure, TermId, Written,
+  Meta, RowPage, RowRecord, Settings, Tenure, TermId, Written,
 } from '../database.js';
-import { Connection, standby, type ConnectOptions } from './connection.js';
+import { Connection, SILENCE_MS, standby, type ConnectOptions } from './connection.js';
 import { databaseError, failureOf, sqlStateOf } from './failures.js';
 import { Lane } from './lane.js';
+import { cancelAbandoned, LOCK_NOT_AVAILABLE, lockedSpaces } from './locks.js';
+import { SameServer } from './same-server.js';
 import {
   ensureSchema, PARTITIONS, presentLineage, probe, type Probes,
 } from './schema.js';
@@ -26,8 +28,11 @@ import {
 } from '../../../space/state-store.js';
 
 const DIVISION_BY_ZERO = '22012';
-/** A serialization failure and a deadlock. After both, the statement has surely had no effect. */
-const CONFLICTS = ['40001', '40P01'];
+/**
+ * A serialization failure, a deadlock and `statement_timeout`. After these, the statement has
+ * surely had no effect.
+ */
+const CONFLICTS = ['40001', '40P01', '57014'];
 /** A pooler has changed the session, and the prepared statement is missing or exists already. */
 const OTHER_SESSION = ['26000', '42P05'];
 /** Erasing a large space takes long. TCP's keepalive still notices a database that is away. */
@@ -65,6 +70,10 @@ export class SqlDatabase implements Database {
   readonly #writer: Lane;
   readonly #owners: Lane;
   readonly #readers: Lane;
+  /** For chunk-table.ts. It has no connection until it is used. */
+  readonly files: Lane;
+  readonly #lanes: readonly Lane[];
+  readonly #server: SameServer;
   /** The names of the prepared statements, by their text. Empty behind a pooler. */
   readonly #names: Map<string, string>;
 
@@ -86,17 +95,30 @@ export class SqlDatabase implements Database {
     this.probes = probes;
     this.#sql = statementsFor(url.schema, probes);
     const { signal } = this.#closing;
-    const connect = (): Promise<Connection> => Connection.open(url, { silenceMs, signal });
-    this.#writer = new Lane(url, 1, connect);
-    this.#owners = new Lane(url, 1, connect);
-    this.#readers = new Lane(url, 2, connect);
+    const server = this.#server = new SameServer(probes);
+    const connect = (isWriter: boolean) => (): Promise<Connection> => Connection.open(url, {
+      silenceMs, signal,
+      opened: async (connection) => {
+        await server.identify(connection);
+        if (!isWriter) server.mustBeOfTerm(connection);
+        if (probes.hasActivity) await cancelAbandoned(connection, silenceMs ?? SILENCE_MS);
+      },
+    });
+    this.#writer = new Lane(url, 1, connect(true));
+    this.#owners = new Lane(url, 1, connect(false));
+    this.#readers = new Lane(url, 2, connect(false));
+    this.files = new Lane(url, 1, connect(false));
+    this.#lanes = [this.#writer, this.#owners, this.#readers, this.files];
     // Behind a pooler, a name may find what another client has prepared. It must be the same text.
     this.#names = new Map([this.#sql.write, this.#sql.writeWithPast].map((text) =>
       [text, `oxbow_${createHash('sha256').update(text).digest('hex').slice(0, 32)}`]));
   }
 
   meta(done: Done<{ readonly meta: Meta; readonly present: Lineage }>): void {
-    this.#answer(done, this.#owners.run(async (connection) => {
+    this.#answer(done, this.#writer.run(async (connection) => {
+      if (await this.#server.begin(connection)) {
+        for (const lane of this.#lanes) if (lane !== this.#writer) void lane.renew();
+      }
       const { epoch, history, origin, timeline, settings } = only(this.url, await select<{
         epoch: number; history: string; origin: string; timeline: string | null;
         settings: string | null;
@@ -137,22 +159,34 @@ export class SqlDatabase implements Database {
 
   write(guard: Guard, batch: Batch, done: Done<Written>): void {
     const { erasure } = batch;
-    const written = this.#writer.run((connection) => {
+    this.#answer(done, this.#writer.run(async (connection): Promise<Written> => {
+      if (!this.#server.isOfTerm(connection)) return { kind: 'fenced' };
       const text = batch.former.length === 0 ? this.#sql.write : this.#sql.writeWithPast;
       const values = valuesOf(guard, batch);
-      if (erasure === undefined) return this.#prepared<Clock>(connection, text, values);
-      return connection.transaction(async () => {
-        const rows = await connection.query<Clock>(text, values);
-        await this.#erase(connection, erasure, batch);
-        return rows;
-      });
-    });
-    this.#answer(done, written.then(
-      (rows): Written => ({ kind: 'written', clockUs: only(this.url, rows).clock_us }),
-      (error: unknown): Written => {
-        if (sqlStateOf(error) !== DIVISION_BY_ZERO) throw error;
-        return { kind: 'fenced' };
-      }));
+      try {
+        const rows = erasure === undefined
+          ? await this.#prepared<Clock>(connection, text, values)
+          : await connection.transaction(async () => {
+            const written = await connection.query<Clock>(text, values);
+            await this.#erase(connection, erasure, batch);
+            return written;
+          });
+        return { kind: 'written', clockUs: only(this.url, rows).clock_us };
+      } catch (error) {
+        if (sqlStateOf(error) === DIVISION_BY_ZERO) return { kind: 'fenced' };
+        if (sqlStateOf(error) !== LOCK_NOT_AVAILABLE) throw error;
+        const fences = [guard.term, ...guard.loans];
+        const locked = await lockedSpaces(connection, this.#sql, fences, batch.rows);
+        const spaces = locked && erasure ? [erasure.space] : locked ?? [];
+        if (spaces.length === 0) throw error;
+        return { kind: 'locked', spaces };
+      }
+    }));
+  }
+
+  locked(rows: readonly RowRecord[], done: Done<readonly SpaceId[]>): void {
+    const found = this.#readers.run((connection) => lockedSpaces(connection, this.#sql, [], rows));
+    this.#answer(done, found.then((spaces) => spaces ?? rows.map(({ space }) => space)));
   }
 
   async #prepared<Row extends QueryResultRow>(
@@ -310,8 +344,7 @@ export class SqlDatabase implements Database {
   }
 
   close(done: () => void): void {
-    const lanes = [this.#writer, this.#owners, this.#readers];
-    const closed = lanes.flatMap((lane) => [lane.renew(), lane.drained()]);
+    const closed = this.#lanes.flatMap((lane) => [lane.renew(), lane.drained()]);
     this.#closing.abort();
     void Promise.all(closed).then(() => done());
   }
@@ -336,7 +369,7 @@ export class SqlDatabase implements Database {
       const failure = failureOf(thrown);
       // After a failover, the other connections may lead to the old primary, or nowhere.
       if (['database-away', 'database-standby'].includes(failure.error.code)) {
-        for (const lane of [this.#writer, this.#owners, this.#readers]) void lane.renew();
+        for (const lane of this.#lanes) void lane.renew();
       }
       tell(failure);
     });
@@ -345,7 +378,8 @@ export class SqlDatabase implements Database {
 
 /**
  * Runs one statement. Above `read committed` it fails whenever it has waited for a row, so `lend`
- * would starve behind the batches of a busy node. Hence the second try is at that level.
+ * would starve behind the batches of a busy node. Hence the second try is at that level, and it has
+ * no timeout.
  */
 async function change<Row extends QueryResultRow>(
   connection: Connection, text: string, values: readonly unknown[], name?: string,

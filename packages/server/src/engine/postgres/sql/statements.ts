@@ -31,7 +31,7 @@ export type Statements = Readonly<Record<
   | 'meta' | 'nextEpoch' | 'closeAll' | 'freeAll' | 'switchPast' | 'join' | 'write'
   | 'writeWithPast' | 'settle' | 'look' | 'closeOwn' | 'closeLent' | 'free' | 'take' | 'release'
   | 'lend' | 'takeBack' | 'loadSpace' | 'loadCommits' | 'loadLedger' | 'loadRows' | 'readPast'
-  | 'readNames' | 'readHeads'
+  | 'readNames' | 'readHeads' | 'tryFence' | 'tryRows'
   | 'trim' | 'sweep' | 'trimPast' | 'eraseNote' | 'erasePast' | 'eraseRows' | 'eraseUsers', string
 >>;
 
@@ -69,7 +69,7 @@ export function statementsFor(schema: string, probes: Probes): Statements {
       order by space limit $3
     ) as within_bounds order by space limit $3`;
 
-  return {
+  return marked({
     meta: `
       select epoch, history, origin, timeline, settings from ${s}.meta where ${ON_PRIMARY}`,
     nextEpoch: `
@@ -98,6 +98,14 @@ export function statementsFor(schema: string, probes: Probes): Statements {
       ) as f (space, tbl, key, until_us, is_given, value)
       returning 1
     ),`),
+    // These two are rolled back. They only show which locks a batch would wait for.
+    tryFence: `
+      with rows as (delete from ${s}.row where false returning 1)
+      update ${s}.fence set us = us where id = any ($1::text[])`,
+    tryRows: `
+      insert into ${s}.row (space, tbl, key, value)
+      select $1, unnest($2::text[]), unnest($3::bytea[]), unnest($4::text[])
+      on conflict (space, tbl, key) do update set value = excluded.value`,
     settle: `select batch from ${s}.fence where id = $1 and ${ON_PRIMARY}`,
 
     // One row for each owner, and not for each partition: every node asks every second.
@@ -226,5 +234,16 @@ export function statementsFor(schema: string, probes: Probes): Statements {
       update ${s}.ledger l set line = bare.line
       from unnest($2::text[], $3::text[]) as bare (replica, line)
       where l.space = $1 and l.replica = bare.replica`,
-  };
+  });
+}
+
+/**
+ * Shows an administrator whose statement waits, and tells it from those of backups and restores.
+ */
+export const MARK = '/* oxbow node */';
+
+function marked(statements: Statements): Statements {
+  // reason: `Object.entries` forgets the names, which have not changed.
+  return Object.fromEntries(
+    Object.entries(statements).map(([name, text]) => [name, MARK + text])) as Statements;
 }

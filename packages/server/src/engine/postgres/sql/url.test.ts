@@ -93,3 +93,14 @@ test('no part of a password that was pasted as it is shows in an error or in the
     expect(shown).not.toContain('s3cret');
   }), { numRuns: runs(1000), examples: [['@', '', '?password=']] });
 });
+
+test('the folder of a socket may have colons, as those of Cloud SQL do', () => {
+  expect(readDatabaseUrl('postgres://u@/d?host=/cloudsql/shop:europe-west1:main', {}).hosts)
+    .toEqual([{ host: '/cloudsql/shop:europe-west1:main', port: 5432 }]);
+});
+
+test('`ssl` may name a mode, as other drivers write it', () => {
+  const modeOf = (ssl: string) => readDatabaseUrl(`postgres://u@h/d?ssl=${ssl}`, {}).sslMode;
+  expect(['require', 'verify-full', 'TRUE', 'false'].map(modeOf)).toEqual(['require', 'verify-full', 'verify-full', 'prefer']);
+  expect(() => modeOf('required')).toThrow('its sslmode is unknown');
+});

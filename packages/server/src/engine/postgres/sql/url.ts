@@ -22,6 +22,8 @@ export interface DatabaseUrl {
   readonly user: string;
   /** A function, so that logging this object cannot show the password. */
   readonly password: () => string | undefined;
+  /** Tried if the database refuses the first one, while an operator changes it. */
+  readonly otherPassword?: () => string | undefined;
   readonly database: string;
   readonly schema: string;
   readonly sslMode: SslMode;
@@ -145,7 +147,7 @@ function readHosts(address: string, given: ReadonlyMap<string, string>): Databas
     if (!/^\d{1,5}$/.test(port) || Number(port) < 1 || Number(port) > 65_535) {
       throw wrong('its port is not a number from 1 to 65535');
     }
-    if (!/^(?:\/[^:]*|[\w.-]+|[\da-f:.]+)$/i.test(host)) throw wrong('it names no valid host');
+    if (!/^(?:\/.*|[\w.-]+|[\da-f:.]+)$/i.test(host)) throw wrong('it names no valid host');
     return { host, port: Number(port) };
   });
 }
@@ -155,8 +157,12 @@ function readTls(
 ): Pick<DatabaseUrl, 'sslMode' | 'tlsFiles' | 'channelBinding'> {
   const root = given.get('sslrootcert') || env['PGSSLROOTCERT'] || undefined;
   const ca = root === 'system' ? undefined : root;
-  const wantsTls = root !== undefined || /^(?:true|1)$/.test(given.get('ssl') ?? '');
-  const mode = given.get('sslmode') ?? (env['PGSSLMODE'] || (wantsTls ? 'verify-full' : 'prefer'));
+  // Other drivers write a switch or a mode as `ssl`.
+  const ssl = given.get('ssl')?.toLowerCase() ?? '';
+  const isSwitch = /^(?:true|1|false|0|)$/.test(ssl);
+  const wantsTls = root !== undefined || /^(?:true|1)$/.test(ssl);
+  const mode = given.get('sslmode') ?? (isSwitch ? undefined : ssl) ??
+    (env['PGSSLMODE'] || (wantsTls ? 'verify-full' : 'prefer'));
   const sslMode = SSL_MODES.find((known) => known === mode);
   if (sslMode === undefined) {
     throw wrong('its sslmode is unknown', `Use one of ${SSL_MODES.join(', ')}.`);

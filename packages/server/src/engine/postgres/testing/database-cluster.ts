@@ -13,7 +13,8 @@ import { PostgresEngine, type PostgresParts } from '../engine.js';
 import { KIND } from '../peers.js';
 import { MemoryDatabase, type MemoryDatabaseOptions } from './memory-database.js';
 
-type NodeOptions = Partial<Pick<PostgresParts, 'settings' | 'endsPast' | 'isSynchronous' | 'kept' | 'meter'>>;
+type NodeOptions =
+  Partial<Pick<PostgresParts, 'settings' | 'endsPast' | 'isSynchronous' | 'kept' | 'meter' | 'member'>>;
 
 export class DatabaseCluster extends VirtualCluster {
   readonly database: MemoryDatabase;

@@ -5,7 +5,7 @@
  * Each step takes a random time, so requests overtake each other. A fault can strike between any
  * two steps, and a node that is told of a failure does not learn at which.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { Answer, Batch, Database, Done, Lineage, Written } from '../database.js';
 import { MemoryTables, type Undo } from './memory-tables.js';
 
@@ -83,6 +83,10 @@ interface Commit {
 }
 
 export class MemoryDatabase {
+  /** Another program has locked all rows of these spaces. */
+  readonly lockedSpaces = new Set<SpaceId>();
+  /** True: there is no room for commits. */
+  isFull = false;
   /** For checks: what is committed now. */
   readonly tables: MemoryTables;
   faults = NO_FAULTS;
@@ -192,10 +196,17 @@ export class MemoryDatabase {
       ),
       join: (member, epoch, done) =>
         send('join', done, () => tables.join(member, epoch), () => ['meta']),
+      locked: (rows, done) => send('locked', done, () => this.#lockedAmong(rows)),
       write: (guard, batch, done) => {
+        if (this.isFull && batch.commits.length > 0) {
+          const error = new OxbowError('database-full', 'The disk is full.');
+          return void this.#options.clock.after(1, () => deliver(() => done({ kind: 'passing', error })));
+        }
         let isWritten = false;
         send('write', done, (clockUs): Written => {
           const { timeline } = this.lineage;
+          const spaces = this.#lockedAmong(batch.rows);
+          if (spaces.length > 0) return { kind: 'locked', spaces };
           isWritten = (guard.timeline ?? timeline) === timeline && tables.write(guard, batch);
           return isWritten ? { kind: 'written', clockUs } : { kind: 'fenced' };
         }, () => [guard.term, ...guard.loans], () => (isWritten ? batch : undefined));
@@ -228,6 +239,10 @@ export class MemoryDatabase {
         this.#options.clock.after(0, () => deliver(done));
       },
     };
+  }
+
+  #lockedAmong(rows: Batch['rows']): readonly SpaceId[] {
+    return [...this.lockedSpaces].filter((locked) => rows.some(({ space }) => space === locked));
   }
 
   #send(statement: Statement): void {

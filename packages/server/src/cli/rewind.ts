@@ -1,0 +1,50 @@
+/** `oxbow space rewind`: sets spaces back to a moment of the past (group/rewind-task.ts). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { REWIND_MS, type RewindAnswer, type Rewound } from '../group/rewind-task.js';
+import { askNode, type NodeFlags } from './asking/ask-node.js';
+import { say } from './program/terminal.js';
+
+/** These pass: a leader is elected, or the space moves. */
+const PASSING = ['not-leader', 'server-busy', 'server-starting'];
+const ATTEMPTS_MAX = 40;
+const PAUSE_MS = 250;
+
+/** Nothing is changed before the past of all spaces was read, and `confirm` has resolved. */
+export async function rewind(
+  node: NodeFlags, spaces: readonly SpaceId[], atUs: number,
+  confirm: (what: string) => Promise<void>,
+): Promise<void> {
+  const moment = new Date(atUs / 1_000).toISOString();
+  const all = { written: 0, deleted: 0 };
+  for (const space of spaces) {
+    const { written, deleted } = await give(node, space, atUs, true);
+    all.written += written;
+    all.deleted += deleted;
+  }
+  await confirm(`This sets ${spaces.length === 1 ? `'${spaces[0]}'` : `${spaces.length} spaces`} back to ${moment}: ` +
+    `${all.written} rows are written, and ${all.deleted} deleted, also on all devices.`);
+  const { wallMs } = await askNode<{ wallMs: number }>(node, { path: '/cluster/status' });
+  say(`To take this back, rewind to ${new Date(wallMs).toISOString()}.`);
+  // The clocks of the nodes differ a little, and these commits must come after that moment.
+  await sleep(PAUSE_MS);
+  for (const space of spaces) {
+    const { written, deleted } = await give(node, space, atUs, false);
+    say(`'${space}' is as at ${moment}: ${written} rows written, ${deleted} deleted.`);
+  }
+}
+
+/** An order may be repeated: it then finds less to change. */
+async function give(
+  node: NodeFlags, space: SpaceId, atUs: number, isTrial: boolean,
+): Promise<Rewound> {
+  const path = `/cluster/space/rewind?name=${encodeURIComponent(space)}&at=${atUs}${isTrial ? '&trial' : ''}`;
+  for (let attempts = 1; ; attempts++) {
+    const answer = await askNode<RewindAnswer>(node, { path, method: 'POST', waitMs: 2 * REWIND_MS });
+    if (!('code' in answer)) return answer;
+    if (!PASSING.includes(answer.code) || attempts === ATTEMPTS_MAX) {
+      throw new OxbowError(answer.code, answer.message);
+    }
+    await sleep(PAUSE_MS);
+  }
+}

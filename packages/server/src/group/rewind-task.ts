@@ -1,0 +1,115 @@
+/**
+ * Sets the rows of a space back to a moment of the past (`oxbow space rewind`). The leader writes
+ * the difference with ordinary commits. So devices keep their waiting updates, the past stays, and
+ * a second rewind takes the first one back.
+ */
+import {
+  ALL, FORM_TABLE, formRowOf, modelLimits, PRIMARY, sameValue, type Reader, type Tables,
+} from '@oxbow/sdk/model';
+import { encodeRow, OxbowError, type Effect } from '@oxbow/sdk/protocol';
+import { inPresentForm } from '@oxbow/sdk/several-spaces';
+import { isMap } from '../clients/rights.js';
+import type { SpaceActor } from '../space/actor.js';
+import { wasStopped } from '../space/app-code.js';
+import { tablesWithoutIndexes } from '../space/indexed-rows.js';
+import type { TaskSteps, TaskTools } from './file-tasks.js';
+
+export interface RewindOrder {
+  readonly atUs: number;
+  /** True: only count what would change. */
+  readonly isTrial: boolean;
+}
+
+export interface Rewound {
+  readonly written: number;
+  readonly deleted: number;
+}
+
+export type RewindAnswer = Rewound | { readonly code: string; readonly message: string };
+
+export const REWIND_MS = 120_000;
+
+export const rewindSteps = ({ atUs, isTrial }: RewindOrder): TaskSteps<RewindAnswer> =>
+  function* (actor, tools) {
+    try {
+      if (isMap(actor.space, tools.config)) throw new OxbowError('bad-space', `The cluster keeps its own data in '${actor.space}'.`);
+      if (actor.isImporting) throw new OxbowError('space-importing', `'${actor.space}' is being imported.`);
+      const past = migrated(yield* pastRows(actor, atUs, tools), actor, tools);
+      yield* tools.untilWritable(actor);
+      // No update comes between these commits, because they are made in one turn.
+      const effects = difference(actor.rows, past, [...tools.config.app.shapes.keys()]);
+      if (!isTrial) {
+        for (const piece of pieces(effects, tools.config.limits.liftCharsMax)) {
+          tools.add(actor, [actor.commitRewind(piece, tools.now())]);
+        }
+      }
+      const deleted = effects.filter(({ row }) => row === null).length;
+      return { written: effects.length - deleted, deleted };
+    } catch (error) {
+      if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
+      return { code: error.code, message: error.message };
+    }
+  };
+
+/** Errors: `history-off`, `history-missing`, `moment-ahead`, `date-wrong`, `server-busy`. */
+function* pastRows(
+  { space }: SpaceActor, atUs: number, { config: { app }, readPast }: TaskTools,
+): Generator<() => boolean, Tables, undefined> {
+  const tables = tablesWithoutIndexes();
+  let after: string | undefined;
+  do {
+    const found = yield* readPast({ atUs, after });
+    if (typeof found === 'string') {
+      const isOfTime = found === 'moment-ahead' || found === 'date-wrong';
+      throw isOfTime ? new OxbowError(found, "That moment has not passed by the server's clock.")
+        : new OxbowError('server-busy', `The past of '${space}' cannot be read now. Try again.`);
+    }
+    if (found.kind === 'off') {
+      throw new OxbowError('history-off', 'The server keeps no past. Start it with --history. Until then only a backup helps.');
+    }
+    if (found.kind === 'missing') {
+      throw new OxbowError('history-missing', `The server does not have '${space}' as it was then. Give a later moment, or use a backup.`);
+    }
+    tables.apply(found.rows.filter(({ table }) => app.shapes.has(table) || table === FORM_TABLE));
+    after = found.next;
+  } while (after !== undefined);
+  return tables;
+}
+
+/** Errors: `bad-migration`. */
+function migrated(rows: Tables, actor: SpaceActor, { config: { app }, code }: TaskTools): Reader {
+  const ran = code.run({ what: 'migration', space: actor.space }, () =>
+    inPresentForm(app, { rows, form: formRowOf(actor.rows) }, (error) => {
+      throw new OxbowError(error.code, 'A row of that moment cannot be migrated to this version of the app. Nothing was changed.');
+    }));
+  if (ran.kind === 'done') return ran.result;
+  throw new OxbowError('bad-migration', `Migrating the rows of that moment ${wasStopped(ran)}`);
+}
+
+/** The deletions come first, so that the space never has more rows than it had at some time. */
+function difference(present: Reader, past: Reader, tables: readonly string[]): Effect[] {
+  const effects: Effect[] = [];
+  for (const table of tables) {
+    for (const { key } of present.scan(table, PRIMARY, ALL, false)) {
+      if (past.row(table, key) === undefined) effects.push({ table, key, row: null });
+    }
+  }
+  for (const table of tables) {
+    for (const { key, row } of past.scan(table, PRIMARY, ALL, false)) {
+      if (!sameValue(row, present.row(table, key))) effects.push({ table, key, row });
+    }
+  }
+  return effects;
+}
+
+function* pieces(effects: readonly Effect[], charsMax: number): Generator<readonly Effect[]> {
+  let [from, chars] = [0, 0];
+  for (const [at, { key, row }] of effects.entries()) {
+    chars += row === null ? key.length : encodeRow([key, row]).length;
+    // A commit may get more rows, which clear the marks of files.
+    const isFull = chars >= charsMax || at - from >= modelLimits.writesMax / 2;
+    if (!isFull && at < effects.length - 1) continue;
+    yield effects.slice(from, at + 1);
+    [from, chars] = [at + 1, 0];
+  }
+}

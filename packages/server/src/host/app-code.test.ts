@@ -1,0 +1,110 @@
+/**
+ * Each kind of app code that does not end, on a real server. test/ways has mutations on all ways.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { AppDefinition } from '@oxbow/sdk/model';
+import { defineApp, memory, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
+import { expect, onTestFinished, test } from 'vitest';
+import { createServer } from './create-server.js';
+
+interface Note { readonly id: string; readonly text: string }
+/** Devices run the same functions in this process, and must not hang. */
+let isEndless = false;
+const spin = (): void => { while (isEndless); };
+
+const appOf = (version: number, more: object = {}) => defineApp({
+  name: 'notes', version,
+  tables: {
+    note: table<Note>()({
+      key: 'id',
+      ...(version > 1 && { migrate: { 2: (row: Note) => (row.id === 'bad' && spin(), { ...row, text: `${row.text}!` }) } }),
+    }),
+  },
+  mutations: {
+    put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
+    fail: mutation({ args: unchecked<null>(), apply: () => undefined, server: { after: () => void JSON.parse('{') } }),
+    spin: mutation({ args: unchecked<null>(), apply: () => undefined, server: { after: spin } }),
+  },
+  ...more,
+});
+
+function site() {
+  const data = mkdtempSync(join(tmpdir(), 'oxbow-app-code-'));
+  const logged: Record<string, unknown>[] = [];
+  onTestFinished(() => {
+    isEndless = false;
+    rmSync(data, { recursive: true });
+  });
+  const serve = async (app: AppDefinition, dev = false) => {
+    const node = createServer({
+      app, data, dev, port: 0, limits: { appCodeMs: 200 },
+      auth: { authorize: (user = '') => ({ user, spaces: { 'asked/*': 'ask', 'open/*': 'rw' } }) },
+      logger: { log: (_level, event, fields) => void logged.push({ event, ...fields }) },
+    });
+    onTestFinished(() => node.close());
+    const { url } = await node.listen();
+    const replica = await openReplica({
+      app: appOf(app.version), dev: false, storage: memory(), sync: [server(url, { token: 'ann' })], onReport: () => undefined,
+    });
+    onTestFinished(() => replica.close());
+    return { node, replica };
+  };
+  return { serve, events: (event: string) => logged.filter((line) => line['event'] === event) };
+}
+
+test('an endless `access` fails for its space, is not run again, and leaves other spaces alone', async () => {
+  const { serve, events } = site();
+  const access = { from: (space: string) => space, right: (_tx: unknown, _user: string, space: string) => (space === 'asked/bad' && spin(), 'rw') };
+  const { replica } = await serve(appOf(1, { access }));
+  isEndless = true;
+  await replica.open('asked/bad');
+  await expect.poll(() => events('access-failed')).toMatchObject([{ space: 'asked/bad', reason: expect.stringContaining('was stopped') as string }]);
+  replica.goOffline();
+  replica.goOnline();
+  expect(await (await replica.open('asked/good')).mutate.put({ id: 'a', text: '' }).until('committed')).toEqual({ kind: 'applied' });
+  expect(events('app-code-stopped')).toMatchObject([{ what: 'access', user: 'ann', space: 'asked/bad' }]);
+});
+
+test('an endless migration closes its space and converts no row wrongly, until the app is corrected', async () => {
+  const { serve, events } = site();
+  const first = await serve(appOf(1));
+  for (const [space, id] of [['open/bad', 'a'], ['open/bad', 'bad'], ['open/good', 'a']] as const) {
+    await (await first.replica.open(space)).mutate.put({ id, text: id }).until('committed');
+  }
+  await Promise.all([first.replica.close(), first.node.close()]);
+
+  const second = await serve(appOf(2));
+  const textsIn = async ({ replica }: typeof second, space: string) =>
+    (await replica.open(space)).read((tx) => tx.note.all().map(({ text }) => text), { timeoutMs: 60_000 });
+  isEndless = true;
+  await second.replica.open('open/bad');
+  await expect.poll(() => events('app-code-stopped').at(-1)).toMatchObject({ what: 'migration', space: 'open/bad', name: 'note' });
+  expect(await textsIn(second, 'open/good')).toEqual(['a!']);
+  expect(events('space-migrated')).toMatchObject([{ space: 'open/good' }]);
+  await Promise.all([second.replica.close(), second.node.close()]);
+
+  isEndless = false;
+  expect(await textsIn(await serve(appOf(2)), 'open/bad')).toEqual(['a!', 'bad!']);
+});
+
+test('in development, a stopped mutation leaves the global functions as they were', async () => {
+  const { replica } = await site().serve(appOf(1), true);
+  const functions = (): unknown[] => [Date, Reflect.get(Math, 'random'), globalThis.setTimeout];
+  const before = functions();
+  isEndless = true;
+  expect(await (await replica.open('open/a')).mutate.spin(null).until('committed')).toMatchObject({ code: 'limit-exceeded' });
+  expect(functions().map((one, at) => one === before[at])).toEqual([true, true, true]);
+});
+
+test('in production, a mutation that throws is logged once and counted by its code', async () => {
+  const { serve, events } = site();
+  const { node, replica } = await serve(appOf(1));
+  const { mutate } = await replica.open('open/a');
+  await Promise.all([1, 2, 3].map(() => mutate.fail(null).until('committed')));
+  expect(events('update-failed')).toMatchObject([{ code: 'mutation-failed', mutation: 'fail', user: 'ann', space: 'open/a', reason: expect.stringContaining('JSON') as string }]);
+  const metrics = await (await fetch(`http://127.0.0.1:${node.address?.port}/metrics`)).text();
+  expect(metrics).toContain('oxbow_rejections_total{code="mutation-failed"} 3\n');
+  expect(metrics).toContain('oxbow_app_version 1\n');
+});

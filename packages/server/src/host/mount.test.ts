@@ -1,0 +1,103 @@
+/** The server inside the HTTP servers of common frameworks, as docs/server.md shows it. */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer as createWebServer, type Server } from 'node:http';
+import { connect as connectHttp2, createServer as createHttp2 } from 'node:http2';
+import { connect, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { createAdaptorServer, type HttpBindings } from '@hono/node-server';
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
+import { files } from '@oxbow/sdk/files';
+import { defineApp, memory, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
+import express from 'express';
+import Fastify from 'fastify';
+import { Hono } from 'hono';
+import { expect, onTestFinished, test } from 'vitest';
+import { silentLogger } from '../drivers/process/log.js';
+import { createServer } from './create-server.js';
+import type { OxbowServer } from './server-options.js';
+
+const app = defineApp({
+  name: 'photos', version: 1, files: {}, tables: { photo: table<{ id: string }>()({ key: 'id' }) },
+  mutations: { put: mutation({ args: unchecked<{ id: string }>(), apply: (tx, row) => tx.photo.put(row) }) },
+});
+
+const HOSTS: Readonly<Record<string, (sync: OxbowServer) => Server | Promise<Server>>> = {
+  'node:http': (sync) => createWebServer((request, response) =>
+    sync.handleRequest(request, response) || response.end('own')),
+  Express(sync) {
+    const web = express();
+    web.use((request, response, next) => sync.handleRequest(request, response) || next());
+    web.use(express.raw({ type: () => true }), (_request, response) => void response.send('own'));
+    return createWebServer(web);
+  },
+  async Fastify(sync) {
+    const web = Fastify();
+    web.addHook('onRequest', (request, reply, done) => {
+      if (sync.handleRequest(request.raw, reply.raw)) reply.hijack();
+      else done();
+    });
+    await web.get('/*', () => 'own').ready();
+    return web.server;
+  },
+  Hono(sync) {
+    const web = new Hono<{ Bindings: HttpBindings }>();
+    web.use(async ({ env }, next) => (sync.handleRequest(env.incoming, env.outgoing) ? RESPONSE_ALREADY_SENT : next()));
+    web.get('*', (context) => context.text('own'));
+    return createAdaptorServer({ fetch: web.fetch, overrideGlobalObjects: false }) as Server;
+  },
+};
+
+async function mounted(host: (sync: OxbowServer) => Server | Promise<Server>) {
+  const data = mkdtempSync(join(tmpdir(), 'oxbow-mount-'));
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const sync = createServer({ app, data, port: 0, auth: { devAuth: true }, logger: silentLogger });
+  onTestFinished(() => sync.close());
+  const web = await host(sync);
+  web.on('upgrade', (request, socket, head) => sync.handleUpgrade(request, socket, head) || socket.destroy());
+  await once(web.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void web.close().closeAllConnections());
+  const { port } = web.address() as AddressInfo;
+  const open = async (user: string) => {
+    const transport = server(`ws://127.0.0.1:${port}/sync`, { token: `dev:${user}` });
+    const replica = await openReplica({ app, user, storage: memory(), sync: [transport], onReport: () => undefined });
+    onTestFinished(() => replica.close());
+    return replica.open('home');
+  };
+  return { sync, port, open, get: (path: string) => fetch(`http://127.0.0.1:${port}${path}`) };
+}
+
+test.each(Object.entries(HOSTS))('in %s it syncs rows and files, and leaves all other routes alone', async (_, host) => {
+  const { sync, port, open, get } = await mounted(host);
+  expect((await get('/sync/files/a')).status).toBe(503);
+  await sync.listen();
+  const [ann, bob] = [await open('ann'), await open('bob')];
+  const bytes = new Uint8Array(1_200_000).fill(7);
+  const id = await files(ann).add(bytes);
+  await ann.mutate.put({ id }).until('committed');
+  await files(ann).stored(id);
+  await expect.poll(() => bob.query((tx) => tx.photo.all())).toEqual([{ id }]);
+  expect(Buffer.from(await (await files(bob).blob(id)).arrayBuffer()).equals(bytes)).toBe(true);
+
+  const odd = connect(port, '127.0.0.1').end('GET /sync/files/a HTTP/1.1\r\nHost: a\r\nTrailer: X-Checksum\r\nConnection: close\r\n\r\n');
+  expect(await text(odd)).toMatch(/^HTTP\/1.1 400/);
+  for (const path of ['/', '/metrics', '/readyz', '/cluster/status']) expect(await (await get(path)).text()).toBe('own');
+});
+
+test('over HTTP/2 it sends a range of a file', async () => {
+  const { sync, open } = await mounted(HOSTS['node:http'] ?? expect.fail());
+  await sync.listen();
+  const ann = await open('ann');
+  // Only a large file has an address of the server.
+  const id = await files(ann).add(Buffer.alloc(17 * 2 ** 20, '0123456789'));
+  await ann.mutate.put({ id }).until('committed');
+  await files(ann).stored(id);
+  const { pathname, search } = new URL((await files(await open('bob')).url(id)).url);
+  const web = createHttp2((request, response) => sync.handleRequest(request, response)).listen(0, '127.0.0.1');
+  await once(web, 'listening');
+  const session = connectHttp2(`http://127.0.0.1:${(web.address() as AddressInfo).port}`);
+  onTestFinished(() => void session.close(() => web.close()));
+  expect(await text(session.request({ ':path': pathname + search, range: 'bytes=2-4' }))).toBe('234');
+});

@@ -1,0 +1,32 @@
+/** Planted bugs in what keeps one customer from stopping the others. */
+import { inScene, type PlantedBug } from './planted-bug.js';
+import { onDatabase } from './postgres.js';
+
+const batches = 'packages/server/src/engine/postgres/batches.ts';
+const LATE = { statements: { late: 0.3, lateMs: 300, lostAfter: 0.2, runMs: 20 }, mutateEveryMs: 200 };
+
+export const HOSTING_BUGS: readonly PlantedBug[] = [
+  ...inScene({ servers: 1, browsers: 0, faults: { indexUnits: 1 } }, [{
+    name: 'half-built-index-is-read',
+    what: 'a check reads an index that still lacks rows',
+    file: 'packages/server/src/space/indexed-rows.ts',
+    find: 'if (!index.isWhole) this.#code.need(index);',
+    put: '',
+  }]),
+  {
+    name: 'unknown-batch-goes-back-into-the-queue',
+    what: 'a batch that may have been written goes back into the queue when the disk is full',
+    file: batches,
+    find: 'flight.isUnwritten ? this.#putBack(flight) : this.#giveUp(flight)',
+    put: 'this.#putBack(flight)',
+    home: onDatabase({ ...LATE, database: { fullEveryMs: 1_000 } }),
+  },
+  {
+    name: 'locked-batch-keeps-its-number',
+    what: 'the next batch gets the number of a locked one, of which an attempt may still arrive',
+    file: batches,
+    find: 'this.#write({ ...flight, queued: [forget], batch: EMPTY_BATCH }, EMPTY_BATCH, []);',
+    put: 'forget.then(); this.#isWriting = false; this.#maybeBegin();',
+    home: onDatabase({ ...LATE, database: { lockEveryMs: 500, fullEveryMs: 1_000 } }),
+  },
+];

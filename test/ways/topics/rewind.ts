@@ -1,0 +1,43 @@
+/** `oxbow space rewind`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, it } from 'vitest';
+import { endsOf, PATIENT, put, titlesIn, type Site } from '../site.js';
+
+/** The time of a cluster may differ a little from this machine's clock. */
+const APART_MS = 100;
+
+export function rewind(site: Site): void {
+  it("sets one customer's spaces back, keeps waiting updates, and can be taken back", async () => {
+    const customer = site.own('acme');
+    const [one, two, late, other] = [`${customer}/one`, `${customer}/two`, `${customer}/late`, site.own('other')];
+    const [ann, bob] = await Promise.all([site.device('ann'), site.device('bob')]);
+    for (const space of [one, two, other]) await put(ann, space, 'a', 'good');
+    await sleep(APART_MS);
+    const good = new Date().toISOString();
+    await sleep(APART_MS);
+    for (const space of [one, other]) await put(ann, space, 'a', 'bad');
+    await put(ann, late, 'b', 'bad');
+    await endsOf([(await ann.open(two)).mutate.remove({ id: 'a' })]);
+    const away = await bob.open(one);
+    await titlesIn(bob, one);
+    bob.goOffline();
+    const waiting = away.mutate.put({ id: 'c', title: 'offline' });
+    const all = () => Promise.all([one, two, late, other].map((space) => titlesIn(ann, space)));
+    const door = site.engine === undefined
+      ? site.door(site.nodes.numbers.at(-1)) : ['--engine', site.engine, ...site.door().slice(2)];
+
+    const unsure = await site.oxbow('space', 'rewind', `${customer}/*`, '--at', good, ...door);
+    expect(unsure).toMatchObject({ code: 1, out: expect.stringContaining('2 rows are written, and 1 deleted') as string });
+    expect(await all()).toEqual([['bad'], [], ['bad'], ['bad']]);
+
+    const out = await site.must('space', 'rewind', `${customer}/*`, '--at', good, '--yes', ...door);
+    expect(await all()).toEqual([['good'], ['good'], [], ['bad']]);
+    bob.goOnline();
+    expect(await endsOf([waiting])).toEqual(['applied']);
+    await expect.poll(() => away.query((tx) => tx.card.all().map(({ title }) => title)), PATIENT).toEqual(['good', 'offline']);
+
+    const before = /rewind to (\S+)\.\n/.exec(out)?.[1] ?? '';
+    await site.must('space', 'rewind', two, late, '--at', before, '--yes', ...door);
+    expect(await all()).toEqual([['good', 'offline'], [], ['bad'], ['bad']]);
+  });
+}
