@@ -3,6 +3,8 @@ services:
   node:
     image: oxbow
     restart: unless-stopped
+    # The first process of a container could not end itself when the app's code hangs.
+    init: true
     environment:
       OXBOW_JWT_SECRET_FILE: /run/secrets/jwt-secret
       OXBOW_ADMIN_TOKEN_FILE: /run/secrets/admin-token

@@ -4,7 +4,7 @@ name: oxbow-postgres
 x-engine: &engine
   OXBOW_ENGINE: postgres://oxbow@database:5432/oxbow
   OXBOW_ENGINE_PASSWORD_FILE: /run/secrets/database-password
-  # For an app with files. Also add the last two files to `secrets`, of both nodes and at the end.
+  # To keep files in S3. Also add the last two files to `secrets`, of both nodes and at the end.
   # OXBOW_FILES: s3://bucket/prefix
   # OXBOW_S3_REGION: eu-central-1
   # OXBOW_S3_ACCESS_KEY_ID: …
@@ -16,6 +16,8 @@ services:
     extends: { file: node.yaml, service: node }
     environment: *engine
     secrets: [database-password]
+    # For the note about an update that has ended the process.
+    volumes: ["tmp-a:/tmp"]
     ports: ["127.0.0.1:8787:8787"]
     depends_on:
       database: { condition: service_healthy }
@@ -23,6 +25,7 @@ services:
     extends: { file: node.yaml, service: node }
     environment: *engine
     secrets: [database-password]
+    volumes: ["tmp-b:/tmp"]
     ports: ["127.0.0.1:8788:8787"]
     depends_on:
       database: { condition: service_healthy }
@@ -43,6 +46,8 @@ services:
 
 volumes:
   database:
+  tmp-a:
+  tmp-b:
 
 secrets:
   jwt-secret: { file: secrets/jwt-secret }

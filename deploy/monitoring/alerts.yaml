@@ -62,6 +62,29 @@ groups:
           summary: Commits on {{ $labels.instance }} are slow. Check its disk or database, and its processor.
           description: One batch in a hundred takes {{ $value | humanizeDuration }} or longer.
 
+      - alert: OxbowUpdatesFail
+        expr: sum by (job) (increase(oxbow_rejections_total{code=~"mutation-failed|mutation-unknown|limit-exceeded"}[10m])) >= 3
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Mutations of the app fail on the server, and updates are rejected. Correct the app, or go back.
+          description: The log event update-failed names the mutation and its error.
+
+      - alert: OxbowAppCodeStopped
+        expr: increase(oxbow_app_code_stops_total[30m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} had to stop code of the app. Look for an endless loop.'
+          description: The log event app-code-stopped names the user, the space and the code.
+
+      - alert: OxbowAppVersionsDiffer
+        expr: max by (job) (oxbow_app_version) != min by (job) (oxbow_app_version)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The nodes run different versions of the app. Finish the update, or go back.
+          description: Migrations and updates over several spaces may wait. `oxbow cluster status` lists the versions.
+
       - alert: OxbowSpaceNearlyFull
         expr: oxbow_space_fullest_ratio >= 0.8
         for: 5m

@@ -54,6 +54,18 @@ test('the chart takes the flags for S3, and its ingress forwards the routes of f
   expect(text).toMatch(/path: \/sync\s+pathType: Prefix/);
 });
 
+test('the chart passes on an account, labels and annotations, and keeps the labels of its selector', async () => {
+  const text = await rendered('postgres', [
+    'serviceAccount={"create":true,"annotations":{"role":"files"}}', 'service.annotations={"scheme":"internal"}',
+    'podLabels={"team":"true","app.kubernetes.io/name":"other"}',
+  ]);
+  expect(text).toMatch(/kind: ServiceAccount\n.*?name: "oxbow".*?annotations: \{"role":"files"\}/s);
+  for (const part of ['serviceAccountName: "oxbow"', 'team: "true"', 'annotations: {"scheme":"internal"}']) expect(text).toContain(part);
+  expect(text).not.toContain('name: other');
+  const borrowed = await rendered('embedded', ['serviceAccount.name="ours"']);
+  expect([borrowed.includes('serviceAccountName: "ours"'), borrowed.includes('kind: ServiceAccount')]).toEqual([true, false]);
+});
+
 test.each([undefined, 'cluster.conf', 'postgres.conf'])('systemd accepts the units, with the drop-in %s', async (dropIn) => {
   const units = mkdtempSync(join(folder, 'units-'));
   const names = readdirSync(join(DEPLOY, 'systemd')).filter((name) => !name.endsWith('.conf'));

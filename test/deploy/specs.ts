@@ -43,9 +43,12 @@ interface PodContainer {
 interface PodVolume {
   readonly name: string;
   readonly configMap?: unknown;
+  readonly emptyDir?: unknown;
   readonly projected?: {
     readonly defaultMode: number;
-    readonly sources: readonly { readonly secret: { readonly items: readonly { key: string; path: string }[] } }[];
+    readonly sources: readonly {
+      readonly secret: { readonly optional?: boolean; readonly items: readonly { key: string; path: string }[] };
+    }[];
   };
 }
 
@@ -97,8 +100,9 @@ export function podSpecs(
     };
     if (volume?.configMap !== undefined) put('app.js', 'app.js', 0o644);
     const { sources = [], defaultMode = 0 } = volume?.projected ?? {};
-    for (const { key, path } of sources.flatMap(({ secret }) => secret.items)) put(`secrets/${key}`, path, defaultMode);
-    return { from, to, isWritable: volume === undefined };
+    const items = sources.flatMap(({ secret }) => (secret.optional === true ? [] : secret.items));
+    for (const { key, path } of items) put(`secrets/${key}`, path, defaultMode);
+    return { from, to, isWritable: volume === undefined || volume.emptyDir !== undefined };
   };
 
   const specs = Array.from({ length: replicas }, (_, at) => {

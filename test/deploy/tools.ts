@@ -64,6 +64,7 @@ export async function rendered(example: Engine, more?: readonly string[], releas
 export const ALL_OPTIONS = [
   'ingress={"enabled":true,"host":"sync.example","className":"nginx","tlsSecretName":"tls"}',
   'serviceMonitor={"enabled":true,"labels":{"release":"monitoring"}}',
+  'serviceAccount={"create":true,"annotations":{"a":"b"}}', 'podLabels.a="b"', 'service.annotations.a="b"',
   'image.pullSecrets=["registry"]', 'image.tag=20261226', 'storage.className="fast"',
   'postgres.ca={"name":"database","key":"ca.crt"}', 'tolerations=[{"key":"a","operator":"Exists"}]',
   'env=[{"name":"NODE_OPTIONS","value":"--max-semi-space-size=128"}]', 'flags.history="30d"',

@@ -56,6 +56,19 @@ const cases: Readonly<Record<string, Case>> = {
     silent: [{ process_open_fds: always(800), process_max_fds: always(1_024) }], severity: 'warning',
   },
   OxbowCommitsSlow: { ...slow('oxbow_commit_seconds', 1), severity: 'warning' },
+  OxbowUpdatesFail: {
+    fires: { 'oxbow_rejections_total,code="mutation-failed"': '0+1x20' },
+    silent: [{ 'oxbow_rejections_total,code="room-taken"': '0+9x20' }, { 'oxbow_rejections_total,code="mutation-failed"': '0x14 1x5' }],
+    severity: 'critical', labels: JOB,
+  },
+  OxbowAppCodeStopped: {
+    fires: { oxbow_app_code_stops_total: '0x14 1x5' }, silent: [{ oxbow_app_code_stops_total: always(1) }], severity: 'warning',
+  },
+  OxbowAppVersionsDiffer: {
+    fires: { 'oxbow_app_version,node="a"': always(1), 'oxbow_app_version,node="b"': always(2) },
+    silent: [{ 'oxbow_app_version,node="a"': '1x10 2x9', 'oxbow_app_version,node="b"': always(2) }],
+    severity: 'warning', labels: JOB,
+  },
   OxbowSpaceNearlyFull: { ...level('oxbow_space_fullest_ratio', 0.79, 0.8), severity: 'warning' },
   OxbowSpacesStuck: { ...level('oxbow_spaces_stuck', 0, 1), severity: 'critical' },
   OxbowTransactionsGivenUp: {

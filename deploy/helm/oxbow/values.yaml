@@ -22,6 +22,7 @@ flags: {}
 # Flags that name a file, each with a key of a Secret that you have made. Give one way to check
 # tokens, here or in `flags`. The embedded engine also needs cluster-secret-file.
 #   jwt-secret-file: { name: oxbow, key: jwt-secret }
+# If the Secret also has the key jwt-secret.alt, that value is accepted, too (docs/secrets.md).
 secretFiles: {}
 
 postgres:
@@ -32,7 +33,7 @@ postgres:
   # A key of a Secret, mounted as /etc/oxbow/database-ca for `sslrootcert` in the URL.
   ca: {}
 
-# To keep files in S3, which nodes on PostgreSQL need (docs/files-server.md):
+# To keep files in S3 (docs/files-server.md):
 #   flags: { files: "s3://bucket/prefix", s3-region: eu-central-1, s3-access-key-id: … }
 #   secretFiles:
 #     s3-secret-file: { name: oxbow, key: s3-secret }
@@ -46,6 +47,14 @@ storage:
 service:
   type: ClusterIP
   port: 8787
+  annotations: {}
+
+# Give the pods an account to reach S3 by a role of your cloud, without an access key.
+serviceAccount:
+  create: false
+  # Default: the name of the release if the chart creates the account, otherwise none.
+  name: ""
+  annotations: {}
 
 # Forwards only /sync and the files below it. The other paths are for operators.
 # For files, the controller must pass requests of 1 MiB: see docs/server.md, "Behind a proxy".
@@ -69,6 +78,7 @@ resources:
 # More variables, such as NODE_OPTIONS, as in the `env` of a container.
 env: []
 podAnnotations: {}
+podLabels: {}
 nodeSelector: {}
 tolerations: []
 # Default: the pods prefer different machines.

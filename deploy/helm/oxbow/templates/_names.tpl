@@ -2,6 +2,10 @@
 {{ contains "oxbow" .Release.Name | ternary .Release.Name (printf "%s-oxbow" .Release.Name) }}
 {{- end }}
 
+{{- define "oxbow.account" -}}
+{{ .Values.serviceAccount.name | default (.Values.serviceAccount.create | ternary (include "oxbow.name" .) "") }}
+{{- end }}
+
 {{- define "oxbow.selector" -}}
 app.kubernetes.io/name: oxbow
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

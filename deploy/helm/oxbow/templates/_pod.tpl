@@ -5,9 +5,13 @@
 {{- $files := deepCopy .Values.secretFiles -}}
 {{- with .Values.postgres.ca }}{{ $_ := set $files "database-ca" . }}{{ end -}}
 metadata:
-  labels: {{- include "oxbow.labels" . | nindent 4 }}
+  {{- /* The chart's own labels win, because its selectors need them. */}}
+  labels: {{- merge (include "oxbow.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 4 }}
   annotations: {{ toJson .Values.podAnnotations }}
 spec:
+  {{- with include "oxbow.account" . }}
+  serviceAccountName: {{ quote . }}
+  {{- end }}
   automountServiceAccountToken: false
   # The variables for a service named oxbow would begin with OXBOW_, like those of the flags.
   enableServiceLinks: false
@@ -77,8 +81,14 @@ spec:
         {{- end }}
         {{- if $isEmbedded }}
         - { name: data, mountPath: /data }
+        {{- else }}
+        - { name: tmp, mountPath: /tmp }
         {{- end }}
   volumes:
+    {{- if not $isEmbedded }}
+    # For the note about an update that has ended the process. It outlives the container.
+    - { name: tmp, emptyDir: { sizeLimit: 16Mi } }
+    {{- end }}
     - name: secrets
       {{- if $files }}
       projected:
@@ -89,6 +99,10 @@ spec:
           - secret:
               name: {{ quote $secret.name }}
               items: [{ key: {{ quote $secret.key }}, path: {{ quote $path }} }]
+          - secret:
+              name: {{ quote $secret.name }}
+              optional: true
+              items: [{ key: {{ printf "%s.alt" $secret.key | quote }}, path: {{ printf "%s.alt" $path | quote }} }]
           {{- end }}
       {{- else }}
       emptyDir: {}

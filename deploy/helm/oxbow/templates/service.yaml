@@ -5,6 +5,7 @@ metadata:
   labels:
     {{- include "oxbow.labels" . | nindent 4 }}
     app.kubernetes.io/component: clients
+  annotations: {{ toJson .Values.service.annotations }}
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "oxbow.selector" . | nindent 4 }}
