@@ -13,6 +13,7 @@ import { measureEngines } from './engines.js';
 import { measureFanOut } from './fan-out.js';
 import { measureFiles } from './files.js';
 import { measureGrowth } from './growth.js';
+import { measureNeighbours } from './neighbours.js';
 import { measureGroup, measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
 import { documented } from './server-docs.js';
@@ -47,6 +48,7 @@ const benches: Readonly<Record<string, Bench>> = {
   backends: inTurn(partsOfBackends),
   ...partsOfBackends,
   files: documented('files', measureFiles),
+  neighbours: documented('neighbours', measureNeighbours),
   access: measureAccess,
   processes: documented('processes', measureProcesses),
   transactions: documented('transactions', measureTransactions),
@@ -79,7 +81,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files and group take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, neighbours and group take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 client and peers also take:
   --runs 3

@@ -36,6 +36,9 @@ const ofReport = (title: string, kind: string): [string, ...Cell[]] =>
 const ofGroup = (title: string, figure: string): [string, ...Cell[]] =>
   [title, figure, 'y_webrtc.one_update_ms', [figure, 'y_webrtc.one_update_ms']];
 
+const meanwhile = (title: string, work: string): [string, ...Cell[]] =>
+  [title, `${work}.p99_ms`, `${work}.p99_to_idle`, `${work}.max_ms`];
+
 export const TABLES = {
   cluster: [[
     ['three nodes', 'Oxbow', 'etcd', 'ratio'],
@@ -90,6 +93,15 @@ export const TABLES = {
     ['', 'Oxbow'],
     ['speed of those uploads, MiB/s', 'uploads.mib_per_s'],
     ['growth of memory for a file of 1 GiB, MB', 'oxbow.growth_mb'],
+  ]],
+  neighbours: [[
+    ['the other customer', 'p99, ms', 'ratio to idle', 'longest wait, ms'],
+    meanwhile('is idle', 'idle'),
+    meanwhile('imports 200,000 rows', 'import'),
+    meanwhile('exports them', 'export'),
+    meanwhile('writes and searches long texts', 'search'),
+    meanwhile('runs reports over 150,000 of those rows', 'report'),
+    meanwhile('uploads files', 'upload'),
   ]],
   processes: [[
     ['', 'one process', 'two processes', 'ratio'],
