@@ -12,6 +12,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { socketLimits } from '../../clients/limits.js';
 import { afterTurnEnd } from '../process/turn-end.js';
 import { clientAddress } from './client-address.js';
+import { Inbox } from './inbox.js';
 import { mayConnect, type Origins } from './origins.js';
 import type { Accept, ServerLinkEvents } from './server-link.js';
 import { textFrame } from './text-frame.js';
@@ -100,6 +101,7 @@ export function clientLinks(options: ClientLinksOptions): ClientLinks {
   /** Links of clients that have not shown a valid token yet, the oldest first. */
   const strangers = new Set<SocketLink>();
   const wrote = boundBuffered(links, options.bufferedBytesInAllMax);
+  const inbox = new Inbox();
   return {
     upgrade(request, socket, head) {
       const [silent] = strangers;
@@ -123,7 +125,7 @@ export function clientLinks(options: ClientLinksOptions): ClientLinks {
           links.delete(link);
         };
         const link = new SocketLink({
-          webSocket, stream: socket, address, options, letIn, forget, wrote,
+          webSocket, stream: socket, address, options, letIn, forget, wrote, inbox,
         });
         links.add(link);
         strangers.add(link);
@@ -172,6 +174,7 @@ interface SocketLinkParts {
   readonly letIn: () => void;
   readonly forget: () => void;
   readonly wrote: (bytes: number) => void;
+  readonly inbox: Inbox;
 }
 
 class SocketLink {
@@ -183,6 +186,8 @@ class SocketLink {
   readonly #letIn: () => void;
   readonly #forget: () => void;
   readonly #wrote: (bytes: number) => void;
+  readonly #inbox: Inbox;
+  #isLetIn = false;
   #events: ServerLinkEvents | undefined;
   /** Why the link ends, if this class knows it. Otherwise the socket's error tells. */
   #reason: string | undefined;
@@ -205,7 +210,8 @@ class SocketLink {
     }
   };
 
-  constructor({ webSocket, stream, address, options, letIn, forget, wrote }: SocketLinkParts) {
+  constructor(parts: SocketLinkParts) {
+    const { webSocket, stream, address, options, letIn, forget, wrote, inbox } = parts;
     this.address = address;
     this.#socket = webSocket;
     this.#stream = stream;
@@ -213,6 +219,7 @@ class SocketLink {
     this.#letIn = letIn;
     this.#forget = forget;
     this.#wrote = wrote;
+    this.#inbox = inbox;
   }
 
   /**
@@ -230,13 +237,22 @@ class SocketLink {
     this.#events = accept(this);
     socket.on('message', (data: Buffer, isBinary: boolean) => {
       if (this.#reason !== undefined) return;
-      // `ws` has checked that the text is valid UTF-8 (otherwise it closes with code 1007).
-      if (!isBinary) this.#events?.received(data.toString());
-      else this.#end('bad-frame', CLOSE_UNSUPPORTED);
+      const handOn = (): void => {
+        if (this.#reason !== undefined) return;
+        // `ws` has checked that the text is valid UTF-8 (otherwise it closes with code 1007).
+        if (!isBinary) this.#events?.received(data.toString());
+        else this.#end('bad-frame', CLOSE_UNSUPPORTED);
+      };
+      if (this.#isLetIn) this.#inbox.add(data.length, handOn);
+      else handOn();
     });
     // `close` follows every error. Without this handler an error would end the process.
-    socket.on('error', (error) => (this.#reason ??= codeOf(error)));
+    socket.on('error', (error) => {
+      this.#inbox.flush();
+      this.#reason ??= codeOf(error);
+    });
     socket.on('close', () => {
+      this.#inbox.flush();
       this.#forget();
       const events = this.#events;
       this.#events = undefined;
@@ -245,6 +261,7 @@ class SocketLink {
   }
 
   letIn(): void {
+    this.#isLetIn = true;
     this.#stream.off('data', this.#countGreeting);
     this.#letIn();
   }

@@ -1,6 +1,7 @@
 /**
  * The end of a turn of the event loop, when everything that has arrived together is handled. First
- * all groups end their turns. Then each socket is written once, and the log is synced once.
+ * the frames of clients are handed on, and all groups end their turns. Then each socket is written
+ * once, and the log is synced once.
  *
  * With a `setImmediate` for each task, Node would run the `nextTick` callbacks between them. Each
  * group would then pay for its own system calls.
@@ -8,10 +9,17 @@
 
 type Task = () => void;
 
+let first: Task[] = [];
 let soon: Task[] = [];
 let last: Task[] = [];
 let isScheduled = false;
 let isEnding = false;
+
+/** Runs `task` before all tasks of `atTurnEnd`, also before those that it adds. */
+export function beforeTurnEnd(task: Task): void {
+  first.push(task);
+  schedule();
+}
 
 /** A task that this task adds runs in the next turn, so that sockets are read in between. */
 export function atTurnEnd(task: Task): void {
@@ -32,6 +40,8 @@ function schedule(): void {
 }
 
 function endTurn(): void {
+  for (const task of first) run(task);
+  first = [];
   const tasks = soon;
   soon = [];
   isScheduled = false;
