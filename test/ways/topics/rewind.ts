@@ -1,5 +1,6 @@
 /** `oxbow space rewind`. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { work } from '@oxbow/sdk/backend';
 import { expect, it } from 'vitest';
 import { endsOf, PATIENT, put, titlesIn, type Site } from '../site.js';
 
@@ -39,5 +40,23 @@ export function rewind(site: Site): void {
     const before = /rewind to (\S+)\.\n/.exec(out)?.[1] ?? '';
     await site.must('space', 'rewind', two, late, '--at', before, '--yes', ...door);
     expect(await all()).toEqual([['good', 'offline'], [], ['bad'], ['bad']]);
+  });
+
+  it('brings no finished job back', async () => {
+    const name = site.own('desk');
+    const space = await (await site.device('backend')).open(name);
+    expect(await endsOf([space.mutate.order({ id: 'a', title: 'first', queue: name })])).toEqual(['applied']);
+    await sleep(APART_MS);
+    const waiting = new Date().toISOString();
+    await sleep(APART_MS);
+    const left = () => space.read((tx) => tx.oxbowJob.scan().count());
+    expect(await left()).toBe(1);
+    const stop = new AbortController();
+    const working = work(space, { deliver: () => undefined }, { signal: stop.signal });
+    await expect.poll(left, PATIENT).toBe(0);
+    stop.abort();
+    await working;
+    await site.must('space', 'rewind', name, '--at', waiting, '--yes', ...site.door());
+    expect(await left()).toBe(0);
   });
 }

@@ -28,6 +28,8 @@ export interface Rewound {
 export type RewindAnswer = Rewound | { readonly code: string; readonly message: string };
 
 export const REWIND_MS = 120_000;
+/** These tables stay, or finished jobs would run again, and former holders get their locks back. */
+const COORDINATION = /^oxbow[A-Z]/;
 
 export const rewindSteps = ({ atUs, isTrial }: RewindOrder): TaskSteps<RewindAnswer> =>
   function* (actor, tools) {
@@ -37,7 +39,8 @@ export const rewindSteps = ({ atUs, isTrial }: RewindOrder): TaskSteps<RewindAns
       const past = migrated(yield* pastRows(actor, atUs, tools), actor, tools);
       yield* tools.untilWritable(actor);
       // No update comes between these commits, because they are made in one turn.
-      const effects = difference(actor.rows, past, [...tools.config.app.shapes.keys()]);
+      const tables = [...tools.config.app.shapes.keys()].filter((name) => !COORDINATION.test(name));
+      const effects = difference(actor.rows, past, tables);
       if (!isTrial) {
         for (const piece of pieces(effects, tools.config.limits.liftCharsMax)) {
           tools.add(actor, [actor.commitRewind(piece, tools.now())]);

@@ -65,8 +65,8 @@ test('a wrong place for files is refused before anything is written', async () =
   await ends(0, 'backup', '--to', path('a.backup'), ...door);
   expect(await ends(1, 'restore', '--from', path('a.backup'), '--data', path('new'), '--files', path('typo')))
     .toContain('Cannot use the folder');
-  expect(await ends(1, 'backup', '--to', path('b.backup'), '--files', path('bytes'), '--engine', 'postgres://127.0.0.1:1/x'))
-    .toContain('--files-store');
+  expect(await ends(1, 'backup', '--to', path('b.backup'), '--files', path('bytes'), '--engine', 'postgres://127.0.0.1:1/x', '--files-store', 'bucket'))
+    .toContain('s3://');
   expect(readdirSync(path('')).sort()).toEqual(['a.backup', 'bytes', 'data', 'token']);
   expect(await ends(1, 'files', 'adopt', '--yes', ...door)).toContain('command-needless');
 });

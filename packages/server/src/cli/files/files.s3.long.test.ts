@@ -135,11 +135,11 @@ test('while the store is away, a server starts and commits, and files get files-
   expect(events).not.toContain('file-lost');
 });
 
-test('a node on PostgreSQL says so if it has no store', async () => {
-  const { door, member, events } = await newSite().serve({ engine: await database.createDatabase() });
+test('a node on PostgreSQL with S3 says so if it has no secret for tickets', async () => {
+  const { door, member, events } = await newSite().serve({ engine: await database.createDatabase(), files: { s3: s3.newPlace() } });
   await expect(member('team')).rejects.toThrow('files-off');
   expect(events).toContain('files-off');
-  expect(await ends(1, 'cluster', 'doctor', ...door)).toContain('--files s3://');
+  expect(await ends(1, 'cluster', 'doctor', ...door)).toContain('--files-key-file');
 });
 
 test('files move from a folder to PostgreSQL with S3 and back, and a deleted space leaves no chunk in the bucket', async () => {
@@ -149,7 +149,6 @@ test('files move from a folder to PostgreSQL with S3 and back, and a deleted spa
   const first = await serve({ data: path('data') });
   const photo = await (await first.member('team')).add('photo');
   await ends(0, 'backup', '--to', path('1.backup'), '--files', path('1'), ...first.door);
-  expect(await ends(1, 'restore', '--from', path('1.backup'), '--files', path('1'), '--engine', engine)).toContain('--files-store');
   await ends(0, 'restore', '--from', path('1.backup'), '--files', path('1'), ...onDatabase);
 
   const { door, member, events } = await serve({ engine, files: { s3: place, key: KEY } });
