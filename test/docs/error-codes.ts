@@ -580,7 +580,7 @@ export const errors: readonly CodeGroup[] = [
       ],
       'history-off': [
         'A report needs the past, or `replica.read` or a command asked for it with `at`. The server keeps none, and a group without a server never does.',
-        'Start the server with [`--history 30d`](server.md#the-past), and all nodes of a cluster alike.',
+        'Start the server with [`--history 30d`](server.md#the-past), or `limits.historyMs` of `createServer`. Give all nodes of a cluster the same.',
       ],
       'history-missing': [
         'The server does not know the past of a space up to this moment. The message says from when on it does.',
