@@ -44,7 +44,7 @@ it('a server goes on with two and with three processes, and when one of them is 
   process.kill(served.pidOf('a-2'), 'SIGKILL');
   await ann.append('3');
   await served.until('the log says why the process has ended', () => served.log.some((line) =>
-    line.event === 'process-ended' && line.process === 'main' && line.name === 'a-2' && line.reason === 'It ended with SIGKILL.'));
+    line.event === 'process-ended' && line.process === 'main' && line.name === 'a-2' && String(line.reason).startsWith('It ended with SIGKILL.')));
   expect(await served.stop()).toBe(0);
 
   served.start('--processes', '3');

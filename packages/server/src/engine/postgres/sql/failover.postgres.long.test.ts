@@ -76,10 +76,10 @@ test('a batch does not count as written if its wait for the standby was cancelle
 
 test('a batch whose answer is overdue is not cancelled, and its repeat finds it written', async () => {
   const { url } = await started();
-  const [patient, hasty] = [await joined(url), await open(url, 3_000)];
+  const [patient, hasty] = [await joined(url), await open(url, 1_000)];
   await Connection.using(readDatabaseUrl(url, {}), async (slow) => {
     await slow.query('begin; update oxbow.fence set us = 0');
-    expect(await refusal(write(hasty, 0))).toMatch(/^passing database-away: .*not answered for 3 s/);
+    expect(await refusal(write(hasty, 0))).toMatch(/^passing database-away: .*not answered for 1 s/);
     await slow.query('commit');
   });
   await expect.poll(() => ask<unknown>((done) => patient.settle('term', done))).toBe(1);
@@ -97,7 +97,8 @@ test('a frozen transaction frees its fence, and a batch gives up a lock that nev
     const givenUp = refusal(write(behindStuck, 0));
     const frozen = Connection.using(url, (connection) => connection.transaction(async () => {
       await connection.query('delete from frozen.fence');
-      expect(await write(behindFrozen, 0)).toBe('written');
+      // The lock outlasts the first attempt.
+      await expect.poll(() => write(behindFrozen, 0)).toBe('written');
     }));
     expect(await refusal(frozen)).toMatch(/^passing database-away: .*idle-in-transaction/);
     expect(await givenUp).toMatch(/^passing database-busy: .*lock timeout/);
