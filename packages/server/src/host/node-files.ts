@@ -23,7 +23,7 @@ export interface FileDrivers {
   readonly store: ChunkStore;
   /** The secret for tickets, the same on all nodes. Undefined: clients get no files. */
   readonly key: string | undefined;
-  /** Returns the values that have replaced `key`, if any. */
+  /** The keys in use since a rotation. Undefined: `key` still holds. */
   readonly replacedKeys?: () => readonly string[] | undefined;
   /** 16 random hex digits. */
   readonly random: () => string;

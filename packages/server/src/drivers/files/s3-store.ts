@@ -1,9 +1,10 @@
 /** Keeps chunks in an S3 bucket that all nodes share: `PREFIX/SPACE/PLACE/N`. */
-import type { OxbowError, Piece, SpaceId } from '@oxbow/sdk/protocol';
+import type { Piece, SpaceId } from '@oxbow/sdk/protocol';
 import { folderKey, isPlace, pieceOfName, spaceKey, spaceOfKey } from '../../files/chunk-store.js';
 import type { ChunkStore, Done, Folder, Found } from '../../files/chunk-store.js';
 import type { S3Bucket } from './s3-bucket.js';
 import type { S3Owner } from './s3-owner.js';
+import { tell } from './tell.js';
 
 export class S3Store implements ChunkStore {
   readonly isShared = true;
@@ -66,10 +67,3 @@ export class S3Store implements ChunkStore {
 }
 
 const keyOf = (folder: Folder, piece: Piece): string => `${folderKey(folder)}/${piece}`;
-
-/** Outside the promise, a bug in `done` is an uncaught error as everywhere else. */
-function tell<T>(call: Promise<T | undefined>, done: Found<T>): void {
-  call.then(
-    (value) => queueMicrotask(() => done(value)),
-    (error: OxbowError) => queueMicrotask(() => done(undefined, error)));
-}

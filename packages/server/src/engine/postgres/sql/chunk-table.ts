@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import type { QueryResultRow } from 'pg';
 import { invariant, isSpaceId, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+import { tell } from '../../../drivers/files/tell.js';
 import { sizeText } from '../../../drivers/process/disk-room.js';
 import { pieceOfName } from '../../../files/chunk-store.js';
 import type { ChunkStore, Done, Folder, Found } from '../../../files/chunk-store.js';
@@ -89,27 +90,27 @@ export class ChunkTable implements ChunkStore {
         [space, place, String(piece), Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)]));
       this.#used.bytes += bytes.length + ROW_BYTES;
     };
-    tell(put(), (_, error) => done(error));
+    answer(put(), (_, error) => done(error));
   }
 
   get({ space, place }: Folder, piece: Piece, done: Found<Uint8Array>): void {
     const found = this.#select<{ bytes: Buffer }>(
       `select bytes from ${this.#table} where space = $1 and place = $2 and piece = $3`,
       [space, place, String(piece)]);
-    tell(found.then(([row]) => row?.bytes), done);
+    answer(found.then(([row]) => row?.bytes), done);
   }
 
   pieces({ space, place }: Folder, done: Found<readonly Piece[]>): void {
     const names = this.#names('piece', 'space = $1 and place = $2', [space, place]);
-    tell(names.then((all) => all.flatMap((name) => pieceOfName(name) ?? [])), done);
+    answer(names.then((all) => all.flatMap((name) => pieceOfName(name) ?? [])), done);
   }
 
   places(space: SpaceId, done: Found<readonly string[]>): void {
-    tell(this.#names('place', 'space = $1', [space]), done);
+    answer(this.#names('place', 'space = $1', [space]), done);
   }
 
   spaces(done: Found<readonly SpaceId[]>): void {
-    tell(this.#names('space', 'true', []).then((names) => names.filter(isSpaceId)), done);
+    answer(this.#names('space', 'true', []).then((names) => names.filter(isSpaceId)), done);
   }
 
   delete({ space, place }: Folder, piece: Piece, done: Done): void {
@@ -122,7 +123,7 @@ export class ChunkTable implements ChunkStore {
 
   #delete(condition: string, values: readonly string[], done: Done): void {
     const deleted = this.#select(`delete from ${this.#table} where ${condition}`, values);
-    tell(deleted, (_, error) => {
+    answer(deleted, (_, error) => {
       this.#used.atMs = -Infinity;
       done(error);
     });
@@ -144,12 +145,11 @@ export class ChunkTable implements ChunkStore {
   }
 }
 
-/** Outside the promise, a bug in `done` is an uncaught error as everywhere else. */
-function tell<T>(call: Promise<T | undefined>, done: Found<T>): void {
-  call.then((value) => queueMicrotask(() => done(value)), (cause: unknown) => {
+function answer<T>(call: Promise<T | undefined>, done: Found<T>): void {
+  tell(call.catch((cause: unknown) => {
     const { code, message } = failureOf(cause).error;
     const isFull = code === 'files-disk-full' || code === 'database-full';
     const error = new OxbowError(isFull ? 'files-disk-full' : 'files-unavailable', message);
-    queueMicrotask(() => done(undefined, error));
-  });
+    throw error;
+  }), done);
 }
