@@ -59,4 +59,20 @@ export function rewind(site: Site): void {
     await site.must('space', 'rewind', name, '--at', waiting, '--yes', ...site.door());
     expect(await left()).toBe(0);
   });
+
+  it.each([
+    ['delete', 'space-unknown'], ['forget-history', 'history-missing'],
+  ])('brings nothing back that `space %s` has erased', async (erasure, code) => {
+    const name = site.own('erased');
+    const ann = await site.device('ann');
+    await put(ann, name, 'a', 'secret');
+    await sleep(APART_MS);
+    const before = new Date().toISOString();
+    await sleep(APART_MS);
+    await put(ann, name, 'a', 'harmless');
+    await site.must('space', erasure, name, '--yes', ...site.door());
+    expect(await site.oxbow('space', 'rewind', name, '--at', before, '--yes', ...site.door()))
+      .toMatchObject({ code: 1, out: expect.stringContaining(code) as string });
+    expect(await titlesIn(await site.device('bob'), name)).not.toContain('secret');
+  });
 }
