@@ -66,38 +66,53 @@ test.each(data)('$what of build $build is divided into partitions while a client
   await replica.close();
   await servers.close();
   started = [];
-  const states = await Promise.all(names.map((name) => statesOf(join(folder, name))));
-  for (const { homes, digests } of states) {
-    expect(homes.filter((group) => group > 0).length).toBe(SPACES.length);
-    expect(digests).toEqual(states[0]?.digests);
+  for (let restarts = 0; ; restarts++) {
+    const states = await Promise.all(names.map((name) => statesOf(join(folder, name))));
+    const distinct = (pick: (copy: Copy) => string): number =>
+      new Set(states.flatMap(({ copies }) => copies.map((copy, at) => `${at} ${pick(copy)}`))).size;
+    expect(distinct(({ slot, digest }) => `${slot} ${digest}`), 'copies differ at the same slot').toBe(distinct(({ slot }) => `${slot}`));
+    if (distinct(({ digest }) => digest) === states[0]?.copies.length) {
+      for (const { homes } of states) expect(homes.filter((group) => group > 0).length).toBe(SPACES.length);
+      return;
+    }
+    // A commit needs only two nodes, so the third may have been stopped before it got the last one.
+    expect(restarts, 'a node does not catch up').toBeLessThan(5);
+    const again = await startCluster(folder, true, names);
+    started = [again];
+    const partitionsOfAll = () => Promise.all(again.urls.map(async (url) => (await statusOf({ ...again, urls: [url] })).partitions));
+    await expect.poll(partitionsOfAll, WAIT).toMatchObject(names.map(() => ({ here: 256, leaderless: 0, lagSlots: 0 })));
+    await again.close();
+    started = [];
   }
 }, 300_000);
 
-/** The groups that have the spaces, and the digests of all states of a stopped node. */
-async function statesOf(node: string): Promise<{ readonly homes: number[]; readonly digests: string[] }> {
+interface Copy { readonly slot: number; readonly digest: string }
+
+/** The groups that have the spaces, and the states of all groups of a stopped node. */
+async function statesOf(node: string): Promise<{ readonly homes: number[]; readonly copies: Copy[] }> {
   const zero = openLmdbStore({ path: join(node, 'state') });
   const partitions = new StateFile({ kind: 'partitions', path: partitionsIn(node) });
   const groups = await partitions.stored();
   const stores = [zero, ...groups.map((group) => partitions.store(group))];
-  const digests: string[] = [];
+  const copies: Copy[] = [];
   const homes: number[] = [];
   for (const [at, store] of stores.entries()) {
-    digests.push(await digestOf(store));
+    copies.push(await copyIn(store));
     for (const name of SPACES) if (await hasSpace(store, name)) homes.push([0, ...groups][at] ?? 0);
   }
   expect(await hasSpace(zero, MAP_SPACE)).toBe(true);
   for (const store of stores) await new Promise<void>((done) => store.close(done));
   await new Promise<void>((done) => partitions.close(done));
-  return { homes, digests };
+  return { homes, copies };
 }
 
-const digestOf = (store: StateStore): Promise<string> => new Promise((resolve, reject) => {
+const copyIn = (store: StateStore): Promise<Copy> => new Promise((resolve, reject) => {
   store.exportState((picture?: StateExport, error?: Error) => {
     if (picture === undefined) return reject(error ?? new Error('no picture'));
     picture.sharedDigest((hex, why) => {
       picture.close();
       if (hex === undefined) reject(why ?? new Error('no digest'));
-      else resolve(hex);
+      else resolve({ slot: picture.head.slot, digest: hex });
     });
   });
 });
