@@ -66,7 +66,7 @@ export class MadeEntry implements CommitEntry {
   }
 
   #encoded(): string {
-    const bare = bareText({ ...this, madeAt: this.body.at });
+    const bare = bareText(this, this.body.at);
     this.#bareChars = bare.length - 1;
     const text = flat(withBody(this.body, bare));
     if (text.length <= limits.entryCharsMax) return text;

@@ -170,7 +170,7 @@ const entryText = (entry: CommitEntry): string =>
 
 /** Makes the text without remembering it, like `updateText`. */
 export const entryTextAlone = (entry: CommitEntry & { readonly [OWN_TEXT]?: string }): string =>
-  entry[OWN_TEXT] ?? withBody(entry.body, bareText({ madeAt: entry.body?.at, ...entry }));
+  entry[OWN_TEXT] ?? withBody(entry.body, bareText(entry, entry.madeAt ?? entry.body?.at));
 
 export const withBody = (body: UpdateBody | undefined, bare: string): string =>
   body === undefined ? bare : `${bare.slice(0, -1)},"body":${bodyText(body)}}`;
@@ -187,8 +187,8 @@ type BareFields = Omit<CommitEntry, 'body' | 'madeAt'> & { readonly madeAt?: num
  * The timestamp is written into the outcome. Older servers keep that part of the text as it is. A
  * field of its own would be dropped by them, and the nodes of a cluster would have different data.
  */
-export function bareText(fields: BareFields): string {
-  const { csn, at, id, lamport, user, outcome, effects, madeAt, parts, of } = fields;
+export function bareText(fields: BareFields, madeAt = fields.madeAt): string {
+  const { csn, at, id, lamport, user, outcome, effects, parts, of } = fields;
   const us = fields.timestampUs;
   if (isPlainOutcome(outcome) && effects.every(({ row }) => isPlain(row))) {
     return JSON.stringify({

@@ -12,8 +12,10 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { promisify } from 'node:util';
 import { ensureSubfolder, fileModeIn, syncBusyFolder, syncFolder } from '@oxbow/sdk/disk';
+import { useNativeCrc32 } from '../../log/wal/crc32.js';
 import type { OxbowError } from '@oxbow/sdk/protocol';
 import type { SegmentDirectory, SegmentFile } from '../../log/wal/append-file.js';
 import { dataError } from './data-error.js';
@@ -38,6 +40,7 @@ export interface SegmentDirectoryOptions {
 
 /** Opens the folder. Errors: `data-unavailable`. */
 export function openSegmentDirectory(options: SegmentDirectoryOptions): SegmentDirectory {
+  useNativeCrc32(crc32);
   const { path } = options;
   try {
     ensureSubfolder(path);

@@ -26,11 +26,22 @@ function buildTables(): Int32Array {
   return built;
 }
 
+type NativeCrc32 = (bytes: Uint8Array, before: number) => number;
+let native: NativeCrc32 | undefined;
+/** For fewer bytes, the call of a native function costs more than it saves. */
+const NATIVE_BYTES_MIN = 512;
+
+/** Node's zlib gives the same results in a quarter of the time. A page has no such function. */
+export function useNativeCrc32(given: NativeCrc32): void {
+  native = given;
+}
+
 /**
  * The checksum of `bytes[from, to)` as an unsigned 32-bit number. `before` continues an earlier
  * checksum.
  */
 export function crc32(bytes: Uint8Array, from = 0, to = bytes.length, before = 0): number {
+  if (native && to - from >= NATIVE_BYTES_MIN) return native(bytes.subarray(from, to), before);
   const t = tables;
   let crc = ~before;
   let at = from;

@@ -2,7 +2,7 @@ import { crc32 as zlibCrc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
-import { crc32 } from './crc32.js';
+import { crc32, useNativeCrc32 } from './crc32.js';
 import {
   CHAIN_START, MARK_BYTES, bytesOf, draftLink, draftMark, recordBytes, sealLink,
 } from './record.js';
@@ -19,6 +19,14 @@ describe('crc32', () => {
         expect(crc32(bytes, middle, bytes.length, first)).toBe(zlibCrc32(bytes));
       }),
     );
+  });
+
+  it('is the same with the native function, which takes the long runs', () => {
+    const bytes = Uint8Array.from({ length: 2_000 }, (_, at) => at * 7);
+    let inPieces = 0;
+    for (let at = 100; at < 1_900; at += 100) inPieces = crc32(bytes, at, at + 100, inPieces);
+    useNativeCrc32(zlibCrc32);
+    expect(crc32(bytes, 200, 1_900, crc32(bytes, 100, 200))).toBe(inPieces);
   });
 });
 
