@@ -37,14 +37,19 @@ const haveRightDates = ({ database, servers: { hasClocks, driftPpm, wallJumpEver
 /**
  * As the real guard, this may run the code twice, and may stop it when it has already read rows.
  */
-const stopping = (world: World, { stopsCode = 0, turmoilMs }: Swarm, random: Random): AsApp =>
-  (call, _limitMs, run) => {
+function stopping(world: World, { stopsCode = 0, turmoilMs }: Swarm, random: Random): AsApp {
+  let stopped: unknown;
+  return (call, _limitMs, run) => {
     if (random.chance(0.5)) run();
     // The backends of the simulation expect all their work to be done.
     const mayStop = call.what === 'mutation' && call.name !== TRANSACT;
-    const isStopped = mayStop && world.now < turmoilMs && random.chance(stopsCode);
-    return isStopped ? { kind: 'stopped', why: 'time' } : { kind: 'done', result: run() };
+    // A stopped call runs once more, without the checks of development.
+    const chance = call === stopped ? 0.7 : stopsCode;
+    if (!mayStop || world.now >= turmoilMs || !random.chance(chance)) return { kind: 'done', result: run() };
+    stopped = call;
+    return { kind: 'stopped', why: 'time' };
   };
+}
 
 /** `logged` gets each event of the node's log, after it was traced. */
 export function nodePartsOf(

@@ -187,7 +187,7 @@ export class Group {
       elapsedMs: () => node.turn.elapsedMs, stopped: (...given) => this.#stopped(...given),
     });
     const rule = app.access && new AccessRule({
-      app, dev, code,
+      app, code,
       // Which partitions share a node changes, so only the names count.
       areAlwaysInOneGroup: (space, other) => config.hasSpace === undefined ||
         (hashedPart(space) === hashedPart(other) && !isMap(other, config)),
@@ -196,7 +196,7 @@ export class Group {
     this.accessRule = rule;
     this.spaces = new SpaceDirectory(node, {
       access: rule && { rule, executed: (space, entry) => this.watches?.executed(space, entry) },
-      app, dev, limits, guard, code,
+      app, limits, guard, code,
       timestamp: () => config.timestamp?.(0), date: config.date, uptime: config.uptime,
       neighbours: {
         actorOf: (space, evenHeld) => {
@@ -321,7 +321,8 @@ export class Group {
     const { outputs, tally, config, budgets: { time } } = this.#node;
     tally.add('app_code_stops');
     const message = `The app's code ${wasStopped(stopped)}`;
-    outputs.log('error', 'app-code-stopped', { ...call, why: stopped.why, message });
+    const id = call.id && `${call.id.replica}/${call.id.seq}`;
+    outputs.log('error', 'app-code-stopped', { ...call, id, why: stopped.why, message });
     if (call.user !== undefined && config.uptime) time.stopped(call.user, uptimeMs(config));
   }
 

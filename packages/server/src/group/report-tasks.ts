@@ -293,10 +293,10 @@ export class Task implements PastReader {
   /** `rowsOf` runs within the time limit, too, because migrations are code of the app. */
   #map(rowsOf: () => Reader, csn: number | undefined): void {
     const { code, node: { config, tally } } = this.#tasks.parts;
-    const { app, dev, history, limits: { reportMapMs } } = config;
+    const { app, history, limits: { reportMapMs } } = config;
     const { space, task: { report, args } } = this.#call;
     if (this.#watch?.isInDoubt() === true) return this.fail('store-busy');
-    const run = (): TaskResult['pairs'] =>
+    const run = (dev: boolean): TaskResult['pairs'] =>
       mapSpace(app, rowsOf(), { report, space, dev, args: decodeTaskArgs(args) });
     const call = { what: 'report', space, user: this.user, name: report } as const;
     const ran = this.#failing(() => code.attempt(call, run, reportMapMs));

@@ -337,8 +337,7 @@ export class SpaceDirectory {
   /** The map of a partitioned cluster is a space, too, but with an app of its own. */
   #configOf(space: SpaceId): ActorConfig {
     if (space !== MAP_SPACE || this.#node.config.hasSpace === undefined) return this.#actorConfig;
-    const { dev, limits } = this.#actorConfig;
-    return { app: mapApp, dev, limits, code: new AppCode() };
+    return { app: mapApp, limits: this.#actorConfig.limits, code: new AppCode() };
   }
 
   #hydrated(space: SpaceId, stored: StoredSpace | undefined): SpaceActor | undefined {

@@ -108,3 +108,15 @@ test('in production, a mutation that throws is logged once and counted by its co
   expect(metrics).toContain('oxbow_rejections_total{code="mutation-failed"} 3\n');
   expect(metrics).toContain('oxbow_app_version 1\n');
 });
+
+test('in development, a mutation is not rejected for the time that the checks of development take', async () => {
+  const { serve, events } = site();
+  const RealDate = Date;
+  // The checks replace `Date`. Here they take for ever.
+  const after = (): void => { if (Date !== RealDate) spin(); };
+  const mutations = { spin: mutation({ args: unchecked<null>(), apply: () => undefined, server: { after } }) };
+  const { replica } = await serve(appOf(1, { mutations }), true);
+  isEndless = true;
+  expect(await (await replica.open('open/a')).mutate.spin(null).until('committed')).toEqual({ kind: 'applied' });
+  expect(events('app-code-stopped')).toEqual([]);
+});

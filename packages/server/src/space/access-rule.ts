@@ -26,7 +26,6 @@ export interface Answer {
 
 export interface AccessRuleConfig {
   readonly app: AppDefinition;
-  readonly dev: boolean;
   readonly code: AppCode;
   readonly areAlwaysInOneGroup: (space: SpaceId, ruleSpace: SpaceId) => boolean;
   readonly log: (failure: RuleFailure) => void;
@@ -71,8 +70,8 @@ export class AccessRule {
 
   /** `rows`: those of the rule space. */
   answer(rows: Reader, user: string, space: SpaceId): Answer {
-    const { app, code, dev } = this.#config;
-    const ran = code.run({ what: 'access', space, user }, () =>
+    const { app, code } = this.#config;
+    const ran = code.run({ what: 'access', space, user }, (dev) =>
       observe(app, rows, (tx): unknown => app.access?.right(tx, user, space), dev));
     if (ran.kind === 'stopped') {
       return { right: { space, reason: `access.right ${wasStopped(ran)}` }, reads: NO_READS };

@@ -18,7 +18,7 @@ const ANN: Author = { replica: replicaOf('r1'), user: 'ann', mayWrite: true };
 const BOB: Author = { replica: replicaOf('r2'), user: 'bob', mayWrite: true };
 
 const actorOf = (stored?: StoredSpace): SpaceActor =>
-  new SpaceActor(SPACE, { app: testApp, dev: true, code: new AppCode(), limits: LIMITS }, stored);
+  new SpaceActor(SPACE, { app: testApp, code: new AppCode(), limits: LIMITS }, stored);
 
 const updateOf = (replica: ReplicaId, seq: number, more: Partial<Update> = {}): Update => ({
   id: { replica, seq }, lamport: seq, context: { csn: 0, vector: {} },

@@ -169,7 +169,6 @@ export interface ActorBounds extends KeptLogBounds, SizeBounds {
 
 export interface ActorConfig {
   readonly app: AppDefinition;
-  readonly dev: boolean;
   readonly guard?: Guard | undefined;
   readonly limits: ActorBounds;
   readonly code: AppCode;
@@ -1032,7 +1031,7 @@ export class SpaceActor {
     given: Update, author: Author, now: number, elsewhere?: Elsewhere,
   ): Decision {
     const { user, rightTo, hasAll, refusal: decided } = author;
-    const { app, dev, neighbours, code } = this.#config;
+    const { app, neighbours, code } = this.#config;
     const guard = elsewhere?.isUnwatched === true ? undefined : this.#config.guard;
     const { formerly } = given;
     // New rows get keys that are calculated from the first id of the update. Ignore that id if it
@@ -1052,9 +1051,10 @@ export class SpaceActor {
       space, serverNow: this.atOf(this.#config.date?.() ?? now),
       isBackend: hasAll?.(space) === true, uptime: this.#config.uptime?.(),
     }, author.payload);
-    const run = (): Execution => execute(isTransact ? transactApp(app) : app, this.#rows, {
+    const definition = isTransact ? transactApp(app) : app;
+    const run = (dev: boolean): Execution => execute(definition, this.#rows, {
       update, user, side, dev, refusal, guard, space, serverContext: context,
-      parsed: isTransact ? undefined : guard?.parse(update),
+      parsed: isTransact || !dev ? undefined : guard?.parse(update),
       others: neighbours && new OtherSpaces({
         home: space,
         rowsOf: (other) => this.#rowsOf(other, elsewhere),
@@ -1063,7 +1063,7 @@ export class SpaceActor {
           : other !== space && (rightTo?.(other) ?? 'none') === 'none'),
       }),
     });
-    const call = { what: 'mutation', space, user, name, id: `${id.replica}/${id.seq}` } as const;
+    const call = { what: 'mutation', space, user, name, id } as const;
     // A transaction holds spaces of other groups, so it does not wait for an index.
     const attempt = elsewhere === undefined ? code.attempt(call, run) : code.run(call, run);
     if (attempt.kind === 'indexing') return { ...FORBIDDEN, isIndexing: true };

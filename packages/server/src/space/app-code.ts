@@ -4,7 +4,7 @@
  * collects results, so a stop leaves nothing half done (docs/internals/app-code.md).
  */
 import type { Guard } from '@oxbow/sdk/model';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 
 /** Names a run for the log, and for the next process if this one has to end. */
 export interface AppCall {
@@ -13,9 +13,11 @@ export interface AppCall {
   readonly user?: string | null;
   /** Of the mutation, the report or the table. */
   readonly name?: string;
-  /** Of the update. */
-  readonly id?: string;
+  readonly id?: UpdateId;
 }
+
+/** `isChecked`: the run is to make the checks of development. */
+type Run<T> = (isChecked: boolean) => T;
 
 /** `ended`: the same call could not be stopped, and has ended the last process. */
 export interface Stopped {
@@ -42,6 +44,7 @@ export const INDEX_UNITS = 4_000;
 export interface AppCodeParts {
   /** Default: nothing is ever stopped. */
   readonly asApp?: AsApp | undefined;
+  /** Set in development. */
   readonly guard?: Guard | undefined;
   readonly limitMs: number;
   readonly indexUnits?: number | undefined;
@@ -56,11 +59,13 @@ const INDEXING = { kind: 'indexing' } as const;
 const UNFINISHED = new Error('An index is still being built. This run does not count.');
 /** Clients ask for a right or a space again and again. Such a call is not repeated for so long. */
 const REMEMBERED_MS = 60_000;
+const CHECKED_SHARE = 0.25;
 
 export class AppCode {
   readonly #parts: AppCodeParts;
   readonly #remembered = new Map<string, { readonly stopped: Stopped; readonly untilMs: number }>();
   #isRunning = false;
+  #isChecked = false;
   #unitsLeft = 0;
   #unfinished: Unfinished | undefined;
 
@@ -74,7 +79,7 @@ export class AppCode {
   }
 
   /** Builds at once every index that the code needs. Errors: those of `run`. */
-  run<T>(call: AppCall, run: () => T): Ran<T> {
+  run<T>(call: AppCall, run: Run<T>): Ran<T> {
     for (;;) {
       const ran = this.#attempt(call, this.#parts.limitMs, run, Infinity);
       if (ran.kind !== 'indexing') return ran;
@@ -85,15 +90,15 @@ export class AppCode {
    * For a caller that can wait. `indexing`: a part of an index was built instead, and the caller
    * must try again in a later turn. Errors: those of `run`.
    */
-  attempt<T>(call: AppCall, run: () => T, limitMs = this.#parts.limitMs): Ran<T> | typeof INDEXING {
+  attempt<T>(call: AppCall, run: Run<T>, limitMs = this.#parts.limitMs): Ran<T> | typeof INDEXING {
     return this.#attempt(call, limitMs, run, this.#parts.indexUnits ?? INDEX_UNITS);
   }
 
   #attempt<T>(
-    call: AppCall, limitMs: number, run: () => T, units: number,
+    call: AppCall, limitMs: number, run: Run<T>, units: number,
   ): Ran<T> | typeof INDEXING {
     // A mutation may ask for a right. The limit is for both together.
-    if (this.#isRunning) return plainly(call, limitMs, run);
+    if (this.#isRunning) return { kind: 'done', result: run(this.#isChecked) };
     const known = this.#remembered.size === 0 ? undefined : this.#rememberedOf(call);
     if (known !== undefined) return known;
     const { asApp = plainly, guard, indexUnits = INDEX_UNITS } = this.#parts;
@@ -101,7 +106,8 @@ export class AppCode {
     this.#unitsLeft = indexUnits;
     let ran: Ran<T> | undefined;
     try {
-      ran = asApp(call, limitMs, guard === undefined ? run : () => (guard.reset(), run()));
+      ran = guard === undefined
+        ? asApp(call, limitMs, () => run(false)) : this.#inDevelopment(call, limitMs, run, guard);
     } catch (error) {
       if (!this.isVoid) throw error;
     } finally {
@@ -114,6 +120,20 @@ export class AppCode {
     if (ran === undefined || unfinished !== undefined) return INDEXING;
     if (ran.kind === 'stopped') this.#stopped(call, ran);
     return ran;
+  }
+
+  /**
+   * The checks of development can make a run ten times as slow, and must not get it stopped. So
+   * most of the time is kept for a run without them.
+   */
+  #inDevelopment<T>(call: AppCall, limitMs: number, run: Run<T>, guard: Guard): Ran<T> {
+    const { asApp = plainly } = this.#parts;
+    const within = (share: number, isChecked: boolean): Ran<T> => {
+      this.#isChecked = isChecked;
+      return asApp(call, Math.ceil(limitMs * share), () => (guard.reset(), run(isChecked)));
+    };
+    const ran = within(CHECKED_SHARE, true);
+    return ran.kind === 'stopped' && ran.why === 'time' ? within(1 - CHECKED_SHARE, false) : ran;
   }
 
   #stopped(call: AppCall, stopped: Stopped): void {

@@ -89,7 +89,7 @@ class Store {
 }
 
 const wake = (store: Store, version: number, limits = LIMITS): SpaceActor =>
-  new SpaceActor(SPACE, { app: appOf(version), dev: true, code: new AppCode(), limits }, store.stored);
+  new SpaceActor(SPACE, { app: appOf(version), code: new AppCode(), limits }, store.stored);
 
 function write(actor: SpaceActor, seq: number, args: Value, name = 'put'): CommitEntry {
   const update: Update = {
@@ -217,7 +217,7 @@ describe('a new space', () => {
 });
 
 it('the first commit of a space records the version of the app once, even if another group has waited for it', () => {
-  const actor = new SpaceActor(SPACE, { app: appOf(2), dev: true, code: new AppCode(), limits: LIMITS }, undefined);
+  const actor = new SpaceActor(SPACE, { app: appOf(2), code: new AppCode(), limits: LIMITS }, undefined);
   const written = actor.partEffects([{ table: 'note', key: 'a', row: { id: 'a', text: '' } }], {}, 1);
   expect(written).toHaveLength(2);
   // reason: any text can be an id in a test.

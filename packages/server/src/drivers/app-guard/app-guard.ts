@@ -54,8 +54,8 @@ export async function openAppGuard(place: GuardPlace, logger: Logger): Promise<A
 }
 
 /** As the watchdog's thread notes it. */
-const textOf = ({ what, space, id = '', name = '', user }: AppCall): string =>
-  `${what}\n${space}\n${id}\n${name}\n${user ?? ''}`;
+const textOf = ({ what, space, id, name = '', user }: AppCall): string =>
+  `${what}\n${space}\n${id ? `${id.replica}/${id.seq}` : ''}\n${name}\n${user ?? ''}`;
 
 function fileOf({ data, name }: GuardPlace): string {
   if (data !== undefined) return join(data, 'stopped-calls.txt');

@@ -22,8 +22,10 @@ export const CELL = {
 
 export interface ThreadData {
   readonly cells: Int32Array;
-  /** Lines: the file for the note, and `what`, `space`, `id`, `name` and `user` of the call. */
+  /** Lines: the file for the note, and the call's `what`, `space`, replica, `name` and `user`. */
   readonly text: Uint16Array;
+  /** The number of the call's update. */
+  readonly seq: Float64Array;
   readonly growthBytesMax: number;
   readonly takesSignal: boolean;
 }
@@ -40,7 +42,7 @@ export const WATCHDOG_THREAD = `
 const { parentPort, workerData } = require('node:worker_threads');
 const { appendFileSync, writeSync } = require('node:fs');
 const { runInThisContext } = require('node:vm');
-const { cells, text, growthBytesMax, takesSignal } = workerData;
+const { cells, text, seq, growthBytesMax, takesSignal } = workerData;
 const CELL = ${JSON.stringify(CELL)};
 const usedMs = () => { const { user, system } = process.cpuUsage(); return (user + system) / 1000; };
 // A full disk or a closed pipe must not keep the thread from stopping the call.
@@ -59,6 +61,7 @@ globalThis.watch = () => {
     else spentMs += Math.min(nowMs - lastMs, nowUsedMs - lastUsedMs);
     [lastMs, lastUsedMs] = [nowMs, nowUsedMs];
     const [file, ...fields] = String.fromCharCode(...text.subarray(0, cells[CELL.chars])).split('\\n');
+    if (fields[2]) fields[2] += '/' + seq[0];
     if (spentMs > dueMs) {
       const [what, space, id, name, ...user] = fields;
       const line = { level: 'error', time: new Date(), event: 'app-code-ends-process', what, space, id, name, user: user.join('\\n') };

@@ -6,7 +6,7 @@
  * It needs the signal for itself. So on Windows, and in a program that listens for SIGINT, each
  * call gets a timer instead (docs/internals/app-code.md).
  */
-import { Script } from 'node:vm';
+import { runInThisContext, Script } from 'node:vm';
 import { isMainThread, Worker } from 'node:worker_threads';
 import type { AppCall, Ran, Stopped } from '../../space/app-code.js';
 import { processBytes } from '../process/process-memory.js';
@@ -27,6 +27,7 @@ export type Watched<T> = Ran<T> & { readonly isNoted?: boolean };
 class Watchdog {
   readonly #cells = new Int32Array(new SharedArrayBuffer(4 * Object.keys(CELL).length));
   readonly #text = new Uint16Array(new SharedArrayBuffer(2 * TEXT_CHARS));
+  readonly #seq = new Float64Array(new SharedArrayBuffer(8));
   readonly #listeners: (() => void)[] = [];
   #started: Promise<void> | undefined;
   #hasSignal = false;
@@ -53,7 +54,7 @@ class Watchdog {
       const takesSignal = canSignal() && isFree();
       if (takesSignal) process.off('SIGINT', this.#tell);
       const workerData: ThreadData = {
-        cells: this.#cells, text: this.#text, takesSignal,
+        cells: this.#cells, text: this.#text, seq: this.#seq, takesSignal,
         growthBytesMax: Math.min(GROWTH_BYTES_MAX, processBytes() / 4),
       };
       this.#hasSignal = takesSignal;
@@ -64,7 +65,8 @@ class Watchdog {
         // The new listener takes the signal from the thread.
         if (takesSignal) queueMicrotask(() => this.#listen());
       });
-      Object.defineProperty(globalThis, JOB, { value: () => this.#job?.() });
+      // V8 finds a global variable sooner than a property of the global object.
+      runInThisContext(`let ${JOB}; (job) => { ${JOB} = job; }`)(() => this.#job?.());
       const worker = new Worker(WATCHDOG_THREAD, {
         eval: true, execArgv: [], workerData, resourceLimits: { maxYoungGenerationSizeMb: 1 },
       });
@@ -103,7 +105,8 @@ class Watchdog {
     if (file !== this.#file) this.#writeLine(0, this.#file = file);
     let at = this.#writeLine(file.length + 1, call.what);
     at = this.#writeLine(at, call.space);
-    at = this.#writeLine(at, call.id ?? '');
+    at = this.#writeLine(at, call.id?.replica ?? '');
+    this.#seq[0] = call.id?.seq ?? 0;
     at = this.#writeLine(at, call.name ?? '');
     cells[CELL.chars] = this.#writeLine(at, call.user ?? '') - 1;
     const bySignal = this.#hasSignal ? this.#bySignal(limitMs, run) : undefined;
@@ -160,7 +163,8 @@ class Watchdog {
 
   #begin(): void {
     this.#count = (this.#count + 2) % 2 ** 30;
-    Atomics.store(this.#cells, CELL.call, this.#count + 1);
+    // No fence is needed: the thread acts only on a count that it has seen twice.
+    this.#cells[CELL.call] = this.#count + 1;
   }
 
   #hasEndedInTime(): boolean {
