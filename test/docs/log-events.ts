@@ -10,6 +10,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'database-awaited': 'With `--engine`: the node cannot use its database yet, and waits. `message` has cause and cure.',
   'database-opened': 'With `--engine`: the node has found its database, and listens for other nodes at `peerAddress`.',
   'insecure': 'The server accepts tokens in a way that is not safe in production. `warning` says how.',
+  'flag-ignored': 'A flag has no effect with the other flags. `message` says which, and why.',
   'signal': 'The server has got SIGTERM or SIGINT, and ends.',
   'server-gives-up': 'The server cannot go on, and ends. `message` has cause and cure.',
   'process-fails': 'The process ends because of an `error` that nothing has handled.',

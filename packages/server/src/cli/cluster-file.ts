@@ -12,38 +12,38 @@
  *     }
  *
  * Instead of `secretFile` it may have `"tls": { "ca": "…", "cert": "…", "key": "…" }`. It may also
- * have `quorumReads` and `strictTime`. Paths are relative to the file's folder.
+ * have the flags that are marked `isInFile`. Paths are relative to the file's folder.
  */
 import { dirname, resolve } from 'node:path';
 import { mustBeLabels } from '../cluster/node-labels.js';
 import { checkNodeList, type ListedNode, type NodeList } from '../cluster/node-list.js';
 import { readJson, type Setting } from '../drivers/settings/setting.js';
+import { CLUSTER, type ClusterFlag, type ClusterFlags } from './flags/serve-flags.js';
 
-export interface ClusterFile {
+export interface ClusterFile extends ClusterFlags {
   readonly nodes?: NodeList;
-  readonly node?: string;
   readonly secretFile?: string;
   readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string };
-  readonly quorumReads?: boolean;
-  readonly strictTime?: boolean;
-  readonly preferZone?: string;
 }
+
+const FLAGS = Object.entries<ClusterFlag>(CLUSTER).filter(([, { isInFile }]) => isInFile);
 
 /** Errors: `config-invalid`. */
 export function readClusterFile(path: string): ClusterFile {
-  const { nodes, node, secretFile, tls, quorumReads, strictTime, preferZone } =
-    readJson(path, 'configuration')
-      .fields('nodes', 'node', 'secretFile', 'tls', 'quorumReads', 'strictTime', 'preferZone');
+  const file = readJson(path, 'configuration');
+  file.fields('nodes', ...FLAGS.map(([key]) => key), 'secretFile', 'tls');
+  const [nodes, secretFile, tls] = [file.field('nodes'), file.field('secretFile'), file.field('tls')];
+  const flags = FLAGS.flatMap(([key, { takes }]) => {
+    const given = file.field(key).given;
+    return given ? [[key, takes === undefined ? given.flag() : given.text()] as const] : [];
+  });
   const beside = (name: Setting): string => resolve(dirname(path), name.text());
   const pems = tls.given?.fields('ca', 'cert', 'key');
   return {
     ...(nodes.given && { nodes: nodesOf(nodes) }),
-    ...(node.given && { node: node.text() }),
+    ...Object.fromEntries(flags),
     ...(secretFile.given && { secretFile: beside(secretFile) }),
     ...(pems && { tls: { ca: beside(pems.ca), cert: beside(pems.cert), key: beside(pems.key) } }),
-    ...(quorumReads.given && { quorumReads: quorumReads.flag() }),
-    ...(strictTime.given && { strictTime: strictTime.flag() }),
-    ...(preferZone.given && { preferZone: preferZone.text() }),
   };
 }
 

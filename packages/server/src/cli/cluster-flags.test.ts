@@ -5,7 +5,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { resolveAdminToken } from '../admin/admin-http.js';
 import { resolveCluster } from '../engine/embedded/cluster-options.js';
 import type { MemberId } from '../paxos/data/ballot.js';
-import { clusterOf, togetherOf, type ClusterFlags } from './cluster-flags.js';
+import { clusterOf, togetherOf } from './cluster-flags.js';
+import type { ClusterFlags } from './flags/serve-flags.js';
 
 const SECRET = 'x'.repeat(40);
 let folder = '';

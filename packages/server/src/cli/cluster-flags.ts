@@ -8,25 +8,8 @@ import { parseNodeList, type NodeList } from '../cluster/node-list.js';
 import { readClusterSecret } from '../drivers/settings/settings-file.js';
 import type { ClusterNodeOptions, ClusterOptions } from '../engine/embedded/cluster-options.js';
 import { readClusterFile, type ClusterFile } from './cluster-file.js';
-
-export interface ClusterFlags {
-  readonly cluster?: string;
-  readonly node?: string;
-  readonly peer?: string;
-  readonly clusterSecretFile?: string;
-  readonly clusterTlsCa?: string;
-  readonly clusterTlsCert?: string;
-  readonly clusterTlsKey?: string;
-  readonly clientUrl?: string;
-  readonly peerHost?: string;
-  readonly quorumReads?: boolean;
-  readonly strictTime?: boolean;
-  readonly config?: string;
-  readonly partitions?: boolean;
-  readonly together?: readonly string[];
-  readonly label?: readonly string[];
-  readonly preferZone?: string;
-}
+import { givenIn } from './flags/flag-table.js';
+import { CLUSTER, type ClusterFlag, type ClusterFlags } from './flags/serve-flags.js';
 
 /** Undefined: the node belongs to no cluster. Errors: `config-invalid`. */
 export function clusterOf(flags: ClusterFlags): ClusterOptions | undefined {
@@ -39,17 +22,11 @@ export function clusterOf(flags: ClusterFlags): ClusterOptions | undefined {
   }
   if (list === undefined) throw invalid(`--node ${node ?? ''} needs --cluster a=host:port,…, --peer host:port or --config`);
   if (node === undefined) throw invalid('say which of the nodes this one is: --node');
-  const quorumReads = flags.quorumReads ?? file.quorumReads;
-  const strictTime = flags.strictTime ?? file.strictTime;
-  const preferZone = flags.preferZone ?? file.preferZone;
+  const passed = givenIn<ClusterFlag>(CLUSTER, { ...file, ...flags }).filter(({ row }) => row.isPassed);
   return {
+    ...Object.fromEntries(passed.map(({ key, value }) => [key, value])),
     node, nodes: namedNodes(list), ...trustOf(flags, file),
-    ...(flags.clientUrl === undefined ? {} : { clientUrl: flags.clientUrl }),
-    ...(flags.peerHost === undefined ? {} : { peerHost: flags.peerHost }),
-    ...(quorumReads === undefined ? {} : { quorumReads }),
-    ...(strictTime === undefined ? {} : { strictTime }),
     ...(flags.label === undefined ? {} : { labels: parseLabels(flags.label) }),
-    ...(preferZone === undefined ? {} : { preferZone }),
     ...(flags.partitions === true ? { partitions: { together: flags.together ?? [] } } : {}),
   };
 }
@@ -121,18 +98,8 @@ function refuseStray(flags: ClusterFlags): void {
   if (stray !== undefined) throw invalid(`${stray} needs --cluster and --node`);
 }
 
-/** The given flags that concern a cluster. */
-export function clusterFlagsIn(flags: ClusterFlags): readonly string[] {
-  return Object.entries({
-    '--cluster': flags.cluster, '--node': flags.node, '--peer': flags.peer, '--config': flags.config,
-    '--cluster-secret-file': flags.clusterSecretFile, '--cluster-tls-ca': flags.clusterTlsCa,
-    '--cluster-tls-cert': flags.clusterTlsCert, '--cluster-tls-key': flags.clusterTlsKey,
-    '--client-url': flags.clientUrl, '--peer-host': flags.peerHost,
-    '--quorum-reads': flags.quorumReads, '--strict-time': flags.strictTime,
-    '--partitions': flags.partitions, '--together': flags.together,
-    '--label': flags.label, '--prefer-zone': flags.preferZone,
-  }).flatMap(([name, value]) => (value === undefined ? [] : [name]));
-}
+const clusterFlagsIn = (flags: ClusterFlags): readonly string[] =>
+  givenIn<ClusterFlag>(CLUSTER, flags).map(({ name }) => name);
 
 function invalid(why: string): OxbowError {
   return new OxbowError('config-invalid', `Cannot start as part of a cluster: ${why}.`);

@@ -6,7 +6,8 @@ import { invariant } from '@oxbow/sdk/protocol';
 import { listenError } from '../admin/http.js';
 import { urlOf } from '../host/client-port.js';
 import { complain, say } from './program/terminal.js';
-import { authOf, portOf, type AuthFlags, type ServeFlags } from './serve.js';
+import type { ServeFlags } from './flags/serve-flags.js';
+import { authOf, portOf, type AuthFlags } from './serve.js';
 import { DevServer } from './dev/dev-server.js';
 
 export interface DevFlags extends AuthFlags, Pick<ServeFlags, 'port' | 'host' | 'origin' | 'peers'> {

@@ -3,7 +3,7 @@ import { isNodeName } from '../cluster/node-name.js';
 import { app } from '../drivers/testing/test-app.js';
 import { newNodeName, parsePeer, resolveEngine } from '../engine/postgres/operating/options.js';
 import { createServer } from '../host/create-server.js';
-import { engineOf, type EngineFlags } from './engine-flags.js';
+import { engineOf, ignoredOnDatabase, type EngineFlags } from './engine-flags.js';
 
 const engine = 'postgres://ann@127.0.0.1:1/rooms';
 
@@ -51,3 +51,10 @@ test.each(['', '---', 'Büro_PC.example.org', 'rooms-oxbow-server-7d9f8b6c5d-x2x
     expect([isNodeName(name), isNodeName(`${name}-128`)]).toEqual([true, true]);
     expect(newNodeName(machine)).not.toBe(name);
   });
+
+test('a node on a database starts with --prefer-zone, and says that the flag has no effect', () => {
+  const flags = { engine: 'postgres://host/db', preferZone: 'north' };
+  expect(engineOf(flags)).not.toHaveProperty('preferZone');
+  expect(ignoredOnDatabase(flags)).toEqual([expect.stringMatching(/^--prefer-zone has no effect/)]);
+  expect(ignoredOnDatabase({ preferZone: 'north' })).toEqual([]);
+});

@@ -1,26 +1,12 @@
 /** Reads the flags with which `oxbow serve` runs on a database. */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { EngineOptions } from '../engine/postgres/operating/options.js';
-import { databaseOf, needsEngine, type DatabaseFlags } from './asking/database-flags.js';
-import { clusterFlagsIn, trustOf, type ClusterFlags } from './cluster-flags.js';
+import { databaseOf, needsEngine } from './asking/database-flags.js';
+import { trustOf } from './cluster-flags.js';
+import { givenIn } from './flags/flag-table.js';
+import { SERVE, type ServeFlag, type ServeFlags } from './flags/serve-flags.js';
 
-export interface EngineFlags extends DatabaseFlags, ClusterFlags {
-  readonly engineSynchronous?: boolean;
-  readonly data?: string;
-  readonly resetTime?: boolean;
-}
-
-/** The flags of the embedded engine, and why a node on a database has no use for them. */
-const NEEDLESS: Readonly<Record<string, string>> = {
-  '--data': 'the database keeps all data. To move a folder into it, use `oxbow backup` and `oxbow restore`',
-  '--cluster': 'the nodes find each other in the database',
-  '--config': 'the nodes find each other in the database',
-  '--partitions': 'the nodes always share the spaces',
-  '--label': 'the database keeps the copies',
-  '--quorum-reads': 'every linearizable read asks the database',
-  '--strict-time': 'timestamps come from the clock of the database',
-  '--reset-time': 'timestamps come from the clock of the database',
-};
+export type EngineFlags = Partial<ServeFlags>;
 
 /** Undefined: the server uses the embedded engine. Errors: `config-invalid`. */
 export function engineOf(flags: EngineFlags): EngineOptions | undefined {
@@ -29,21 +15,21 @@ export function engineOf(flags: EngineFlags): EngineOptions | undefined {
     if (flags.engineSynchronous !== undefined) throw needsEngine('--engine-synchronous');
     return undefined;
   }
-  const given = [
-    ...clusterFlagsIn(flags),
-    ...(flags.data === undefined ? [] : ['--data']),
-    ...(flags.resetTime === undefined ? [] : ['--reset-time']),
-  ];
-  for (const flag of given) {
-    const why = NEEDLESS[flag];
-    if (why !== undefined) throw new OxbowError('config-invalid', `Leave out ${flag}. With --engine, ${why}.`);
+  const passed: Record<string, unknown> = {};
+  for (const { key, name, row: { onDatabase }, value } of givenIn<ServeFlag>(SERVE, flags)) {
+    if (onDatabase === 'passed') passed[key] = value;
+    else if (typeof onDatabase === 'object' && 'refused' in onDatabase) {
+      throw new OxbowError('config-invalid', `Leave out ${name}. With --engine, ${onDatabase.refused}.`);
+    }
   }
-  const { node, peer, peerHost, clientUrl, together = [], engineSynchronous = false } = flags;
-  return {
-    ...database, ...trustOf(flags, {}), together, synchronous: engineSynchronous,
-    ...(node === undefined ? {} : { node }),
-    ...(peer === undefined ? {} : { peer }),
-    ...(peerHost === undefined ? {} : { peerHost }),
-    ...(clientUrl === undefined ? {} : { clientUrl }),
-  };
+  const { together = [], engineSynchronous: synchronous = false } = flags;
+  return { ...passed, ...database, ...trustOf(flags, {}), together, synchronous };
+}
+
+/** Warnings about flags without effect. Released versions take them, so they are not refused. */
+export function ignoredOnDatabase(flags: EngineFlags): readonly string[] {
+  if (flags.engine === undefined) return [];
+  return givenIn<ServeFlag>(SERVE, flags).flatMap(({ name, row: { onDatabase } }) =>
+    (typeof onDatabase === 'object' && 'ignored' in onDatabase
+      ? [`${name} has no effect. With --engine, ${onDatabase.ignored}.`] : []));
 }

@@ -7,19 +7,11 @@ import { existsSync } from 'node:fs';
 import { readClusterSecret, readSecret } from '../drivers/settings/settings-file.js';
 import type { Secret, Secrets } from '../host/secrets.js';
 import { clusterSecretFileOf } from './cluster-flags.js';
-import type { EngineFlags } from './engine-flags.js';
-import { s3Of, type S3Flags } from './files/store-flags.js';
-
-export interface SecretFlags extends EngineFlags, S3Flags {
-  readonly jwtSecretFile?: string;
-  readonly filesKeyFile?: string;
-  readonly files?: string;
-  readonly adminTokenFile?: string;
-  readonly processes?: string;
-}
+import { s3Of } from './files/store-flags.js';
+import type { ServeFlags } from './flags/serve-flags.js';
 
 /** Errors: `config-invalid`. */
-export function secretsOf(flags: SecretFlags): Secrets {
+export function secretsOf(flags: ServeFlags): Secrets {
   const both = (path: string | undefined, read: (path: string) => string): Secret | undefined => {
     if (path === undefined) return undefined;
     const accepted = existsSync(`${path}.alt`) ? read(`${path}.alt`) : '';

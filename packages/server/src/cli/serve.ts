@@ -10,48 +10,23 @@ import { createVerifier, type AuthOptions, type TokenRules } from '../drivers/to
 import { NODES_MAX } from '../engine/postgres/operating/options.js';
 import { createServer } from '../host/create-server.js';
 import type { OxbowServer } from '../host/server-options.js';
-import type { NodeLimits } from '../clients/limits.js';
 import { clusterOf, togetherOf } from './cluster-flags.js';
-import { engineOf } from './engine-flags.js';
+import { engineOf, ignoredOnDatabase } from './engine-flags.js';
 import { folderOf, s3Of } from './files/store-flags.js';
+import { count, givenIn, type Values } from './flags/flag-table.js';
+import { SERVE, type ServeFlag, type ServeFlags, type TOKENS } from './flags/serve-flags.js';
 import { surviveApp } from './program/left-behind.js';
 import { loadApp } from './program/load-app.js';
-import { secretsOf, type SecretFlags } from './secret-files.js';
+import { secretsOf } from './secret-files.js';
 import type { CommonOptions } from './processes/messages.js';
 import { ProcessTeam } from './processes/team.js';
-
-export interface ServeFlags extends SecretFlags {
-  readonly app: string;
-  readonly port: string;
-  readonly host: string;
-  readonly jwtPublicKey?: string;
-  readonly jwks?: string;
-  readonly issuer?: string;
-  readonly audience?: string;
-  readonly devAuth?: boolean;
-  readonly origin?: readonly string[];
-  readonly behindProxy?: boolean;
-  readonly auditLog?: string;
-  readonly peers?: string;
-  readonly keep?: string;
-  readonly spaceQuota?: string;
-  readonly userQuota?: string;
-  readonly userQuotaMb?: string;
-  readonly history?: string;
-  readonly filesQuota?: string;
-  readonly filesPerSpace?: string;
-  readonly filesGrace?: string;
-  readonly filesInDatabase?: string;
-  readonly userFilesMb?: string;
-  readonly migrateAtOnce?: boolean;
-  readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent';
-}
 
 export async function serve(flags: ServeFlags): Promise<void> {
   const isAtTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
   const logger = createLogger({ level: flags.logLevel });
   const server = flags.processes === undefined
     ? await oneProcess(flags, logger) : teamOf(flags, flags.processes, logger);
+  for (const message of ignoredOnDatabase(flags)) logger.log('warn', 'flag-ignored', { message });
   server.replaceSecrets(secretsOf(flags));
   const stopped = new Promise<void>((stop) => {
     for (const signal of isAtTerminal ? END_SIGNALS_AT_TERMINAL : END_SIGNALS) {
@@ -108,13 +83,13 @@ async function oneProcess(flags: ServeFlags, logger: Logger): Promise<OxbowServe
 const PROCESSES_MAX = 8;
 
 function teamOf(flags: ServeFlags, processes: string, logger: Logger): ProcessTeam {
-  const count = countOf('--processes', processes);
+  const size = count('--processes', processes);
   const countMax = flags.engine === undefined ? PROCESSES_MAX : NODES_MAX;
-  if (count > countMax) {
-    throw new OxbowError('config-invalid', `Cannot use --processes ${count}: give a number from 1 to ${countMax}.`);
+  if (size > countMax) {
+    throw new OxbowError('config-invalid', `Cannot use --processes ${size}: give a number from 1 to ${countMax}.`);
   }
   return new ProcessTeam({
-    count,
+    count: size,
     app: flags.app,
     logLevel: flags.logLevel,
     options: optionsOf(flags),
@@ -127,25 +102,24 @@ function teamOf(flags: ServeFlags, processes: string, logger: Logger): ProcessTe
 function optionsOf(flags: ServeFlags): CommonOptions {
   const auth = authOf(flags);
   if (flags.devAuth === true) shout(createVerifier(auth).warnings);
+  const given = givenIn<ServeFlag>(SERVE, flags);
   return {
+    ...Object.fromEntries(given.flatMap(({ row: { option }, value }) =>
+      (option === undefined ? [] : [[option, value]]))),
     ...placeOf(flags),
     port: portOf(flags.port),
     host: flags.host,
     auth,
-    ...(flags.origin === undefined ? {} : { origins: flags.origin }),
     ...(flags.adminTokenFile === undefined
       ? {} : { adminToken: readSecret(flags.adminTokenFile, 'admin token') }),
-    ...(flags.auditLog === undefined ? {} : { auditLog: flags.auditLog }),
     ...(flags.peers === undefined ? {} : { peers: { file: flags.peers } }),
     ...(flags.keep === undefined ? {} : { keep: keepOf(flags.keep) }),
-    behindProxy: flags.behindProxy === true,
-    resetTime: flags.resetTime === true,
-    migrateAtOnce: flags.migrateAtOnce === true,
     files: {
       key: flags.filesKeyFile && readSecret(flags.filesKeyFile, 'key for files'),
       s3: s3Of(flags.files, flags), folder: folderOf(flags.files),
     },
-    limits: { ...quotasOf(flags), ...historyOf(flags), ...fileLimitsOf(flags) },
+    limits: Object.fromEntries(given.flatMap(({ name, row: { limit }, value }) =>
+      (limit === undefined ? [] : [[limit[0], limit[1](name, String(value))]]))),
   };
 }
 
@@ -178,8 +152,7 @@ async function exit(code: number): Promise<never> {
   process.exit(code);
 }
 
-export type AuthFlags =
-  Pick<ServeFlags, 'devAuth' | 'jwtSecretFile' | 'jwtPublicKey' | 'jwks' | 'issuer' | 'audience'>;
+export type AuthFlags = Values<typeof TOKENS>;
 
 export function authOf(flags: AuthFlags): AuthOptions {
   const rules: TokenRules = {
@@ -202,58 +175,6 @@ export function authOf(flags: AuthFlags): AuthOptions {
     'Cannot tell how users prove who they are: give exactly one of --jwt-secret-file, ' +
       '--jwt-public-key, --jwks, --dev-auth.',
   );
-}
-
-/**
- * Turns the quota flags into limits of the server. The flags use megabytes, the limits bytes and
- * characters.
- */
-function quotasOf({ spaceQuota, userQuota, userQuotaMb }: ServeFlags): Partial<NodeLimits> {
-  return {
-    ...(spaceQuota === undefined
-      ? {} : { spaceFullBytes: countOf('--space-quota', spaceQuota) * MEGABYTE }),
-    ...(userQuota === undefined
-      ? {} : { userUpdatesPerHourMax: countOf('--user-quota', userQuota) }),
-    ...(userQuotaMb === undefined
-      ? {} : { userCharsPerHourMax: countOf('--user-quota-mb', userQuotaMb) * MEGABYTE }),
-  };
-}
-
-const MEGABYTE = 1_000_000;
-
-function historyOf({ history }: ServeFlags): Partial<NodeLimits> {
-  if (history === undefined) return {};
-  return { historyMs: history === 'off' ? 0 : durationOf('--history', history) };
-}
-
-function fileLimitsOf(flags: ServeFlags): Partial<NodeLimits> {
-  const { filesQuota, filesPerSpace, filesGrace, filesInDatabase, userFilesMb } = flags;
-  return {
-    ...(filesInDatabase === undefined
-      ? {} : { databaseFileBytesMax: countOf('--files-in-database', filesInDatabase) * MEGABYTE }),
-    ...(userFilesMb === undefined
-      ? {} : { userFileBytesMax: countOf('--user-files-mb', userFilesMb) * MEGABYTE }),
-    ...(filesQuota === undefined
-      ? {} : { spaceFileBytesMax: countOf('--files-quota', filesQuota) * MEGABYTE }),
-    ...(filesPerSpace === undefined
-      ? {} : { spaceFilesMax: countOf('--files-per-space', filesPerSpace) }),
-    ...(filesGrace === undefined ? {} : { fileGraceMs: durationOf('--files-grace', filesGrace) }),
-  };
-}
-
-function durationOf(flag: string, text: string): number {
-  const [, count = '', unit = ''] = /^([1-9]\d{0,4})([hd])$/.exec(text) ?? [];
-  if (unit !== '') return Number(count) * (unit === 'd' ? 24 : 1) * HOUR_MS;
-  throw new OxbowError(
-    'config-invalid', `Cannot use ${flag} '${text}': give a number of hours or days, such as 12h or 30d.`,
-  );
-}
-
-const HOUR_MS = 3_600_000;
-
-function countOf(flag: string, text: string): number {
-  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw new OxbowError('config-invalid', `Cannot use ${flag} '${text}': give a whole number of at least 1.`);
 }
 
 export function portOf(text: string): number {

@@ -3,17 +3,13 @@ import type { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { readSecret } from '../../drivers/settings/settings-file.js';
 import type { DatabasePlace } from '../../engine/postgres/sql/url.js';
+import { withFlags, type Values } from '../flags/flag-table.js';
+import { DATABASE, engineHelp } from '../flags/serve-flags.js';
 
-export interface DatabaseFlags {
-  readonly engine?: string;
-  readonly enginePasswordFile?: string;
-  readonly engineSchema?: string;
-}
+export type DatabaseFlags = Values<typeof DATABASE>;
 
-export const withDatabaseOptions = (command: Command, purpose: string): Command => command
-  .option('--engine <url>', `${purpose}: postgres://user@host/database`)
-  .option('--engine-password-file <file>', 'its password, which `ps` would show in the URL (default: PGPASSWORD)')
-  .option('--engine-schema <name>', 'the schema with the tables of Oxbow (default: oxbow)');
+export const withDatabaseOptions = (command: Command, purpose: string): Command =>
+  withFlags(command, { ...DATABASE, engine: { ...DATABASE.engine, help: engineHelp(purpose) } });
 
 /** Undefined: there is no `--engine`. Errors: `config-invalid`. */
 export function databaseOf(

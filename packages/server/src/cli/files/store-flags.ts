@@ -16,29 +16,18 @@ import { Lane } from '../../engine/postgres/sql/lane.js';
 import { readDatabaseUrl, type DatabaseUrl } from '../../engine/postgres/sql/url.js';
 import type { ChunkStore } from '../../files/chunk-store.js';
 import { databaseOf, type DatabaseFlags } from '../asking/database-flags.js';
+import { withFlags, type Values } from '../flags/flag-table.js';
+import { S3 } from '../flags/serve-flags.js';
 
-export interface S3Flags {
-  readonly s3Endpoint?: string;
-  readonly s3Region?: string;
-  readonly s3AccessKeyId?: string;
-  readonly s3AccessKeyIdFile?: string;
-  readonly s3SecretFile?: string;
-}
+type S3Flags = Values<typeof S3>;
 
 export interface StoreFlags extends S3Flags {
   readonly filesStore?: string;
 }
 
-export const withS3Options = (command: Command): Command => command
-  .option('--s3-endpoint <url>', 'the address of a store other than Amazon\'s')
-  .option('--s3-region <name>', 'its region (default: AWS_REGION; with --s3-endpoint, us-east-1)')
-  .option('--s3-access-key-id <id>', 'the id of an access key (default: as the AWS tools find one)')
-  .option('--s3-access-key-id-file <file>', 'the same in a file, so that the key can be replaced without a restart')
-  .option('--s3-secret-file <file>', 'the secret of that key');
-
 /** In these commands `--files` is a folder. They find the store in the variables of a node. */
-export const withStoreOptions = (command: Command): Command => withS3Options(command.addOption(
-  new Option('--files-store <url>', 'with --data or --engine: what --files of serve names').env('OXBOW_FILES')));
+export const withStoreOptions = (command: Command): Command => withFlags(command.addOption(
+  new Option('--files-store <url>', 'with --data or --engine: what --files of serve names').env('OXBOW_FILES')), S3);
 
 /** The variable of `serve --files` must not give a folder. */
 export const folderOption = (variable: string, description: string): Option =>
