@@ -19,6 +19,7 @@ import { MemoryChunkStore } from '../../packages/server/src/files/testing/memory
 import { testApp } from '../../packages/server/src/group/testing/test-app.js';
 import { testCertifier } from '../../packages/server/src/group/testing/test-certifier.js';
 import { replicaOf } from '../../packages/server/src/group/testing/test-server.js';
+import type { Brought } from '../../packages/server/src/group/kept-updates.js';
 import { NodeKeep } from '../../packages/server/src/host/node-keep.js';
 import { NodeQuestions } from '../../packages/server/src/host/node-questions.js';
 import { keepLimits, type KeepLimits, type Quorum } from '../../packages/server/src/keep/surroundings.js';
@@ -95,15 +96,17 @@ export class KeepWorld extends World {
     const { quorum, limits, certifier } = this.#options;
     const [node, clock] = [this.node(name), this.#clock];
     const questions = new NodeQuestions({
-      name, clock, hostOf: () => undefined, reauthorizeHere: () => undefined, sweepHere: () => undefined,
+      name, clock,
       tell: (to, bytes) => {
         clock.soon(() => this.node(to).run?.questions.told(name, bytes));
         return this.node(to).run !== undefined;
       },
-      keepHere: (order, done) => (order.kind === 'bring'
-        ? (this.formerLeader?.server ?? server).machine
-          .bringKept(order, (brought) => done({ brought }), server.now)
-        : keep.answer(order, done)),
+      handlers: {
+        keep: ({ order }, done) => (order.kind === 'bring'
+          ? void (this.formerLeader?.server ?? server).machine
+            .request<Brought>(({ kept }, answer) => kept.begin(order, answer), (brought) => done({ brought }), server.now)
+          : keep.answer(order, done)),
+      },
     });
     const keep: NodeKeep = new NodeKeep({
       name, clock, questions, app: testApp, limits: nodeLimits, certifier: testCertifier(certifier),

@@ -5,6 +5,7 @@ import {
 import { decodeEntry, encodeEntry, fileIdOf, type FileId } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../clients/limits.js';
 import type { FileAnswer, FileOrder } from '../space/file-orders.js';
+import { NO_LEADER } from './file-tasks.js';
 import { TestGroups } from './testing/test-groups.js';
 import { spaceOf, TestServer } from './testing/test-server.js';
 
@@ -40,7 +41,8 @@ function newServer(limits: Partial<NodeLimits> = {}): TestServer {
 /** The list gets the answer. */
 function start(server: TestServer, order: FileOrder): FileAnswer[] {
   const answers: FileAnswer[] = [];
-  server.machine.orderFiles(TEAM, order, (answer) => answers.push(answer), server.now);
+  server.machine.request<FileAnswer>(
+    ({ files }, done) => files.begin(TEAM, order, done), (answer) => answers.push(answer ?? NO_LEADER), server.now);
   return answers;
 }
 

@@ -47,6 +47,7 @@ import {
   GroupTransactions, type LoanNews, type Together, type Wait,
 } from './group-transactions.js';
 import { HeadChanges } from './head-changes.js';
+import { KeptUpdates } from './kept-updates.js';
 import { MapWriter, type MapChange } from './map-writer.js';
 import { PastReads, type PastReadsParts } from './past-reads.js';
 import { Pipeline } from './pipeline.js';
@@ -56,6 +57,20 @@ import { PresenceTables } from './presence.js';
 import { Reservations } from './reservations.js';
 import { RightWatches } from './right-watches.js';
 import { SpaceDirectory, type Unserved } from './space-directory.js';
+
+/** What a part of a group may take part in. */
+interface GroupPart {
+  /** Called in each turn, before its commits are proposed. */
+  step?(): void;
+  /** Called in each turn, after the connections have sent the new commits. */
+  told?(): void;
+  /** See `Group.forget`. */
+  forget?(): void;
+  /** True if another turn should follow at once. */
+  readonly isDue?: boolean;
+  /** When the next turn must come at the latest, as a time of day. */
+  readonly dueMs?: number;
+}
 
 type Phase =
   /** The server is reading its log. */
@@ -116,6 +131,7 @@ export class Group {
   readonly code: AppCode;
   readonly barriers: Barriers;
   readonly files: FileTasks;
+  readonly kept: KeptUpdates;
   readonly past: PastReads;
   readonly presence: PresenceTables;
   readonly reports: ReportTasks;
@@ -129,6 +145,8 @@ export class Group {
   readonly #predecessors: Predecessors;
   /** Undefined: the node has only one group. */
   readonly #transactions: GroupTransactions | undefined;
+  /** In the order in which they are called. */
+  readonly #parts: readonly GroupPart[];
   #phase: Phase = { kind: 'starting' };
   readonly #mapWriter = new MapWriter({
     want: (writer) => this.spaces.want(MAP_SPACE, writer),
@@ -229,6 +247,12 @@ export class Group {
       },
       takenBack: (space) => this.heads.changedInStore(space),
     });
+    this.kept = new KeptUpdates(node, this);
+    this.#parts = [
+      this.files, this.kept, this.barriers, this.watches, this.#predecessors, this.past,
+      this.presence, this.reports, this.heads, this.#pipeline, this.spaces, this.#mapWriter,
+      this.#transactions,
+    ].filter((part) => part !== undefined);
   }
 
   // What happens to an update, in order.
@@ -361,6 +385,10 @@ export class Group {
     }
   }
 
+  beforePropose(): void {
+    for (const part of this.#parts) part.step?.();
+  }
+
   /** Passes everything that was executed in this turn to the log. */
   propose(): void {
     this.#transactions?.tick();
@@ -434,11 +462,7 @@ export class Group {
   told(): void {
     this.barriers.maybeAskLog();
     this.#answerReads();
-    this.#predecessors.tick();
-    this.past.tick();
-    this.presence.flush();
-    this.reports.tick();
-    this.heads.tick();
+    for (const part of this.#parts) part.told?.();
     for (const space of this.#changed) this.spaces.actor(space)?.releaseSnapshot();
     this.#changed = emptied(this.#changed);
   }
@@ -531,10 +555,14 @@ export class Group {
 
   /** When the next turn must come at the latest, as a time of day. */
   get dueMs(): number {
-    const timeMs = this.#askTimeAtMs > this.#node.turn.now ? this.#askTimeAtMs : Infinity;
-    return Math.min(
-      timeMs, this.#transactions?.dueMs ?? Infinity, this.#predecessors.dueMs,
-      this.presence.dueMs, this.#pipeline.dueMs, this.reports.dueMs);
+    let dueMs = this.#askTimeAtMs > this.#node.turn.now ? this.#askTimeAtMs : Infinity;
+    for (const part of this.#parts) dueMs = Math.min(dueMs, part.dueMs ?? Infinity);
+    return dueMs;
+  }
+
+  /** True if another turn should follow at once. */
+  get isDue(): boolean {
+    return this.#parts.some(({ isDue }) => isDue);
   }
 
   /** Called when the database has everything up to `slot` on disk. */
@@ -630,16 +658,8 @@ export class Group {
    * again.
    */
   forget(): void {
-    this.files.forget();
-    this.barriers.forget();
-    this.watches?.forget();
-    this.past.forget();
-    this.heads.forget();
-    this.#pipeline.forget();
-    this.#predecessors.forget();
-    this.spaces.forget();
+    for (const part of this.#parts) part.forget?.();
     this.#forgetErasures();
-    this.#mapWriter.forget();
     this.#lateReads = [];
     this.#toTell.clear();
     this.#transactions?.follow();

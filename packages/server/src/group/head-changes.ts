@@ -101,7 +101,7 @@ export class HeadChanges {
     this.#parts = parts;
   }
 
-  /** True while `tick` must be called from time to time. */
+  /** True while `told` must be called from time to time. */
   get isWatched(): boolean {
     return this.#journal !== undefined;
   }
@@ -199,7 +199,7 @@ export class HeadChanges {
   }
 
   /** Call this at the end of each turn, after the barriers were answered. */
-  tick(): void {
+  told(): void {
     const { node: { turn: { elapsedMs } }, pipeline } = this.#parts;
     if (this.#journal === undefined) return;
     if (elapsedMs - this.#journal.askedMs >= UNUSED_MS) return this.forget();

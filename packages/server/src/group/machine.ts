@@ -9,20 +9,15 @@
 import type { Hello, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
 import type { LogLeadership } from '../log/commit-log.js';
 import type { Erased } from '../space/erasure.js';
-import type { FileAnswer, FileOrder, FileRefusal } from '../space/file-orders.js';
 import type { PastFound, StoredSpace } from '../space/state-store.js';
 import type { TransactionWord } from '../transactions/log-words.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { NodeBudgets } from './budgets.js';
 import type { NodeConfig, NodeParts } from './config.js';
-import { NO_LEADER, type TaskSteps } from './file-tasks.js';
 import { emptied, Group } from './group.js';
 import type { LoanNews } from './group-transactions.js';
-import type { HeadsAsk, HeadsDone } from './head-changes.js';
-import { KeptUpdates, type BringOrder, type BroughtDone } from './kept-updates.js';
 import { Introductions } from './peers/introductions.js';
-import { checkRights, type Readable } from './right-check.js';
 import { ServedClient, type ClientOwner } from './served-client.js';
 import type { MapChange } from './map-writer.js';
 import type { Contact } from '../clients/connection.js';
@@ -55,6 +50,10 @@ export interface NodeGauges {
   readonly spacesStuck: number;
 }
 
+type GiveUp = () => void;
+/** Begins some work in the leading group, and calls `done` once, in this turn or a later one. */
+export type GroupRequest<Answer> = (group: Group, done: (answer?: Answer) => void) => GiveUp | void;
+
 const ASTRAY: Refused = {
   code: 'not-leader', message: 'This server could not complete what it had begun. Try again.', isPassing: true, retryMs: 0,
 };
@@ -62,7 +61,6 @@ const ASTRAY: Refused = {
 export class GroupMachine {
   readonly #node: NodeParts;
   readonly #group: Group;
-  readonly #kept: KeptUpdates;
   readonly #connections: ConnectionTable<ServedClient>;
   #isTicking = false;
   /** The next tick, in the time of `Turn.elapsedMs`. */
@@ -84,7 +82,6 @@ export class GroupMachine {
       revocations: new RevocationList(),
     };
     this.#group = new Group(this.#node);
-    this.#kept = new KeptUpdates(this.#node, this.#group);
     const owner: ClientOwner = {
       node: this.#node, group: this.#group,
       pumpSoon: (client) => this.#toPump.add(client),
@@ -265,8 +262,7 @@ export class GroupMachine {
     const { turn, tally, outputs } = this.#node;
     turn.pass(now);
     this.#takeWaiting();
-    this.#group.files.step();
-    this.#kept.step();
+    this.#group.beforePropose();
     this.#group.propose();
     this.#group.tell();
     this.#pump();
@@ -281,9 +277,7 @@ export class GroupMachine {
     this.#isTurnAsked = false;
     // Ask for another turn if this one had no time for everything.
     const isMore = !this.#group.isFull && this.#canAnyGoOn;
-    const { files, reports } = this.#group;
-    const isDue = reports.isDue || files.isDue || this.#kept.isDue;
-    if (isMore || this.#toPump.size > 0 || isDue) this.#begin(now);
+    if (isMore || this.#toPump.size > 0 || this.#group.isDue) this.#begin(now);
   }
 
   /**
@@ -301,52 +295,15 @@ export class GroupMachine {
     this.#connections.reauthorize(user, done);
   }
 
-  /** See `checkRights`. */
-  checkRights(user: string, spaces: readonly SpaceId[], done: Readable, now: number): () => void {
-    this.#begin(now);
-    const { watches } = this.#group;
-    if (watches === undefined || !this.isLeading) {
-      done(undefined);
-      return () => undefined;
-    }
-    const giveUp = checkRights(watches, user, spaces, done);
-    if (!this.#isTicking) this.#wake();
-    return giveUp;
-  }
-
-  orderFiles(
-    space: SpaceId, order: FileOrder, done: (answer: FileAnswer) => void, now: number,
-  ): void {
-    this.#begin(now);
-    if (!this.isLeading) return done(NO_LEADER);
-    this.#group.files.begin(space, order, done);
-    if (!this.#isTicking) this.#wake();
-  }
-
-  /** See `KeptUpdates`. */
-  bringKept(order: BringOrder, done: BroughtDone, now: number): void {
+  /** Runs a request that only the leader can answer. Otherwise `done` gets no answer. */
+  request<Answer>(
+    request: GroupRequest<Answer>, done: (answer?: Answer) => void, now: number,
+  ): GiveUp | void {
     this.#begin(now);
     if (!this.isLeading) return done();
-    this.#kept.begin(order, done);
+    const giveUp = request(this.#group, done);
     if (!this.#isTicking) this.#wake();
-  }
-
-  /** See `FileTasks.beginImport`. */
-  orderImport<Answer>(
-    { space, patienceMs }: { readonly space: SpaceId; readonly patienceMs?: number | undefined },
-    steps: TaskSteps<Answer>, done: (answer: Answer | FileRefusal) => void, now: number,
-  ): void {
-    this.#begin(now);
-    if (!this.isLeading) return done(NO_LEADER);
-    this.#group.files.beginImport(space, steps, done, patienceMs);
-    if (!this.#isTicking) this.#wake();
-  }
-
-  /** See `HeadChanges.ask`. */
-  askForHeads(ask: HeadsAsk, done: HeadsDone, now: number): void {
-    this.#begin(now);
-    this.#group.heads.ask(ask, done);
-    if (!this.#isTicking) this.#wake();
+    return giveUp;
   }
 
   /** Runs the callback of an output as an input. */
@@ -487,7 +444,6 @@ export class GroupMachine {
    */
   #startAnew(refused: Refused): void {
     this.#connections.refuseAll(refused);
-    this.#kept.forget();
     this.#group.forget();
   }
 

@@ -41,7 +41,7 @@ class Bench {
     for (const ask of this.#barriers.splice(0)) {
       if ('guest' in ask) readerOf(ask).barrierReached(ask.space, ask.id, 0);
     }
-    this.past.tick();
+    this.past.told();
   }
 
   refuse(): void {
@@ -76,7 +76,7 @@ describe('questions about the past', () => {
   it('wait until this server has proven that it leads', () => {
     const bench = new Bench();
     bench.ask(1, 500);
-    bench.past.tick();
+    bench.past.told();
     expect(bench.asked).toEqual([]);
     bench.refuse();
     expect(bench.told).toEqual(['1 not-leader']);
@@ -90,7 +90,7 @@ describe('questions about the past', () => {
     bench.confirm();
     expect(bench.asked).toEqual([]);
     bench.pipeline.chosen = 3;
-    bench.past.tick();
+    bench.past.told();
     expect(bench.asked).toEqual([{ tag: 1, ask: { space: TEAM, atUs: 500, after: undefined, isSettled: false } }]);
   });
 

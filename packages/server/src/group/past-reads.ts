@@ -97,7 +97,7 @@ export class PastReads {
   }
 
   /** Call this at the end of each turn, after the barriers were answered. */
-  tick(): void {
+  told(): void {
     if (this.#waiting.length === 0) return;
     const { pipeline } = this.#parts;
     const due = this.#waiting.filter(({ added }) => pipeline.hasChosen(added));

@@ -187,7 +187,7 @@ export class Predecessors {
   }
 
   /** Call it at the end of each turn, and at `dueMs`. */
-  tick(): void {
+  told(): void {
     const { elapsedMs } = this.#node.turn;
     for (const [key, asked] of this.#asked) {
       if (elapsedMs >= asked.untilMs) this.#asked.delete(key);

@@ -36,7 +36,7 @@ export class PresenceTables {
     this.#turn = turn;
   }
 
-  /** When to call `flush`, as a time of day. */
+  /** When to call `told`, as a time of day. */
   get dueMs(): number {
     let next = this.#orphans.values().next().value?.untilMs ?? Infinity;
     for (const { dueMs } of this.#waiting) next = Math.min(next, dueMs);
@@ -69,7 +69,7 @@ export class PresenceTables {
     if (this.#orphans.size > 0) this.#orphans.delete(keyOf(space, entry));
   }
 
-  flush(): void {
+  told(): void {
     for (const [key, { space, entry, untilMs }] of this.#orphans) {
       if (untilMs > this.#turn.elapsedMs) break;
       this.#orphans.delete(key);

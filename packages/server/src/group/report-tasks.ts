@@ -86,8 +86,8 @@ export class ReportTasks {
     return this.#due.size > 0 ? this.parts.node.turn.now + RESTED_MS : Infinity;
   }
 
-  /** Call this at the end of each turn, after `PastReads.tick`. */
-  tick(): void {
+  /** Call this at the end of each turn, after `PastReads.told`. */
+  told(): void {
     const { config, budgets: { time } } = this.parts.node;
     const next = this.#next();
     if (next !== undefined && this.#due.delete(next)) {

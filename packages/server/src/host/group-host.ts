@@ -19,18 +19,13 @@ import type { Fences, GroupLog } from '../engine/engine.js';
 import type { CommitLogEvents } from '../log/commit-log.js';
 import type { NodeConfig } from '../group/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
-import type { TaskSteps } from '../group/file-tasks.js';
 import type { LoanNews } from '../group/group-transactions.js';
-import type { HeadsAsk, HeadsDone } from '../group/head-changes.js';
-import type { BringOrder, BroughtDone } from '../group/kept-updates.js';
-import { GroupMachine } from '../group/machine.js';
+import { GroupMachine, type GroupRequest } from '../group/machine.js';
 import type { MapChange } from '../group/map-writer.js';
 import type { Claims } from '../clients/outputs.js';
 import { isMap } from '../clients/rights.js';
-import type { Readable } from '../group/right-check.js';
 import type { FenceOutputs, NodeOutputs } from '../group/outputs.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
-import type { FileAnswer, FileOrder, FileRefusal } from '../space/file-orders.js';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type SpaceEntries, type StorePlace, type NamesAsk,
   type NamesFound,
@@ -200,44 +195,23 @@ export class GroupHost {
     }));
   }
 
-  /** See `HeadChanges.ask`. */
-  askForHeads(ask: HeadsAsk, done: HeadsDone): void {
-    if (this.#machine === undefined || this.#isOver()) return done(undefined);
-    this.#input((machine, now) => machine.askForHeads(ask, done, now));
-  }
-
-  /** See `checkRights`. Gives up after `waitMs`. */
-  checkRights(user: string, spaces: readonly SpaceId[], waitMs: number, done: Readable): void {
-    if (this.#machine === undefined || this.#isOver()) return done(undefined);
-    let giveUp = (): void => undefined;
-    const cancel = this.#parts.clock.after(waitMs, () => this.#input(() => giveUp()));
-    this.#input((machine, now) => {
-      giveUp = machine.checkRights(user, spaces, (readable) => {
-        cancel();
-        done(readable);
-      }, now);
-    });
-  }
-
-  /** `done` is not called if the group stops first. */
-  orderFiles(space: SpaceId, order: FileOrder, done: (answer?: FileAnswer) => void): void {
-    if (this.#machine === undefined || this.#isOver()) return done();
-    this.#input((machine, now) => machine.orderFiles(space, order, done, now));
-  }
-
-  /** `done` is not called if the group stops first. */
-  bringKept(order: BringOrder, done: BroughtDone): void {
-    if (this.#machine === undefined || this.#isOver()) return done();
-    this.#input((machine, now) => machine.bringKept(order, done, now));
-  }
-
-  /** `done` is not called if the group stops first. */
-  orderImport<Answer>(
-    space: SpaceId, steps: TaskSteps<Answer>, done: (answer?: Answer | FileRefusal) => void,
-    patienceMs?: number,
+  /**
+   * See `GroupMachine.request`. `done` is not called if the group stops first. After `waitMs`, the
+   * request is told to give up.
+   */
+  request<Answer>(
+    request: GroupRequest<Answer>, done: (answer?: Answer) => void, waitMs?: number,
   ): void {
     if (this.#machine === undefined || this.#isOver()) return done();
-    this.#input((machine, now) => machine.orderImport({ space, patienceMs }, steps, done, now));
+    let giveUp: ReturnType<typeof request>;
+    const cancel = waitMs === undefined
+      ? undefined : this.#parts.clock.after(waitMs, () => this.#input(() => giveUp?.()));
+    this.#input((machine, now) => {
+      giveUp = machine.request(request, (answer) => {
+        cancel?.();
+        done(answer);
+      }, now);
+    });
   }
 
   /** Changes the map of a partitioned cluster. Does nothing if this node does not lead. */

@@ -10,6 +10,7 @@ import { HeadChanges } from '../group/head-changes.js';
 import type { NodeOutputs } from '../group/outputs.js';
 import { headsFound } from '../space/state-store.js';
 import { HeadWatches } from './head-watches.js';
+import type { Answered, Question } from './question-kinds.js';
 
 const PARTITIONS = 4;
 const namesOf = (count: number): SpaceId[] =>
@@ -54,7 +55,7 @@ function scene(names: readonly SpaceId[]) {
     engine: { servingGroups, leaderOf: () => 'a' },
     spaces: { keepReadable: (_claims, all, done) => done(new Set(all)) },
     questions: {
-      askForHeads: (_node, group, ask, done) =>
+      ask: (_node: string, { group, ask }: Question<'heads'>, done: Answered<'heads'>) =>
         leaders[group]?.ask(ask, (found) => void after(0, () => done(found))),
     },
   });
@@ -64,7 +65,7 @@ function scene(names: readonly SpaceId[]) {
       for (const timer of [...tasks]) {
         if (timer.atMs <= turn.elapsedMs && tasks.delete(timer)) timer.task();
       }
-      for (const leader of leaders) leader.tick();
+      for (const leader of leaders) leader.told();
     }
   };
   const commit = (space: SpaceId): void => {

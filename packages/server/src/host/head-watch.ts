@@ -20,7 +20,7 @@ import type { SpaceSearch } from './space-search.js';
 
 export interface HeadWatchParts {
   readonly engine: Pick<ServingEngine, 'servingGroups' | 'leaderOf'>;
-  readonly questions: Pick<NodeQuestions, 'askForHeads'>;
+  readonly questions: Pick<NodeQuestions, 'ask'>;
   readonly spaces: Pick<SpaceSearch, 'keepReadable'>;
   readonly clock: Pick<HostClock, 'after'>;
 }
@@ -183,7 +183,7 @@ export class HeadWatch {
     const ask = { watch, ranges, max, cursor, mark: mark && (mark.atUs ?? 'now' as const) };
     const poll = { leader, isAnswered: false };
     polled.poll = poll;
-    this.#parts.questions.askForHeads(leader, group, ask, (found) => {
+    this.#parts.questions.ask(leader, { what: 'heads', group, ask }, (found) => {
       if (polled.poll !== poll || this.#isOver) return;
       if (found === undefined) return this.#pause(polled, RETRY_MS);
       poll.isAnswered = true;

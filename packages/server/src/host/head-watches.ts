@@ -80,9 +80,9 @@ export class HeadWatches {
       else this.#open.set(user, open);
     };
     return {
-      askForHeads: (node, group, ask, done) => {
+      ask: (node, question, done) => {
         count(1);
-        this.#parts.questions.askForHeads(node, group, ask, (found) => {
+        this.#parts.questions.ask(node, question, (found) => {
           count(-1);
           done(found);
         });

@@ -34,7 +34,7 @@ export interface NodeFilesParts extends Pick<GroupHostParts, 'app' | 'clock' | '
   readonly name: string;
   readonly limits: FileParts['limits'];
   readonly engine: Pick<ServingEngine, 'groupOf' | 'leaderOf' | 'copying' | 'nodes'>;
-  readonly questions: Pick<NodeQuestions, 'askForFiles'>;
+  readonly questions: Pick<NodeQuestions, 'ask'>;
 }
 
 export class NodeFiles {
@@ -59,7 +59,7 @@ export class NodeFiles {
         const group = engine.groupOf(space);
         const leader = engine.leaderOf(group);
         if (leader === undefined) return clock.soon(() => done(NO_LEADER));
-        questions.askForFiles(
+        questions.ask(
           leader, { what: 'files', group, space, order }, (answer) => done(answer ?? NO_LEADER));
       },
     };
@@ -81,7 +81,7 @@ export class NodeFiles {
     const { name, engine, questions } = this.#node;
     const nodes = [...new Set([name, ...engine.nodes ?? []])].sort();
     allDone<string, FileAnswer | undefined>(
-      nodes, (node, next) => questions.askForFiles(node, { what: 'sweep', space }, next),
+      nodes, (node, next) => questions.ask(node, { what: 'sweep', space }, next),
       (answers) => {
         for (const [at, answer] of answers.entries()) {
           if (answer && 'code' in answer) return done(new OxbowError(answer.code, `${nodes[at]}: ${answer.message}`));

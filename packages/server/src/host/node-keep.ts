@@ -37,7 +37,7 @@ export interface NodeKeepParts
   readonly limits: NodeLimits;
   readonly certifier: Surroundings['certifier'];
   readonly engine: Pick<ServingEngine, 'groupOf' | 'leaderOf' | 'nodes'>;
-  readonly questions: Pick<NodeQuestions, 'askToKeep'>;
+  readonly questions: Pick<NodeQuestions, 'ask'>;
 }
 
 type Table = ConnectionTable<KeepClient>;
@@ -78,7 +78,7 @@ export class NodeKeep {
       log: (level, event, fields) => logger.log(level, event, fields),
       nodes: () => [...new Set([name, ...engine.nodes ?? []])].sort(),
       leaderOf: (space) => engine.leaderOf(engine.groupOf(space)),
-      ask: (to, order, done) => node.questions.askToKeep(to, order, done),
+      ask: (to, order, done) => node.questions.ask(to, { what: 'keep', order }, done),
     };
     this.#node = node;
     this.#around = around;

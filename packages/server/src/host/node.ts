@@ -20,14 +20,16 @@ import {
 import type { Tickets } from '../files/tickets.js';
 import { NodeBudgets } from '../group/budgets.js';
 import { importSteps, type ImportAnswer, type ImportOrder } from '../group/import-task.js';
+import type { Brought } from '../group/kept-updates.js';
 import { REWIND_MS, rewindSteps, type RewindAnswer, type RewindOrder } from '../group/rewind-task.js';
-import type { KeepAnswer, KeepOrder } from '../keep/surroundings.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
 import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';
 import { HeadWatches } from './head-watches.js';
 import type { NodeKeep, NodeKeepParts } from './node-keep.js';
-import { NodeQuestions, type NodeQuestion } from './node-questions.js';
+import { NodeQuestions } from './node-questions.js';
+import { atLeader, searchHandlers, type HostOf } from './question-handlers.js';
+import type { Handlers } from './question-kinds.js';
 import { RouterHost } from './router-host.js';
 import { SpaceSearch } from './space-search.js';
 
@@ -113,22 +115,7 @@ export class Node<E extends ServingEngine = Engine> {
       ...parts, failed, engine, hostOf, search: this.#search, watchHeads: this.#watchHeads,
     });
     this.#questions = new NodeQuestions({
-      ...parts, hostOf,
-      tell: (node, bytes) => engine.tell(node, bytes),
-      reauthorizeHere: (user, done) => allDone(
-        [this.#router, ...this.#hosts.values(), ...this.keep ? [this.keep] : []],
-        (host, next) => host.reauthorize(user, next), () => done()),
-      keepHere: (order, done) => this.#keepHere(order, done),
-      sweepHere: (space, done) =>
-        (this.files ? this.files.sweepHere(space, done) : done({ files: [] })),
-      importHere: ({ group, space, order }, done) => {
-        const host = hostOf(group);
-        return host ? host.orderImport(space, importSteps(order), done) : done();
-      },
-      rewindHere: ({ group, space, order }, done) => {
-        const host = hostOf(group);
-        return host ? host.orderImport(space, rewindSteps(order), done, REWIND_MS) : done();
-      },
+      ...parts, tell: (node, bytes) => engine.tell(node, bytes), handlers: this.#handlers(hostOf),
     });
     this.files = parts.files &&
       new NodeFiles({ ...parts, engine, questions: this.#questions }, parts.files, this.#tickets);
@@ -170,20 +157,38 @@ export class Node<E extends ServingEngine = Engine> {
   reauthorize(user: string, done: (unanswered: readonly string[] | undefined) => void): void {
     const { nodes } = this.engine;
     const asked = [...new Set([this.#parts.name, ...nodes ?? []])].sort();
-    const question: NodeQuestion =
-      user === EVERYBODY ? { what: 'reauthorize-all' } : { what: 'reauthorize', user };
+    const question = user === EVERYBODY
+      ? { what: 'reauthorize-all' as const } : { what: 'reauthorize' as const, user };
     allDone<string, boolean>(
       asked,
       (node, next) => this.#questions.ask(node, question, (answer) => next(answer !== undefined)),
       (answered) => done(nodes && asked.filter((_, at) => answered[at] !== true)));
   }
 
-  /** A leader takes the updates that others have kept, even if it keeps none itself. */
-  #keepHere(order: KeepOrder, done: (answer?: KeepAnswer) => void): void {
-    if (order.kind !== 'bring') return this.keep ? this.keep.answer(order, done) : done();
-    const host = this.#hosts.get(this.engine.groupOf(order.space));
-    if (host === undefined) done();
-    else host.bringKept(order, (brought) => done({ brought }));
+  /** What this node does with each kind of question (question-kinds.ts). */
+  #handlers(hostOf: HostOf): Handlers {
+    const reauthorize = (user: string, done: (answer: []) => void): void => allDone(
+      [this.#router, ...this.#hosts.values(), ...this.keep ? [this.keep] : []],
+      (host, next) => host.reauthorize(user, next), () => done([]));
+    return {
+      ...searchHandlers(hostOf),
+      'files': atLeader(hostOf, ({ files }, { space, order }, done) => files.begin(space, order, done)),
+      'sweep': ({ space }, done) =>
+        (this.files ? this.files.sweepHere(space, done) : done({ files: [] })),
+      'import': atLeader(hostOf, ({ files }, { space, order }, done) =>
+        files.beginImport(space, importSteps(order), done)),
+      'rewind': atLeader(hostOf, ({ files }, { space, order }, done) =>
+        files.beginImport(space, rewindSteps(order), done, REWIND_MS)),
+      'keep': ({ order }, done) => {
+        if (order.kind !== 'bring') return this.keep ? this.keep.answer(order, done) : done();
+        // A leader takes the updates that others have kept, even if it keeps none itself.
+        const host = hostOf(this.engine.groupOf(order.space));
+        if (host === undefined) return done();
+        host.request<Brought>(({ kept }, answer) => kept.begin(order, answer), (brought) => done({ brought }));
+      },
+      'reauthorize': ({ user }, done) => reauthorize(user, done),
+      'reauthorize-all': (_, done) => reauthorize(EVERYBODY, done),
+    };
   }
 
   /** Passes an order of `oxbow space import` to the leader of the space. */
@@ -191,7 +196,7 @@ export class Node<E extends ServingEngine = Engine> {
     const { group, leader, none } = this.#leaderOf(space, 'imports');
     if (leader === undefined) return done(none);
     const question = { what: 'import', group, space, order } as const;
-    this.#questions.askForImport(leader, question, (answer) => done(answer ?? none));
+    this.#questions.ask(leader, question, (answer) => done(answer ?? none));
   }
 
   /** The same for `oxbow space rewind`. */
@@ -199,7 +204,7 @@ export class Node<E extends ServingEngine = Engine> {
     const { group, leader, none } = this.#leaderOf(space, 'this command');
     if (leader === undefined) return done(none);
     const question = { what: 'rewind', group, space, order } as const;
-    this.#questions.askForRewind(leader, question, (answer) => done(answer ?? none));
+    this.#questions.ask(leader, question, (answer) => done(answer ?? none));
   }
 
   #leaderOf(space: SpaceId, what: string) {

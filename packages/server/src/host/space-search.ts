@@ -17,7 +17,8 @@ import type { HostClock } from '../drivers/process/host-clock.js';
 import type { ServingEngine } from '../engine/engine.js';
 import { includesRead } from '../space/right.js';
 import type { NamesFound } from '../space/state-store.js';
-import type { NodeAnswer, NodeQuestion, NodeQuestions } from './node-questions.js';
+import type { NodeQuestions } from './node-questions.js';
+import type { NamesOfGroups, Question } from './question-kinds.js';
 
 export interface SpaceSearchParts {
   readonly engine: Pick<ServingEngine, 'storingGroups' | 'groupOf' | 'leaderOf'>;
@@ -156,8 +157,9 @@ export class SpaceSearch {
    * Asks each node once, for all the groups that it leads. There is no answer if one is missing.
    */
   #askLeaders(
-    groups: readonly number[], questionFor: (groups: readonly number[]) => NodeQuestion,
-    done: (answer: NodeAnswer) => void,
+    groups: readonly number[],
+    questionFor: (groups: readonly number[]) => Question<'names'> | Question<'readable'>,
+    done: (answer: NamesOfGroups | undefined) => void,
   ): void {
     const { engine, questions } = this.#parts;
     const led = new Map<string, number[]>();
@@ -166,7 +168,7 @@ export class SpaceSearch {
       if (leader === undefined) return done(undefined);
       led.set(leader, [...led.get(leader) ?? [], group]);
     }
-    allDone<readonly [string, number[]], NodeAnswer>(
+    allDone<readonly [string, number[]], NamesOfGroups | undefined>(
       [...led], ([node, own], next) => questions.ask(node, questionFor(own), next),
       (answers) => done(answers.every((one) => one !== undefined) ? answers.flat() : undefined));
   }

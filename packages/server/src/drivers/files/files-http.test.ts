@@ -12,6 +12,8 @@ import type { ChunkStore } from '../../files/chunk-store.js';
 import { testApp } from '../../group/testing/test-app.js';
 import { spaceOf, TestServer } from '../../group/testing/test-server.js';
 import { NodeFiles, ticketsOf } from '../../host/node-files.js';
+import type { Answered, Question } from '../../host/question-kinds.js';
+import type { FileAnswer } from '../../space/file-orders.js';
 import { systemClock } from '../process/host-clock.js';
 import { cutFile, FileClient, refusalOf, type Wanted } from '../testing/file-client.js';
 import { FilesHttp, type FilesHttpOptions } from './files-http.js';
@@ -46,10 +48,11 @@ async function serve(
     app, logger, name: 'a', limits: leader.limits, clock: systemClock,
     engine: { groupOf: () => 0, leaderOf: () => 'a', nodes: ['a'] },
     questions: {
-      askForFiles(_, question, done) {
+      ask(_: string, question: Question<'files'> | Question<'sweep'>, done: Answered<'files'>) {
         if (question.what !== 'files') return done();
         const { space, order } = question;
-        leader.machine.orderFiles(space, order, (answer) => setImmediate(done, answer), leader.now);
+        leader.machine.request<FileAnswer>(
+          ({ files }, answer) => files.begin(space, order, answer), (answer) => setImmediate(done, answer), leader.now);
         leader.settle();
       },
     },

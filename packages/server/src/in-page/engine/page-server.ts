@@ -15,6 +15,7 @@ import type { Verifier } from '../../drivers/tokens/auth.js';
 import { GroupHost } from '../../host/group-host.js';
 import { HeadWatches } from '../../host/head-watches.js';
 import { NodeQuestions } from '../../host/node-questions.js';
+import { searchHandlers } from '../../host/question-handlers.js';
 import { SpaceSearch } from '../../host/space-search.js';
 import type { GroupStore, SpaceEntries } from '../../space/state-store.js';
 import { pageClock } from './page-clock.js';
@@ -85,9 +86,7 @@ export function servePage(parts: PageServerParts, events: PageServerEvents): Pag
     },
   });
   const questions = new NodeQuestions({
-    name: NAME, clock, tell: () => false, hostOf: () => host,
-    reauthorizeHere: (user, done) => host.reauthorize(user, done),
-    sweepHere: (_space, done) => done({ files: [] }),
+    name: NAME, clock, tell: () => false, handlers: searchHandlers(() => host),
   });
   const shared = { engine: ONE_GROUP, clock, questions, hasRule: app.access !== undefined };
   const spaces = new SpaceSearch(shared);
