@@ -24,7 +24,7 @@ const bugs: readonly ListedBug[] = [
     name: 'folder-without-place',
     what: 'all uploads of one content have the same folder',
     faults: { uploads: { place: 'alone', contents: 3, graceMs: 300, searchMs: 200, deleteMs: 300 } },
-    file: `${server}/group/file-tasks.ts`,
+    file: `${server}/group/tasks/file-tasks.ts`,
     find: 'place: `${actor.nextCsn}-${random}`',
     put: 'place: `1-${id.slice(-16)}`',
   },

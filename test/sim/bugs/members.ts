@@ -5,7 +5,7 @@ import { QUIET_NETWORK } from '../world/network.js';
 import { inScene, type PlantedBug } from './planted-bug.js';
 
 const sdk = 'packages/sdk/src';
-const watches = 'packages/server/src/group/right-watches.ts';
+const watches = 'packages/server/src/group/rights/right-watches.ts';
 const waits = 'this.#waiting.push({ right, csn: actor.nextCsn - 1 });';
 
 /** The log is slow, so that many commits are executed but not chosen. */

@@ -58,7 +58,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'parts-in-several-slots',
     what: 'the server logs the commits of an update over several spaces one after the other, and not together',
-    file: `${server}/group/pipeline.ts`,
+    file: `${server}/group/spaces/pipeline.ts`,
     find: 'for (const commit of commits) this.#addTo(bundle, commit);',
     put: 'commits.forEach((commit, i) => this.#addTo(i === 0 ? bundle : this.#newBundle(now), commit));',
   },

@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
-import type { ImportOrder, NumberedLine } from '../../../packages/server/src/group/import-task.js';
+import type { ImportOrder, NumberedLine } from '../../../packages/server/src/group/tasks/import-task.js';
 import { readExportLine } from '../../../packages/server/src/space/import/export-lines.js';
 import { checkEqualRows, checkNoDoubleBooking, canonical, rowsAfter, Truth, Violation } from '../checks/checkers.js';
 import { tentativeRows } from '../checks/oracle.js';

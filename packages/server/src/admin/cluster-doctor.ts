@@ -5,7 +5,7 @@
  */
 import { ENDING_MS } from '../drivers/node-links/tls.js';
 import { diskText } from '../drivers/process/disk-room.js';
-import { FILLING } from '../group/space-directory.js';
+import { FILLING } from '../group/spaces/space-directory.js';
 import {
   groupsText, regroupingText, whyStuck, type PartitionsStatus, type RegroupingStatus,
 } from '../cluster/status/partitions-status.js';

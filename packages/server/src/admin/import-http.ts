@@ -1,8 +1,8 @@
 /** Passes the orders of `oxbow space import` and `oxbow space rewind` to the leader of a space. */
 import type { IncomingMessage } from 'node:http';
 import { isSpaceId, limits, type SpaceId } from '@oxbow/sdk/protocol';
-import { isImportOrder, type ImportAnswer, type ImportOrder } from '../group/import-task.js';
-import type { RewindAnswer, RewindOrder } from '../group/rewind-task.js';
+import { isImportOrder, type ImportAnswer, type ImportOrder } from '../group/tasks/import-task.js';
+import type { RewindAnswer, RewindOrder } from '../group/tasks/rewind-task.js';
 
 export type GiveRewind = (space: SpaceId, order: RewindOrder) => Promise<RewindAnswer>;
 export type GiveImport = (space: SpaceId, order: ImportOrder) => Promise<ImportAnswer>;

@@ -1,7 +1,7 @@
-/** `oxbow space rewind`: sets spaces back to a moment of the past (group/rewind-task.ts). */
+/** `oxbow space rewind`: sets spaces back to a moment of the past (group/tasks/rewind-task.ts). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import { REWIND_MS, type RewindAnswer, type Rewound } from '../group/rewind-task.js';
+import { REWIND_MS, type RewindAnswer, type Rewound } from '../group/tasks/rewind-task.js';
 import { askNode, type NodeFlags } from './asking/ask-node.js';
 import { say } from './program/terminal.js';
 

@@ -17,7 +17,7 @@ import type {
 } from '../cluster/order.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { CopyingEngine, KeeperEvents } from '../files/copies/surroundings.js';
-import type { MapChange } from '../group/map-writer.js';
+import type { MapChange } from '../group/spaces/map-writer.js';
 import type { CommitLog } from '../log/commit-log.js';
 import type { GroupStore, SpaceEntries } from '../space/state-store.js';
 import type { TransactionMessage } from '../transactions/message.js';

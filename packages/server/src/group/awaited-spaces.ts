@@ -8,7 +8,7 @@
 import type { Reception, SpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceActor } from '../space/actor.js';
 import type { Wait } from './group-transactions.js';
-import type { Guest, SpaceDirectory } from './space-directory.js';
+import type { Guest, SpaceDirectory } from './spaces/space-directory.js';
 
 export class AwaitedSpaces implements Guest {
   readonly #spaces: SpaceDirectory;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { CommitEntry } from '@oxbow/sdk/protocol';
-import { FailureLog } from './failure-log.js';
-import { PresenceRoom } from './presence-room.js';
+import { FailureLog } from './parts/failure-log.js';
+import { PresenceRoom } from './parts/presence-room.js';
 import { spaceOf } from './testing/test-server.js';
-import { UserTime } from './user-time.js';
+import { UserTime } from './parts/user-time.js';
 
 describe('the time of a node', () => {
   test('belongs to a user who is alone', () => {

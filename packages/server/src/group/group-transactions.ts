@@ -25,12 +25,12 @@ import type { StuckSpace } from '../transactions/participant.js';
 import type { Borrowed, Call, Ran } from '../transactions/surroundings.js';
 import { Transactions } from '../transactions/transactions.js';
 import { Unsettled } from '../transactions/unsettled.js';
-import type { Barriers } from './barriers.js';
-import type { NodeParts } from './config.js';
-import type { FenceOutputs } from './outputs.js';
-import type { NewLoan, Pipeline } from './pipeline.js';
-import type { SpaceDirectory } from './space-directory.js';
-import { SpaceOpener } from './space-opener.js';
+import type { Barriers } from './reads/barriers.js';
+import type { NodeParts } from './parts/config.js';
+import type { FenceOutputs } from './parts/outputs.js';
+import type { NewLoan, Pipeline } from './spaces/pipeline.js';
+import type { SpaceDirectory } from './spaces/space-directory.js';
+import { SpaceOpener } from './spaces/space-opener.js';
 
 export interface GroupTransactionsParts {
   readonly node: NodeParts;

@@ -40,23 +40,23 @@ import type { SpaceEntries, StoredSpace } from '../space/state-store.js';
 import type { TransactionWord } from '../transactions/log-words.js';
 import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
-import { Barriers, readerOf, type ClientAsk } from './barriers.js';
-import { uptimeMs, type NodeParts } from './config.js';
-import { FileTasks } from './file-tasks.js';
+import { Barriers, readerOf, type ClientAsk } from './reads/barriers.js';
+import { uptimeMs, type NodeParts } from './parts/config.js';
+import { FileTasks } from './tasks/file-tasks.js';
 import {
   GroupTransactions, type LoanNews, type Together, type Wait,
 } from './group-transactions.js';
-import { HeadChanges } from './head-changes.js';
+import { HeadChanges } from './reads/head-changes.js';
 import { KeptUpdates } from './kept-updates.js';
-import { MapWriter, type MapChange } from './map-writer.js';
-import { PastReads, type PastReadsParts } from './past-reads.js';
-import { Pipeline } from './pipeline.js';
+import { MapWriter, type MapChange } from './spaces/map-writer.js';
+import { PastReads, type PastReadsParts } from './reads/past-reads.js';
+import { Pipeline } from './spaces/pipeline.js';
 import { Predecessors } from './predecessors.js';
-import { ReportTasks } from './report-tasks.js';
+import { ReportTasks } from './tasks/report-tasks.js';
 import { PresenceTables } from './presence.js';
 import { Reservations } from './reservations.js';
-import { RightWatches } from './right-watches.js';
-import { SpaceDirectory, type Unserved } from './space-directory.js';
+import { RightWatches } from './rights/right-watches.js';
+import { SpaceDirectory, type Unserved } from './spaces/space-directory.js';
 
 /** What a part of a group may take part in. */
 interface GroupPart {

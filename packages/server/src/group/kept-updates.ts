@@ -15,11 +15,11 @@ import { isTooDeep } from '../clients/nesting.js';
 import type { SpaceActor } from '../space/actor.js';
 import { SPACE_DELETED } from '../space/erasure.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
-import type { NodeParts } from './config.js';
+import type { NodeParts } from './parts/config.js';
 import type { Group } from './group.js';
 import { CertifiedClient } from './peers/certified-client.js';
 import { UPDATE_WAITS } from './predecessors.js';
-import type { Guest } from './space-directory.js';
+import type { Guest } from './spaces/space-directory.js';
 import { SpaceFeed } from './space-feed.js';
 
 export interface BringOrder {

@@ -22,11 +22,11 @@ import { Inquiry, type AccessRule } from '../space/access-rule.js';
 import type { Author, Intake, SpaceActor } from '../space/actor.js';
 import { transactionLimits } from '../transactions/limits.js';
 import type { OrderMessage } from '../transactions/message.js';
-import type { NodeParts } from './config.js';
+import type { NodeParts } from './parts/config.js';
 import type { Wait } from './group-transactions.js';
 import { includesRead } from '../space/right.js';
-import type { SpaceDirectory } from './space-directory.js';
-import { SpaceOpener } from './space-opener.js';
+import type { SpaceDirectory } from './spaces/space-directory.js';
+import { SpaceOpener } from './spaces/space-opener.js';
 
 export const UPDATE_WAITS = 'update-waits';
 

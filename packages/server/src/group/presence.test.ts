@@ -5,7 +5,7 @@ import { presenceLimits } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../test/chance.js';
 import { nodeLimits } from '../clients/limits.js';
 import { TestRouter } from '../clients/router/testing/test-router.js';
-import { NodeBudgets } from './budgets.js';
+import { NodeBudgets } from './parts/budgets.js';
 import { membersApp } from './testing/members-app.js';
 import { testApp } from './testing/test-app.js';
 import { spaceOf, TestServer, type ClientSide, type TestClient } from './testing/test-server.js';

@@ -8,7 +8,7 @@ import type {
   PresenceFrame, PresenceListener, ReplicaId, SpaceId, TabEntry,
 } from '@oxbow/sdk/protocol';
 import type { Turn } from '../clients/turn.js';
-import type { NodeBudgets } from './budgets.js';
+import type { NodeBudgets } from './parts/budgets.js';
 
 const { entryCostChars, framesMax, graceMs, linkCharsMax, repeatMs } = presenceLimits;
 /** More orphans than these leave their lists at once. */

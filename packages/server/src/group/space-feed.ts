@@ -20,7 +20,7 @@ import type { StateSnapshot } from '../space/given-snapshot.js';
 import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/private-details.js';
 import { withoutWorkIds } from '../space/work-ids.js';
 import type { AwaitedSpaces } from './awaited-spaces.js';
-import type { NodeParts } from './config.js';
+import type { NodeParts } from './parts/config.js';
 import type { Group } from './group.js';
 import { UPDATE_WAITS } from './predecessors.js';
 

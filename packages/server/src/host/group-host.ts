@@ -17,14 +17,14 @@ import type { Meter } from '../drivers/process/metrics.js';
 import type { Verifier } from '../drivers/tokens/auth.js';
 import type { Fences, GroupLog } from '../engine/engine.js';
 import type { CommitLogEvents } from '../log/commit-log.js';
-import type { NodeConfig } from '../group/config.js';
+import type { NodeConfig } from '../group/parts/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
 import type { LoanNews } from '../group/group-transactions.js';
 import { GroupMachine, type GroupRequest } from '../group/machine.js';
-import type { MapChange } from '../group/map-writer.js';
+import type { MapChange } from '../group/spaces/map-writer.js';
 import type { Claims } from '../clients/outputs.js';
 import { isMap } from '../clients/rights.js';
-import type { FenceOutputs, NodeOutputs } from '../group/outputs.js';
+import type { FenceOutputs, NodeOutputs } from '../group/parts/outputs.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type SpaceEntries, type StorePlace, type NamesAsk,

@@ -5,9 +5,9 @@ import {
 } from '@oxbow/sdk/protocol';
 import { expect, test } from 'vitest';
 import { partitionOf, shareWhere } from '../cluster/placement/space-hash.js';
-import type { NodeParts } from '../group/config.js';
-import { HeadChanges } from '../group/head-changes.js';
-import type { NodeOutputs } from '../group/outputs.js';
+import type { NodeParts } from '../group/parts/config.js';
+import { HeadChanges } from '../group/reads/head-changes.js';
+import type { NodeOutputs } from '../group/parts/outputs.js';
 import { headsFound } from '../space/state-store.js';
 import { HeadWatches } from './head-watches.js';
 import type { Answered, Question } from './question-kinds.js';

@@ -1,6 +1,6 @@
 /**
  * One client's watch of heads, on the node to which the client is connected. It polls the leader of
- * every group (group/head-changes.ts), keeps the heads that the user may read, and answers the
+ * every group (group/reads/head-changes.ts), keeps the heads that the user may read, and answers the
  * client's own polls with them.
  *
  * This node's list of groups may be out of date while partitions move. So each leader says which
@@ -14,7 +14,7 @@ import type { Search } from '../clients/outputs.js';
 import type { Share } from '../cluster/placement/space-hash.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import type { ServingEngine } from '../engine/engine.js';
-import type { HeadsCursor, HeadsFound } from '../group/head-changes.js';
+import type { HeadsCursor, HeadsFound } from '../group/reads/head-changes.js';
 import type { NodeQuestions } from './node-questions.js';
 import type { SpaceSearch } from './space-search.js';
 

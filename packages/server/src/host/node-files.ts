@@ -13,7 +13,7 @@ import { FileRoutes } from '../files/file-routes.js';
 import { FileService } from '../files/file-service.js';
 import { OneStore } from '../files/one-store.js';
 import { Tickets } from '../files/tickets.js';
-import { NO_LEADER } from '../group/file-tasks.js';
+import { NO_LEADER } from '../group/tasks/file-tasks.js';
 import type { FileAnswer } from '../space/file-orders.js';
 import type { GroupHostParts } from './group-host.js';
 import type { NodeQuestions } from './node-questions.js';

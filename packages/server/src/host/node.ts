@@ -18,10 +18,10 @@ import {
   SYSTEM_GROUP, type Engine, type EngineHost, type OpenGroup, type ServingEngine,
 } from '../engine/engine.js';
 import type { Tickets } from '../files/tickets.js';
-import { NodeBudgets } from '../group/budgets.js';
-import { importSteps, type ImportAnswer, type ImportOrder } from '../group/import-task.js';
+import { NodeBudgets } from '../group/parts/budgets.js';
+import { importSteps, type ImportAnswer, type ImportOrder } from '../group/tasks/import-task.js';
 import type { Brought } from '../group/kept-updates.js';
-import { REWIND_MS, rewindSteps, type RewindAnswer, type RewindOrder } from '../group/rewind-task.js';
+import { REWIND_MS, rewindSteps, type RewindAnswer, type RewindOrder } from '../group/tasks/rewind-task.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
 import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';

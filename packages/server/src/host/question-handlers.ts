@@ -4,7 +4,7 @@
  */
 import { allDone } from '../clients/all-done.js';
 import type { Group } from '../group/group.js';
-import { checkRights } from '../group/right-check.js';
+import { checkRights } from '../group/rights/right-check.js';
 import type { NamesFound } from '../space/state-store.js';
 import type { GroupHost } from './group-host.js';
 import { SEARCH_MS, type Handlers, type NamesOfGroups } from './question-kinds.js';

@@ -4,11 +4,11 @@
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { RENEWAL_MS } from '../clients/renewal.js';
-import { IMPORT_MS, patienceFor } from '../group/file-tasks.js';
-import type { HeadsAsk, HeadsFound } from '../group/head-changes.js';
-import type { ImportAnswer, ImportOrder } from '../group/import-task.js';
+import { IMPORT_MS, patienceFor } from '../group/tasks/file-tasks.js';
+import type { HeadsAsk, HeadsFound } from '../group/reads/head-changes.js';
+import type { ImportAnswer, ImportOrder } from '../group/tasks/import-task.js';
 import { BRING_MS } from '../group/kept-updates.js';
-import { REWIND_MS, type RewindAnswer, type RewindOrder } from '../group/rewind-task.js';
+import { REWIND_MS, type RewindAnswer, type RewindOrder } from '../group/tasks/rewind-task.js';
 import type { KeepAnswer, KeepOrder } from '../keep/surroundings.js';
 import type { FileAnswer, FileOrder } from '../space/file-orders.js';
 import type { NamesAsk, NamesFound } from '../space/state-store.js';

@@ -11,7 +11,7 @@ import type { FoundFile, NameAndVersion, SpaceId, StoredFile } from '@oxbow/sdk/
 import type { Certifier } from '../clients/certifier.js';
 import type { ConnectionOutputs, Counter } from '../clients/outputs.js';
 import type { ChunkStore } from '../files/chunk-store.js';
-import type { NodeConfig } from '../group/config.js';
+import type { NodeConfig } from '../group/parts/config.js';
 import type { Brought, BringOrder } from '../group/kept-updates.js';
 
 export interface Quorum {

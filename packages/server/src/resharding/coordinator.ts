@@ -7,7 +7,7 @@ import type { Intention } from '../cluster/placement/partition-map.js';
 import type { RegroupingStatus } from '../cluster/status/partitions-status.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import type { Logger } from '../drivers/process/log.js';
-import type { MapChange } from '../group/map-writer.js';
+import type { MapChange } from '../group/spaces/map-writer.js';
 
 export interface CoordinatorParts extends Pick<IntentionView, 'isLinked' | 'isLed'> {
   readonly clock: Pick<HostClock, 'after'>;

@@ -33,7 +33,7 @@ import { NO_SHARE, WHOLE_RING, type Share } from '../cluster/placement/space-has
 import { PartitionMap, type PartitionMapRows } from '../cluster/placement/partition-map.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import type { Logger } from '../drivers/process/log.js';
-import type { MapChange } from '../group/map-writer.js';
+import type { MapChange } from '../group/spaces/map-writer.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { GroupStore, SpaceEntries } from '../space/state-store.js';
 import { ChosenMap } from './chosen-map.js';

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { FORM_TABLE, formIn } from '@oxbow/sdk/model';
 import { fileIdsIn, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import type { NumberedLine } from '../../group/import-task.js';
+import type { NumberedLine } from '../../group/tasks/import-task.js';
 import { badLine, canonical, readExportLine } from '../../space/import/export-lines.js';
 
 export interface ExportedSpace {

@@ -10,7 +10,7 @@ import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import {
   IMPORT_CHARS_MAX, IMPORT_LINES_MAX,
   type ImportAnswer, type ImportOrder, type ImportProgress, type NumberedLine,
-} from '../../group/import-task.js';
+} from '../../group/tasks/import-task.js';
 import { askNode, type NodeFlags } from '../asking/ask-node.js';
 import { readExport, type ExportedSpace } from './export-file.js';
 import { textLines } from './text-lines.js';

@@ -4,7 +4,7 @@
  * UTF-16.
  */
 import { limits, OxbowError } from '@oxbow/sdk/protocol';
-import type { NumberedLine } from '../../group/import-task.js';
+import type { NumberedLine } from '../../group/tasks/import-task.js';
 import { badLine } from '../../space/import/export-lines.js';
 
 /** An escape takes six characters for one. */

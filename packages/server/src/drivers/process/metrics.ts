@@ -1,7 +1,7 @@
 /** Keeps the metrics of metric-list.ts, and writes them for Prometheus. */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Counter as NodeCounter } from '../../clients/outputs.js';
-import type { Histogram as NodeHistogram } from '../../group/outputs.js';
+import type { Histogram as NodeHistogram } from '../../group/parts/outputs.js';
 import {
   METRIC_TOPICS, type CounterName, type EngineName, type Figures, type HistogramName,
 } from './metric-list.js';

@@ -7,7 +7,7 @@
 import type { Order, OrderResult } from '../../cluster/outputs.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import { sizeText } from '../../drivers/process/disk-room.js';
-import type { MapChange } from '../../group/map-writer.js';
+import type { MapChange } from '../../group/spaces/map-writer.js';
 import type { GroupReport } from '../../cluster/placement/group-report.js';
 import { mapNode, nodeChanges, type MembersView } from '../../cluster/placement/map-nodes.js';
 import { movesStatus, previewOf, type MovesStatus, type Preview } from '../../cluster/placement/moves.js';

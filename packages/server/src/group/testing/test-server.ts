@@ -17,13 +17,13 @@ import { MemorySegments } from '../../log/testing/memory-segments.js';
 import type { MemberId } from '../../paxos/data/ballot.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import { encodeTransactionMessage } from '../../transactions/message.js';
-import type { NodeBudgets } from '../budgets.js';
+import type { NodeBudgets } from '../parts/budgets.js';
 import type { Certifier } from '../../clients/certifier.js';
 import { nodeLimits } from '../../clients/limits.js';
 import type { NodeLimits } from '../../clients/limits.js';
 import { GroupMachine } from '../machine.js';
 import type { Claims, LinkId, Refusal } from '../../clients/outputs.js';
-import type { NodeOutputs } from '../outputs.js';
+import type { NodeOutputs } from '../parts/outputs.js';
 import { testApp } from './test-app.js';
 import { TestStore } from './test-store.js';
 

@@ -1,5 +1,5 @@
 /** Text as bytes, without Node's `Buffer`. */
-import type { Utf8 } from '../../group/config.js';
+import type { Utf8 } from '../../group/parts/config.js';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

@@ -3,8 +3,8 @@
  * and any other node has one. Memory and the users' quotas belong to the node as a whole.
  */
 import { presenceLimits } from '@oxbow/sdk/protocol';
-import type { NodeLimits } from '../clients/limits.js';
-import { UserQuotas } from '../clients/user-quotas.js';
+import type { NodeLimits } from '../../clients/limits.js';
+import { UserQuotas } from '../../clients/user-quotas.js';
 import { FailureLog } from './failure-log.js';
 import { PresenceRoom } from './presence-room.js';
 import { UserTime } from './user-time.js';

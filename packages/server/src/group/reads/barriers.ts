@@ -9,8 +9,8 @@
  * for it. Ongaro, "Consensus: Bridging Theory and Practice", 2014, §6.4.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { NodeOutputs } from './outputs.js';
-import type { Guest } from './space-directory.js';
+import type { NodeOutputs } from '../parts/outputs.js';
+import type { Guest } from '../spaces/space-directory.js';
 
 export type BarrierReader = Pick<Guest, 'barrierReached' | 'barrierFailed'>;
 

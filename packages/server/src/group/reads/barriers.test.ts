@@ -5,8 +5,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { encodeMessage, limits, type Message } from '@oxbow/sdk/protocol';
-import { GroupMember } from './testing/group-member.js';
-import { replicaOf, spaceOf, TestClient, TestServer } from './testing/test-server.js';
+import { GroupMember } from '../testing/group-member.js';
+import { replicaOf, spaceOf, TestClient, TestServer } from '../testing/test-server.js';
 
 const TEAM = spaceOf('team');
 const barrier = (id: number, space = TEAM): Message => ({ kind: 'barrier', space, id });

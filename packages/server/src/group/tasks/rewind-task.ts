@@ -8,10 +8,10 @@ import {
 } from '@oxbow/sdk/model';
 import { encodeRow, OxbowError, type Effect } from '@oxbow/sdk/protocol';
 import { inPresentForm } from '@oxbow/sdk/several-spaces';
-import { isMap } from '../clients/rights.js';
-import type { SpaceActor } from '../space/actor.js';
-import { wasStopped } from '../space/app-code.js';
-import { tablesWithoutIndexes } from '../space/indexed-rows.js';
+import { isMap } from '../../clients/rights.js';
+import type { SpaceActor } from '../../space/actor.js';
+import { wasStopped } from '../../space/app-code.js';
+import { tablesWithoutIndexes } from '../../space/indexed-rows.js';
 import type { TaskSteps, TaskTools } from './file-tasks.js';
 
 export interface RewindOrder {

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { decodeBatch, encodeEntry } from '@oxbow/sdk/protocol';
 import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
-import { hasParts } from '../log/log-format.js';
-import type { SpaceEntries } from '../space/state-store.js';
-import { checkSocketLimits, nodeLimits, resolveNodeLimits, socketLimits } from '../clients/limits.js';
-import type { NodeLimits } from '../clients/limits.js';
-import type { NodeOutputs } from './outputs.js';
+import { hasParts } from '../../log/log-format.js';
+import type { SpaceEntries } from '../../space/state-store.js';
+import { checkSocketLimits, nodeLimits, resolveNodeLimits, socketLimits } from '../../clients/limits.js';
+import type { NodeLimits } from '../../clients/limits.js';
+import type { NodeOutputs } from '../parts/outputs.js';
 import { Pipeline } from './pipeline.js';
-import { replicaOf, spaceOf } from './testing/test-server.js';
+import { replicaOf, spaceOf } from '../testing/test-server.js';
 
 const entryAt = (csn: number, text = ''): CommitEntry => ({
   csn, at: 1, id: { replica: replicaOf('r'), seq: csn }, lamport: csn, user: null,

@@ -4,9 +4,9 @@
  * test can simulate a server with its disk and its clients, and repeat a run exactly.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { ConnectionOutputs, Counter } from '../clients/outputs.js';
-import type { NamesAsk, NamesFound, PastAsk, SpaceEntries } from '../space/state-store.js';
-import type { TransactionMessage } from '../transactions/message.js';
+import type { ConnectionOutputs, Counter } from '../../clients/outputs.js';
+import type { NamesAsk, NamesFound, PastAsk, SpaceEntries } from '../../space/state-store.js';
+import type { TransactionMessage } from '../../transactions/message.js';
 
 /** Metrics of which all values are counted, not only the last one. */
 export type Histogram =

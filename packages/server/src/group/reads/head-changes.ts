@@ -10,12 +10,12 @@
  *    transactions, but names their spaces.
  */
 import type { SpaceAndCsn, SpaceId } from '@oxbow/sdk/protocol';
-import { isMap } from '../clients/rights.js';
-import { onlyName } from '../clients/listing.js';
-import { WHOLE_RING, type Share } from '../cluster/placement/space-hash.js';
-import type { NameRange, NamesFound } from '../space/state-store.js';
-import { isDate } from '../time/timestamps.js';
-import type { NodeParts } from './config.js';
+import { isMap } from '../../clients/rights.js';
+import { onlyName } from '../../clients/listing.js';
+import { WHOLE_RING, type Share } from '../../cluster/placement/space-hash.js';
+import type { NameRange, NamesFound } from '../../space/state-store.js';
+import { isDate } from '../../time/timestamps.js';
+import type { NodeParts } from '../parts/config.js';
 import type { PastReadsParts } from './past-reads.js';
 
 export interface HeadsCursor {

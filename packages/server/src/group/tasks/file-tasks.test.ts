@@ -3,11 +3,11 @@ import {
   defineApp, FILE_TABLE, fileOfRow, mutation, table, unchecked, type FileRow,
 } from '@oxbow/sdk/model';
 import { decodeEntry, encodeEntry, fileIdOf, type FileId } from '@oxbow/sdk/protocol';
-import type { NodeLimits } from '../clients/limits.js';
-import type { FileAnswer, FileOrder } from '../space/file-orders.js';
+import type { NodeLimits } from '../../clients/limits.js';
+import type { FileAnswer, FileOrder } from '../../space/file-orders.js';
 import { NO_LEADER } from './file-tasks.js';
-import { TestGroups } from './testing/test-groups.js';
-import { spaceOf, TestServer } from './testing/test-server.js';
+import { TestGroups } from '../testing/test-groups.js';
+import { spaceOf, TestServer } from '../testing/test-server.js';
 
 const GRACE_MS = 1_000;
 const TEAM = spaceOf('team');

@@ -3,8 +3,8 @@
  * of the server's work). Reporting each event separately would take more time than handling a
  * message.
  */
-import type { Counter } from '../clients/outputs.js';
-import type { TransactionMeter } from '../transactions/surroundings.js';
+import type { Counter } from '../../clients/outputs.js';
+import type { TransactionMeter } from '../../transactions/surroundings.js';
 import type { NodeOutputs } from './outputs.js';
 
 export class Tally {

@@ -6,18 +6,18 @@
  */
 import type { FileRow } from '@oxbow/sdk/model';
 import { sizeOfFile, type Effect, type SpaceId } from '@oxbow/sdk/protocol';
-import { FILES_FORMAT } from '../log/log-format.js';
-import type { AppCode } from '../space/app-code.js';
-import type { Executed, SpaceActor } from '../space/actor.js';
+import { FILES_FORMAT } from '../../log/log-format.js';
+import type { AppCode } from '../../space/app-code.js';
+import type { Executed, SpaceActor } from '../../space/actor.js';
 import {
   csnOfPlace, type FileAnswer, type FileOrder, type FileRefusal,
-} from '../space/file-orders.js';
-import { fileDeletion, fileEffect, withoutMark } from '../space/space-files.js';
-import type { PastAsk, PastFound } from '../space/state-store.js';
-import type { Barriers } from './barriers.js';
-import type { NodeConfig, NodeParts } from './config.js';
-import type { PastReads } from './past-reads.js';
-import type { Guest, SpaceDirectory } from './space-directory.js';
+} from '../../space/file-orders.js';
+import { fileDeletion, fileEffect, withoutMark } from '../../space/space-files.js';
+import type { PastAsk, PastFound } from '../../space/state-store.js';
+import type { Barriers } from '../reads/barriers.js';
+import type { NodeConfig, NodeParts } from '../parts/config.js';
+import type { PastReads } from '../reads/past-reads.js';
+import type { Guest, SpaceDirectory } from '../spaces/space-directory.js';
 
 /** What the tasks need of their group. */
 export interface FileGroup {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { NodeBudgets } from './budgets.js';
-import { nodeLimits } from '../clients/limits.js';
-import { TestServer } from './testing/test-server.js';
-import { UserQuotas } from '../clients/user-quotas.js';
+import { nodeLimits } from '../../clients/limits.js';
+import { TestServer } from '../testing/test-server.js';
+import { UserQuotas } from '../../clients/user-quotas.js';
 
 describe('the limits that the groups of a node share', () => {
   it('apply to the sum of what all groups use', () => {

@@ -16,12 +16,12 @@
  */
 import type { ReadSet } from '@oxbow/sdk/model';
 import type { CommitEntry, Effect, SpaceId } from '@oxbow/sdk/protocol';
-import { ACCESS_FAILED } from '../space/access-rule.js';
-import type { AccessRule, RuleFailure } from '../space/access-rule.js';
-import type { SpaceActor } from '../space/actor.js';
-import { either, includesRead, type Right } from '../space/right.js';
-import type { Barriers } from './barriers.js';
-import type { Guest, SpaceDirectory } from './space-directory.js';
+import { ACCESS_FAILED } from '../../space/access-rule.js';
+import type { AccessRule, RuleFailure } from '../../space/access-rule.js';
+import type { SpaceActor } from '../../space/actor.js';
+import { either, includesRead, type Right } from '../../space/right.js';
+import type { Barriers } from '../reads/barriers.js';
+import type { Guest, SpaceDirectory } from '../spaces/space-directory.js';
 
 /** The connection whose right is watched. */
 export interface Watcher {

@@ -2,9 +2,9 @@
 import {
   encodeMessage, readReportTask, TASKS_PER_LINK_MAX, type Barrier,
 } from '@oxbow/sdk/protocol';
-import type { ClientConnection } from '../clients/connection.js';
-import type { Claims } from '../clients/outputs.js';
-import type { NodeOutputs } from './outputs.js';
+import type { ClientConnection } from '../../clients/connection.js';
+import type { Claims } from '../../clients/outputs.js';
+import type { NodeOutputs } from '../parts/outputs.js';
 import { Task, type ReportTasks, type TaskAnswer } from './report-tasks.js';
 
 export class ClientTasks {

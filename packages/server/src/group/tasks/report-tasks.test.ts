@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { report } from '@oxbow/sdk/backend';
 import { TASKS_PER_LINK_MAX } from '@oxbow/sdk/protocol';
-import { membersApp } from './testing/members-app.js';
-import { spaceOf, TestServer, type TestClient } from './testing/test-server.js';
+import { membersApp } from '../testing/members-app.js';
+import { spaceOf, TestServer, type TestClient } from '../testing/test-server.js';
 
 const app = { ...membersApp, reports: { none: report({ map: () => undefined, reduce: (a) => a }) } };
 const TASK = { report: 'none', at: 1, appVersion: 1, args: { json: 'null' } };

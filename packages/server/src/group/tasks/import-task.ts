@@ -6,18 +6,18 @@
 import { FILE_TABLE, FORM_TABLE, formEffect, formIn, OUTCOME_TABLE } from '@oxbow/sdk/model';
 import { OxbowError, type Effect, type LedgerLine } from '@oxbow/sdk/protocol';
 import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
-import { isMap } from '../clients/rights.js';
-import { IMPORT_FORMAT } from '../log/log-format.js';
-import { wasStopped } from '../space/app-code.js';
-import type { SpaceActor } from '../space/actor.js';
-import { importEffect, importMarkOf } from '../space/import-mark.js';
+import { isMap } from '../../clients/rights.js';
+import { IMPORT_FORMAT } from '../../log/log-format.js';
+import { wasStopped } from '../../space/app-code.js';
+import type { SpaceActor } from '../../space/actor.js';
+import { importEffect, importMarkOf } from '../../space/import-mark.js';
 import {
   badLine, isCount, isFields, mustBeStorable, readExportLine,
-} from '../space/import/export-lines.js';
-import { effectOfPlain, type PlainRules } from '../space/import/plain-rows.js';
-import { LIFTER } from '../space/lift.js';
-import { coverageEffect } from '../space/outcomes.js';
-import type { NodeConfig } from './config.js';
+} from '../../space/import/export-lines.js';
+import { effectOfPlain, type PlainRules } from '../../space/import/plain-rows.js';
+import { LIFTER } from '../../space/lift.js';
+import { coverageEffect } from '../../space/outcomes.js';
+import type { NodeConfig } from '../parts/config.js';
 import type { TaskSteps, TaskTools } from './file-tasks.js';
 
 /** A line of the file, with its number there. */

@@ -3,7 +3,7 @@
  * share are still let in. Those with more give way when they repeat their entries, as clients do
  * every few seconds. So the memory can be exceeded for that long, and at most twice.
  */
-import type { Sharer } from '../clients/shares.js';
+import type { Sharer } from '../../clients/shares.js';
 
 export class PresenceRoom {
   readonly #charsMax: number;

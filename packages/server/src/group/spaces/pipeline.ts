@@ -11,16 +11,16 @@
 import type { AppDefinition } from '@oxbow/sdk/model';
 import { encodeBatch, invariant, limits as protocolLimits } from '@oxbow/sdk/protocol';
 import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
-import { PARTS_MARK } from '../log/log-format.js';
-import { encodeErasure, type Erasure } from '../space/erasure.js';
-import { batchOfErasure, readPayload } from '../space/slot-payload.js';
-import type { SpaceEntries } from '../space/state-store.js';
-import { encodeLogEntry, spaceOfWord, type TransactionWord } from '../transactions/log-words.js';
-import type { NodeBudgets } from './budgets.js';
-import type { Utf8 } from './config.js';
-import { BATCH_HEAD_CHARS } from '../log/limits.js';
-import type { NodeLimits } from '../clients/limits.js';
-import type { NodeOutputs } from './outputs.js';
+import { PARTS_MARK } from '../../log/log-format.js';
+import { encodeErasure, type Erasure } from '../../space/erasure.js';
+import { batchOfErasure, readPayload } from '../../space/slot-payload.js';
+import type { SpaceEntries } from '../../space/state-store.js';
+import { encodeLogEntry, spaceOfWord, type TransactionWord } from '../../transactions/log-words.js';
+import type { NodeBudgets } from '../parts/budgets.js';
+import type { Utf8 } from '../parts/config.js';
+import { BATCH_HEAD_CHARS } from '../../log/limits.js';
+import type { NodeLimits } from '../../clients/limits.js';
+import type { NodeOutputs } from '../parts/outputs.js';
 
 /** The commits of one space that are executed and not proposed yet. */
 interface Waiting {

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
-import { SpaceActor } from '../space/actor.js';
-import { spaceOf, TestServer } from './testing/test-server.js';
-import type { TestClient } from './testing/test-server.js';
+import { SpaceActor } from '../../space/actor.js';
+import { spaceOf, TestServer } from '../testing/test-server.js';
+import type { TestClient } from '../testing/test-server.js';
 
 const openMany = (client: TestClient, prefix: string, count: number): void => {
   for (let i = 0; i < count; i++) client.open(`${prefix}/${i}`);

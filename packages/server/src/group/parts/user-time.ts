@@ -3,7 +3,7 @@
  * split a long text into words. So updates and reports are timed. While other users are at work,
  * one user gets half of the time at most, and rests after each long piece of work.
  */
-import type { Sharer } from '../clients/shares.js';
+import type { Sharer } from '../../clients/shares.js';
 
 /** A user may be this far ahead without a rest. */
 const BURST_MS = 40;

@@ -1,18 +1,18 @@
 /** The settings of a server's state machine, and the objects that its parts share. */
 import type { AppDefinition } from '@oxbow/sdk/model';
 import type { SpaceId, Ticket } from '@oxbow/sdk/protocol';
-import type { AsApp } from '../space/app-code.js';
-import type { Grant } from '../space/file-orders.js';
-import type { Uptime } from '../space/server-context.js';
+import type { AsApp } from '../../space/app-code.js';
+import type { Grant } from '../../space/file-orders.js';
+import type { Uptime } from '../../space/server-context.js';
 import type { NodeBudgets } from './budgets.js';
-import type { Certifier } from '../clients/certifier.js';
-import type { Share } from '../cluster/placement/space-hash.js';
-import type { Introductions } from './peers/introductions.js';
-import type { NodeLimits } from '../clients/limits.js';
+import type { Certifier } from '../../clients/certifier.js';
+import type { Share } from '../../cluster/placement/space-hash.js';
+import type { Introductions } from '../peers/introductions.js';
+import type { NodeLimits } from '../../clients/limits.js';
 import type { NodeOutputs } from './outputs.js';
-import type { RevocationList } from './peers/revocation-list.js';
+import type { RevocationList } from '../peers/revocation-list.js';
 import type { Tally } from './tally.js';
-import type { Turn } from '../clients/turn.js';
+import type { Turn } from '../../clients/turn.js';
 
 /**
  * Converts text to UTF-8 and back. JavaScript itself has no function for this; browsers and Node

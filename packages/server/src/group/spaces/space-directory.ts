@@ -10,17 +10,17 @@
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { mapApp } from '../cluster/placement/map-app.js';
-import { MAP_SPACE } from '../cluster/placement/map-space.js';
-import { AppCode } from '../space/app-code.js';
-import { SpaceActor } from '../space/actor.js';
-import type { ActorConfig } from '../space/actor.js';
-import { SPACE_IMPORTING } from '../space/import-mark.js';
-import type { StoredSpace } from '../space/state-store.js';
-import { SPACE_MOVED } from '../clients/refused.js';
-import type { NodeParts } from './config.js';
-import { Shares } from '../clients/shares.js';
-import type { Sharer } from '../clients/shares.js';
+import { mapApp } from '../../cluster/placement/map-app.js';
+import { MAP_SPACE } from '../../cluster/placement/map-space.js';
+import { AppCode } from '../../space/app-code.js';
+import { SpaceActor } from '../../space/actor.js';
+import type { ActorConfig } from '../../space/actor.js';
+import { SPACE_IMPORTING } from '../../space/import-mark.js';
+import type { StoredSpace } from '../../space/state-store.js';
+import { SPACE_MOVED } from '../../clients/refused.js';
+import type { NodeParts } from '../parts/config.js';
+import { Shares } from '../../clients/shares.js';
+import type { Sharer } from '../../clients/shares.js';
 import { SpaceMemory } from './space-memory.js';
 
 /**

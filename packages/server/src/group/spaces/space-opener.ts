@@ -3,7 +3,7 @@
  * afterwards, like any space that a client has left.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { SpaceActor } from '../space/actor.js';
+import type { SpaceActor } from '../../space/actor.js';
 import type { Guest, SpaceDirectory } from './space-directory.js';
 
 /** More tasks than this are dropped. The other groups send their messages again. */

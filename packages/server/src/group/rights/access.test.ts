@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Update } from '@oxbow/sdk/protocol';
-import type { Claims } from '../clients/outputs.js';
-import { membersApp, type Member } from './testing/members-app.js';
-import { TestGroups } from './testing/test-groups.js';
-import { spaceOf, TestServer, type TestClient } from './testing/test-server.js';
+import type { Claims } from '../../clients/outputs.js';
+import { membersApp, type Member } from '../testing/members-app.js';
+import { TestGroups } from '../testing/test-groups.js';
+import { spaceOf, TestServer, type TestClient } from '../testing/test-server.js';
 
 const [SITE, MONTH] = ['{a}', '{a}/may'];
 const ASKS: Partial<Claims> = { spaces: { '{*': 'ask', 'home/ann': 'rw' } };

@@ -14,13 +14,13 @@
  * rows, go to the database at once.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import { effectFor } from '../space/private-details.js';
-import type { PastAsk, PastFound } from '../space/state-store.js';
-import { isDate } from '../time/timestamps.js';
+import { effectFor } from '../../space/private-details.js';
+import type { PastAsk, PastFound } from '../../space/state-store.js';
+import { isDate } from '../../time/timestamps.js';
 import type { Barriers } from './barriers.js';
-import type { NodeOutputs } from './outputs.js';
-import type { Pipeline } from './pipeline.js';
-import type { Guest } from './space-directory.js';
+import type { NodeOutputs } from '../parts/outputs.js';
+import type { Pipeline } from '../spaces/pipeline.js';
+import type { Guest } from '../spaces/space-directory.js';
 
 export interface ClientPastAsk extends Omit<PastAsk, 'isSettled'> {
   /** The number that the client gave to its question. */

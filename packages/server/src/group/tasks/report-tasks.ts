@@ -19,19 +19,19 @@ import {
   type SpaceId, type TaskResult,
 } from '@oxbow/sdk/protocol';
 import { inPresentForm, mapSpace, reportOf } from '@oxbow/sdk/several-spaces';
-import type { Claims } from '../clients/outputs.js';
-import { asks, isMap, rightTo } from '../clients/rights.js';
-import { ACCESS_FAILED } from '../space/access-rule.js';
-import type { SpaceActor } from '../space/actor.js';
-import type { AppCode } from '../space/app-code.js';
-import { IndexedRows, tablesWithoutIndexes } from '../space/indexed-rows.js';
-import { includesRead } from '../space/right.js';
-import type { PastFound } from '../space/state-store.js';
-import { rowBytes } from '../transactions/row-bytes.js';
-import { uptimeMs, type NodeParts } from './config.js';
-import type { PastReader, PastReads } from './past-reads.js';
-import { RightWatch, type RightWatches } from './right-watches.js';
-import type { SpaceDirectory } from './space-directory.js';
+import type { Claims } from '../../clients/outputs.js';
+import { asks, isMap, rightTo } from '../../clients/rights.js';
+import { ACCESS_FAILED } from '../../space/access-rule.js';
+import type { SpaceActor } from '../../space/actor.js';
+import type { AppCode } from '../../space/app-code.js';
+import { IndexedRows, tablesWithoutIndexes } from '../../space/indexed-rows.js';
+import { includesRead } from '../../space/right.js';
+import type { PastFound } from '../../space/state-store.js';
+import { rowBytes } from '../../transactions/row-bytes.js';
+import { uptimeMs, type NodeParts } from '../parts/config.js';
+import type { PastReader, PastReads } from '../reads/past-reads.js';
+import { RightWatch, type RightWatches } from '../rights/right-watches.js';
+import type { SpaceDirectory } from '../spaces/space-directory.js';
 
 export type TaskAnswer =
   | { readonly result: TaskResult }

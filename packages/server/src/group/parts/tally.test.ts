@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TestGroups } from './testing/test-groups.js';
+import { TestGroups } from '../testing/test-groups.js';
 
 const TWO = [['home/ann'], ['home/bob']];
 const INVITATION = { id: 'm1', people: ['bob'], hour: 9 };
