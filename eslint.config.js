@@ -1,3 +1,4 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import tseslint from 'typescript-eslint';
 
 /**
@@ -39,7 +40,7 @@ const house = { rules: { 'cast-with-reason': castWithReason, 'honest-file-name':
 
 const pureFolders = [
   'packages/sdk/src/{model,protocol,replica,features/*/machine}/**/*.ts',
-  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group,keep}/**/*.ts',
+  'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group,files,keep}/**/*.ts',
 ];
 const notInHermes = ['toSorted', 'toReversed', 'toSpliced', 'throwIfAborted']
   .map((property) => ({ property, message: 'React Native lacks it.' }));
@@ -49,6 +50,11 @@ const notInMachines = [
   { property: 'toLocaleString', message: 'Depends on the locale.' },
   { property: 'localeCompare', message: 'Depends on the locale.' },
 ];
+/** Only these files are linted with types, because that takes several times as long. */
+const withSwitch = ['packages/sdk/src', 'packages/server/src']
+  .flatMap((folder) => readdirSync(new URL(folder, import.meta.url), { recursive: true })
+    .map((file) => `${folder}/${file.replaceAll('\\', '/')}`))
+  .filter((file) => file.endsWith('.ts') && readFileSync(new URL(file, import.meta.url), 'utf8').includes('switch ('));
 const tests = ['**/*.test.ts', '**/*.test-d.ts', '**/testing/**', 'test/**'];
 /** These scripts are not linted. All others are. */
 const plainScripts = [
@@ -67,7 +73,7 @@ export default tseslint.config(
       '@typescript-eslint/no-explicit-any': 'error',
       '@typescript-eslint/no-non-null-assertion': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
-      '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_' }],
+      '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', ignoreRestSiblings: true }],
       eqeqeq: 'error',
       'no-console': 'error',
       'max-params': ['error', 4],
@@ -80,6 +86,12 @@ export default tseslint.config(
       'house/cast-with-reason': 'error',
       'max-len': ['error', { code: 100, comments: 100, ignoreUrls: true, ignoreStrings: true, ignoreTemplateLiterals: true }],
     },
+  },
+  {
+    files: withSwitch,
+    ignores: tests,
+    languageOptions: { parserOptions: { project: 'tsconfig.lint.json', tsconfigRootDir: import.meta.dirname } },
+    rules: { '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }] },
   },
   {
     files: pureFolders,

@@ -10,7 +10,7 @@ import { wrapped } from './wrapped.js';
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
 /** These entries exist for `@oxbow/server`. Apps do not need them, so they are only named. */
-const FOR_THE_SERVER = ['model', 'guard', 'several-spaces', 'protocol', 'disk']
+const FOR_THE_SERVER = ['model', 'guard', 'several-spaces', 'protocol', 'disk', 'internal']
   .map((name) => `@oxbow/sdk/${name}`);
 
 const TOPICS: Readonly<Record<string, string>> = {

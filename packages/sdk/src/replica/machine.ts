@@ -17,6 +17,7 @@ import {
   type SpaceMessage, type UpdateId, type Welcome,
 } from '../protocol/index.js';
 import type { CommitSender } from '../protocol/exchange/commit-sender.js';
+import { kindNamedIn, type FrameKind } from '../protocol/wire/frames.js';
 import { seededRandom } from './primitives/backoff.js';
 import type { LinkId, ReplicaOutputs, Token } from './primitives/outputs.js';
 import { stallOf, type SpaceFacts } from './health.js';
@@ -110,7 +111,7 @@ export interface AuthorOrder {
 export type JoinSpaces = (machine: ReplicaMachine) => JointSpaces;
 
 /**
- * An extension of this state machine, which calls these methods when something happens. It has
+ * An extension of this state machine, which calls these methods when something happens. It may have
  * connections of its own: to other tabs (tab-machine.ts), or to other replicas (peer-machine.ts).
  */
 export interface Extension {
@@ -120,12 +121,12 @@ export interface Extension {
   readonly members?: MemberLinks;
   /** Only the extension for tabs has this. True if the tab on that link has the space open. */
   serves?(link: LinkId, space: SpaceId): boolean;
-  readonly deadlineMs: number;
+  readonly deadlineMs?: number;
   /**
    * A space was opened. `stored`: its records on disk. Also called when this tab takes over the
    * disk, with the records that it finds there.
    */
-  onOpened(space: SpaceId, stored: StoredRecords): void;
+  onOpened?(space: SpaceId, stored: StoredRecords): void;
   /** True if the space must stay open although the app has closed it. */
   isNeeded?(open: OpenSpace): boolean;
   /**
@@ -136,19 +137,24 @@ export interface Extension {
   /** The space was dropped from memory. */
   onClosed?(space: SpaceId): void;
   /**
-   * A message has arrived. Returns true if the extension has handled it, and false if the message
-   * does not concern it. Returns a message if that is what the text means, and the machine should
-   * handle it.
+   * The handlers of the extension's own kinds of frames, on any link. False leaves the frame to the
+   * owner of the link. An `OxbowError` ends the link.
    */
-  frame(link: LinkId, text: string): boolean | Message;
+  readonly frames?: { readonly [Kind in FrameKind]?: (link: LinkId, text: string) => boolean };
+  /**
+   * Gets all other frames. Returns true if the extension has handled it, and false if the link does
+   * not concern it. Returns a message if that is what the text means, and the machine should handle
+   * it.
+   */
+  frame?(link: LinkId, text: string): boolean | Message;
   /** Returns true if the connection is one of the extension's own. */
-  linkClosed(link: LinkId, reason: string): boolean;
+  linkClosed?(link: LinkId, reason: string): boolean;
   /**
    * Called at the end of a turn, after the write to disk has begun. `news`: spaces in which
    * something is new for others.
    */
-  endTurn(news: readonly SpaceId[]): void;
-  tick(): void;
+  endTurn?(news: readonly SpaceId[]): void;
+  tick?(): void;
   /**
    * The server has welcomed us, or the tab that is connected to it. Returns how to treat this
    * connection, if not as usual.
@@ -266,7 +272,7 @@ implements SessionOwner, SyncLinkOwner {
     }
     this.joint?.order.offerAgain(news.length > 0);
     for (const peer of this.peers.values()) peer.pump(now);
-    for (const extension of this.extensions) extension.endTurn(news);
+    for (const extension of this.extensions) extension.endTurn?.(news);
     this.reads.endTurn(now);
     this.#unasked.endTurn(now);
     if (this.#isHealthNew) {
@@ -398,7 +404,7 @@ implements SessionOwner, SyncLinkOwner {
       this.joint?.opened();
       this.attach(opened);
       if (opened.damage !== undefined) this.out.report(opened.damage);
-      for (const extension of this.extensions) extension.onOpened(space, stored);
+      for (const extension of this.extensions) extension.onOpened?.(space, stored);
     });
     return this.#mustBeOpen(space).replica;
   }
@@ -471,7 +477,7 @@ implements SessionOwner, SyncLinkOwner {
 
   linkClosed(link: LinkId, reason: string, now: number): void {
     this.turn(now, () => {
-      if (this.extensions.some((extension) => extension.linkClosed(link, reason))) return;
+      if (this.extensions.some((extension) => extension.linkClosed?.(link, reason))) return;
       this.sessions.byLink(link)?.cut(reason, now);
     });
   }
@@ -479,8 +485,8 @@ implements SessionOwner, SyncLinkOwner {
   /** Never throws, whatever the text is. */
   frame(link: LinkId, text: string, now: number): void {
     this.turn(now, () => {
-      let known: boolean | Message = false;
-      for (const extension of this.extensions) known ||= extension.frame(link, text);
+      let known: boolean | Message = this.#toFeature(link, text);
+      for (const extension of this.extensions) known ||= extension.frame?.(link, text) ?? false;
       if (known === true) return;
       const session = this.sessions.byLink(link);
       const message = session && (known || this.decoded(session, text));
@@ -493,6 +499,22 @@ implements SessionOwner, SyncLinkOwner {
       // sent, the peer asks for an end of turn.
       return message.kind !== 'ack';
     });
+  }
+
+  /** Returns true if an extension that has declared the frame's kind has handled it. */
+  #toFeature(link: LinkId, text: string): boolean {
+    // reason: it is used only where a handler has this name.
+    const kind = kindNamedIn(text) as FrameKind;
+    try {
+      return this.extensions.some(({ frames }) =>
+        frames && Object.hasOwn(frames, kind) && frames[kind]?.(link, text));
+    } catch (error) {
+      if (!(error instanceof OxbowError)) throw error;
+      const session = this.sessions.byLink(link);
+      session?.refuse(error, this.#nowMs);
+      // The owner of any other link refuses the frame.
+      return session !== undefined;
+    }
   }
 
   /** Called when everything is saved and the store is about to close. May start one more write. */
@@ -537,7 +559,7 @@ implements SessionOwner, SyncLinkOwner {
       this.saving.tick(now);
       this.#unasked.tick(now);
       this.sessions.tick(now);
-      for (const extension of this.extensions) extension.tick();
+      for (const extension of this.extensions) extension.tick?.();
       this.reads.endTurn(now);
       for (const peer of [...this.peers.values()]) if (now >= peer.deadlineMs) peer.tick(now);
     });
@@ -790,7 +812,7 @@ implements SessionOwner, SyncLinkOwner {
       this.saving.deadlineMs, this.sessions.deadlineMs, this.reads.deadlineMs,
       this.#unasked.deadlineMs, this.joint?.order.deadlineMs ?? Infinity,
     );
-    for (const { deadlineMs } of this.extensions) next = Math.min(next, deadlineMs);
+    for (const { deadlineMs = next } of this.extensions) next = Math.min(next, deadlineMs);
     for (const peer of this.peers.values()) next = Math.min(next, peer.deadlineMs);
     if (next >= this.#armedMs) return;
     this.#armedMs = next;

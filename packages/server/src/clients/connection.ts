@@ -7,11 +7,11 @@
  * An invalid frame, or a bug that it triggers, closes this connection with an error code and
  * disturbs no other client.
  */
+import { kindOf, type FrameKind } from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   OxbowError, decodeHeadsQuestion, decodeListQuestion, decodeMessage, encodeHeadsAnswer,
-  encodeListAnswer, encodeMessage, isHeadsQuestion, isListQuestion, limits as protocolLimits,
-  negotiateVersion,
+  encodeListAnswer, encodeMessage, limits as protocolLimits, negotiateVersion,
 } from '@oxbow/sdk/protocol';
 import type { Hello, Message, ReplicaId, Welcome } from '@oxbow/sdk/protocol';
 import type { Certifier } from './certifier.js';
@@ -38,8 +38,11 @@ export interface Client {
 
 /** Serves a client after its welcome. If a method throws, only this connection is closed. */
 export interface ClientHandler {
-  /** Passes messages that are about the connection itself to `ClientConnection.onMessage`. */
-  onFrame(frame: string): void;
+  /**
+   * Passes messages that are about the connection itself to `ClientConnection.onMessage`. `kind`:
+   * see `kindOf`.
+   */
+  onFrame(frame: string, kind: FrameKind | undefined): void;
   /** The same user has other claims from now on, or the same ones with another end. */
   changeClaims(claims: Claims): void;
   tick(): void;
@@ -151,9 +154,10 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
         if (message !== undefined) this.onMessage(message);
       } else if (this.checkToken()) {
         this.#parts.contact.heard += 1;
-        if (isListQuestion(frame)) this.#onListQuestion(frame, phase.client.claims);
-        else if (isHeadsQuestion(frame)) this.#onHeadsQuestion(frame, phase.client.claims);
-        else phase.handler.onFrame(frame);
+        const kind = kindOf(frame);
+        if (kind === 'list') this.#onListQuestion(frame, phase.client.claims);
+        else if (kind === 'watch') this.#onHeadsQuestion(frame, phase.client.claims);
+        else phase.handler.onFrame(frame, kind);
       }
     } catch (error) {
       this.#fail(error);

@@ -96,16 +96,4 @@ export class AwaitedSpaces implements Guest {
     };
   }
 
-  /** A client is told of changes only in spaces that it has opened itself. */
-  spaceChanged(): void {
-    // Nothing to do.
-  }
-
-  barrierReached(): void {
-    // Only clients ask for up-to-date reads.
-  }
-
-  barrierFailed(): void {
-    // Only clients ask for up-to-date reads.
-  }
-}
+  /** A client is told of changes only in spaces that it has opened itself. */}

@@ -40,14 +40,13 @@ import type { SpaceEntries, StoredSpace } from '../space/state-store.js';
 import type { TransactionWord } from '../transactions/log-words.js';
 import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
-import { Barriers, readerOf, type ClientAsk } from './reads/barriers.js';
+import { Barriers, type ClientAsk } from './reads/barriers.js';
 import { uptimeMs, type NodeParts } from './parts/config.js';
 import { FileTasks } from './tasks/file-tasks.js';
 import {
   GroupTransactions, type LoanNews, type Together, type Wait,
 } from './group-transactions.js';
 import { HeadChanges } from './reads/head-changes.js';
-import { KeptUpdates } from './kept-updates.js';
 import { MapWriter, type MapChange } from './spaces/map-writer.js';
 import { PastReads, type PastReadsParts } from './reads/past-reads.js';
 import { Pipeline } from './spaces/pipeline.js';
@@ -59,7 +58,7 @@ import { RightWatches } from './rights/right-watches.js';
 import { SpaceDirectory, type Unserved } from './spaces/space-directory.js';
 
 /** What a part of a group may take part in. */
-interface GroupPart {
+export interface GroupPart {
   /** Called in each turn, before its commits are proposed. */
   step?(): void;
   /** Called in each turn, after the connections have sent the new commits. */
@@ -131,7 +130,6 @@ export class Group {
   readonly code: AppCode;
   readonly barriers: Barriers;
   readonly files: FileTasks;
-  readonly kept: KeptUpdates;
   readonly past: PastReads;
   readonly presence: PresenceTables;
   readonly reports: ReportTasks;
@@ -146,7 +144,7 @@ export class Group {
   /** Undefined: the node has only one group. */
   readonly #transactions: GroupTransactions | undefined;
   /** In the order in which they are called. */
-  readonly #parts: readonly GroupPart[];
+  readonly #parts: GroupPart[];
   #phase: Phase = { kind: 'starting' };
   readonly #mapWriter = new MapWriter({
     want: (writer) => this.spaces.want(MAP_SPACE, writer),
@@ -247,12 +245,16 @@ export class Group {
       },
       takenBack: (space) => this.heads.changedInStore(space),
     });
-    this.kept = new KeptUpdates(node, this);
     this.#parts = [
-      this.files, this.kept, this.barriers, this.watches, this.#predecessors, this.past,
+      this.files, this.barriers, this.watches, this.#predecessors, this.past,
       this.presence, this.reports, this.heads, this.#pipeline, this.spaces, this.#mapWriter,
       this.#transactions,
     ].filter((part) => part !== undefined);
+  }
+
+  /** For a part that is built on the group. It is called before the others. */
+  addPart(part: GroupPart): void {
+    this.#parts.unshift(part);
   }
 
   // What happens to an update, in order.
@@ -451,7 +453,7 @@ export class Group {
   tell(): void {
     for (const space of this.#freed.splice(0)) this.#changed.add(space);
     for (const space of this.#changed) {
-      for (const guest of this.spaces.guests(space)) guest.spaceChanged(space);
+      for (const guest of this.spaces.guests(space)) guest.spaceChanged?.(space);
     }
   }
 
@@ -485,15 +487,15 @@ export class Group {
       const { guest, space, id } = ask;
       // The space may stay held for long. So do not keep closed connections in memory.
       const hasLeft = !this.spaces.guests(space).has(guest);
-      if (hasLeft) readerOf(ask).barrierFailed(space, id, 'space-not-open');
+      if (hasLeft) ask.reader.barrierFailed(space, id, 'space-not-open');
       else if (this.#transactions?.readWaitsFor(space) === transaction) this.#lateReads.push(late);
       else answered.push(ask);
     }
     for (const ask of answered) {
       const { space, id } = ask;
       const csn = this.spaces.actor(space)?.chosenCsn;
-      if (csn === undefined) readerOf(ask).barrierFailed(space, id, 'space-not-open');
-      else readerOf(ask).barrierReached(space, id, csn);
+      if (csn === undefined) ask.reader.barrierFailed(space, id, 'space-not-open');
+      else ask.reader.barrierReached(space, id, csn);
     }
     this.#node.tally.add('barriers_answered', answered.length);
   }

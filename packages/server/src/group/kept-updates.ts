@@ -237,18 +237,6 @@ class BroughtFile implements Guest {
   spaceRefused(): void {
     this.end();
   }
-
-  spaceChanged(): void {
-    // Each turn calls `step`.
-  }
-
-  barrierReached(): void {
-    // Only clients ask for barriers.
-  }
-
-  barrierFailed(): void {
-    // Only clients ask for barriers.
-  }
 }
 
 /** The nodes do not read what they keep, so a device may have put anything into its file. */

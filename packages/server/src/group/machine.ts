@@ -17,6 +17,7 @@ import { NodeBudgets } from './parts/budgets.js';
 import type { NodeConfig, NodeParts } from './parts/config.js';
 import { emptied, Group } from './group.js';
 import type { LoanNews } from './group-transactions.js';
+import { KeptUpdates } from './kept-updates.js';
 import { Introductions } from './peers/introductions.js';
 import { ServedClient, type ClientOwner } from './served-client.js';
 import type { MapChange } from './spaces/map-writer.js';
@@ -50,9 +51,15 @@ export interface NodeGauges {
   readonly spacesStuck: number;
 }
 
+/** What a request works with. */
+export interface Leader {
+  readonly group: Group;
+  readonly kept: KeptUpdates;
+}
 type GiveUp = () => void;
 /** Begins some work in the leading group, and calls `done` once, in this turn or a later one. */
-export type GroupRequest<Answer> = (group: Group, done: (answer?: Answer) => void) => GiveUp | void;
+export type GroupRequest<Answer> =
+  (leader: Leader, done: (answer?: Answer) => void) => GiveUp | void;
 
 const ASTRAY: Refused = {
   code: 'not-leader', message: 'This server could not complete what it had begun. Try again.', isPassing: true, retryMs: 0,
@@ -61,6 +68,7 @@ const ASTRAY: Refused = {
 export class GroupMachine {
   readonly #node: NodeParts;
   readonly #group: Group;
+  readonly #kept: KeptUpdates;
   readonly #connections: ConnectionTable<ServedClient>;
   #isTicking = false;
   /** The next tick, in the time of `Turn.elapsedMs`. */
@@ -82,6 +90,7 @@ export class GroupMachine {
       revocations: new RevocationList(),
     };
     this.#group = new Group(this.#node);
+    this.#group.addPart(this.#kept = new KeptUpdates(this.#node, this.#group));
     const owner: ClientOwner = {
       node: this.#node, group: this.#group,
       pumpSoon: (client) => this.#toPump.add(client),
@@ -301,7 +310,7 @@ export class GroupMachine {
   ): GiveUp | void {
     this.#begin(now);
     if (!this.isLeading) return done();
-    const giveUp = request(this.#group, done);
+    const giveUp = request({ group: this.#group, kept: this.#kept }, done);
     if (!this.#isTicking) this.#wake();
     return giveUp;
   }

@@ -3,10 +3,11 @@
  * updates that must wait because the log is full. No message can do more than its sender has the
  * right to.
  */
+import { ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
   BARRIERS_SINCE, LinkExchanges, decodePeerMessage, encodeMessage, encodePastPage,
-  encodePeerMessage, isPeerFrame, isReportTask, isTicketQuestion, limits as protocolLimits,
-  readPastQuestion, decodePresence, isPresenceFrame,
+  encodePeerMessage, isReportTask, isTicketQuestion, limits as protocolLimits,
+  readPastQuestion, decodePresence,
 } from '@oxbow/sdk/protocol';
 import type {
   Barrier, Message, ReplicaId, SignedUpdates, SpaceId, SpaceMessage, Unsigned, Update, Updates,
@@ -131,13 +132,11 @@ export class ServedClient implements ClientHandler, PastReader {
 
   // Take in a frame.
 
-  onFrame(frame: string): void {
-    if (this.#certified !== undefined && isPeerFrame(frame)) {
+  onFrame(frame: string, kind: FrameKind | undefined): void {
+    if (this.#certified !== undefined && ruleOf(kind).feature === 'peers') {
       return this.#onPeerFrame(frame, this.#certified);
     }
-    if (this.#node.config.app.presence !== undefined && isPresenceFrame(frame)) {
-      return this.#onPresence(frame);
-    }
+    if (kind === 'presence' && this.#node.config.app.presence) return this.#onPresence(frame);
     const message = this.#connection.decode(frame);
     if (message !== undefined) this.#onMessage(message, frame.length);
   }
@@ -194,6 +193,8 @@ export class ServedClient implements ClientHandler, PastReader {
         case 'signed-presence':
         case 'file-ask':
         case 'file-slice':
+        case 'marker':
+        case 'note':
           return this.#connection.unexpected(message.kind);
       }
     } catch (error) {
@@ -551,7 +552,7 @@ export class ServedClient implements ClientHandler, PastReader {
     if (reserves !== undefined && hasAll(space, this.#claims)) {
       this.#group.reservations[reserves ? 'reserve' : 'release'](space, this.#replica);
     }
-    this.#group.barriers.ask({ guest: this, space, id });
+    this.#group.barriers.ask({ guest: this, reader: this, space, id });
   }
 
   barrierReached(space: SpaceId, id: number, csn: number): void {

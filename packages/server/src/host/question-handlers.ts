@@ -13,11 +13,12 @@ export type HostOf = (group: number) => GroupHost | undefined;
 
 /** Makes a handler that runs in the group's machine, if this node leads that group. */
 export const atLeader = <Question extends { readonly group: number }, Answer>(
-  hostOf: HostOf, handle: (group: Group, question: Question, done: (answer?: Answer) => void) => void,
+  hostOf: HostOf,
+  handle: (group: Group, question: Question, done: (answer?: Answer) => void) => void,
 ) => (question: Question, done: (answer?: Answer) => void): void => {
   const host = hostOf(question.group);
   if (host === undefined) done();
-  else host.request((group, answer) => handle(group, question, answer), done);
+  else host.request(({ group }, answer) => handle(group, question, answer), done);
 };
 
 export const searchHandlers = (hostOf: HostOf): Pick<Handlers, 'names' | 'readable' | 'heads'> => ({
@@ -29,7 +30,7 @@ export const searchHandlers = (hostOf: HostOf): Pick<Handlers, 'names' | 'readab
   readable: ({ groups, user }, done) => allDone(groups, ([group, spaces], next) => {
     const host = hostOf(group);
     if (host === undefined) return next(undefined);
-    host.request<NamesFound>(({ watches }, answer) => (watches === undefined
+    host.request<NamesFound>(({ group: { watches } }, answer) => (watches === undefined
       ? answer() : checkRights(watches, user, spaces, (names) => answer(names && { names }))
     ), next, SEARCH_MS);
   }, ifAll(done)),

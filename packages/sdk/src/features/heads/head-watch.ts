@@ -8,7 +8,8 @@ import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import {
   HEADS_SILENT_MS, type HeadsAnswer, type HeadsNews,
 } from '../../protocol/wire/heads.js';
-import { openWatch, type Machine, type WatchLine } from '../../replica/watch-lines.js';
+import type { Machine } from '../../replica/open-questions.js';
+import { openWatch, type WatchLine } from '../../replica/watch-lines.js';
 
 export interface WatchHost {
   readonly machine: Machine;

@@ -259,7 +259,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     const { machine } = this;
     const others = machine.extensions.filter((extension) => extension !== this.#tabs);
     machine.turn(this.now, () => {
-      for (const [space, stored] of found) for (const one of others) one.onOpened(space, stored);
+      for (const [space, stored] of found) for (const one of others) one.onOpened?.(space, stored);
     });
   }
 

@@ -250,6 +250,8 @@ function hearCommitted(receiver: ExchangeReceiver, message: SpaceMessage, held: 
       return receiver.onPage(message, 0);
     case 'transferred':
       return receiver.onTransferred(message);
+    default:
+      // The other messages bring no commits or rows.
   }
 }
 

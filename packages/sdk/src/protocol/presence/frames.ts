@@ -21,6 +21,7 @@ import {
 } from '../data/check.js';
 import type { ReplicaId, SpaceId } from '../data/ids.js';
 import { codeCharsMax, frameCharsMax, seatsMax } from '../data/limits.js';
+import { kindNamedIn } from '../wire/frames.js';
 import { parsed, readUser } from '../wire/record-codec.js';
 import { listedMax, valueCharsMax } from './limits.js';
 
@@ -57,8 +58,8 @@ export const entryKey = ([replica, seat, user]: TabEntry<unknown>): string =>
 export const hasLargeValue = (tabs: readonly TabValue[]): boolean =>
   tabs.some(([, value]) => value.length > valueCharsMax);
 
-export const isPresenceFrame = (frame: string): boolean => frame.startsWith('{"kind":"presence",');
-export const isOthersFrame = (frame: string): boolean => frame.startsWith('{"kind":"others",');
+export const isPresenceFrame = (frame: string): boolean => kindNamedIn(frame) === 'presence';
+export const isOthersFrame = (frame: string): boolean => kindNamedIn(frame) === 'others';
 
 export const encodePresence = ({ space, tabs, seat, read, has }: PresenceFrame): string =>
   JSON.stringify({ kind: 'presence', space, tabs, seat, read, has });

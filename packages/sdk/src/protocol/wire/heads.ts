@@ -21,6 +21,7 @@
 import { BadField, fieldsOf, history, integer, list, spaceId, text } from '../data/check.js';
 import type { SpaceId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
+import { kindNamedIn } from './frames.js';
 import { parsed } from './record-codec.js';
 
 export const HEADS_PER_ANSWER_MAX = 4_096;
@@ -57,8 +58,7 @@ export type HeadsAnswer = HeadsNews | { readonly code: string };
 
 const QUESTION_CHARS_MAX = 1_024;
 
-export const isHeadsQuestion = (frame: string): boolean => frame.startsWith('{"kind":"watch",');
-export const isHeadsAnswer = (frame: string): boolean => frame.startsWith('{"kind":"heads",');
+export const isHeadsQuestion = (frame: string): boolean => kindNamedIn(frame) === 'watch';
 
 export const encodeHeadsQuestion = (id: number, question: HeadsQuestion): string =>
   JSON.stringify({ kind: 'watch', id, ...question });

@@ -18,6 +18,7 @@ import {
 } from '../data/check.js';
 import type { SpaceId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
+import { kindNamedIn } from './frames.js';
 import { readSignedUpdate, type SignedUpdate } from './peer-message.js';
 import { parsed } from './record-codec.js';
 import { readSigned, type Certificate, type Signed } from './signed.js';
@@ -82,9 +83,9 @@ export interface KeptAnswer {
 const FRAME_CHARS_MAX = KEPT_FILE_CHARS_MAX + limits.envelopeChars;
 
 export const isKeepHello = (frame: string): boolean =>
-  frame.startsWith('{"kind":"hello"') && frame.includes(`"replica":"${KEEP_PREFIX}`);
-export const isKeepQuestion = (frame: string): boolean => frame.startsWith('{"kind":"keep');
-export const isKeptAnswer = (frame: string): boolean => frame.startsWith('{"kind":"kept"');
+  kindNamedIn(frame) === 'hello' && frame.includes(`"replica":"${KEEP_PREFIX}`);
+export const isKeepQuestion = (frame: string): boolean => kindNamedIn(frame).startsWith('keep');
+export const isKeptAnswer = (frame: string): boolean => kindNamedIn(frame) === 'kept';
 
 export const encodeKeepFrame = ({ kind, ...rest }: KeepPut | KeepFind | KeptAnswer): string =>
   JSON.stringify({ kind, ...rest });

@@ -16,6 +16,7 @@
 import { fieldsOf, integer, list, spaceId, text } from '../data/check.js';
 import type { SpaceId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
+import { kindNamedIn } from './frames.js';
 import { parsed } from './record-codec.js';
 
 export const LISTED_NAMES_MAX = 500;
@@ -33,8 +34,8 @@ export type ListAnswer =
 
 const QUESTION_CHARS_MAX = 1_024;
 
-export const isListQuestion = (frame: string): boolean => frame.startsWith('{"kind":"list",');
-export const isListAnswer = (frame: string): boolean => frame.startsWith('{"kind":"listed",');
+export const isListQuestion = (frame: string): boolean => kindNamedIn(frame) === 'list';
+export const isListAnswer = (frame: string): boolean => kindNamedIn(frame) === 'listed';
 
 export const encodeListQuestion = (id: number, question: ListQuestion): string =>
   JSON.stringify({ kind: 'list', id, ...question });

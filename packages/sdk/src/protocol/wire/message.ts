@@ -255,8 +255,9 @@ export interface Barrier {
   /** Chosen by the side that asks. The answer repeats it. */
   readonly id: number;
   /**
-   * "Instead, send me rows as they were at this moment" (`PastQuestion`). Sides that do not know
-   * this field answer without one.
+   * Instead, a `PastQuestion`, a `ReportTask` or the question for a ticket of files. The feature
+   * that reads it checks its form. Sides that do not know this field answer without one. Add no
+   * further use: a new question gets a frame of its own (frames.ts).
    */
   readonly past?: unknown;
   /**
@@ -314,9 +315,6 @@ export type Message =
   | Transfer | Have | Page | Transferred
   | Ack | Leave | Fail | Ping | Pong | BarrierMessage;
 
-/**
- * Flow control applies only to these kinds, which can be large. All others are small and may always
- * be sent.
- */
+/** `FrameRule.isCounted` for these kinds, so that a page need not load that table. */
 export const isCounted = (kind: Message['kind']): boolean =>
   kind === 'updates' || kind === 'commits' || kind === 'page';

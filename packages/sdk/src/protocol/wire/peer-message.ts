@@ -41,6 +41,7 @@ import type { ReplicaId, SpaceId, VersionVector } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import { readFeatures } from './codec.js';
 import { checksum } from './page.js';
+import { kindOf, ruleOf } from './frames.js';
 import { parsed } from './record-codec.js';
 import { readSignature, readSigned, type LinkBinding, type Signed } from './signed.js';
 
@@ -344,16 +345,7 @@ export function encodePeerMessage(message: PeerMessage): string {
   );
 }
 
-const KINDS: ReadonlySet<string | undefined> = new Set<PeerMessage['kind']>([
-  'certify', 'certificate', 'revocations', 'signed-updates', 'signed-commits', 'refused',
-  'unsigned', 'signatures', 'prove', 'members', 'withheld', 'digests', 'rival', 'hand-over',
-  'taken', 'present', 'signal', 'address', 'signed-presence', 'file-ask', 'file-slice', 'marker',
-  'note',
-]);
-
-/** Reads only the beginning, because `encodePeerMessage` writes the kind first. */
-export const isPeerFrame = (frame: string): boolean =>
-  KINDS.has(/^\{"kind":"([a-z-]+)"/.exec(frame)?.[1]);
+export const isPeerFrame = (frame: string): boolean => ruleOf(kindOf(frame)).feature === 'peers';
 
 /**
  * Call it for frames of which `isPeerFrame` is true. Errors: `bad-message`, `message-too-large`.

@@ -3,53 +3,43 @@
  * write these two fields first, so the rest need not be decoded. Other programs may write the
  * fields in another order. Their frames are decoded completely.
  */
+import { ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
-  decodeCertificate, decodeMessage, decodePeerMessage, decodePresence, isPeerFrame, isPresenceFrame,
-  limits,
+  decodeCertificate, decodeMessage, decodePeerMessage, isSpaceId, limits, OxbowError, type SpaceId,
 } from '@oxbow/sdk/protocol';
-import type { Message, SpaceId } from '@oxbow/sdk/protocol';
 
 export interface FrameHead {
-  readonly kind: string;
+  readonly kind: FrameKind;
   /** Undefined: the message is about the whole link, not about a space. */
   readonly space: SpaceId | undefined;
 }
 
-const HEAD = /^\{"kind":"([a-z-]+)"(?:,"space":"([^"\\]+)")?/;
-const OF_LINK: ReadonlySet<string> =
-  new Set<Message['kind']>(['hello', 'welcome', 'ping', 'pong', 'ack']);
+const SPACE = /^\{"kind":"[a-z-]+","space":"([^"\\]+)"/;
 
-/** What clients and leaders send most. The receiver of such a frame decodes it. */
-const OF_SPACE: ReadonlySet<string> = new Set<Message['kind'] | 'presence'>([
-  'open', 'held', 'updates', 'have', 'leave', 'barrier', 'opened', 'commits', 'page', 'presence',
-]);
-
-/**
- * The same for messages that exist only where replicas are certified (peer-message.ts). Undefined:
- * the frame contains another message. Errors: `bad-message`, `message-too-large`.
- */
-export function peerHeadOf(frame: string): FrameHead | undefined {
-  if (!isPeerFrame(frame)) return undefined;
-  const [, kind = '', space] = HEAD.exec(frame) ?? [];
-  if (space !== undefined && space.length <= limits.spaceCharsMax) {
+/** `kind`: see `kindOf`. Errors: `bad-message`, `message-too-large`. */
+export function headOf(frame: string, kind: FrameKind | undefined): FrameHead {
+  const { of, feature } = ruleOf(kind);
+  if (kind !== undefined && of === 'link') return { kind, space: undefined };
+  const space = of === 'space' || feature !== undefined ? SPACE.exec(frame)?.[1] : undefined;
+  if (kind !== undefined && space !== undefined && space.length <= limits.spaceCharsMax) {
     // reason: the group that gets the frame checks the name.
     return { kind, space: space as SpaceId };
   }
-  const message = decodePeerMessage(frame);
-  if (message.kind === 'certificate') return { kind, space: decodeCertificate(message.text).space };
-  return { kind, space: 'space' in message ? message.space : undefined };
+  if (kind !== undefined && feature !== undefined && feature !== 'peers') {
+    return { kind, space: spaceIn(frame) };
+  }
+  const message = feature === 'peers' ? decodePeerMessage(frame) : decodeMessage(frame);
+  const named = message.kind === 'certificate' ? decodeCertificate(message.text) : message;
+  return { kind: message.kind, space: 'space' in named ? named.space : undefined };
 }
 
-/** Errors: `bad-message`, `message-too-large`. */
-export function headOf(frame: string): FrameHead {
-  const [, kind, space] = HEAD.exec(frame) ?? [];
-  if (kind !== undefined && OF_LINK.has(kind)) return { kind, space: undefined };
-  const isForwarded = kind !== undefined && OF_SPACE.has(kind);
-  if (isForwarded && space !== undefined && space.length <= limits.spaceCharsMax) {
-    // reason: the group that gets the frame checks the name.
-    return { kind, space: space as SpaceId };
+/** Reads the space of a frame whose decoder the router does not know. */
+function spaceIn(frame: string): SpaceId {
+  try {
+    const { space }: { readonly space?: unknown } = JSON.parse(frame);
+    if (isSpaceId(space)) return space;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
   }
-  if (isPresenceFrame(frame)) return { kind: 'presence', space: decodePresence(frame).space };
-  const message = decodeMessage(frame);
-  return { kind: message.kind, space: 'space' in message ? message.space : undefined };
+  throw new OxbowError('bad-message', 'Cannot read frame: it names no space.');
 }

@@ -12,10 +12,9 @@
  * client can move there. Readers stay: the leader of a popular space would have to write to all
  * their sockets itself.
  */
+import { kindOf, ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
-  decodeMessage, encodeMessage, isCounted, isLinkUrl, isReportTask, limits as protocolLimits,
-  OxbowError,
-  isOthersFrame,
+  decodeMessage, encodeMessage, isLinkUrl, isReportTask, limits as protocolLimits, OxbowError,
 } from '@oxbow/sdk/protocol';
 import type { Fail, Message, SpaceId } from '@oxbow/sdk/protocol';
 import type { Client, ClientConnection, ClientHandler } from '../connection.js';
@@ -24,7 +23,7 @@ import type { Claims } from '../outputs.js';
 import { RIGHT_ENDED, SPACE_MOVED } from '../refused.js';
 import { mayGiveRead } from '../rights.js';
 import type { Turn } from '../turn.js';
-import { headOf, peerHeadOf, type FrameHead } from './frame-head.js';
+import { headOf } from './frame-head.js';
 import type { RouterOutputs, ForwardedId } from './outputs.js';
 import { ForwardedFlow, type ForwardedTotals } from './forwarded-flow.js';
 
@@ -48,8 +47,6 @@ interface Route {
   readonly group: number;
   /** Undefined: the group has no leader that this node can reach. */
   forwarded: ForwardedTotals | undefined;
-  /** This leader has said that it certifies replicas, so it understands the messages for that. */
-  isCertifying: boolean;
   /** What this leader has announced. It must get no frame of another feature. */
   features: readonly string[];
   /** Spaces that the client has opened at this leader. */
@@ -105,13 +102,16 @@ export class RoutedClient implements ClientHandler {
 
   // Frames of the client.
 
-  onFrame(frame: string): void {
+  onFrame(frame: string, given: FrameKind | undefined): void {
     try {
-      const ofPeers = this.#parts.isCertifying ? peerHeadOf(frame) : undefined;
-      if (ofPeers !== undefined) return this.#onPeerFrame(ofPeers, frame);
-      const { kind, space } = headOf(frame);
-      if (space !== undefined && kind === 'presence') return this.#onPresence(space, frame);
+      const isOfPeers = ruleOf(given).feature === 'peers';
+      // A node that certifies nobody does not know these frames.
+      const { kind, space } = headOf(frame, isOfPeers && !this.#parts.isCertifying ? undefined : given);
+      const { feature } = ruleOf(kind);
+      if (kind === 'certify') return this.#onProof(frame);
+      if (space !== undefined && feature !== undefined) return this.#toFeature(kind, space, frame);
       if (space !== undefined) return this.#toGroup(kind, space, frame);
+      if (isOfPeers) return this.connection.unexpected(kind);
       const message = decodeMessage(frame);
       if (message.kind === 'ack') this.#onAck(message.received);
       else this.connection.onMessage(message);
@@ -120,29 +120,25 @@ export class RoutedClient implements ClientHandler {
     }
   }
 
-  /** Passes the frame on if it is for a leader that certifies replicas. */
-  #onPeerFrame({ kind, space }: FrameHead, frame: string): void {
-    if (kind === 'certify') {
-      if (frame.length > PROOF_CHARS_MAX) throw new OxbowError('bad-message', 'The proof of a key is too long.');
-      if (this.#proofs.length <= protocolLimits.provedIdsMax) this.#proofs.push(frame);
-      for (const route of this.#routes.values()) this.#askToCertify(route, [frame]);
-      return;
-    }
-    if (space === undefined) return this.connection.unexpected(kind);
+  #onProof(frame: string): void {
+    if (frame.length > PROOF_CHARS_MAX) throw new OxbowError('bad-message', 'The proof of a key is too long.');
+    if (this.#proofs.length <= protocolLimits.provedIdsMax) this.#proofs.push(frame);
+    for (const route of this.#routes.values()) this.#askToCertify(route, [frame]);
+  }
+
+  /**
+   * Passes the frame on if the leader has announced its feature. Otherwise it is dropped, and the
+   * client repeats it when the next leader answers.
+   */
+  #toFeature(kind: FrameKind, space: SpaceId, frame: string): void {
     const route = this.#routes.get(this.#parts.groupOf(space));
     if (route !== undefined && kind === 'signed-updates') route.updates += 1;
-    this.#forward(kind, frame, route?.isCertifying === true ? route.forwarded : undefined);
+    const isKnown = route?.features.includes(ruleOf(kind).feature ?? '') === true;
+    this.#forward(kind, frame, isKnown ? route.forwarded : undefined);
   }
 
-  /** Without a leader the frame is dropped. The client repeats it when the next one answers. */
-  #onPresence(space: SpaceId, frame: string): void {
-    const route = this.#routes.get(this.#parts.groupOf(space));
-    if (route?.forwarded === undefined || !route.features.includes('presence')) return;
-    this.#parts.outputs.sendForwarded(route.forwarded.id, frame);
-  }
-
-  #askToCertify({ forwarded, isCertifying }: Route, proofs: readonly string[]): void {
-    if (forwarded === undefined || !isCertifying) return;
+  #askToCertify({ forwarded, features }: Route, proofs: readonly string[]): void {
+    if (forwarded === undefined || !features.includes('peers')) return;
     for (const proof of proofs) this.#parts.outputs.sendForwarded(forwarded.id, proof);
   }
 
@@ -152,7 +148,7 @@ export class RoutedClient implements ClientHandler {
     }
   }
 
-  #toGroup(kind: string, space: SpaceId, frame: string): void {
+  #toGroup(kind: FrameKind, space: SpaceId, frame: string): void {
     const route = this.#routeOf(this.#parts.groupOf(space));
     if (kind === 'open') {
       if (!this.#mayOpen(route, space)) return this.#refuseSpace(space, TOO_MANY_SPACES);
@@ -173,12 +169,12 @@ export class RoutedClient implements ClientHandler {
   }
 
   /** `forwarded`: undefined if no leader can take the frame. The frame is lost then. */
-  #forward(kind: string, frame: string, forwarded: ForwardedTotals | undefined): void {
+  #forward(kind: FrameKind, frame: string, forwarded: ForwardedTotals | undefined): void {
     if (forwarded === undefined) {
-      if (isCountedKind(kind)) this.#flow.dropped(frame.length);
+      if (ruleOf(kind).isCounted) this.#flow.dropped(frame.length);
       this.#tellTaken();
     } else {
-      if (isCountedKind(kind)) forwarded.given += frame.length;
+      if (ruleOf(kind).isCounted) forwarded.given += frame.length;
       this.#parts.outputs.sendForwarded(forwarded.id, frame);
     }
   }
@@ -226,7 +222,7 @@ export class RoutedClient implements ClientHandler {
     const known = this.#routes.get(group);
     if (known !== undefined) return known;
     const route: Route = {
-      group, forwarded: undefined, isCertifying: false, spaces: new Set(), lost: new Set(),
+      group, forwarded: undefined, spaces: new Set(), lost: new Set(),
       barriers: new Map(), lostMs: 0, retryMs: 0, updates: 0, features: [],
     };
     this.#routes.set(group, route);
@@ -242,11 +238,9 @@ export class RoutedClient implements ClientHandler {
     const { hello, claims } = this.#client;
     const id = this.#parts.newForwarded(this, route.group);
     route.forwarded = { id, given: 0, taken: 0, acked: 0 };
-    route.isCertifying = false;
     route.features = [];
-    // The token stays here, because this node has checked it.
-    const { kind, versions, app, appVersion, replica } = hello;
-    const bare = { kind, versions, app, appVersion, replica };
+    // These fields are for this node, which has checked the token. All others travel.
+    const { token: _token, unreachable: _unreachable, renewal: _renewal, ...bare } = hello;
     this.#parts.outputs.forward(id, route.group, bare, claims);
   }
 
@@ -254,14 +248,12 @@ export class RoutedClient implements ClientHandler {
   onLeaderFrame(group: number, frame: string): void {
     const route = this.#routes.get(group);
     if (route?.forwarded === undefined) return;
-    if (isOthersFrame(frame)) return this.connection.send(frame);
-    const { kind } = peerHeadOf(frame) ?? headOf(frame);
+    const kind = kindOf(frame) ?? decodeMessage(frame).kind;
     switch (kind) {
       case 'welcome': {
         const welcome = decodeMessage(frame);
         if (welcome.kind !== 'welcome') return;
-        route.isCertifying = welcome.keys !== undefined;
-        route.features = welcome.features ?? [];
+        route.features = [...welcome.features ?? [], ...welcome.keys ? ['peers'] : []];
         this.#askToCertify(route, this.#proofs);
         return this.#onLeader(route);
       }
@@ -289,9 +281,11 @@ export class RoutedClient implements ClientHandler {
           if (route.spaces.delete(fail.space)) this.#lose(route, [fail.space]);
           return;
         }
+        break;
       }
+      default:
     }
-    if (isCountedKind(kind)) this.#flow.told(route.forwarded, frame.length);
+    if (ruleOf(kind).isCounted) this.#flow.told(route.forwarded, frame.length);
     this.connection.send(frame);
   }
 
@@ -451,11 +445,6 @@ export class RoutedClient implements ClientHandler {
     this.connection.send(encodeMessage(message));
   }
 }
-
-/** Updates and commits count, with signatures or without. */
-const isCountedKind = (kind: string): boolean =>
-  // reason: `isCounted` returns false for all texts that are no kind of message, too.
-  isCounted(kind as Message['kind']) || kind === 'signed-updates' || kind === 'signed-commits';
 
 const NO_LEADER = { code: 'not-leader', message: 'The group of this space has a new leader, or none. Try again.' };
 const TOO_MANY_SPACES = {

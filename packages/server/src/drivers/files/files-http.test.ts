@@ -52,7 +52,7 @@ async function serve(
         if (question.what !== 'files') return done();
         const { space, order } = question;
         leader.machine.request<FileAnswer>(
-          ({ files }, answer) => files.begin(space, order, answer), (answer) => setImmediate(done, answer), leader.now);
+          ({ group }, answer) => group.files.begin(space, order, answer), (answer) => setImmediate(done, answer), leader.now);
         leader.settle();
       },
     },

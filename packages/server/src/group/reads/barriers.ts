@@ -12,13 +12,16 @@ import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeOutputs } from '../parts/outputs.js';
 import type { Guest } from '../spaces/space-directory.js';
 
-export type BarrierReader = Pick<Guest, 'barrierReached' | 'barrierFailed'>;
+export interface BarrierReader {
+  /** Called when the client has been sent the commit that its read must include. */
+  barrierReached(space: SpaceId, id: number, csn: number): void;
+  barrierFailed(space: SpaceId, id: number, code: string): void;
+}
 
 export interface ClientAsk {
   /** The connection of the client. */
   readonly guest: Guest;
-  /** Gets the answer instead of the connection. */
-  readonly reader?: BarrierReader;
+  readonly reader: BarrierReader;
   readonly space: SpaceId;
   /** The number that the client gave to its question. */
   readonly id: number;
@@ -36,8 +39,6 @@ interface Round {
 }
 
 const NONE: readonly never[] = [];
-
-export const readerOf = ({ guest, reader = guest }: ClientAsk): BarrierReader => reader;
 
 export class Barriers {
   readonly #outputs: Pick<NodeOutputs, 'barrier'>;
@@ -87,7 +88,7 @@ export class Barriers {
     if (asks === undefined) return;
     this.#asked.delete(tag);
     if (slot !== undefined) this.#confirmed.push({ slot, asks });
-    else for (const ask of asks) if ('guest' in ask) readerOf(ask).barrierFailed(ask.space, ask.id, 'not-leader');
+    else for (const ask of asks) if ('guest' in ask) ask.reader.barrierFailed(ask.space, ask.id, 'not-leader');
   }
 
   /**

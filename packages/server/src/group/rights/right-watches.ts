@@ -255,14 +255,6 @@ export class RightWatch implements Guest {
     this.end();
     this.#watcher.failed(code, why, isPassing);
   }
-
-  barrierReached(): void {
-    // Only clients ask for barriers.
-  }
-
-  barrierFailed(): void {
-    // Only clients ask for barriers.
-  }
 }
 
 const endsReading = ({ right }: WaitingAnswer): boolean =>

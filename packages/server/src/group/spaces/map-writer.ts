@@ -63,16 +63,4 @@ export class MapWriter implements Guest {
   spaceRefused(): void {
     this.#changes = [];
   }
-
-  spaceChanged(): void {
-    // The writer does not need the new rows. Other code reads them from the group's commits.
-  }
-
-  barrierReached(): void {
-    // Only clients ask for barriers.
-  }
-
-  barrierFailed(): void {
-    // Only clients ask for barriers.
-  }
 }

@@ -33,18 +33,12 @@ export interface Guest {
   readonly isImporter?: boolean;
   spaceReady(actor: SpaceActor): void;
   /** Called when the space has new commits that can be sent. */
-  spaceChanged(space: SpaceId): void;
+  spaceChanged?(space: SpaceId): void;
   /**
    * Called when the space cannot be opened or stay open. `isPassing` is true if the client should
    * try again soon.
    */
   spaceRefused(space: SpaceId, code: string, message: string, isPassing: boolean): void;
-  /**
-   * The client has asked which commit its read must include to be up to date. Called when the
-   * client has been sent that commit, which has the number `csn`.
-   */
-  barrierReached(space: SpaceId, id: number, csn: number): void;
-  barrierFailed(space: SpaceId, id: number, code: string): void;
 }
 
 /**

@@ -53,16 +53,4 @@ export class SpaceOpener implements Guest {
     this.#count -= tasks.length;
     return tasks;
   }
-
-  spaceChanged(): void {
-    // The other group reads the rows when it needs them.
-  }
-
-  barrierReached(): void {
-    // Only clients ask for barriers.
-  }
-
-  barrierFailed(): void {
-    // Only clients ask for barriers.
-  }
 }

@@ -42,7 +42,7 @@ function newServer(limits: Partial<NodeLimits> = {}): TestServer {
 function start(server: TestServer, order: FileOrder): FileAnswer[] {
   const answers: FileAnswer[] = [];
   server.machine.request<FileAnswer>(
-    ({ files }, done) => files.begin(TEAM, order, done), (answer) => answers.push(answer ?? NO_LEADER), server.now);
+    ({ group }, done) => group.files.begin(TEAM, order, done), (answer) => answers.push(answer ?? NO_LEADER), server.now);
   return answers;
 }
 

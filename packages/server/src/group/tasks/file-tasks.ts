@@ -117,8 +117,7 @@ export class FileTasks {
   *#readPast(ask: Pick<PastAsk, 'space' | 'atUs' | 'after'>): Steps<PastFound | string> {
     let answer: PastFound | string | undefined;
     const reader = {
-      user: null, spaceReady: ignore, spaceRefused: ignore, spaceChanged: ignore,
-      barrierReached: ignore, barrierFailed: ignore,
+      user: null, spaceReady: ignore, spaceRefused: ignore,
       pastFound: (_space: SpaceId, _id: number, found: PastFound) => void (answer = found),
       pastFailed: (_space: SpaceId, _id: number, code: string) => void (answer = code),
     };
@@ -136,7 +135,7 @@ export class FileTasks {
     const task: Task = {
       space, refuse: done, isDue: () => false, untilMs: this.#node.turn.elapsedMs + patienceMs,
       guest: {
-        user: null, isImporter, spaceChanged: ignore, barrierReached: ignore, barrierFailed: ignore,
+        user: null, isImporter,
         spaceRefused: (_, __, message) => this.#refuse(task, { ...BUSY, message }),
         spaceReady: (actor) => {
           task.steps = carryOut(actor, steps(actor), done);

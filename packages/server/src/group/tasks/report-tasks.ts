@@ -341,18 +341,6 @@ export class Task implements PastReader {
     this.#watch?.end();
     this.#tasks.parts.spaces.leave(this.#call.space, this);
   }
-
-  spaceChanged(): void {
-    // The rows of the moment do not change.
-  }
-
-  barrierReached(): void {
-    // `PastReads` takes the answers of barriers.
-  }
-
-  barrierFailed(): void {
-    // `PastReads` takes the answers of barriers.
-  }
 }
 
 /** Stores order keys by their bytes. */

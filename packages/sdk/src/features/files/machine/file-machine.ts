@@ -62,7 +62,6 @@ const CANCELLED = {
 };
 
 export class FileMachine implements Extension {
-  readonly deadlineMs = Infinity;
   readonly #machine: ReplicaMachine;
   readonly #out: FileOutputs;
   readonly #rules: FileRules;
@@ -254,6 +253,9 @@ export class FileMachine implements Extension {
         case 'full':
           this.#shrinkTo = this.#cache.bytes - ROOM_CHUNKS * this.#rules.chunkBytes;
           this.#wake(0);
+          break;
+        default:
+          // The other words concern only the copies or the peers.
       }
       this.#shrinkTo = Math.min(this.#shrinkTo ?? Infinity, this.#budget);
       this.#wake();
@@ -322,18 +324,6 @@ export class FileMachine implements Extension {
     if (this.#isKeeper) this.#keeps.delete(space);
     this.#wishes.keeps.delete(space);
     this.#asked.delete(space);
-  }
-
-  frame(): boolean {
-    return false;
-  }
-
-  linkClosed(): boolean {
-    return false;
-  }
-
-  tick(): void {
-    // Each task has its own timers.
   }
 
   // ---- private methods

@@ -21,7 +21,6 @@ import { wholeCut, type Copy } from './whole-cut.js';
 type Office = () => { readonly isDeputy: boolean; readonly history: string } | undefined;
 
 export class BeforeImages implements Extension {
-  readonly deadlineMs = Infinity;
   readonly #machine: ReplicaMachine;
   readonly #office: Office;
   /** The cut only moves forward within a history, so the commits before it need no second look. */
@@ -74,22 +73,6 @@ export class BeforeImages implements Extension {
     if (ops.length === 0) return;
     open.save({ ops, saved: undefined });
     this.#machine.endTurnSoon();
-  }
-
-  onOpened(): void {
-    // Only a take-over reads the records.
-  }
-
-  frame(): boolean {
-    return false;
-  }
-
-  linkClosed(): boolean {
-    return false;
-  }
-
-  tick(): void {
-    // Nothing here depends on the time.
   }
 }
 

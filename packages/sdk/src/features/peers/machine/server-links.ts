@@ -15,6 +15,7 @@ import {
   type Welcome,
 } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
+import { kindNamedIn } from '../../../protocol/wire/frames.js';
 import type { SyncLinkConfig } from '../../../replica/links/sync-link.js';
 import type { Session } from '../../../replica/links/session.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
@@ -175,7 +176,7 @@ export class ServerLinks<A extends AppDefinition> {
     if (server.pulse.heard(machine.now)) machine.endTurnSoon();
     try {
       if (isPeerFrame(text)) return this.#onMessage(link, decodePeerMessage(text));
-      const message = text.startsWith('{"kind":"fail"') ? decodeMessage(text) : undefined;
+      const message = kindNamedIn(text) === 'fail' ? decodeMessage(text) : undefined;
       if (message?.kind !== 'fail' || message.space === undefined) return undefined;
       const { code, space, sendingOnly } = message;
       if (code === 'context-missing') spaces.get(space)?.dropStuck();

@@ -2,10 +2,8 @@
  * Extends the machine of a replica by presence: passes frames and turns to the presence of each
  * space (space-presence.ts). A space in which no tab and no peer uses presence costs nothing.
  */
-import { OxbowError, type SpaceId } from '../../../protocol/index.js';
-import {
-  decodeOthers, decodePresence, isOthersFrame, isPresenceFrame,
-} from '../../../protocol/presence/frames.js';
+import type { SpaceId } from '../../../protocol/index.js';
+import { decodeOthers, decodePresence } from '../../../protocol/presence/frames.js';
 import type { MemberLinks } from '../../../replica/links/member-links.js';
 import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
@@ -27,8 +25,7 @@ export class PresenceMachine implements Extension {
         if (machine.spaces.has(space)) this.#presenceIn(space).gossip?.onMessage(link, message);
       };
     }
-    // It comes first, because the machine of the tabs refuses the frames that it does not know.
-    machine.extensions.unshift(this);
+    machine.extensions.push(this);
   }
 
   /** See `SpacePresence.watch`. */
@@ -45,27 +42,20 @@ export class PresenceMachine implements Extension {
     return next;
   }
 
-  frame(link: LinkId, text: string): boolean {
-    const { sessions, extensions, now } = this.#machine;
-    try {
-      if (isOthersFrame(text) && sessions.byLink(link) !== undefined) {
-        const frame = decodeOthers(text);
-        this.#spaces.get(frame.space)?.onOthers(link, frame, text.length);
-        return true;
-      }
-      if (!isPresenceFrame(text)) return false;
+  readonly frames = {
+    others: (link: LinkId, text: string): boolean => {
+      if (this.#machine.sessions.byLink(link) === undefined) return false;
+      const frame = decodeOthers(text);
+      this.#spaces.get(frame.space)?.onOthers(link, frame, text.length);
+      return true;
+    },
+    presence: (link: LinkId, text: string): boolean => {
       const frame = decodePresence(text);
-      const isServed = extensions.some((one) => one.serves?.(link, frame.space));
+      const isServed = this.#machine.extensions.some((one) => one.serves?.(link, frame.space));
       if (isServed) this.#presenceIn(frame.space).onPresence(link, frame);
       return true;
-    } catch (error) {
-      if (!(error instanceof OxbowError)) throw error;
-      const session = sessions.byLink(link);
-      session?.refuse(error, now);
-      // The owner of any other link refuses the frame.
-      return session !== undefined;
-    }
-  }
+    },
+  };
 
   endTurn(): void {
     for (const [space, presence] of this.#spaces) {
@@ -76,18 +66,6 @@ export class PresenceMachine implements Extension {
 
   onClosed(space: SpaceId): void {
     if (this.#spaces.get(space)?.isWatched === false) this.#spaces.delete(space);
-  }
-
-  onOpened(): void {
-    // Presence begins when it is first used.
-  }
-
-  linkClosed(): boolean {
-    return false;
-  }
-
-  tick(): void {
-    // The end of the turn follows, and does what is due.
   }
 
   #presenceIn(space: SpaceId): SpacePresence {

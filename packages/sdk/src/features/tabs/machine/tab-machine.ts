@@ -466,6 +466,8 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
         return bringShown(replica, word.ids);
       case 'lost':
         return replica.disown('cloned');
+      default:
+        // The other words are for the host, or go the other way.
     }
   }
 
@@ -555,6 +557,8 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
         if (word.pageEnds !== undefined) open.replica.insides.state.pageEnds = word.pageEnds;
         return replaceConflicts(open.replica, records.filter(isOpen));
       }
+      default:
+        // The other words are for the host, or go the other way.
     }
   }
 

@@ -6,7 +6,7 @@
  * The device keeps its updates all the same, and sends them as usual when a leader is back.
  */
 import {
-  byReplica, decodeKeptAnswer, decodeUpdate, encodeKeepFrame, isKeptAnswer, KEEP_FEATURE,
+  byReplica, decodeKeptAnswer, decodeUpdate, encodeKeepFrame, KEEP_FEATURE,
   KEEP_PREFIX, KEPT_FILES_KNOWN_MAX, OxbowError,
   type FoundFile, type KeepFind, type KeepPut, type KeptAnswer, type ReplicaId, type UpdateId,
 } from '../../../../protocol/index.js';
@@ -153,26 +153,15 @@ export class Keeping implements Extension {
     this.#live = this.#put = this.#find = undefined;
   }
 
-  frame(link: LinkId, text: string): boolean {
-    if (link !== this.#live?.link || !isKeptAnswer(text)) return false;
-    try {
+  readonly frames = {
+    kept: (link: LinkId, text: string): boolean => {
+      if (link !== this.#live?.link) return false;
       const answer = decodeKeptAnswer(text);
       this.#onPutAnswer(answer);
       this.#onFindAnswer(answer);
-    } catch (error) {
-      if (!(error instanceof OxbowError)) throw error;
-      this.#live?.session.refuse(error, this.#machine.now);
-    }
-    return true;
-  }
-
-  linkClosed(): boolean {
-    return false;
-  }
-
-  onOpened(): void {
-    // `endTurn` finds the space when it needs the nodes.
-  }
+      return true;
+    },
+  };
 
   // ---- questions
 

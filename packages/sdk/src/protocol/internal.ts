@@ -1,0 +1,5 @@
+/**
+ * `@oxbow/sdk/internal`: what `@oxbow/server` needs of the SDK, beyond the entries that were
+ * released for it. It carries no promise, and may change with each version.
+ */
+export { kindOf, ruleOf, type FrameKind } from './wire/frames.js';
