@@ -61,7 +61,7 @@ const bugs: readonly CombinedBug[] = [
     what: 'a deleted space takes older updates of a device that never had it',
     features: ['several spaces', 'closed spaces', 'erasure'],
     faults: { programs: { skewMs: 0, offlineEveryMs: 500 }, sharing: { unopened: 0.5, eraseEveryMs: 1_500 } },
-    file: 'packages/server/src/space/actor.ts',
+    file: 'packages/server/src/space/admission.ts',
     find: '      || isMadeBefore(deleted, { at }, now);',
     put: ';',
   },

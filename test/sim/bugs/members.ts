@@ -111,7 +111,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
   ...inScene(PARTITIONS, [{
     name: 'right-elsewhere-unchecked',
     what: 'the access rule of a space in another partition is not checked again at the commit',
-    file: 'packages/server/src/space/actor.ts',
+    file: 'packages/server/src/space/decision.ts',
     find: 'this.#alsoReading(decision, reads)',
     put: 'decision',
   }]),

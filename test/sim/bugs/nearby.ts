@@ -66,7 +66,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-carried-refused',
     what: 'the server refuses a carried update of a revoked user instead of rejecting it',
-    file: 'packages/server/src/space/actor.ts',
+    file: 'packages/server/src/space/admission.ts',
     find: ' || author.isCertified === true;',
     put: ';',
     faults: { mesh: { ...HONEST, aloneEveryMs: 0, aloneFromMs: 60, revoked: { user: 'client2', atMs: 1_500 } } },
@@ -109,7 +109,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-done-twice',
     what: 'an update is done twice if a peer brings it after its author has sent it under a new id',
-    file: 'packages/server/src/space/actor.ts',
+    file: 'packages/server/src/space/decision.ts',
     find: 'if (outcome !== undefined) return { outcome, effects: NO_EFFECTS, isUnentitled };',
     put: '',
     faults: { ...lying('rival', 'unsettleable'), keptEntries: 1_000 },

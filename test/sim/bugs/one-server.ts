@@ -130,8 +130,8 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'snapshot-of-the-future',
     what: 'a client that receives all rows at once also gets commits that are not chosen yet',
-    file: `${server}/space/actor.ts`,
-    find: 'return this.#held.head.csn <= this.#chosenCsn ? this.#held : undefined;',
+    file: `${server}/space/client-snapshots.ts`,
+    find: 'return this.#held.head.csn <= this.#source.chosenCsn() ? this.#held : undefined;',
     put: 'return this.#held;',
   },
   {
@@ -173,7 +173,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'needs-decided-by-the-author-alone',
     what: 'the server executes an update although it depends on a rejected one',
-    file: `${server}/space/actor.ts`,
+    file: `${server}/space/decision.ts`,
     find: 'refusalByNeeds(update.needs, ',
     put: 'refusalByNeeds(undefined, ',
   },
@@ -293,9 +293,9 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'newer-update-refused-for-good',
     what: 'a server that went back to an older version of the app executes an update of the newer version',
-    file: `${server}/space/actor.ts`,
-    find: 'if (isNewer(update, this.#config.app)) {',
-    put: 'if (isNewer(update, this.#config.app) && false) {',
+    file: `${server}/space/admission.ts`,
+    find: 'if (isNewer(update, this.#parts.app)) {',
+    put: 'if (isNewer(update, this.#parts.app) && false) {',
   },
   {
     name: 'issued-anew-in-the-present-version',

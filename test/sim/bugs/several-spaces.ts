@@ -65,7 +65,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'gift-into-nothing',
     what: 'the server applies an update over several spaces only in the space where it was made',
-    file: `${server}/space/actor.ts`,
+    file: `${server}/space/decision.ts`,
     find: 'const written = visited.filter(({ effects }) => effects.length > 0);',
     put: 'const written = visited.slice(0, 0);',
   },

@@ -22,7 +22,8 @@ export function clusterOf(flags: ClusterFlags): ClusterOptions | undefined {
   }
   if (list === undefined) throw invalid(`--node ${node ?? ''} needs --cluster a=host:port,…, --peer host:port or --config`);
   if (node === undefined) throw invalid('say which of the nodes this one is: --node');
-  const passed = givenIn<ClusterFlag>(CLUSTER, { ...file, ...flags }).filter(({ row }) => row.isPassed);
+  const passed = givenIn<ClusterFlag>(CLUSTER, { ...file, ...flags })
+    .filter(({ row }) => row.isPassed);
   return {
     ...Object.fromEntries(passed.map(({ key, value }) => [key, value])),
     node, nodes: namedNodes(list), ...trustOf(flags, file),

@@ -12,8 +12,10 @@ import type {
 } from '@oxbow/sdk/protocol';
 import { TRANSACTIONS_FORMAT } from '../log/log-format.js';
 import { hashOf } from '../cluster/placement/space-hash.js';
-import { stamped } from '../space/actor.js';
-import type { Author, Elsewhere, Executed, SpaceActor } from '../space/actor.js';
+import { stamped } from '../space/commit-forms.js';
+import type { Executed, SpaceActor } from '../space/actor.js';
+import type { Author } from '../space/author.js';
+import type { Elsewhere } from '../space/decision.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { Lender } from '../transactions/lender.js';
 import { transactionLimits } from '../transactions/limits.js';

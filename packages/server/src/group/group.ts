@@ -34,7 +34,8 @@ import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { hashedPart } from '../cluster/placement/space-hash.js';
 import { AccessRule } from '../space/access-rule.js';
 import { AppCode, wasStopped, type AppCall, type Stopped } from '../space/app-code.js';
-import type { Author, Executed, Intake, SpaceActor } from '../space/actor.js';
+import type { Executed, Intake, SpaceActor } from '../space/actor.js';
+import type { Author } from '../space/author.js';
 import { SPACE_DELETED, type Erased, type Erasure } from '../space/erasure.js';
 import type { SpaceEntries, StoredSpace } from '../space/state-store.js';
 import type { TransactionWord } from '../transactions/log-words.js';
@@ -465,7 +466,7 @@ export class Group {
     this.barriers.maybeAskLog();
     this.#answerReads();
     for (const part of this.#parts) part.told?.();
-    for (const space of this.#changed) this.spaces.actor(space)?.releaseSnapshot();
+    for (const space of this.#changed) this.spaces.actor(space)?.snapshots.release();
     this.#changed = emptied(this.#changed);
   }
 

@@ -127,7 +127,8 @@ class BroughtFile implements Guest {
     this.#awaited = new AwaitedSpaces(group.spaces, () => null, node.config.limits.retryMs);
     this.#certified = new CertifiedClient(node, certifier, {
       replica: NODE, claims: { user: null, spaces: {} }, send: () => undefined,
-      hasWritten: (_space, replica, user) => this.#open?.actor.hasWritten(replica, user) === true,
+      hasWritten: (_space, replica, user) =>
+        this.#open?.actor.admission.hasWritten(replica, user) === true,
     });
   }
 
@@ -209,9 +210,9 @@ class BroughtFile implements Guest {
     let listed = this.#brought.dropped;
     const frame = { kind: 'signed-updates', space: actor.space, updates: [signed] } as const;
     const { message: { updates: [update] } } = this.#certified.read(frame, (one, author) => {
-      if (!actor.cannotSettle(one, author)) return false;
+      if (!actor.admission.cannotSettle(one, author)) return false;
       // The app may get a newer version, and the space room for more replicas.
-      if (!actor.isAnothers(author)) listed = this.#brought.waiting;
+      if (!actor.admission.isAnothers(author)) listed = this.#brought.waiting;
       return true;
     });
     if (update === undefined) this.#list(listed, 'carried-refused');

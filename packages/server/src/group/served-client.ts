@@ -19,7 +19,8 @@ import {
   asks, hasAll, isExpired, isMap, mayGiveRead, rightTo, withAnswer,
 } from '../clients/rights.js';
 import { includesRead, type Ask, type Right } from '../space/right.js';
-import type { Author, SpaceActor } from '../space/actor.js';
+import type { SpaceActor } from '../space/actor.js';
+import type { Author } from '../space/author.js';
 import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
 import { ClientTasks } from './tasks/client-tasks.js';

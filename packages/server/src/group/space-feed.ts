@@ -14,7 +14,8 @@ import type {
   SnapshotPage, Summary, TentativeRun, Told, Update,
 } from '@oxbow/sdk/protocol';
 import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
-import type { Author, SpaceActor } from '../space/actor.js';
+import type { SpaceActor } from '../space/actor.js';
+import type { Author } from '../space/author.js';
 import { ANY_USER } from '../space/erasure.js';
 import type { StateSnapshot } from '../space/given-snapshot.js';
 import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/private-details.js';
@@ -98,7 +99,7 @@ export class SpaceFeed implements Holder {
     this.#history = node.config.history;
     this.#client = client;
     const { user } = client.author();
-    this.#addressee = { user, owns: (replica) => actor.hasWritten(replica, user) };
+    this.#addressee = { user, owns: (replica) => actor.admission.hasWritten(replica, user) };
   }
 
   /**
@@ -116,15 +117,15 @@ export class SpaceFeed implements Holder {
 
   /** Returns true if the client's replica has written here for another user. */
   isAnothers(): boolean {
-    return this.#actor.isAnothers(this.#client.author());
+    return this.#actor.admission.isAnothers(this.#client.author());
   }
 
   cannotSettle(update: Update, author: Author): boolean {
-    return this.#actor.cannotSettle(update, author);
+    return this.#actor.admission.cannotSettle(update, author);
   }
 
   hasWritten(replica: ReplicaId, user: string | null): boolean {
-    return this.#actor.hasWritten(replica, user);
+    return this.#actor.admission.hasWritten(replica, user);
   }
 
   /**
@@ -162,12 +163,12 @@ export class SpaceFeed implements Holder {
     const author = this.#client.authorOf(update) ?? client;
     const { replica } = update.id;
     const isCarried = !isSeatOf(author.replica, replica);
-    if (isCarried && !this.#actor.mayCarry(update, author)) {
+    if (isCarried && !this.#actor.admission.mayCarry(update, author)) {
       return refused('foreign-replica', `Cannot take updates of '${replica}' from '${author.replica}': each replica brings its own, those of its tabs, and out of files those of the same user.`);
     }
     const { user } = author;
     // The space itself refuses the id of another user, with a code that says so.
-    if (!this.#client.owns(replica, user) && !this.#actor.isAnothers({ replica, user })) {
+    if (!this.#client.owns(replica, user) && !this.#actor.admission.isAnothers({ replica, user })) {
       return isCarried
         ? refused('foreign-replica', `Nothing proves that '${replica}' is a replica of this user. Import the file with a replica that uses peers().`)
         // With this code, the client sends its updates again under a new id.
@@ -262,7 +263,7 @@ export class SpaceFeed implements Holder {
     if (outcomes.length > 0) this.#group.add(this.#actor, outcomes);
     // The space may still have an older copy of its rows for this client. Do not use it if the
     // client needs a newer one.
-    const state = this.#actor.snapshot(
+    const state = this.#actor.snapshots.for(
       this.#isBaseOwed || isDroppedHistory(theirHistory) ? undefined : replica);
     if (state === undefined) return undefined;
     this.#isBaseOwed = false;

@@ -1,7 +1,7 @@
 /**
  * One client's watch of heads, on the node to which the client is connected. It polls the leader of
- * every group (group/reads/head-changes.ts), keeps the heads that the user may read, and answers the
- * client's own polls with them.
+ * every group (group/reads/head-changes.ts), keeps the heads that the user may read, and answers
+ * the client's own polls with them.
  *
  * This node's list of groups may be out of date while partitions move. So each leader says which
  * partitions it serves, and the list or a mark is complete when they cover the whole ring.

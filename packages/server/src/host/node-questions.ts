@@ -72,6 +72,7 @@ export class NodeQuestions {
     const handle: Handlers[W] | undefined = this.#parts.handlers[question.what];
     if (handle === undefined) return send(undefined);
     const { sentAs } = KINDS[question.what];
-    handle(question, (answer) => send(answer && sentAs !== undefined ? { [sentAs]: answer } : answer));
+    handle(question, (answer) =>
+      send(answer && sentAs !== undefined ? { [sentAs]: answer } : answer));
   }
 }

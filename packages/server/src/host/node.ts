@@ -184,7 +184,8 @@ export class Node<E extends ServingEngine = Engine> {
         // A leader takes the updates that others have kept, even if it keeps none itself.
         const host = hostOf(this.engine.groupOf(order.space));
         if (host === undefined) return done();
-        host.request<Brought>(({ kept }, answer) => kept.begin(order, answer), (brought) => done({ brought }));
+        host.request<Brought>(
+          ({ kept }, answer) => kept.begin(order, answer), (brought) => done({ brought }));
       },
       'reauthorize': ({ user }, done) => reauthorize(user, done),
       'reauthorize-all': (_, done) => reauthorize(EVERYBODY, done),

@@ -6,7 +6,8 @@ import { runs } from '../../../../test/chance.js';
 import { testApp } from '../group/testing/test-app.js';
 import { SpaceActor } from './actor.js';
 import { AppCode } from './app-code.js';
-import type { Author, Intake } from './actor.js';
+import type { Intake } from './actor.js';
+import type { Author } from './author.js';
 import type { StoredSpace } from './state-store.js';
 
 // reason: any text can be an id in a test.
@@ -35,7 +36,7 @@ const entryOf = (intake: Intake): CommitEntry => {
  */
 const snapshotOf = (actor: SpaceActor, entries: readonly CommitEntry[]) => {
   actor.chosen(entries);
-  const snapshot = actor.snapshot();
+  const snapshot = actor.snapshots.for();
   if (snapshot === undefined) throw new Error('something is in flight');
   return snapshot;
 };
@@ -99,7 +100,7 @@ describe('a space that a server has open', () => {
     expect(verdicts(actor)).toEqual(expected);
     actor.chosen(entries);
     expect(verdicts(actor)).toEqual(expected);
-    const { head, ledger } = actor.snapshot() ?? {};
+    const { head, ledger } = actor.snapshots.for() ?? {};
     if (head === undefined || ledger === undefined) throw new Error('nothing is in flight');
     expect(verdicts(actorOf({ head, ledger, rows: [], entries: [] }))).toEqual(expected);
   });
@@ -200,26 +201,26 @@ describe('a space that a server has open', () => {
   it('gives clients a copy of its rows only when everything in it is on disk', () => {
     const actor = actorOf();
     const first = entryOf(actor.intake(updateOf(ANN.replica, 1), ANN, 10));
-    expect(actor.snapshot()).toBeUndefined();
+    expect(actor.snapshots.for()).toBeUndefined();
     const second = entryOf(actor.intake(updateOf(BOB.replica, 1), BOB, 10));
     actor.chosen([first]);
-    const snapshot = actor.snapshot();
+    const snapshot = actor.snapshots.for();
     expect(snapshot).toMatchObject({ head: { csn: 1 }, ledger: [{ replica: 'r1', seq: 1 }] });
     expect(snapshot?.tables.row('counter', 'c')).toMatchObject({ total: 1 });
-    actor.releaseSnapshot();
+    actor.snapshots.release();
     actor.chosen([second]);
-    expect(actor.snapshot()).toMatchObject({ head: { csn: 2 } });
+    expect(actor.snapshots.for()).toMatchObject({ head: { csn: 2 } });
   });
 
   it('gives all clients the same copy of its rows until they change', () => {
     const actor = actorOf();
     actor.chosen([entryOf(actor.intake(updateOf(ANN.replica, 1), ANN, 10))]);
-    const snapshot = actor.snapshot();
-    expect(actor.snapshot()).toBe(snapshot);
-    expect(actor.snapshot(BOB.replica)).toBe(snapshot);
+    const snapshot = actor.snapshots.for();
+    expect(actor.snapshots.for()).toBe(snapshot);
+    expect(actor.snapshots.for(BOB.replica)).toBe(snapshot);
     actor.chosen([entryOf(actor.intake(updateOf(BOB.replica, 1), BOB, 10))]);
     expect(snapshot).toMatchObject({ head: { csn: 1 }, ledger: [{ replica: 'r1' }] });
-    expect(actor.snapshot()).toMatchObject({ head: { csn: 2 } });
+    expect(actor.snapshots.for()).toMatchObject({ head: { csn: 2 } });
   });
 
   it('refuses updates of a replica that belongs to another user', () => {

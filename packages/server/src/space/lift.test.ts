@@ -7,7 +7,7 @@ import type {
 } from '@oxbow/sdk/protocol';
 import { SpaceActor } from './actor.js';
 import { AppCode } from './app-code.js';
-import type { Author } from './actor.js';
+import type { Author } from './author.js';
 import { LIFTER } from './lift.js';
 import type { StoredSpace } from './state-store.js';
 

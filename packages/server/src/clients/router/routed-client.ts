@@ -106,7 +106,8 @@ export class RoutedClient implements ClientHandler {
     try {
       const isOfPeers = ruleOf(given).feature === 'peers';
       // A node that certifies nobody does not know these frames.
-      const { kind, space } = headOf(frame, isOfPeers && !this.#parts.isCertifying ? undefined : given);
+      const known = isOfPeers && !this.#parts.isCertifying ? undefined : given;
+      const { kind, space } = headOf(frame, known);
       const { feature } = ruleOf(kind);
       if (kind === 'certify') return this.#onProof(frame);
       if (space !== undefined && feature !== undefined) return this.#toFeature(kind, space, frame);

@@ -19,7 +19,7 @@ import type {
   Update, Updates,
 } from '@oxbow/sdk/protocol';
 import type { Introductions, Present } from './introductions.js';
-import type { Author } from '../../space/actor.js';
+import type { Author } from '../../space/author.js';
 import { publicEntry } from '../../space/private-details.js';
 import type { Certifier } from '../../clients/certifier.js';
 import type { RevocationList } from './revocation-list.js';

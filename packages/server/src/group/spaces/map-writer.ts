@@ -4,7 +4,8 @@
  * opens the space, calls a mutation, and leaves.
  */
 import type { ReplicaId, Update } from '@oxbow/sdk/protocol';
-import type { Author, SpaceActor } from '../../space/actor.js';
+import type { SpaceActor } from '../../space/actor.js';
+import type { Author } from '../../space/author.js';
 import type { Guest } from './space-directory.js';
 
 export interface MapChange {

@@ -1,0 +1,93 @@
+/**
+ * The snapshots that a space gives to clients which lack too many commits. The rows in memory are
+ * ahead of the log, and a client must get only commits that are chosen. So a snapshot may be taken
+ * now, and given later.
+ */
+import type { ReplicaId } from '@oxbow/sdk/protocol';
+import { GivenSnapshot, type StateSnapshot } from './given-snapshot.js';
+
+export interface SnapshotSource {
+  /** Copies the present rows. */
+  take(): StateSnapshot;
+  chosenCsn(): number;
+  /** True if all commits are chosen, and the rows have all results of updates (outcomes.ts). */
+  isSettled(): boolean;
+}
+
+export class ClientSnapshots {
+  readonly #source: SnapshotSource;
+  /**
+   * A copy of the rows that was made before all its commits were chosen. Clients can get it when
+   * the last of them is.
+   */
+  #held: StateSnapshot | undefined;
+  readonly #given = new GivenSnapshot();
+  /**
+   * A copy of the present rows. All clients that ask for one share it, because the list of replicas
+   * in it may be long.
+   */
+  #latest: StateSnapshot | undefined;
+
+  constructor(source: SnapshotSource) {
+    this.#source = source;
+  }
+
+  /**
+   * Returns a copy of all rows that contains only chosen commits. Returns undefined if there is
+   * none now; ask again after the next call of `chosen`. If possible, the `receiver` gets a copy
+   * from before its own last updates. It then receives their commits separately, and learns their
+   * results.
+   */
+  for(receiver?: ReplicaId): StateSnapshot | undefined {
+    const given = receiver && this.#given.for(receiver, () => this.#take().ledger);
+    const snapshot = given ?? this.#present();
+    if (snapshot !== undefined) this.#given.note(snapshot);
+    return snapshot;
+  }
+
+  #present(): StateSnapshot | undefined {
+    if (this.#source.isSettled()) return this.#take();
+    this.#held ??= this.#take();
+    return this.#held.head.csn <= this.#source.chosenCsn() ? this.#held : undefined;
+  }
+
+  /**
+   * Drops a copy that was kept for clients. They have asked for it by now, and it would keep old
+   * rows in memory.
+   */
+  release(): void {
+    if ((this.#held?.head.csn ?? 0) <= this.#source.chosenCsn()) this.#held = undefined;
+  }
+
+  #take(): StateSnapshot {
+    return (this.#latest ??= this.#source.take());
+  }
+
+  /**
+   * Called when a replica writes that was retired. Copies of the rows also contain the list of
+   * active replicas, which is now outdated.
+   */
+  forget(): void {
+    this.#held = undefined;
+    this.#given.forget();
+  }
+
+  /** Keeps a copy of the present rows until their commits are chosen. */
+  hold(): void {
+    this.#held = this.#take();
+  }
+
+  get isHeld(): boolean {
+    return this.#held !== undefined;
+  }
+
+  /** Call this with each commit. */
+  changed(): void {
+    this.#latest = undefined;
+  }
+
+  /** The space has only the commits from `firstCsn` on in memory now. */
+  trimmed(firstCsn: number): void {
+    this.#given.letGo(firstCsn, this.#source.chosenCsn());
+  }
+}

@@ -1,0 +1,100 @@
+/** What a commit may contain, and how large it may be. */
+import type { AppDefinition } from '@oxbow/sdk/model';
+import {
+  encodeEffects, encodeEntry, invariant, limits as protocolLimits, MadeEntry,
+} from '@oxbow/sdk/protocol';
+import type { CommitEntry, Parts, Update } from '@oxbow/sdk/protocol';
+import { TRANSACT } from '@oxbow/sdk/several-spaces';
+import { BATCH_HEAD_CHARS } from '../log/limits.js';
+import { NO_EFFECTS, type Decision, type PartsElsewhere } from './decision.js';
+import { birthEffects } from './lift.js';
+
+/** A commit that is prepared and has not changed any table yet. */
+export interface Draft {
+  readonly entry: CommitEntry;
+  readonly update: Update;
+}
+
+/**
+ * What surrounds the rows of an update in the log of another group: the names of the spaces, the
+ * update and the transaction.
+ */
+const ELSEWHERE_HEAD_CHARS = 2 * 1024;
+
+/** Room for the rows with which another group stores an id of `transact`, and deletes old ones. */
+const ID_ROWS_CHARS = 8 * 1024;
+
+const TOO_LARGE = new Error('too large');
+
+/**
+ * Returns the commit, or a rejection in its place if the commit is too large for a message or
+ * cannot be encoded. An update that writes to several spaces is also rejected if its commits are
+ * together too large for a log entry.
+ */
+export function fitting(
+  { entry, update }: Draft, app: AppDefinition, parts: readonly Draft[], elsewhere?: PartsElsewhere,
+): { readonly entry: CommitEntry; readonly chars: number; readonly isWhole: boolean } {
+  try {
+    const { length } = encodeEntry(entry);
+    let chars = length;
+    for (const part of parts) chars += encodeEntry(part.entry).length + 1 + BATCH_HEAD_CHARS;
+    for (const { effects } of elsewhere?.values() ?? []) {
+      chars += encodeEffects(effects).length + ELSEWHERE_HEAD_CHARS;
+      if (update.name === TRANSACT) chars += ID_ROWS_CHARS;
+    }
+    if (chars > protocolLimits.entryCharsMax) throw TOO_LARGE;
+    return { entry, chars: length, isWhole: true };
+  } catch {
+    const small: CommitEntry = {
+      ...withoutArgs(entry, update),
+      outcome: { kind: 'rejected', code: 'limit-exceeded' },
+      effects: entry.csn === 1 ? birthEffects(app) : NO_EFFECTS,
+    };
+    return { entry: small, chars: encodeEntry(small).length, isWhole: false };
+  }
+}
+
+/** The commit with the timestamp of its transaction. */
+export function stamped(entry: CommitEntry, decidedUs: number, parts?: Parts): CommitEntry {
+  const { csn, at, id, lamport, user, outcome, effects, body, of } = entry;
+  invariant(body !== undefined, 'a commit that is being made has its update');
+  // Without clocks, the groups only count. That is no timestamp.
+  const timestampUs = entry.timestampUs === undefined ? undefined : decidedUs;
+  return new MadeEntry({
+    csn, at, timestampUs, id, lamport, user, outcome, effects, body, parts, of,
+  });
+}
+
+/** The length of the rows that an update writes to spaces of other groups. */
+export function charsWrittenIn(elsewhere: PartsElsewhere): number {
+  let chars = 0;
+  for (const { effects } of elsewhere.values()) {
+    if (effects.length > 0) chars += encodeEffects(effects).length;
+  }
+  return chars;
+}
+
+/**
+ * The update as its commit has it. If it uses other spaces, its arguments may contain their rows.
+ * Users who can read this space may have no right to see these, and deleting such a space could not
+ * erase them here. An unknown mutation may be of this kind, and `transact` is. An author without
+ * the right to write gets no arguments into the space either.
+ */
+export function toldOf(
+  update: Update, app: AppDefinition, { isUnentitled }: Decision<unknown>,
+): Update {
+  const { name, args, context: { csn, vector, spaces } } = update;
+  const mutation = app.definitions.get(name);
+  const hasArgs = mutation !== undefined && mutation.spaces === undefined && isUnentitled !== true;
+  if (hasArgs && spaces === undefined) return update;
+  return { ...update, context: { csn, vector }, args: hasArgs ? args : null };
+}
+
+export const withoutArgs = (
+  { csn, at, timestampUs, id, lamport, user, outcome, effects }: CommitEntry, update: Update,
+): CommitEntry => {
+  const { name, version, at: madeAt } = update;
+  const context = { csn: update.context.csn, vector: update.context.vector };
+  const body = { context, name, version, at: madeAt, args: null };
+  return { csn, at, timestampUs, id, lamport, user, outcome, effects, body };
+};

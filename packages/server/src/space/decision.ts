@@ -1,0 +1,331 @@
+/**
+ * The second step of an update on the server: what does it do? This checks the author's rights,
+ * runs the mutation, and asks each space that it uses. It changes nothing, so a decision can be
+ * dropped, or made again when more rows are there.
+ */
+import { execute, refusalByNeeds } from '@oxbow/sdk/model';
+import type { AppDefinition, Execution, Guard, Reader, ReadSet, Standing } from '@oxbow/sdk/model';
+import type { CommitEntry, Effect, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import { ALREADY_RUN, OtherSpaces, TRANSACT, transactApp } from '@oxbow/sdk/several-spaces';
+import type { Rejection, Visit } from '../transactions/message.js';
+import { ACCESS_FAILED, Inquiry, type AccessRule, type RuleFailure } from './access-rule.js';
+import { wasStopped, type AppCode, type Stopped } from './app-code.js';
+import type { Author } from './author.js';
+import { SPACE_DELETED } from './erasure.js';
+import type { Ledger } from './ledger.js';
+import type { Outcomes } from './outcomes.js';
+import type { Reissued } from './reissued.js';
+import { includesWrite } from './right.js';
+import { serverContext, type Uptime } from './server-context.js';
+import type { SpaceSize } from './space-size.js';
+
+/** Another space of this group. See `SpaceActor`. */
+interface Neighbour {
+  readonly space: SpaceId;
+  readonly rows: Reader;
+  whyNot(effects: readonly Effect[], visit: Visit, now: number): Rejection['why'] | undefined;
+  partEffects(effects: readonly Effect[], visit: Visit, now: number): readonly Effect[];
+}
+
+/** Gives a space access to other spaces, for updates that write to several. */
+interface Neighbours<N> {
+  /**
+   * Returns another space, or undefined if it is not open. If another group may change the space at
+   * any moment, it is only returned with `evenHeld`.
+   */
+  actorOf(space: SpaceId, evenHeld: boolean): N | undefined;
+  /**
+   * Returns the names of the servers that cannot read such updates in the log, or have not said
+   * that they can.
+   */
+  outdatedNodes(): readonly string[];
+}
+
+export interface DeciderConfig<N> {
+  readonly app: AppDefinition;
+  readonly guard?: Guard | undefined;
+  readonly code: AppCode;
+  /** See `NodeConfig.date`. */
+  readonly date?: (() => number) | undefined;
+  /** See `NodeConfig.uptime`. */
+  readonly uptime?: Uptime | undefined;
+  /** If this is undefined, updates can write to this space only. */
+  readonly neighbours?: Neighbours<N>;
+  /** Undefined: the app has no `access`. `executed` is called after each commit. */
+  readonly access?: {
+    readonly rule: AccessRule;
+    executed(space: SpaceId, entry: CommitEntry): void;
+  } | undefined;
+}
+
+/** What a decision reads of its own space. The functions are those of `SpaceActor`. */
+export interface DeciderParts {
+  readonly space: SpaceId;
+  readonly rows: Reader;
+  readonly ledger: Ledger;
+  readonly size: SpaceSize;
+  readonly reissued: Reissued;
+  readonly outcomes: Outcomes;
+  standingOf(id: UpdateId, neededBy: Update): Standing | undefined;
+  visitTo(space: SpaceId, update: Update): Visit;
+  atOf(now: number): number;
+}
+
+/** What an update does in one space of another group. */
+export type PartElsewhere = Pick<Execution, 'effects' | 'reads'>;
+export type PartsElsewhere = ReadonlyMap<SpaceId, PartElsewhere>;
+
+/** What other groups have sent for an update that also uses their spaces. */
+export interface Elsewhere {
+  /** Returns the rows of a space in another group. Undefined: the space belongs to this group. */
+  readonly rowsOf: (space: SpaceId) => Reader | undefined;
+  /** Set if another group has refused the update for good. */
+  readonly rejection?: Rejection | undefined;
+  /** True if the run may lack some of these rows. Then its mistakes are not reported. */
+  readonly isUnwatched?: boolean;
+}
+
+/** What an update does. `steps` is undefined if no mutation has run. */
+export interface Decision<N = never> extends Pick<CommitEntry, 'outcome' | 'effects'> {
+  readonly steps?: number | undefined;
+  /** What to write to other spaces. */
+  readonly parts?: readonly DecidedPart<N>[] | undefined;
+  /** If this is set, nothing is decided yet, because these spaces must be opened first. */
+  readonly missing?: readonly SpaceId[] | undefined;
+  /** If this is true, nothing is decided yet either. See `Intake`. */
+  readonly isIndexing?: boolean | undefined;
+  /** The other spaces of this group that the update has used. Each of them may still reject it. */
+  readonly visited?: readonly VisitedPart<N>[] | undefined;
+  /** The other spaces that a `Trial` has used, of this group and of others. */
+  readonly here?: readonly SpaceId[] | undefined;
+  readonly elsewhere?: PartsElsewhere | undefined;
+  /** To be logged if the decision counts. */
+  readonly failure?: RuleFailure | undefined;
+  /** True if the author may not write here, and so must not reach the readers with arguments. */
+  readonly isUnentitled?: boolean | undefined;
+}
+
+interface DecidedPart<N> {
+  readonly actor: N;
+  readonly effects: readonly Effect[];
+}
+
+interface VisitedPart<N> extends DecidedPart<N> {
+  readonly visit: Visit;
+}
+
+export const NO_EFFECTS: CommitEntry['effects'] = [];
+const FORBIDDEN: Decision = {
+  outcome: { kind: 'rejected', code: 'forbidden' }, effects: NO_EFFECTS, isUnentitled: true,
+};
+
+export class Decider<N extends Neighbour> {
+  readonly #config: DeciderConfig<N>;
+  readonly #parts: DeciderParts;
+  readonly #space: SpaceId;
+  readonly #rows: Reader;
+
+  constructor(config: DeciderConfig<N>, parts: DeciderParts) {
+    this.#config = config;
+    this.#parts = parts;
+    this.#space = parts.space;
+    this.#rows = parts.rows;
+  }
+
+  /**
+   * Decides with the rights that the author has at this place in the log. The rows from which the
+   * app's `access` takes them count as read by the update.
+   */
+  decide(update: Update, author: Author, now: number, elsewhere?: Elsewhere): Decision<N> {
+    const { access } = this.#config;
+    const { rightTo } = author;
+    if (access === undefined || rightTo === undefined) {
+      return this.#decideAs(update, author, now, elsewhere);
+    }
+    const inquiry = new Inquiry(access.rule, (space) =>
+      (space === this.#space ? this.#rows : this.#rowsOf(space, elsewhere)));
+    const entitled: Author = {
+      ...author,
+      mayWrite: rightTo(this.#space, inquiry.ask) === 'rw',
+      rightTo: (space) => rightTo(space, inquiry.ask),
+    };
+    let decision = this.#decideAs(update, entitled, now, elsewhere);
+    const { missing, failure, reads } = inquiry;
+    if (missing !== undefined) return { ...FORBIDDEN, missing: [missing] };
+    if (decision.missing !== undefined || decision.isIndexing === true) return decision;
+    if (failure !== undefined) {
+      const detail = { space: failure.space };
+      const { isUnentitled } = decision;
+      decision = instead(
+        decision, { ...rejected({ code: ACCESS_FAILED, detail }), failure, isUnentitled });
+    }
+    return elsewhere === undefined ? decision : this.#alsoReading(decision, reads);
+  }
+
+  #decideAs(update: Update, author: Author, now: number, elsewhere?: Elsewhere): Decision<N> {
+    const { user, mayWrite, hasAll } = author;
+    const outcome = this.#parts.reissued.outcomeOf(update, user)
+      ?? this.#parts.outcomes.earlierOf(update, user);
+    const isUnentitled = !mayWrite || this.#isBarred(this.#space, author);
+    if (outcome !== undefined) return { outcome, effects: NO_EFFECTS, isUnentitled };
+    if (isUnentitled) return FORBIDDEN;
+    if (update.name === TRANSACT && hasAll?.(this.#space) !== true) return forbiddenIn(this.#space);
+    if (elsewhere?.rejection !== undefined) return rejectedBy(elsewhere.rejection);
+    const decision = this.#run(update, author, now, elsewhere);
+    const { parts = [], missing, visited = [] } = decision;
+    if (missing !== undefined || decision.isIndexing === true) return decision;
+    const isReadOnly = (space: SpaceId): boolean =>
+      !mayWriteTo(space, author) || this.#isBarred(space, author);
+    const readOnly = parts.find(({ actor }) => isReadOnly(actor.space))?.actor.space ??
+      writtenIn(decision.elsewhere).find(isReadOnly);
+    if (readOnly !== undefined) return instead(decision, forbiddenIn(readOnly));
+    const refusedBy = ({ space }: Pick<Neighbour, 'space'>, why: Rejection['why']): Decision<N> =>
+      instead(decision, { steps: decision.steps, ...rejectedBy({ space, why }) });
+    for (const { actor, effects, visit } of visited) {
+      const why = actor.whyNot(effects, visit, now);
+      if (why !== undefined) return refusedBy(actor, why);
+    }
+    const full = this.#parts.size.whyFull(decision.effects);
+    return full === undefined ? decision : refusedBy(this.#parts, full);
+  }
+
+  #run(
+    given: Update, author: Author, now: number, elsewhere?: Elsewhere,
+  ): Decision<N> {
+    const { user, rightTo, hasAll, refusal: decided } = author;
+    const { app, neighbours, code } = this.#config;
+    const guard = elsewhere?.isUnwatched === true ? undefined : this.#config.guard;
+    const { formerly } = given;
+    // New rows get keys that are calculated from the first id of the update. Ignore that id if it
+    // belongs to another user, so that nobody can produce the keys of another user's rows.
+    let update = formerly !== undefined && this.#isAnothers(formerly, user)
+      ? { ...given, formerly: undefined } : given;
+    const isTransact = given.name === TRANSACT;
+    // The server must remember this id for a certain time. Use its own clock for that, because the
+    // author's may be wrong.
+    if (isTransact) update = { ...update, at: Math.trunc(now) };
+    const side = 'server';
+    const refusal = decided ??
+      refusalByNeeds(update.needs, (id) => this.#parts.standingOf(id, update) ?? 'unknown');
+    const space = this.#space;
+    const { name, id } = given;
+    const context = app.definitions.get(name)?.server && serverContext({
+      space, serverNow: this.#parts.atOf(this.#config.date?.() ?? now),
+      isBackend: hasAll?.(space) === true, uptime: this.#config.uptime?.(),
+    }, author.payload);
+    const definition = isTransact ? transactApp(app) : app;
+    const run = (dev: boolean): Execution => execute(definition, this.#rows, {
+      update, user, side, dev, refusal, guard, space, serverContext: context,
+      parsed: isTransact || !dev ? undefined : guard?.parse(update),
+      others: neighbours && new OtherSpaces({
+        home: space,
+        rowsOf: (other) => this.#rowsOf(other, elsewhere),
+        isForbidden: (other) => (isTransact
+          ? hasAll?.(other) !== true
+          : other !== space && (rightTo?.(other) ?? 'none') === 'none'),
+      }),
+    });
+    const call = { what: 'mutation', space, user, name, id } as const;
+    // A transaction holds spaces of other groups, so it does not wait for an index.
+    const attempt = elsewhere === undefined ? code.attempt(call, run) : code.run(call, run);
+    if (attempt.kind === 'indexing') return { ...FORBIDDEN, isIndexing: true };
+    if (attempt.kind === 'stopped') return rejectedAsStopped(attempt);
+    const ran = attempt.result;
+    const { outcome, steps, missing, parts } = ran;
+    const decision = { outcome, effects: ran.effects, steps, missing };
+    if (parts === undefined) return decision;
+    // Any space of a `transact` may have its id, even one that the work does not touch this time.
+    const used = [...parts].filter(([, part]) => isTransact || isUsed(part));
+    const visited: VisitedPart<N>[] = [];
+    for (const [other, { effects }] of used) {
+      const actor = neighbours?.actorOf(other, elsewhere !== undefined);
+      if (actor === undefined) continue;
+      const visit = this.#parts.visitTo(other, given);
+      visited.push({ actor, visit, effects: actor.partEffects(effects, visit, now) });
+    }
+    const written = visited.filter(({ effects }) => effects.length > 0);
+    if (elsewhere === undefined) return { ...decision, parts: written, visited };
+    const here = visited.map(({ actor }) => actor.space);
+    return {
+      ...decision, parts: written, visited, here,
+      elsewhere: new Map(used.filter(([other]) => !here.includes(other))),
+    };
+  }
+
+  /** Adds the rule spaces to the spaces that a transaction holds and checks. */
+  #alsoReading(decision: Decision<N>, ruleReads: Inquiry['reads']): Decision<N> {
+    const here = new Set(decision.here);
+    const elsewhere = new Map(decision.elsewhere);
+    for (const [space, reads] of ruleReads) {
+      if (space === this.#space) continue;
+      if (this.#config.neighbours?.actorOf(space, true) !== undefined) here.add(space);
+      else elsewhere.set(space, withReads(elsewhere.get(space), reads));
+    }
+    return { ...decision, here: [...here], elsewhere };
+  }
+
+  /** The rows of another space. Undefined if the update must wait for them. */
+  #rowsOf(space: SpaceId, elsewhere: Elsewhere | undefined): Reader | undefined {
+    const actor = this.#config.neighbours?.actorOf(space, elsewhere !== undefined);
+    return actor === undefined ? elsewhere?.rowsOf(space) : actor.rows;
+  }
+
+  #isBarred(space: SpaceId, { hasAll }: Author): boolean {
+    return space === this.#config.app.backendsSpace && hasAll?.(space) !== true;
+  }
+
+  #isAnothers(first: UpdateId, user: string | null): boolean {
+    const isHere = first.seq <= this.#parts.ledger.executedSeq(first.replica);
+    return (isHere && this.#parts.ledger.isAnothers(first.replica, user))
+      || this.#parts.reissued.isAnothers(first, user);
+  }
+}
+
+const NOWHERE: readonly never[] = [];
+
+/** The spaces of other groups to which an update writes. */
+export const writtenIn = (elsewhere: PartsElsewhere | undefined): readonly SpaceId[] =>
+  (elsewhere === undefined ? NOWHERE
+    : [...elsewhere].flatMap(([space, { effects }]) => (effects.length > 0 ? [space] : [])));
+
+const isUsed = ({ effects, reads: { keys, ranges } }: PartElsewhere): boolean =>
+  effects.length > 0 || keys.size > 0 || ranges.length > 0;
+
+function withReads(part: PartElsewhere | undefined, reads: ReadSet): PartElsewhere {
+  if (part === undefined) return { effects: NO_EFFECTS, reads };
+  const keys = new Map(part.reads.keys);
+  for (const [table, more] of reads.keys) {
+    keys.set(table, new Set([...keys.get(table) ?? [], ...more]));
+  }
+  return { ...part, reads: { keys, ranges: [...part.reads.ranges, ...reads.ranges] } };
+}
+
+export const withoutEffects = (elsewhere: PartsElsewhere): PartsElsewhere =>
+  new Map([...elsewhere].map(([space, { reads }]) => [space, { effects: NO_EFFECTS, reads }]));
+
+/** Replaces a decision by a rejection. The rows that led to it must still be the same later. */
+const instead = ({ here, elsewhere }: Decision<unknown>, rejection: Decision): Decision =>
+  (elsewhere === undefined ? rejection
+    : { ...rejection, here, elsewhere: withoutEffects(elsewhere) });
+
+const mayWriteTo = (space: SpaceId, { rightTo }: Author): boolean =>
+  includesWrite(rightTo?.(space) ?? 'none');
+
+const forbiddenIn = (space: SpaceId): Decision => rejected({ code: 'forbidden', detail: { space } });
+
+/** One of the update's spaces has refused it for good. */
+function rejectedBy({ space, why }: Rejection): Decision {
+  if (why === 'too-large') return rejected({ code: 'limit-exceeded' });
+  if (why === 'repeated') return rejected({ code: ALREADY_RUN });
+  if (why === 'deleted') return rejected({ code: SPACE_DELETED, detail: { space } });
+  const message = why === 'full' ? `'${space}' is full. Delete what is not needed, then try again.`
+    : `'${space}' is full of the ids of \`transact\`, which the server keeps for seven days. ` +
+      'Spread the calls over more spaces, or give the server more memory.';
+  return rejected({ code: 'space-full', detail: { message } });
+}
+
+const rejected = (why: { readonly code: string; readonly detail?: object }): Decision =>
+  ({ outcome: { kind: 'rejected', ...why }, effects: NO_EFFECTS });
+
+const rejectedAsStopped = (stopped: Stopped): Decision =>
+  rejected({ code: 'limit-exceeded', detail: { message: `The mutation ${wasStopped(stopped)}` } });
