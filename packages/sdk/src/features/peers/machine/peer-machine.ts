@@ -6,7 +6,7 @@
  * The rule that carries the rest: accept only what the server can settle later. So a link between
  * replicas goes through these steps:
  *
- * 1. Both ends say `hello`, and prove by a signature that they hold their keys.
+ * 1. Both ends say `hello`, and prove by a signature that they hold their keys (handshake.ts).
  * 2. Each end names its spaces in a way that only other members recognize.
  * 3. For the spaces that both have, they show each other the server's certificates.
  * 4. They exchange these spaces. Each update comes with the signature of its author, and each
@@ -19,18 +19,14 @@
  */
 import type { AppDefinition } from '../../../model/index.js';
 import {
-  decodeCertificate, decodePeerMessage, encodeMessage, invariant, isForeign, isPeerFrame,
-  OxbowError, profileOf, proofOf, protocolVersions, signableLink, signableRevocations,
-  signableUpdate, spaceTag,
+  decodeCertificate, decodePeerMessage, invariant, isForeign, isPeerFrame, OxbowError, profileOf,
+  proofOf, signableRevocations, signableUpdate, spaceTag,
   type Ack, type Certificate, type CertificateMessage, type LinkBinding, type Message,
-  type PeerMessage, type ReplicaId, type Signal, type Signed, type SpaceId, type SpaceMessage,
-  type Welcome,
+  type PeerMessage, type ReplicaId, type Signed, type SpaceId, type SpaceMessage, type Welcome,
 } from '../../../protocol/index.js';
-import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
 import * as limits from '../../../protocol/data/limits.js';
 import type { StoredRecords } from '../../../replica/disk/store-keys.js';
-import { Guest } from '../../../replica/links/guest.js';
-import { SyncLink, type SyncLinkConfig } from '../../../replica/links/sync-link.js';
+import type { SyncLinkConfig } from '../../../replica/links/sync-link.js';
 import type { MemberLinks } from '../../../replica/links/member-links.js';
 import type { PeerStatus, WhyAlone } from '../../../replica/links/peer-status.js';
 import type { Session } from '../../../replica/links/session.js';
@@ -40,11 +36,13 @@ import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { Addresses } from './addresses.js';
 import { Certificates, mayWrite, type Certified } from './space/certificates.js';
 import { HandingOver } from './hand-over.js';
+import { Handshake, SECOND_LINK } from './handshake.js';
 import { Intake, unsigned } from './intake.js';
-import { Meetings, nearestTo } from './meetings.js';
+import { Meetings } from './meetings.js';
 import type { PeerOutputs } from './outputs.js';
-import { PeerEnd } from './peer-end.js';
+import type { PeerEnd } from './peer-end.js';
 import { ServerLinks } from './server-links.js';
+import { introduce, onSignal } from './signalling.js';
 import { Signatures, type Proof } from './signatures.js';
 import {
   readSigned, writeSigned, type FileParts, type OwnInFile, type SignedPart,
@@ -88,6 +86,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   readonly #signatures: Signatures;
   readonly #intake: Intake;
   readonly #meetings: Meetings;
+  readonly #handshake: Handshake;
   readonly #servers: ServerLinks<A>;
   readonly #spaces = new Map<SpaceId, SignedSpace>();
   readonly #ends = new Map<LinkId, PeerEnd>();
@@ -178,6 +177,14 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       addresses: (space) => this.#addresses.of(space),
       get linksMax() { return linksMax(); },
       needsPrimary: () => this.group?.role() === 'seeker',
+    });
+    this.#handshake = new Handshake({
+      machine, out, certificates, ends: this.#ends, signatures: this.#signatures,
+      meetings: this.#meetings, check: this.#talkParts.check,
+      isInGroup: () => this.group !== undefined,
+      sayMembers: (end) => this.#sayMembers(end),
+      openTalk: (end, space) => this.#openTalk(end, space),
+      gone: (link) => this.#onGone(link),
     });
     this.#servers = new ServerLinks({
       machine, out, address, addresses: this.#addresses, spaces: this.#spaces,
@@ -391,40 +398,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
    * cannot take the place of either.
    */
   linkOpened(link: LinkId, binding: LinkBinding, now: number): void {
-    const { app, replica } = this.#machine;
-    this.#machine.turn(now, () => {
-      const guest = new Guest({
-        link, app: app.name, now, isMutual: true,
-        out: {
-          send: (to, frame) => this.#out.send(to, frame),
-          cut: (to, reason) => this.#out.cut(to, reason),
-          report: (error) => this.#machine.report(error),
-        },
-        owner: {
-          user: null,
-          onLive: () => undefined,
-          onGone: () => this.#onGone(link),
-        },
-      });
-      const send = (to: LinkId, frame: string): void => this.#out.send(to, frame);
-      const end = new PeerEnd(guest, binding, now, send);
-      end.self = replica;
-      this.#ends.set(link, end);
-      guest.send({
-        kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
-      });
-      const key = this.#out.publicKeyOf(replica);
-      if (key === undefined) return guest.cut('this replica has no key yet');
-      this.#signatures.sign(replica, [signableLink(app.name, replica, binding)], ([signature = '']) => {
-        if (!this.#ends.has(link)) return;
-        end.say({ kind: 'prove', key, signature });
-        const { revocations } = this.#certificates;
-        if (revocations !== undefined) end.say({ kind: 'revocations', ...revocations });
-        end.hasProved = true;
-        this.#machine.onHealth();
-        this.#sayMembers(end);
-      });
-    });
+    this.#machine.turn(now, () => this.#handshake.open(link, binding, now));
   }
 
   /**
@@ -434,7 +408,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
    */
   #keepUpWithId(): void {
     const machine = this.#machine;
-    for (const end of this.#ends.values()) this.#proveAgain(end);
+    for (const end of this.#ends.values()) this.#handshake.proveAgain(end);
     for (const open of machine.spaces.values()) {
       const { profile, isKeeper, head } = open.replica;
       const isServed = isKeeper && !this.#alone.has(open.space);
@@ -444,20 +418,6 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       open.forceReissue();
       machine.endTurnSoon();
     }
-  }
-
-  #proveAgain(end: PeerEnd): void {
-    const { app: { name: app }, replica } = this.#machine;
-    if (end.self === replica || !end.hasProved) return;
-    const key = this.#out.publicKeyOf(replica);
-    if (key === undefined) return;
-    end.self = replica;
-    this.#signatures.sign(replica, [signableLink(app, replica, end.binding)], ([signature = '']) => {
-      if (!this.#ends.has(end.guest.link) || end.self !== replica) return;
-      end.say({ kind: 'prove', key, signature, replica });
-      end.showAgain();
-      this.#sayMembers(end);
-    });
   }
 
   /** The answers of `group` have changed. */
@@ -556,7 +516,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         this.#meetings.lookAgain();
         this.group?.recovered();
       }
-      this.#cutSpares(end);
+      this.#handshake.cutSpares(end);
       if (end.arrived(text)) this.#read(end);
       else end.guest.cut('too much was sent at once');
       return true;
@@ -662,7 +622,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     if (message.kind !== 'prove' && end.key === undefined) throw unsigned(message.kind);
     switch (message.kind) {
       case 'prove':
-        return this.#onProve(end, message);
+        return this.#handshake.onProve(end, message);
       case 'members':
         end.noteMembers(message);
         this.#meetGroup(end);
@@ -673,7 +633,9 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         if (end.memberOf(message.space) === undefined) return;
         return this.#meetings.named(end.guest.link, message);
       case 'signal':
-        return this.#onSignal(end, message);
+        return onSignal(end, message, {
+          machine: this.#machine, meetings: this.#meetings, answering: this.#answering,
+        });
       case 'certificate':
         return this.#onCertificate(end, message);
       case 'revocations': {
@@ -725,64 +687,6 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       case 'signatures':
       case 'address':
         throw new OxbowError('unexpected-message', `'${message.kind}' is only for servers.`);
-    }
-  }
-
-  #onProve(end: PeerEnd, proof: Extract<PeerMessage, { kind: 'prove' }>): void {
-    const { guest, binding: { here, there } } = end;
-    const { key, signature, replica = guest.replica } = proof;
-    if (end.key !== undefined && (replica === guest.replica || this.group === undefined)) return;
-    const text = signableLink(this.#machine.app.name, replica, { here: there, there: here });
-    const check = { key, signature, text, replica: profileOf(replica) };
-    this.#check(end, { others: [check] }, () => {
-      const { now } = this.#machine;
-      end.key = key;
-      guest.rename(replica);
-      if (end.peer !== undefined) return this.#meetings.met(profileOf(replica));
-      end.peer = new SyncLink({
-        session: guest, now, send: (frame) => this.#out.send(guest.link, frame),
-        Commits: CommitSender, newTogether: this.#machine.joint?.newTogether,
-        role: {
-          isAuthority: false, idIn: () => guest.replica,
-          view: ({ space }) => this.#openTalk(end, space).view,
-        },
-        encode: (message) => (message.kind === 'updates' || message.kind === 'commits'
-          ? this.#openTalk(end, message.space).encode(message) : encodeMessage(message)),
-        owner: {
-          endTurnSoon: () => this.#machine.endTurnSoon(),
-          onHealth: () => this.#machine.onHealth(),
-          report: (error) => this.#machine.report(error),
-          // Only a server can tell whose id ours is.
-          onSpaceReplicaRefused: () => undefined,
-        },
-      });
-      this.#sayMembers(end);
-      this.#machine.onHealth();
-    });
-  }
-
-  /**
-   * Two connections between the same replicas can open at the same time. Both sides keep the same
-   * one. But the older one may be dead, for example because the other page was loaded anew. So it
-   * wins only when it has answered a ping. Only a certificate shows that both lead to the same
-   * replica. Otherwise a stranger could end the connections of others.
-   */
-  #keepOne(end: PeerEnd): void {
-    const replica = profileOf(end.guest.replica);
-    for (const other of this.#ends.values()) {
-      if (other === end || !other.isMember || !other.isLiveAs(replica)) continue;
-      if (other.tag < end.tag) {
-        other.spares.add(end);
-        other.guest.send({ kind: 'ping' });
-      } else other.guest.cut(SECOND_LINK);
-    }
-  }
-
-  /** A frame has arrived, so the link is alive. */
-  #cutSpares({ spares }: PeerEnd): void {
-    for (const spare of spares) {
-      spares.delete(spare);
-      if (this.#ends.has(spare.guest.link)) spare.guest.cut(SECOND_LINK);
     }
   }
 
@@ -883,7 +787,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const newLink = end.isMember ? undefined : end.guest.link;
     if (!end.noteCertificate(certificate)) return;
     if (this.#certificates.isRevoked(certificate)) return end.guest.cut(REVOKED);
-    this.#keepOne(end);
+    this.#handshake.keepOne(end);
     this.#meetings.met(profileOf(end.guest.replica), newLink);
     this.#machine.onHealth();
     this.#maybeJoin(end, certificate.space);
@@ -951,30 +855,9 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       const isAlone = this.#alone.has(space);
       if (this.isReady && isOnline && this.isKeeper) this.#meetings.seek(space, isAlone, now);
       const members = this.#answering.filter((end) => this.#talk(end, space)?.mayRead);
-      for (const end of members) {
-        const others = members.filter((one) => one !== end);
-        const ids = others.map(({ guest }) => profileOf(guest.replica));
-        const replicas = nearestTo(profileOf(end.guest.replica), ids);
-        const ofPrimary = others.find(({ guest }) => this.group?.isToPrimary(guest.link));
-        const primary = ofPrimary && profileOf(ofPrimary.guest.replica);
-        const text = [...replicas, ...primary === undefined ? [] : [primary]].join(' ');
-        const talk = this.#openTalk(end, space);
-        if (talk.introduced === text) continue;
-        talk.introduced = text;
-        end.say({ kind: 'present', space, replicas, primary });
-      }
+      introduce(space, members, (end) => this.#openTalk(end, space),
+        ({ guest }) => this.group?.isToPrimary(guest.link) === true);
     }
-  }
-
-  /** The message is for us, or for a replica to which we are connected. */
-  #onSignal(end: PeerEnd, signal: Signal): void {
-    const { space, to } = signal;
-    const { now, replica } = this.#machine;
-    if (end.memberOf(space) === undefined) return;
-    if (to === replica) return this.#meetings.onSignal(end.guest.link, signal, now);
-    if (!end.signals.take(now)) return;
-    const far = this.#answering.find((one) => one.isLiveAs(to) && one.memberOf(space));
-    far?.say({ ...signal, from: profileOf(end.guest.replica) });
   }
 
   // ---- signatures
@@ -1032,4 +915,3 @@ const UNSIGNED: ReadonlySet<Message['kind']> =
   new Set(['updates', 'commits', 'transfer', 'page', 'transferred']);
 
 const REVOKED = 'the certificate is revoked';
-const SECOND_LINK = 'there is another connection';
