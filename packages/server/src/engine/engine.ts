@@ -16,7 +16,7 @@ import type {
   ErasedPlace, NodeErased, Order, OrderResult, SpaceOrder,
 } from '../cluster/order.js';
 import type { Logger } from '../drivers/process/log.js';
-import type { CopyingEngine, KeeperEvents } from '../files/copies/surroundings.js';
+import type { CopyingEngine, ReplicatorEvents } from '../files/copies/surroundings.js';
 import type { MapChange } from '../group/spaces/map-writer.js';
 import type { CommitLog } from '../log/commit-log.js';
 import type { GroupStore, SpaceEntries } from '../space/state-store.js';
@@ -110,7 +110,7 @@ export interface EngineHost {
   /** Frames of `forward` to or from this node may have been lost. */
   cut(node: string): void;
   /** Undefined: the node has no copies of files. Ask only after `start`. */
-  keeper?(): KeeperEvents | undefined;
+  replicator?(): ReplicatorEvents | undefined;
   /** Only the first call counts. */
   failed(error: OxbowError): void;
 }

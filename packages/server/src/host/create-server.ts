@@ -29,7 +29,9 @@ import { EVERYBODY } from '../clients/renewal.js';
 import type { UserQuotas } from '../clients/user-quotas.js';
 import { diagnose } from '../admin/cluster-doctor.js';
 import { resolveCluster } from '../engine/embedded/cluster-options.js';
-import { isOnDatabase, type ServerStatus, type StartingStatus } from '../cluster/status/database-status.js';
+import {
+  isOnDatabase, type ServerStatus, type StartingStatus,
+} from '../cluster/status/database-status.js';
 import { datedClock } from '../engine/embedded/system/machine-time.js';
 import { prepareEmbedded } from '../engine/embedded/open.js';
 import { SYSTEM_GROUP, type Engine, type ServerFigures } from '../engine/engine.js';
@@ -211,7 +213,7 @@ export class NodeServer implements OxbowServer {
       engine: options.engine === undefined ? 'embedded' : 'postgres', version: SERVER_VERSION,
       figures: () => ({
         ...this.#prepared?.figures(), node: this.#gauges(), appVersion: options.app.version,
-        files: this.#node?.files?.keeper?.status(), kept: this.#node?.keep?.figures,
+        files: this.#node?.files?.replicator?.status(), kept: this.#node?.keep?.figures,
       }),
     });
     this.#metrics = {
@@ -273,7 +275,7 @@ export class NodeServer implements OxbowServer {
   /** True if this member of the cluster may have copies of files, and cannot be asked for them. */
   missesFilesOf(name: string): boolean {
     const { engine, files } = this.#node ?? {};
-    return files?.keeper?.isLinked(name) === false && engine?.nodes?.includes(name) !== false;
+    return files?.replicator?.isLinked(name) === false && engine?.nodes?.includes(name) !== false;
   }
 
   /** What users have written here. Undefined: the node is starting. */
@@ -537,13 +539,14 @@ export class NodeServer implements OxbowServer {
   }
 
   async #doctor(): Promise<unknown> {
-    const keeper = this.#node?.files?.keeper;
+    const replicator = this.#node?.files?.replicator;
     const { ahead } = this.#node?.budgets ?? {};
     const isRecent = systemClock.now() - (ahead?.atMs ?? 0) < AHEAD_TOLD_MS;
     const checkup = {
       aheadIn: isRecent && ahead?.history === this.#cluster() ? ahead?.space : undefined,
       ...await this.#prepared?.checkup(),
-      files: keeper && await new Promise<readonly NodeCopies[]>((done) => keeper.statusOfAll(done)),
+      files: replicator && await new Promise<readonly NodeCopies[]>((done) =>
+        replicator.statusOfAll(done)),
       certificateEndsAtMs: this.#prepared?.links?.certificateEndsAtMs,
       spaceFullest: this.#gauges().spaceFullest,
     };

@@ -6,7 +6,7 @@ import { allDone } from '../clients/all-done.js';
 import type { ServingEngine } from '../engine/engine.js';
 import type { ChunkStore, Done } from '../files/chunk-store.js';
 import { Collector } from '../files/collector.js';
-import { FileKeeper } from '../files/copies/keeper.js';
+import { FileReplicator } from '../files/copies/replicator.js';
 import { copyLimits, type CopyLimits } from '../files/copies/surroundings.js';
 import type { FileParts } from '../files/file-parts.js';
 import { FileRoutes } from '../files/file-routes.js';
@@ -40,7 +40,7 @@ export interface NodeFilesParts extends Pick<GroupHostParts, 'app' | 'clock' | '
 export class NodeFiles {
   readonly service: FileService;
   /** Undefined if the nodes share their store, or the app has no `files`. */
-  readonly keeper: FileKeeper | undefined;
+  readonly replicator: FileReplicator | undefined;
   /** It also runs if the app has no `files` any more, so that their bytes still go. */
   readonly collector: Collector;
   /** Undefined: clients get no files. */
@@ -66,9 +66,9 @@ export class NodeFiles {
     const { copying } = engine;
     if (copying !== undefined && !store.isShared && app.files !== undefined) {
       const around = { name, engine: copying, limits: drivers.copyLimits ?? copyLimits };
-      this.keeper = new FileKeeper({ ...parts, ...around });
+      this.replicator = new FileReplicator({ ...parts, ...around });
     }
-    this.service = new FileService(parts, this.keeper ?? new OneStore(parts));
+    this.service = new FileService(parts, this.replicator ?? new OneStore(parts));
     this.collector = new Collector(parts, this.service);
     this.routes = tickets && new FileRoutes(parts, this.service, tickets);
     this.#node = node;

@@ -21,7 +21,9 @@ import type { Tickets } from '../files/tickets.js';
 import { NodeBudgets } from '../group/parts/budgets.js';
 import { importSteps, type ImportAnswer, type ImportOrder } from '../group/tasks/import-task.js';
 import type { Brought } from '../group/kept-updates.js';
-import { REWIND_MS, rewindSteps, type RewindAnswer, type RewindOrder } from '../group/tasks/rewind-task.js';
+import {
+  REWIND_MS, rewindSteps, type RewindAnswer, type RewindOrder,
+} from '../group/tasks/rewind-task.js';
 import type { SpaceEntries } from '../space/state-store.js';
 import { GroupHost, type GroupHostParts, type HostState } from './group-host.js';
 import { NodeFiles, ticketsOf, type FileDrivers } from './node-files.js';
@@ -97,7 +99,7 @@ export class Node<E extends ServingEngine = Engine> {
     this.#tickets = ticketsOf(parts.app, parts.files);
     this.engine = openEngine({
       failed,
-      keeper: () => this.files?.keeper,
+      replicator: () => this.files?.replicator,
       serve: (group) => this.#serve(group),
       left: (group) => void this.#hosts.delete(group),
       leaderChosen: (group) => {
@@ -134,7 +136,7 @@ export class Node<E extends ServingEngine = Engine> {
 
   start(): void {
     this.files?.collector.start();
-    this.files?.keeper?.start();
+    this.files?.replicator?.start();
     this.keep?.start();
     this.engine.start();
   }
@@ -142,7 +144,7 @@ export class Node<E extends ServingEngine = Engine> {
   /** Completes accepted updates and closes everything, even after a failure. */
   stop(done: () => void): void {
     this.files?.collector.stop();
-    this.files?.keeper?.stop();
+    this.files?.replicator?.stop();
     this.keep?.stop();
     this.#router.stop();
     this.#heads.stop();
@@ -226,7 +228,7 @@ export class Node<E extends ServingEngine = Engine> {
       tickets: this.#tickets,
       saved: (batches) => {
         saved?.(batches);
-        this.files?.keeper?.saved(batches);
+        this.files?.replicator?.saved(batches);
       },
       committed: (batches) => {
         chosen?.(batches);

@@ -37,7 +37,9 @@ import { GroupPurging } from './groups/group-purging.js';
 import { Groups, type PartitionFiles } from './groups/groups.js';
 import { MapFollower, type MapFollowerParts } from './map-follower.js';
 import type { GroupSurroundings } from './member/replicated-group.js';
-import { isStateLoss, SystemGroup, type Refill, type SystemGroupParts } from './system/system-group.js';
+import {
+  isStateLoss, SystemGroup, type Refill, type SystemGroupParts,
+} from './system/system-group.js';
 
 export interface EmbeddedParts extends
   Omit<GroupSurroundings, 'host' | 'time' | 'unreadableBy'>,
@@ -132,7 +134,7 @@ export class EmbeddedEngine implements Engine {
         sayToSpace: (to, message) => groups.sayToSpace(to, message),
       },
       hasDeletedCopies: () => this.map?.hasDeletedData === true,
-      keepsFiles: () => host.keeper?.() !== undefined,
+      keepsFiles: () => host.replicator?.() !== undefined,
       chosen: (batches) => this.map?.chosen(batches),
       saved: (batches) => this.map?.saved(batches),
       ready: () => this.map?.start(),
@@ -174,21 +176,21 @@ export class EmbeddedEngine implements Engine {
     return {
       start: (system) => links.start({
         linked: (node, channel) => {
-          if (channel === 'files') return this.#host.keeper?.()?.linked(node);
+          if (channel === 'files') return this.#host.replicator?.()?.linked(node);
           if (!hasPartitions) return system.linked(node, channel);
           this.groups.linked(node, channel);
           if (channel === 'passed') this.map?.ready.add(node);
           else system.linked(node, channel);
         },
         cut: (node, channel) => {
-          if (channel === 'files') return this.#host.keeper?.()?.cut(node);
+          if (channel === 'files') return this.#host.replicator?.()?.cut(node);
           if (!hasPartitions) return system.cut(node, channel);
           this.groups.cut(node, channel);
           if (channel === 'passed') this.map?.ready.delete(node);
           else system.cut(node, channel);
         },
         frame: (node, channel, bytes) => {
-          if (channel === 'files') return this.#host.keeper?.()?.frame(node, bytes);
+          if (channel === 'files') return this.#host.replicator?.()?.frame(node, bytes);
           if (channel === 'control' && bytes[0] === TOLD_FRAME) {
             return this.#host.told(node, bytes.subarray(1));
           }
@@ -331,9 +333,9 @@ export class EmbeddedEngine implements Engine {
       const answer = this.map === undefined ? nothingToRegroup : this.map.regroupWithoutEffect();
       if (answer !== undefined) return done(answer);
     }
-    const keeper = this.#host.keeper?.();
-    if (order.kind === 'remove' && keeper !== undefined) {
-      return keeper.mayRemove(order.name, this.system.keepsFiles(order.name), (refusal) => {
+    const replicator = this.#host.replicator?.();
+    if (order.kind === 'remove' && replicator !== undefined) {
+      return replicator.mayRemove(order.name, this.system.keepsFiles(order.name), (refusal) => {
         if (refusal === undefined) this.system.order(order, done);
         else done(refusal);
       });

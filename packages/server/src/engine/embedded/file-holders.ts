@@ -1,5 +1,5 @@
 /**
- * Tells the keeper of files (files/copies/) which nodes should have the files of a space: the
+ * Tells the replicator of files (files/copies/) which nodes should have the files of a space: the
  * members of its group. So the map of the partitions places files, too, and Paxos knows nothing of
  * them.
  */

@@ -29,7 +29,7 @@ export interface CopyingEngine {
   spacesWith(table: string, done: (spaces: readonly SpaceId[], isWhole: boolean) => void): void;
 }
 
-export interface KeeperEvents {
+export interface ReplicatorEvents {
   linked(node: string): void;
   cut(node: string): void;
   frame(node: string, bytes: Uint8Array): void;

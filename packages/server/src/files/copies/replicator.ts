@@ -2,7 +2,7 @@
  * The copies of files on a node with a disk. Each member of a space's group has all files of the
  * space. A single server is a group of one, and runs the same code.
  *
- *   FileService ── put, get, missing ──► Quorum ──► Questions ◄──► the keepers of all nodes
+ *   FileService ── put, get, missing ──► Quorum ──► Questions ◄──► the replicators of all nodes
  *                                          ▲            ▲                   │
  *   commits, ticks ──► Rounds ──┬──────► Repair      Handover ──────►   OwnCopies
  *                               └──────► Scrub ─────────────────────►
@@ -25,12 +25,12 @@ import { refusedRemoval, type NodeCopies } from './removal.js';
 import { Repair } from './repair.js';
 import { Rounds } from './rounds.js';
 import { Scrub } from './scrub.js';
-import type { KeeperEvents, Surroundings } from './surroundings.js';
+import type { ReplicatorEvents, Surroundings } from './surroundings.js';
 
 /** How long `remove` waits for rounds and repairs before it is refused. */
 const REMOVAL_TICKS = 10;
 
-export class FileKeeper implements FileCopies, KeeperEvents {
+export class FileReplicator implements FileCopies, ReplicatorEvents {
   readonly #around: Surroundings;
   readonly #own: OwnCopies;
   readonly #questions: Questions;

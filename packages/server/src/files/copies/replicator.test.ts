@@ -1,4 +1,4 @@
-/** Real keepers on stores in memory, in virtual time. The test plays the leader and the map. */
+/** Real replicators on stores in memory, in virtual time. The test plays the leader and the map. */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { FILE_TABLE, fileKey, type FileRow } from '@oxbow/sdk/model';
@@ -8,7 +8,7 @@ import { cutFile, type CutFile } from '../../drivers/testing/file-client.js';
 import { folderKey } from '../chunk-store.js';
 import type { PlacedFile } from '../file-copies.js';
 import { MemoryChunkStore } from '../testing/memory-chunk-store.js';
-import { FileKeeper } from './keeper.js';
+import { FileReplicator } from './replicator.js';
 import { decodeFrame, encodeHead, type Head } from './message.js';
 import type { NodeCopies } from './removal.js';
 import { copyLimits } from './surroundings.js';
@@ -25,7 +25,7 @@ class Cluster {
   readonly views = new Map<string, readonly string[]>();
   readonly diskMs = { a: 1, b: 1, c: 1, d: 1 };
   readonly fetched: unknown[] = [];
-  readonly #nodes = new Map<string, { keeper: FileKeeper; store: MemoryChunkStore }>();
+  readonly #nodes = new Map<string, { replicator: FileReplicator; store: MemoryChunkStore }>();
   #tasks: { readonly atMs: number; readonly run: () => void }[] = [];
   #now = 0;
 
@@ -38,7 +38,7 @@ class Cluster {
   #add(name: Name, limits: typeof copyLimits): void {
     const voters = (): readonly string[] => this.views.get(name) ?? [];
     const store = new MemoryChunkStore((task) => void this.#after(this.diskMs[name], task));
-    const keeper = new FileKeeper({
+    const replicator = new FileReplicator({
       name, store, limits, rules: { bytesMax: 1_000, chunkBytes: CHUNK },
       isLeaderOf: () => voters()[0] === name,
       clock: { now: () => this.#now, after: (delayMs, task) => this.#after(delayMs, task) },
@@ -54,23 +54,23 @@ class Cluster {
         nodes: NAMES, hasPartitions: false,
         get arrangement() { return voters().join(); },
         holdersOf: () => ({ voters: voters(), isMember: voters().includes(name) }),
-        send: (to, ...parts) => Boolean(this.#after(1, () => this.keeper(to).frame(name, Buffer.concat(parts)))),
+        send: (to, ...parts) => Boolean(this.#after(1, () => this.replicator(to).frame(name, Buffer.concat(parts)))),
         readTable: ({ key }, done) => void this.#after(1, () =>
           done([...this.rows.values()].filter(({ id }) => (key ?? fileKey(id)) === fileKey(id)))),
         spacesWith: (_, done) => void this.#after(1, () => done([space], true)),
       },
     });
-    this.#nodes.set(name, { keeper, store });
-    keeper.start();
+    this.#nodes.set(name, { replicator, store });
+    replicator.start();
   }
 
-  #node(name: string): { keeper: FileKeeper; store: MemoryChunkStore } {
+  #node(name: string): { replicator: FileReplicator; store: MemoryChunkStore } {
     const node = this.#nodes.get(name);
     if (node === undefined) throw new Error(`no node ${name}`);
     return node;
   }
 
-  keeper = (name: string): FileKeeper => this.#node(name).keeper;
+  replicator = (name: string): FileReplicator => this.#node(name).replicator;
   store = (name: string): MemoryChunkStore => this.#node(name).store;
 
   vote(...voters: readonly Name[]): void {
@@ -79,8 +79,8 @@ class Cluster {
 
   link(name: Name, isUp: boolean): void {
     for (const other of NAMES.filter((one) => one !== name)) {
-      this.keeper(name)[isUp ? 'linked' : 'cut'](other);
-      this.keeper(other)[isUp ? 'linked' : 'cut'](name);
+      this.replicator(name)[isUp ? 'linked' : 'cut'](other);
+      this.replicator(other)[isUp ? 'linked' : 'cut'](name);
     }
   }
 
@@ -88,11 +88,11 @@ class Cluster {
     this.rows.set(row.id, row);
     const entry = { effects: [{ table: FILE_TABLE, key: fileKey(row.id), row }] } as unknown as CommitEntry;
     for (const name of NAMES) {
-      if (this.views.get(name)?.includes(name)) this.keeper(name).saved([{ space, entries: [entry] }]);
+      if (this.views.get(name)?.includes(name)) this.replicator(name).saved([{ space, entries: [entry] }]);
     }
   }
 
-  /** A stored file that only these nodes have. No commit tells the keepers of it. */
+  /** A stored file that only these nodes have. No commit tells the replicators of it. */
   file(text: string, ...holders: readonly Name[]): File {
     const file = { ...cutFile(Buffer.from(text), CHUNK), space, place: `${this.rows.size + 1}-0` };
     this.rows.set(file.id, { id: file.id, place: file.place, user: null, state: 'stored' });
@@ -123,7 +123,7 @@ class Cluster {
   }
 
   findings(): string[] {
-    const [nodes] = this.answer<[readonly NodeCopies[]]>((done) => this.keeper('a').statusOfAll(done));
+    const [nodes] = this.answer<[readonly NodeCopies[]]>((done) => this.replicator('a').statusOfAll(done));
     return diagnoseFiles(nodes).map(({ code }) => code);
   }
 
@@ -146,7 +146,7 @@ class Cluster {
 
 const codeOfPut = (cluster: Cluster, file: File, chunk = 0): unknown =>
   cluster.answer<[{ code: string }?]>((done) =>
-    cluster.keeper('d').put(file, chunk, file.chunks[chunk] ?? Buffer.alloc(0), done))[0]?.code;
+    cluster.replicator('d').put(file, chunk, file.chunks[chunk] ?? Buffer.alloc(0), done))[0]?.code;
 
 test('a put through a node outside the group needs a majority, and says why it has none', () => {
   const cluster = new Cluster();
@@ -166,7 +166,7 @@ test('a slow disk gets the right bytes although the caller overwrites them after
   const file = cluster.file('four');
   const bytes = Buffer.from('four');
   cluster.diskMs.a = 500;
-  cluster.answer((done) => cluster.keeper('a').put(file, 0, bytes, done));
+  cluster.answer((done) => cluster.replicator('a').put(file, 0, bytes, done));
   bytes.fill(0);
   cluster.pass(600);
   expect(cluster.holders(file)).toBe('abc');
@@ -180,9 +180,9 @@ test('a slow disk delays no upload and gets only a few chunks, and its node fetc
   const row = { id: file.id, place: file.place, user: null };
   cluster.commit({ ...row, state: 'coming' });
   cluster.diskMs.c = 5_000;
-  cluster.answer((done) => cluster.keeper('d').put(file, 'list', file.list, done));
+  cluster.answer((done) => cluster.replicator('d').put(file, 'list', file.list, done));
   for (const chunk of file.chunks.keys()) expect(codeOfPut(cluster, file, chunk)).toBeUndefined();
-  expect(cluster.answer((done) => cluster.keeper('d').missing(file, done))).toEqual([[]]);
+  expect(cluster.answer((done) => cluster.replicator('d').missing(file, done))).toEqual([[]]);
   expect(cluster.store('c').bytes.size).toBe(0);
   cluster.pass(10_000);
   expect(cluster.store('c').bytes.size).toBe(8);
@@ -207,7 +207,7 @@ test('more files than may wait are all counted as missing, and all come back', (
   cluster.store('c').failure = 'files-disk-full';
   const files = Array.from({ length: 11 }, (_, at) => cluster.file(`file ${at}`, 'a', 'b'));
   cluster.pass(3_000);
-  expect(cluster.keeper('c').status()).toMatchObject({ missing: 11, isChecked: true });
+  expect(cluster.replicator('c').status()).toMatchObject({ missing: 11, isChecked: true });
   cluster.store('c').failure = undefined;
   cluster.pass(20_000);
   expect(files.map((file) => cluster.holders(file))).toEqual(files.map(() => 'abc'));
@@ -229,7 +229,7 @@ test('a file is lost only when all nodes have said that they lack it', () => {
   const cluster = new Cluster();
   const file = cluster.file('gone');
   const read = (): unknown[] =>
-    cluster.answer((done) => cluster.keeper('a').get(file, 0, hashOfChunk(file.list, 0), done));
+    cluster.answer((done) => cluster.replicator('a').get(file, 0, hashOfChunk(file.list, 0), done));
   cluster.link('d', false);
   cluster.pass(10_000);
   expect(read()).toMatchObject([undefined, { code: 'files-unavailable' }]);
@@ -244,7 +244,7 @@ test('a file is lost only when all nodes have said that they lack it', () => {
 test('a node that has left keeps a file until a majority has right copies, and cannot be removed before', () => {
   const cluster = new Cluster();
   const file = cluster.file('moving', 'a', 'b', 'd');
-  const refusal = (): unknown => cluster.answer((done) => cluster.keeper('a').mayRemove('d', false, done))[0];
+  const refusal = (): unknown => cluster.answer((done) => cluster.replicator('a').mayRemove('d', false, done))[0];
   for (const name of ['a', 'b'] as const) cluster.flip(name, file);
   for (const name of ['b', 'c']) cluster.store(name).failure = 'files-disk-full';
   cluster.pass(10_000);
@@ -262,7 +262,7 @@ test('a running member cannot be removed while another one still fetches files, 
   cluster.file('only twice', 'a', 'b');
   cluster.store('c').failure = 'files-disk-full';
   const refusal = (name: Name, isUp = false): unknown =>
-    cluster.answer((done) => cluster.keeper('a').mayRemove(name, isUp, done))[0];
+    cluster.answer((done) => cluster.replicator('a').mayRemove(name, isUp, done))[0];
   expect(refusal('b')).toMatchObject({ message: expect.stringContaining("'c' is fetching 1 file.") });
   expect(refusal('c')).toBeUndefined();
   cluster.link('b', false);
