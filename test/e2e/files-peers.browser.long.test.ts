@@ -66,8 +66,8 @@ it.runIf(chromium !== undefined)('a second tab gives a photo to the office, and 
     await tab.waitForFunction(() => album.must().replica.peers.isCertified, undefined, PATIENCE);
     return tab;
   };
-  const [keeper, second] = [await newTab(), await newTab()];
-  await keeper.evaluate(() => album.must().replica.peers.prepare());
+  const [leaderTab, second] = [await newTab(), await newTab()];
+  await leaderTab.evaluate(() => album.must().replica.peers.prepare());
   await expect.poll(() => office.peers.list.length, PATIENCE).toBe(1);
   await node.close();
 

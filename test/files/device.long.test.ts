@@ -320,17 +320,17 @@ test.concurrent('an upload does not begin anew when its space is deleted on the 
   expect(world.requests).toEqual(['POST list']);
 });
 
-test.concurrent('each tab adds, reads and keeps files, and the next keeper goes on with an upload', async ({ expect, onTestFinished }) => {
+test.concurrent('each tab adds, reads and keeps files, and the next leader tab goes on with an upload', async ({ expect, onTestFinished }) => {
   const world = await deviceWorld({ onTestFinished });
   const { ids: [kept = '', read = ''], contents, photos: bobs } = await world.filled(150, 150);
   const [storage, browser] = [memory(), new MemoryTabs()];
   const tab = (): Promise<Device> =>
     world.device({ storage, tabs: tabs({ driver: browser.tab((task) => void setTimeout(task)) }) });
-  const [keeper, second] = [await tab(), await tab()];
+  const [leaderTab, second] = [await tab(), await tab()];
   expect(await bytesOf(second.photos.blob(read))).toEqual(contents[1]);
   second.photos.keep((tx) => [tx.page.get('0')?.photo]);
   files(second.team, { cacheBytes: 0 });
-  await until(() => expect(here(keeper, [kept, read])).toEqual([true, false]));
+  await until(() => expect(here(leaderTab, [kept, read])).toEqual([true, false]));
 
   world.meddle = (what, pass) => (what === 'POST 3' ? never : pass());
   const bytes = content(500);
@@ -341,10 +341,10 @@ test.concurrent('each tab adds, reads and keeps files, and the next keeper goes 
   expect(third.replica.health.files?.unsynced).toBe(1);
   world.meddle = undefined;
   world.requests.length = 0;
-  await keeper.replica.close();
+  await leaderTab.replica.close();
   await third.photos.stored(video);
   expect(world.requests).toEqual(['POST list', 'POST 3', 'POST list']);
   expect(await bytesOf(bobs.blob(video))).toEqual(bytes);
   await until(() => expect(here(third, [kept, video])).toEqual([true, false]));
-  expect([keeper, second, third].flatMap(({ reports }) => reports)).toEqual([]);
+  expect([leaderTab, second, third].flatMap(({ reports }) => reports)).toEqual([]);
 });

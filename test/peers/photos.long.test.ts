@@ -67,14 +67,14 @@ it('a photo reaches a second tab through the office, and the server although its
     'bob', storage, tabs({ driver: browser.tab((task) => void setTimeout(task)) }),
     peers({ connection: () => webRtc.connection(), keys: keysFile(join(folder, 'bob.json')) }),
   );
-  const [keeper, second] = [await tab(), await tab()];
+  const [leaderTab, second] = [await tab(), await tab()];
   await ann.team.mutate.put({ id: 'first' }).until('committed');
-  for (const { team, replica } of [office, keeper]) {
+  for (const { team, replica } of [office, leaderTab]) {
     await expect.poll(() => team.query((tx) => tx.page.has('first')) && replica.peers.isCertified, PATIENCE).toBe(true);
   }
 
   await node.close();
-  await Promise.all([ann, keeper].map(({ replica }) => replica.peers.prepare()));
+  await Promise.all([ann, leaderTab].map(({ replica }) => replica.peers.prepare()));
   const [bytes, small] = [bytesFrom(random, 2_500_000), bytesFrom(random, 1_000)];
   const [photo, kept] = [await ann.photos.add(bytes), await ann.photos.add(small)];
   ann.team.mutate.put({ id: 'photo', photo });
@@ -87,8 +87,8 @@ it('a photo reaches a second tab through the office, and the server although its
   const blob = await second.photos.blob(photo, { timeoutMs: PATIENCE.timeout });
   expect(bytes.equals(new Uint8Array(await blob.arrayBuffer()))).toBe(true);
   second.photos.keep((tx) => [tx.page.get('kept')?.photo]);
-  await expect.poll(() => [hereAt(keeper), hereAt(second)], PATIENCE).toEqual([2_501_000, 2_501_000]);
-  for (const { replica } of [second, keeper, office]) await replica.close();
+  await expect.poll(() => [hereAt(leaderTab), hereAt(second)], PATIENCE).toEqual([2_501_000, 2_501_000]);
+  for (const { replica } of [second, leaderTab, office]) await replica.close();
 
   // The office starts again, and its program does not even open the space.
   node = newServer();

@@ -30,7 +30,7 @@ const bugs: readonly ListedBug[] = [
   },
   {
     name: 'unsent-only-after-a-search',
-    what: 'a file that an update names counts as unsent only when the keeper has looked at it',
+    what: 'a file that an update names counts as unsent only when the leader tab has looked at it',
     faults: { uploads: { place: 'alone', contents: 3, graceMs: 300, searchMs: 200, deleteMs: 300 } },
     file: 'packages/sdk/src/features/files/machine/cache.ts',
     find: '(copy.isUnnamed !== true || this.#isAnnounced(open.replica, copy));',

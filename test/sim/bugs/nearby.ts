@@ -91,8 +91,8 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
     name: 'nearby-carrier-adopts',
     what: 'after a restore, a replica sends the updates that it has carried in its own name',
     file: 'packages/sdk/src/replica/space/settlement.ts',
-    find: 'return isVoid && isKeeper && rescued;',
-    put: 'return isVoid && isKeeper;',
+    find: 'return isVoid && isLeaderTab && rescued;',
+    put: 'return isVoid && isLeaderTab;',
     faults: {
       restore: { backupAtMs: 800, restoreAfterMs: 2_000, deaf: 0 },
       mesh: { ...HONEST, aloneEveryMs: 0, aloneFromMs: 1_500 },

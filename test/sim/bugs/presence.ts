@@ -21,7 +21,7 @@ export const PRESENCE_BUGS: readonly PlantedBug[] = [
   }]),
   ...inScene({ ...calm, servers: 1, programs: 0, browsers: 2 }, [{
     name: 'closed-tab-stays',
-    what: 'the keeper goes on showing the presence of a tab that has closed',
+    what: 'the leader tab goes on showing the presence of a tab that has closed',
     faults: { browsers: { alone: 0, openEveryMs: 1_000, closeEveryMs: 2_000 } },
     file: `${machine}/space-presence.ts`,
     find: 'if (!extensions.some((one) => one.serves?.(link, this.#space))) this.#endServing(link);',

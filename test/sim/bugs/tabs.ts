@@ -65,7 +65,7 @@ const bugs: readonly ListedBug[] = [
     put: '',
   },
   {
-    name: 'tabs-in-the-keepers-version',
+    name: 'tabs-in-the-leader-tabs-version',
     what: 'an update of a tab with another version of the app is saved with the version of the tab that writes the store',
     file: `${sdk}/replica/space/settlement.ts`,
     find: '    const entry = new LogEntry(update, own, state.userOf(update.id.replica));',

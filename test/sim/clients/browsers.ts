@@ -23,7 +23,7 @@ import { askedIn, everAskedIn, madeAs, SimTab, type Profile } from './sim-tab.js
  */
 const FULL_MS_MAX = 3_000;
 /** After this time, all tabs of a profile know which of them writes to the store. */
-const SETTLED_KEEPER_MS = 3_000;
+const SETTLED_LEADER_TAB_MS = 3_000;
 /**
  * If the store is deleted while tabs are open, a tab has written everything to a new one after this
  * time.
@@ -216,7 +216,7 @@ export class Browsers implements Part {
   #freeze(profile: Profile): void {
     const isAwake = (tab: SimTab): boolean => !tab.process.isPaused;
     const tab = this.#random.chance(0.6)
-      ? this.#anyTab(profile, (open) => isAwake(open) && open.isKeeper)
+      ? this.#anyTab(profile, (open) => isAwake(open) && open.isLeaderTab)
       : this.#anyTab(profile, isAwake);
     if (tab === undefined) return;
     // Often the tab writes just before it is frozen. Then these updates are not on disk yet.
@@ -287,14 +287,14 @@ export class Browsers implements Part {
    * or another tab has just taken over the store.
    */
   #endBrowser(profile: Profile): void {
-    const keeper = this.#open(profile).find(({ isKeeper }) => isKeeper);
-    if (keeper === undefined || this.#random.chance(0.3)) return this.#quit(profile);
-    keeper.goOffline();
-    keeper.write();
+    const leaderTab = this.#open(profile).find(({ isLeaderTab }) => isLeaderTab);
+    if (leaderTab === undefined || this.#random.chance(0.3)) return this.#quit(profile);
+    leaderTab.goOffline();
+    leaderTab.write();
     const isReplaced = this.#random.chance(0.3);
     this.#turmoil.later(300, () => {
-      if (isReplaced) this.#replaceKeeper(profile, keeper);
-      else keeper.goOnline();
+      if (isReplaced) this.#replaceLeaderTab(profile, leaderTab);
+      else leaderTab.goOnline();
     });
     // If the tab has just connected again, client and server tell each other first what they have.
     // End the browser at that moment, before the missing data has arrived.
@@ -305,9 +305,9 @@ export class Browsers implements Part {
    * Crashes the tab that writes to the store. The other tabs write updates at once, before one of
    * them takes over the store.
    */
-  #replaceKeeper(profile: Profile, keeper: SimTab): void {
-    if (!keeper.process.isAlive || !profile.disk.isRewritten) return;
-    this.#crash(keeper);
+  #replaceLeaderTab(profile: Profile, leaderTab: SimTab): void {
+    if (!leaderTab.process.isAlive || !profile.disk.isRewritten) return;
+    this.#crash(leaderTab);
     for (const tab of this.#open(profile)) tab.write();
   }
 
@@ -345,9 +345,9 @@ export class Browsers implements Part {
    */
   #maybeDelete(profile: Profile): void {
     const { name, disk } = profile;
-    const keeper = this.#open(profile).find(({ isKeeper }) => isKeeper);
-    this.#turmoil.at(SETTLED_KEEPER_MS, () => {
-      const isStill = keeper?.process.isAlive === true && keeper.isKeeper && keeper.canWrite;
+    const leaderTab = this.#open(profile).find(({ isLeaderTab }) => isLeaderTab);
+    this.#turmoil.at(SETTLED_LEADER_TAB_MS, () => {
+      const isStill = leaderTab?.process.isAlive === true && leaderTab.isLeaderTab && leaderTab.canWrite;
       if (!isStill || !disk.mayBeDeleted) return;
       this.#setting.world.trace(`the disk of ${name} is deleted`);
       disk.delete();
@@ -402,8 +402,8 @@ export class Browsers implements Part {
     this.#checkMade(profile, space, truth);
     const asked = askedIn(truth);
     const missing = [...profile.saved].filter(([key, where]) => where === space && !asked.has(key));
-    const keeper = this.#open(profile).find(({ isKeeper }) => isKeeper);
-    const listed = keeper?.replica(space).conflicts() ?? [];
+    const leaderTab = this.#open(profile).find(({ isLeaderTab }) => isLeaderTab);
+    const listed = leaderTab?.replica(space).conflicts() ?? [];
     const rolledBack = listed.filter(({ outcome }) => outcome.kind === 'rolled-back');
     const keys = rolledBack.map(({ id, firstId = id }) => updateKey(truth.hasBranches ? firstId : id));
     for (const key of keys) {

@@ -185,12 +185,12 @@ export class Nearby {
   /** The tab with the connections tells the other tabs of its browser what they need to know. */
   #tellTabs({ name }: Process): void {
     const tabs = [...this.#neighbours.values()].filter(({ process }) => this.#keysOf(process.name) === this.#keysOf(name));
-    const keeper = tabs.find(({ peers }) => peers.isKeeper && peers.isCertified);
-    if (keeper === undefined || tabs.length === 1) return;
-    const { notes } = keeper.peers;
+    const leaderTab = tabs.find(({ peers }) => peers.isLeaderTab && peers.isCertified);
+    if (leaderTab === undefined || tabs.length === 1) return;
+    const { notes } = leaderTab.peers;
     for (const { process, peers } of tabs) {
       this.#setting.world.after(1, process.bound(() => {
-        if (!peers.isKeeper) peers.told(notes);
+        if (!peers.isLeaderTab) peers.told(notes);
       }));
     }
   }

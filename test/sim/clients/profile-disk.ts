@@ -51,7 +51,7 @@ export class ProfileDisk {
   /** The store as each open tab sees it. */
   readonly #stores = new Set<Store>();
   /** The store object of the tab that has taken over the store last. Only this tab may write. */
-  #keeper: Store | undefined;
+  #leaderTab: Store | undefined;
   /**
    * The page that has opened the store, if the pages do not use `tabs()`. No other page can open
    * it.
@@ -87,7 +87,7 @@ export class ProfileDisk {
           if (this.#holder?.store === store) this.#holder = undefined;
         };
         this.#holder = { tab, store };
-        this.#keeper = store;
+        this.#leaderTab = store;
         store.write = (...asked) => {
           if (this.#holder?.store === store) return write(...asked);
           throw new Violation('only the page that has the store writes to it', tab.name);
@@ -141,7 +141,7 @@ export class ProfileDisk {
   #clear(): void {
     this.#generation += 1;
     this.#isThere = false;
-    this.#keeper = undefined;
+    this.#leaderTab = undefined;
     for (const table of this.#data.values()) table.clear();
   }
 
@@ -209,9 +209,9 @@ export class ProfileDisk {
           if (!isDone) return;
           // A tab takes over the store by writing the record `unless`. This transaction fails if
           // another tab has written that record before.
-          if (ops.some(({ key }) => key === unless)) this.#keeper = store;
-          this.#keeper ??= store;
-          if (this.#keeper !== store) throw new Violation('a tab writes no more after another has taken the store over', tab.name);
+          if (ops.some(({ key }) => key === unless)) this.#leaderTab = store;
+          this.#leaderTab ??= store;
+          if (this.#leaderTab !== store) throw new Violation('a tab writes no more after another has taken the store over', tab.name);
           this.#apply(ops);
         }, () => done(error === undefined ? { ok: true, value: undefined } : { ok: false, error }));
       },

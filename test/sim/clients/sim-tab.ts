@@ -295,8 +295,8 @@ export class SimTab implements Viewer, Customer {
   }
 
   /** True if this tab writes to the profile's store. */
-  get isKeeper(): boolean {
-    return !this.#isAway && [...this.#spaces.values()].some(({ open }) => open.replica.isKeeper);
+  get isLeaderTab(): boolean {
+    return !this.#isAway && [...this.#spaces.values()].some(({ open }) => open.replica.isLeaderTab);
   }
 
   /** True if this tab has opened all spaces that it uses. */
@@ -443,7 +443,7 @@ export class SimTab implements Viewer, Customer {
     const spaces = [...this.#spaces.values()].map(({ open }) => open.state);
     const waiting = [...this.#receipts.keys()].filter(({ stage }) => stage !== 'committed')
       .map(({ id, stage }) => `${updateKey(id)} ${stage}`);
-    const role = this.#spaces.size === 0 ? 'not open' : this.isKeeper ? 'keeps the store' : 'follows';
+    const role = this.#spaces.size === 0 ? 'not open' : this.isLeaderTab ? 'keeps the store' : 'follows';
     return `${this.name} ${role} [${spaces.join('; ')}] ${waiting.slice(0, 3).join(' ')}`;
   }
 
@@ -493,7 +493,7 @@ export class SimTab implements Viewer, Customer {
     for (const [key, space] of this.#parts.profile.saved) {
       if (space !== name || held.has(key) || asked.has(key)) continue;
       const isUnderOwnId = key.startsWith(`${replica.replica}/`) && !this.#parts.profile.renamed.has(key);
-      if (!replica.isKeeper && !isUnderOwnId) continue;
+      if (!replica.isLeaderTab && !isUnderOwnId) continue;
       throw new Violation('no saved update is lost', `${key} of ${name} is gone from ${this.name} when it opens`);
     }
   }
@@ -543,7 +543,7 @@ export class SimTab implements Viewer, Customer {
    */
   #mustBeOnDisk(space: string, { id }: Receipt): void {
     const { profile: { disk }, setting: { swarm } } = this.#parts;
-    const isKept = !this.#isAway && this.#spaces.get(space)?.open.replica.isKeeper === true;
+    const isKept = !this.#isAway && this.#spaces.get(space)?.open.replica.isLeaderTab === true;
     // The tab that writes the store may have given the update a new id since.
     if (swarm.restore !== undefined && !isKept) return;
     if (!disk.isRewritten || disk.holds(space, id) || this.#truthOf(space).everHeld(updateKey(id))) return;

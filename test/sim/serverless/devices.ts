@@ -44,8 +44,8 @@ export class Devices {
   readonly #disks = new Map<string, PrimaryDisk>();
   /** The devices that had the group's key when they last ran. */
   readonly #withKey = new Set<string>();
-  /** A tab that wakes takes itself for the keeper until it hears of this one. */
-  readonly #newestKeeper = new Map<string, GroupHost>();
+  /** A tab that wakes takes itself for the leader tab until it hears of this one. */
+  readonly #newestLeaderTab = new Map<string, GroupHost>();
   #isSound = false;
 
   constructor(setting: Setting, swarm: Serverless) {
@@ -57,8 +57,8 @@ export class Devices {
   }
 
   /** For each device that runs, the page that acts for it. */
-  get keepers(): readonly Page[] {
-    return [...this.#pages.values()].filter(({ process, group }) => !process.isPaused && group.isKeeper);
+  get leaderTabs(): readonly Page[] {
+    return [...this.#pages.values()].filter(({ process, group }) => !process.isPaused && group.isLeaderTab);
   }
 
   /** What differs from the options of a replica that has a server. */
@@ -76,17 +76,17 @@ export class Devices {
     const device = deviceNamed(process.name);
     const { clock, logger, limits } = nodePartsOf(this.#setting, process, 1, () => undefined);
     const code = primaryCode({ clock, logger, limits });
-    let wasKeeper = false;
+    let wasLeaderTab = false;
     const group: GroupHost = new GroupHost({
       host, peers, transport, storage: this.diskOf(device).storageFor(process),
       secret: () => secretFrom(this.#random),
       loadPrimary: (done) => clock.after(this.#random.exponential(LOAD_MS), () => done({ ok: true, value: code })),
       changed: () => {
-        if (group.isKeeper && !wasKeeper) {
-          this.#newestKeeper.set(device, group);
+        if (group.isLeaderTab && !wasLeaderTab) {
+          this.#newestLeaderTab.set(device, group);
           this.views.rose(host.machine);
         }
-        wasKeeper = group.isKeeper;
+        wasLeaderTab = group.isLeaderTab;
         // The replica would catch a violation that is thrown within its turn.
         clock.soon(() => this.#look(device, group, host));
       },
@@ -97,7 +97,7 @@ export class Devices {
   }
 
   #look(device: string, group: GroupHost, host: ReplicaHost): void {
-    if (!group.isKeeper || this.#newestKeeper.get(device) !== group) return;
+    if (!group.isLeaderTab || this.#newestLeaderTab.get(device) !== group) return;
     this.views.look(device, group, host.machine);
     if (group.record?.groupSecret === undefined) this.#withKey.delete(device);
     else this.#withKey.add(device);

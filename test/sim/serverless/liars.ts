@@ -66,7 +66,7 @@ export class Liars {
     });
     host.start(process.bound(() => this.#devices.started(process, host)));
     world.after(GUEST_MS / 5, () => {
-      this.#devices.keepers.find((page) => page.process === process)?.group
+      this.#devices.leaderTabs.find((page) => page.process === process)?.group
         .join(ticket, () => this.#nearby.link(process.name, primary.process.name));
     });
     world.after(GUEST_MS, () => {

@@ -116,7 +116,7 @@ export class People implements Part {
   }
 
   get #pages(): readonly Page[] {
-    return this.#parts.devices.keepers.filter(({ device }) => !isGuest(device));
+    return this.#parts.devices.leaderTabs.filter(({ device }) => !isGuest(device));
   }
 
   #with(role: string): readonly Page[] {

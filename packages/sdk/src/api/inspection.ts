@@ -25,7 +25,7 @@ export interface Inspection {
      * Asks the tab that has the disk and the network to describe its links and its store. Only in
      * the host of a tab (tab-host.ts).
      */
-    askKeeper?(isPinging: boolean, seen: (view: unknown) => void): void;
+    askLeaderTab?(isPinging: boolean, seen: (view: unknown) => void): void;
   };
   readonly health: ReplicaHealth;
   /** Errors: those of `replica.peers`. */

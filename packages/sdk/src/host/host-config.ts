@@ -14,7 +14,7 @@ export interface ExtendedHost {
   /** The host itself. See `ReplicaHost`. */
   readonly owner: {
     readonly storage: { readonly kind: string };
-    readonly isKeeper: boolean;
+    readonly isLeaderTab: boolean;
     readonly unshared: ReplicaMachine['unshared'];
     spacesWithUpdates(done: (spaces: readonly SpaceId[]) => void): void;
     want(space: SpaceId, done: Done<unknown>): void;

@@ -228,14 +228,14 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   }
 
   /** False if another tab has the disk, or the user has left the page. */
-  get isKeeper(): boolean {
+  get isLeaderTab(): boolean {
     return this.store !== undefined;
   }
 
   /** With tabs: true if the space must stay open for another tab. */
   isAskedElsewhere?(space: SpaceId): boolean;
 
-  /** With tabs: asks the keeper to forget the space. The returned function ends the wait. */
+  /** With tabs: asks the leader tab to forget the space. The returned function ends the wait. */
   forgetElsewhere?(space: SpaceId, done: Done<void>): () => void;
 
   /** With tabs: a channel to the others for a feature, and the number of this tab. */

@@ -1,7 +1,7 @@
 /** `@oxbow/sdk/inspector`. Load it only when somebody opens the inspector. */
 export { inspect } from './data/inspector.js';
 export type { Inspected, Inspector } from './data/inspector.js';
-export type { ConnectionView, StoredSpaceView, StoreView } from '../features/tabs/keeper-view.js';
+export type { ConnectionView, StoredSpaceView, StoreView } from '../features/tabs/leader-tab-view.js';
 export type { PeersView, PeerView } from './data/peers.js';
 export type { FieldTurn, FoundRows, RowPair, RowSearch } from './data/rows.js';
 export type { Meeting, RebaseStep, RunView, Writer } from './data/steps.js';

@@ -54,14 +54,14 @@ it('usePresence shows the other tabs, and its own value while the component is m
     .toEqualTypeOf<{ cell: string; colour: string }>();
 });
 
-it('each tab has its own entry, which outlasts the keeper and ends with its space', async () => {
+it('each tab has its own entry, which outlasts the leader tab and ends with its space', async () => {
   const openTab = browser();
-  const [keeper, second, third] = [await openTab(), await openTab(), await openTab()];
-  for (const [cell, { team }] of [keeper, second, third].entries()) {
+  const [leaderTab, second, third] = [await openTab(), await openTab(), await openTab()];
+  for (const [cell, { team }] of [leaderTab, second, third].entries()) {
     team.presence.set({ cell: `${cell}` });
   }
   await becomes(() => cellsIn(third.team), '0,1');
-  await keeper.replica.close();
+  await leaderTab.replica.close();
   second.team.presence.set({ cell: 'moved' });
   await becomes(() => cellsIn(third.team), 'moved');
   await becomes(() => cellsIn(second.team), '2');
@@ -71,11 +71,11 @@ it('each tab has its own entry, which outlasts the keeper and ends with its spac
 
 it('the entry of a tab that ends without a word goes when its locks are free', async () => {
   const openTab = browser();
-  const [keeper, second] = [await openTab(), await openTab()];
+  const [leaderTab, second] = [await openTab(), await openTab()];
   second.team.presence.set({ cell: 'b1' });
-  await becomes(() => cellsIn(keeper.team), 'b1');
+  await becomes(() => cellsIn(leaderTab.team), 'b1');
   second.driver.die();
-  await becomes(() => cellsIn(keeper.team), '');
+  await becomes(() => cellsIn(leaderTab.team), '');
 }, 30_000);
 
 it('an app without presence is told what to declare', async () => {

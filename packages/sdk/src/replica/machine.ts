@@ -24,7 +24,9 @@ import { stallOf, type SpaceFacts } from './health.js';
 import { Identity } from './identity/identity.js';
 import { readSpace, type SpaceReading } from './disk/layout-reading.js';
 import { newListeners } from './primitives/listeners.js';
-import { SyncLink, type NewTogether, type SyncLinkConfig, type SyncLinkOwner } from './links/sync-link.js';
+import {
+  SyncLink, type NewTogether, type SyncLinkConfig, type SyncLinkOwner,
+} from './links/sync-link.js';
 import type { Profile } from './disk/profile.js';
 import type { Neighbours } from './log/ground.js';
 import type { MemberLinks } from './links/member-links.js';
@@ -115,7 +117,7 @@ export type JoinSpaces = (machine: ReplicaMachine) => JointSpaces;
  * connections of its own: to other tabs (tab-machine.ts), or to other replicas (peer-machine.ts).
  */
 export interface Extension {
-  /** The keeper announces this name to the other tabs (`Welcome.features`). */
+  /** The leader tab announces this name to the other tabs (`Welcome.features`). */
   readonly feature?: string;
   /** Only the extension for peers has this. */
   readonly members?: MemberLinks;
@@ -419,7 +421,7 @@ implements SessionOwner, SyncLinkOwner {
    * server says `access-ended` only about spaces on the link. So with `access` the space lingers.
    */
   closed(space: SpaceId, now: number): void {
-    if (this.app.access && this.space(space)?.isKeeper === true) this.linger(space, now);
+    if (this.app.access && this.space(space)?.isLeaderTab === true) this.linger(space, now);
     else this.out.endTurnSoon();
   }
 
@@ -785,7 +787,7 @@ implements SessionOwner, SyncLinkOwner {
    * True if this tab decides about new ids. If another tab writes to the disk, that tab decides.
    */
   #isOwnMatter(open: OpenSpace<A>): boolean {
-    if (open.replica.isKeeper) return true;
+    if (open.replica.isLeaderTab) return true;
     this.#companion?.onLost(open.space);
     return false;
   }
@@ -793,8 +795,8 @@ implements SessionOwner, SyncLinkOwner {
   /**
    * The replica id under which this space is exchanged. It tells which connections the space uses.
    */
-  #wayId({ replica: { isKeeper, profile } }: OpenSpace<A>): ReplicaId {
-    return isKeeper ? profile : this.identity.replica;
+  #wayId({ replica: { isLeaderTab, profile } }: OpenSpace<A>): ReplicaId {
+    return isLeaderTab ? profile : this.identity.replica;
   }
 
   #dropUnusedSessions(): void {

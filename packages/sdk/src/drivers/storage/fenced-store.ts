@@ -1,7 +1,8 @@
 /**
- * A store that several tabs may open. Only the tab that took it over last, the keeper, can write. A
- * keeper may be frozen in the middle of its work. Another tab takes its place, and hours later the
- * first one continues and still believes that it holds its lock. So a lock alone does not help.
+ * A store that several tabs may open. Only the tab that took it over last, the leader tab, can
+ * write. A leader tab may be frozen in the middle of its work. Another tab takes its place, and
+ * hours later the first one continues and still believes that it holds its lock. So a lock alone
+ * does not help.
  *
  * Each takeover stores a record with the next number. Each write succeeds only if the number after
  * the writer's own is not in the store, which the transaction itself checks (the fencing token of
@@ -9,7 +10,9 @@
  * page to look at an answer would stay open in a frozen page and block all other tabs.
  */
 import { OxbowError } from '../../protocol/index.js';
-import type { Collection, Done, KeyRange, Storage, Store, StoreCondition, StoreOp } from './storage.js';
+import type {
+  Collection, Done, KeyRange, Storage, Store, StoreCondition, StoreOp,
+} from './storage.js';
 import { failed, succeeded } from './store-queue.js';
 
 /**

@@ -97,19 +97,19 @@ function adoptUnknown<A extends AppDefinition>(
   if (unknown.length === 0) return;
   mustHaveRoom(replica.insides.state, unknown.length);
   replica.adopt(unknown);
-  toKeeper(replica);
+  toLeaderTab(replica);
 }
 
 /**
  * Sends own updates that were added to the log. If another tab writes to the disk, they go to that
  * tab.
  */
-export function toKeeper<A extends AppDefinition>(
+export function toLeaderTab<A extends AppDefinition>(
   { insides: { state, changed }, stages }: SpaceReplica<A>,
 ): void {
   changed();
-  if (state.isKeeper || state.ids.lost !== undefined) return;
-  for (const entry of state.ground.log.unreleasedOwn()) stages.releaseToKeeper(entry);
+  if (state.isLeaderTab || state.ids.lost !== undefined) return;
+  for (const entry of state.ground.log.unreleasedOwn()) stages.releaseToLeaderTab(entry);
 }
 
 /**

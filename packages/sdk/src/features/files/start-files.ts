@@ -28,7 +28,7 @@ export function startFiles<A extends AppDefinition>(
     ...drivers,
     seat: tabs?.seat ?? 0,
     post: (word) => tabs?.post(word),
-    isKeeper: () => host.isKeeper,
+    isLeaderTab: () => host.isLeaderTab,
     isVolatile: () => host.storage.kind === 'memory',
     want: (space, done) => host.want(space, done),
     unsent: (space, isSo) => host.beside((store, end) => {

@@ -4,7 +4,7 @@
  * very file.
  *
  * Whatever has happened, `#keepUp` brings everything in line with the record. So a command only
- * changes the record, and a reload is no special case. With tabs, only the keeper acts.
+ * changes the record, and a reload is no special case. With tabs, only the leader tab acts.
  */
 import type { Done, Storage } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
@@ -63,8 +63,8 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   readonly #config: GroupHostConfig;
   #space: SpaceReplica | undefined;
   #roster = { revision: -1, value: NOBODY };
-  #isKeeper = false;
-  /** This tab is the keeper, and has read the record since it became that. */
+  #isLeaderTab = false;
+  /** This tab is the leader tab, and has read the record since it became that. */
   #isActive = false;
   #isStopped = false;
   #isPrepared = false;
@@ -153,7 +153,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
       this.#space = opened.value;
       const keepUp = (): void => this.#keepUp();
       this.#stops.push(opened.value.subscribe(keepUp), host.machine.onHealthChange(keepUp));
-      this.#isKeeper = host.isKeeper;
+      this.#isLeaderTab = host.isLeaderTab;
       this.#read(done);
     }, 'call');
   }
@@ -165,7 +165,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   }
 
   /** True if this tab acts for the device. */
-  get isKeeper(): boolean {
+  get isLeaderTab(): boolean {
     return this.#isActive;
   }
 
@@ -334,7 +334,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   asPrimary<T>(done: Done<T>, task: (door: Admission) => void): void {
     if (this.record?.isPrimary !== true) return done(failed(notPrimary()));
     if (isExported(this.record)) return done(failed(exported()));
-    // A tab that was the keeper before releases the store in a moment.
+    // A tab that was the leader tab before releases the store in a moment.
     const lasting = (): OxbowError | undefined =>
       (this.role.error?.code === 'store-in-use' ? undefined : this.role.error ?? this.#hindrance);
     this.#when(() => lasting() ?? this.door, () => this.role.error ?? notPrimary(), (ready) => {
@@ -435,14 +435,14 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
 
   #read(done?: () => void): void {
     const { host } = this.#config;
-    const wasKeeper = this.#isKeeper;
+    const wasLeaderTab = this.#isLeaderTab;
     host.beside((store, release) => {
       const end: Done<GroupRecord | undefined> = (read) => {
         release();
         if (read.ok) this.record = read.value;
         else host.config.clock.after(REREAD_MS, () => this.#readAgain());
         this.#readError = read.ok ? undefined : read.error;
-        this.#isActive = read.ok && wasKeeper;
+        this.#isActive = read.ok && wasLeaderTab;
         this.#savedIn = this.#storesLost;
         this.#keepUp();
         this.#hurry();
@@ -460,12 +460,12 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
 
   #keepUp(): void {
     const { host, peers, changed } = this.#config;
-    const isKeeper = host.isKeeper && !host.isClosed && !this.#isStopped;
-    const isNewKeeper = isKeeper && !this.#isKeeper && this.#space !== undefined;
-    this.#isKeeper = isKeeper;
-    if (!isKeeper) this.#isActive = false;
-    // The keeper before may have changed the record.
-    if (isNewKeeper) this.#read();
+    const isLeaderTab = host.isLeaderTab && !host.isClosed && !this.#isStopped;
+    const isNewLeaderTab = isLeaderTab && !this.#isLeaderTab && this.#space !== undefined;
+    this.#isLeaderTab = isLeaderTab;
+    if (!isLeaderTab) this.#isActive = false;
+    // The leader tab before may have changed the record.
+    if (isNewLeaderTab) this.#read();
 
     this.role.keepUp();
     if (this.role.running !== this.#running) this.#onServer(this.role.running);

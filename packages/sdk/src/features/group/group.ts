@@ -1,5 +1,5 @@
 /**
- * What an app does with `group()`. The keeper's `GroupHost` does the work: other tabs show its
+ * What an app does with `group()`. The leader tab's `GroupHost` does the work: other tabs show its
  * state, and pass their commands to it. This file adds the links by hand to invitations.
  */
 import type { ConnectedPeers } from '../../api/connected-peers.js';
@@ -44,7 +44,7 @@ export interface GroupOptions {
   readonly storage?: Storage;
 }
 
-/** The commands that run in the keeper. Arguments and results must survive JSON. */
+/** The commands that run in the leader tab. Arguments and results must survive JSON. */
 const COMMANDS = {
   found: (host: GroupHost, user: string, done: Done<void>) => host.found(user, done),
   invite: (host: GroupHost, to: InviteOptions, done: Done<Ticket>) => host.invite(to, done),
@@ -73,7 +73,7 @@ export class Group extends GroupTransport {
   readonly #listeners = newListeners();
   #state = NO_GROUP;
   #peers: OpenedPeers | undefined;
-  /** What the keeper has said last. */
+  /** What the leader tab has said last. */
   #told: GroupState | undefined;
   #open: {
     readonly host: GroupHost;
@@ -227,7 +227,7 @@ export class Group extends GroupTransport {
     // `openPeers` has reported why peers cannot work here. The replica works without its group.
     if (this.#peers?.extend === undefined) return () => undefined;
     const stateToTell = (): GroupState | undefined =>
-      (this.#open?.host.isKeeper === true ? this.#state : undefined);
+      (this.#open?.host.isLeaderTab === true ? this.#state : undefined);
     const tabs = sharedName === undefined || typeof BroadcastChannel === 'undefined'
       ? undefined : new PeerTabs<GroupState, Command>(`${sharedName} group`, {
         get state() { return stateToTell(); },
@@ -274,7 +274,7 @@ export class Group extends GroupTransport {
 
   async #do<C extends Command>(command: C, argument: ArgumentOf<C>): Promise<ResultOf<C>> {
     const text = JSON.stringify([argument]);
-    const tabs = this.#opened.host.isKeeper ? undefined : this.#open?.tabs;
+    const tabs = this.#opened.host.isLeaderTab ? undefined : this.#open?.tabs;
     const answer = await (tabs?.ask(command, text) ?? this.#run(command, text));
     // reason: `#run` has made this text from the result of the command.
     return (JSON.parse(answer) as [ResultOf<C>])[0];
@@ -291,11 +291,11 @@ export class Group extends GroupTransport {
   #changed(): void {
     if (this.#open === undefined) return;
     const { host, tabs, report } = this.#open;
-    if (host.isKeeper) this.#told = undefined;
+    if (host.isLeaderTab) this.#told = undefined;
     const next = this.#told ?? host.state;
     if (JSON.stringify(next) === JSON.stringify(this.#state)) return;
     this.#state = next;
-    if (host.isKeeper) tabs?.tell(next);
+    if (host.isLeaderTab) tabs?.tell(next);
     // A listener may call the replica, which may be in the middle of a turn now.
     queueMicrotask(() => this.#listeners.call(report));
   }

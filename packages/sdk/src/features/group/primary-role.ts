@@ -40,7 +40,9 @@ interface Loan {
   fail(error: OxbowError): void;
 }
 
-/** After a failure. A tab that was the keeper before also needs a moment to release the store. */
+/**
+ * After a failure. A tab that was the leader tab before also needs a moment to release the store.
+ */
 const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 10_000;
 

@@ -33,7 +33,7 @@ export interface SuccessionOwner {
   readonly role: PrimaryRole;
   readonly door: Admission | undefined;
   readonly links: ReadonlyMap<unknown, GroupLink>;
-  readonly isKeeper: boolean;
+  readonly isLeaderTab: boolean;
   change(
     next: (record: GroupRecord | undefined) => GroupRecord | undefined, done: Done<void>,
   ): void;
@@ -143,7 +143,7 @@ export class Succession implements LinkSuccession {
   /** Changes the record, and tries again for as long as the disk fails. */
   #insist(next: (record: GroupRecord) => GroupRecord, end?: () => void): void {
     this.#group.change((record) => record && next(record), (saved) => {
-      if (saved.ok || !this.#group.isKeeper) {
+      if (saved.ok || !this.#group.isLeaderTab) {
         end?.();
         return this.#parts.changed();
       }
@@ -259,7 +259,7 @@ export class Succession implements LinkSuccession {
     copy: (() => readonly SpaceImage[] | OxbowError) | undefined, done: Done<void>,
   ): void {
     const isOutdated = (): boolean =>
-      this.views?.own.view.id !== parent.id || this.isDeposed || !this.#group.isKeeper;
+      this.views?.own.view.id !== parent.id || this.isDeposed || !this.#group.isLeaderTab;
     this.#group.role.lend(({ code, store }, giveBack) => {
       const end: Done<void> = (result) => {
         giveBack();
@@ -307,7 +307,7 @@ export class Succession implements LinkSuccession {
   /** Call it after each change. */
   keepUp(): void {
     // A closed replica never ends its snapshot.
-    if (!this.#group.isKeeper) return this.#endTakeOver?.(failed(replicaClosed()));
+    if (!this.#group.isLeaderTab) return this.#endTakeOver?.(failed(replicaClosed()));
     const { door, roster } = this.#group;
     if (this.isDeputy) for (const space of roster.spaces) this.#open(space);
     const deputy = this.views?.own.view.deputy;

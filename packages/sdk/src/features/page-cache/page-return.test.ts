@@ -283,16 +283,16 @@ describe('a tab that was left before the tab with the disk had saved its update'
     if (!isReceived) await first.page.leave();
     const left = second.room.mutate.put(item('left'));
     await second.page.leave();
-    const keeper = isReceived ? first : await open();
-    if (isReceived) await vi.waitFor(() => expect(keeper.items()).toContain('left'), WAIT);
+    const leaderTab = isReceived ? first : await open();
+    if (isReceived) await vi.waitFor(() => expect(leaderTab.items()).toContain('left'), WAIT);
     const third = await open();
     for (const id of ['later', 'last']) await save(third, id);
-    await settleAll(keeper);
+    await settleAll(leaderTab);
     await comeBack(second);
     await left.until('committed');
     expect(second.items()).toEqual(['first', 'last', 'later', 'left']);
     expect(server.space('room').primary.csn).toBe(4);
-    for (const { replica } of [second, third, keeper]) await replica.close();
+    for (const { replica } of [second, third, leaderTab]) await replica.close();
   }
 
   it('does not repeat the update if the other tab had received it', () => leftTab(true));
@@ -300,15 +300,15 @@ describe('a tab that was left before the tab with the disk had saved its update'
   it('does not repeat the update if the next page opened the store after the update was committed', async () => {
     const { open, server, settleAll, comeBack } = scene(true);
     const first = await open();
-    const keeper = await open();
+    const leaderTab = await open();
     await first.replica.close();
-    await save(keeper, 'keeper');
+    await save(leaderTab, 'leaderTab');
     const left = await open();
     const receipt = left.room.mutate.put(item('left'));
     await left.page.leave();
-    await vi.waitFor(() => expect(keeper.items()).toContain('left'), WAIT);
-    await settleAll(keeper);
-    await keeper.replica.close();
+    await vi.waitFor(() => expect(leaderTab.items()).toContain('left'), WAIT);
+    await settleAll(leaderTab);
+    await leaderTab.replica.close();
     const next = await open();
     await save(next, 'next');
     await settleAll(next);
@@ -316,7 +316,7 @@ describe('a tab that was left before the tab with the disk had saved its update'
     await next.replica.close();
     await comeBack(left);
     await receipt.until('committed');
-    expect(left.items()).toEqual(['keeper', 'left', 'next']);
+    expect(left.items()).toEqual(['leaderTab', 'left', 'next']);
     expect(server.space('room').primary.csn).toBe(3);
     await left.replica.close();
   });

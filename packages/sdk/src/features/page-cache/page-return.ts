@@ -20,7 +20,7 @@ import type { SpaceReplica } from '../../replica/space/space.js';
 import { CarriedUpdate } from '../export/carried-update.js';
 import type { HostConfig } from '../../host/host-config.js';
 import { ReplicaHost } from '../../host/replica-host.js';
-import { toKeeper } from '../export/rescued-space.js';
+import { toLeaderTab } from '../export/rescued-space.js';
 
 export interface PageReturn<A extends AppDefinition> {
   /**
@@ -172,5 +172,5 @@ function bringUnsaved<A extends AppDefinition>(
   bring(now.insides, unknown);
   former.insides.settler.forget(others);
   settler.parted.takeOver(former.insides.settler.parted);
-  toKeeper(now);
+  toLeaderTab(now);
 }

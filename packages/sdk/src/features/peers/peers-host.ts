@@ -49,10 +49,10 @@ export class PeersHost implements ConnectedPeers {
     if (port !== undefined) this.#state = { ...this.#state, isPrepared: true };
     if (sharedName === undefined || typeof BroadcastChannel === 'undefined') return;
     const state = (): SharedPeers | undefined =>
-      (this.#isKeeper === true ? this.#state : undefined);
+      (this.#isLeaderTab === true ? this.#state : undefined);
     this.#tabs = new PeerTabs(sharedName, {
       get state() { return state(); },
-      hasStore: () => this.#host?.owner.isKeeper === true,
+      hasStore: () => this.#host?.owner.isLeaderTab === true,
       told: (told) => {
         this.#told = told;
         this.#changed();
@@ -156,7 +156,7 @@ export class PeersHost implements ConnectedPeers {
     const { checked, withLateUpdates } = await loadTaking();
     const { machine, owner } = this.#links.host;
     // The leader tab knows of waiting updates even if this tab has no space open.
-    const text = await this.#do('snapshot', JSON.stringify(checked(options)), owner.isKeeper);
+    const text = await this.#do('snapshot', JSON.stringify(checked(options)), owner.isLeaderTab);
     // reason: `#run` has made the text from a snapshot.
     return withLateUpdates(JSON.parse(text) as PeerSnapshot, machine.spaces);
   }
@@ -177,13 +177,13 @@ export class PeersHost implements ConnectedPeers {
    * False if another tab writes to the disk. That tab has the connections, too. Undefined: no space
    * is open yet.
    */
-  get #isKeeper(): boolean | undefined {
+  get #isLeaderTab(): boolean | undefined {
     const [open] = this.#host?.machine.spaces.values() ?? [];
-    return open?.replica.isKeeper;
+    return open?.replica.isLeaderTab;
   }
 
-  #do(command: PeerCommand, text = '', isKeeper = this.#isKeeper): Promise<string> {
-    return this.#tabs === undefined || isKeeper !== false
+  #do(command: PeerCommand, text = '', isLeaderTab = this.#isLeaderTab): Promise<string> {
+    return this.#tabs === undefined || isLeaderTab !== false
       ? this.#run(command, text) : this.#tabs.ask(command, text);
   }
 
@@ -249,7 +249,7 @@ export class PeersHost implements ConnectedPeers {
     // Another tab can tell something while the replica is still being opened.
     if (this.#present === undefined || this.#host === undefined) return;
     this.#config.keys.lookFor(this.#host.machine.replica);
-    if (this.#isKeeper === false) {
+    if (this.#isLeaderTab === false) {
       this.#links.machine.told(this.#told?.notes ?? {});
       return this.#become(this.#told ?? this.#state);
     }
@@ -264,7 +264,7 @@ export class PeersHost implements ConnectedPeers {
     const isSame = JSON.stringify(list) === JSON.stringify(next.list);
     if (isSame && JSON.stringify(next) === JSON.stringify(this.#state)) return;
     this.#state = isSame ? { ...next, list } : next;
-    if (this.#isKeeper === true) this.#tabs?.tell(next);
+    if (this.#isLeaderTab === true) this.#tabs?.tell(next);
     this.#listeners.call(this.#config.report);
   }
 

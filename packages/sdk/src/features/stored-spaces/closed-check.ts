@@ -1,7 +1,7 @@
 /**
  * Finds the closed spaces on this device that an operator has erased, or to which the user's right
- * has ended. A server tells that only about spaces that a client asks for. So the keeper opens the
- * stored spaces one after the other, each until it is up to date or refused, and the usual code
+ * has ended. A server tells that only about spaces that a client asks for. So the leader tab opens
+ * the stored spaces one after the other, each until it is up to date or refused, and the usual code
  * drops the rows.
  *
  * It checks all of them when it has connected, at most once an hour, and at least once a day. When
@@ -31,7 +31,7 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
   let isStopped = false;
 
   const canAsk = (): boolean =>
-    !isStopped && !host.isClosed && host.isKeeper && machine.peers.size > 0;
+    !isStopped && !host.isClosed && host.isLeaderTab && machine.peers.size > 0;
 
   const ruleOf = (space: SpaceId): string | undefined => {
     try {

@@ -151,24 +151,24 @@ describe('forget', () => {
   it('refuses while a tab has the space open, and while updates or conflicts wait', async () => {
     const { device, pass } = world();
     const { tab } = device();
-    const [keeper, other] = [await tab(), await tab()];
-    for (const holder of [keeper, other]) {
+    const [leaderTab, other] = [await tab(), await tab()];
+    for (const holder of [leaderTab, other]) {
       await holder.open();
-      for (const one of [keeper, other]) {
+      for (const one of [leaderTab, other]) {
         await expect(one.forget()).rejects.toMatchObject({ code: 'space-open' });
       }
       await holder.close();
     }
-    keeper.host.goOffline();
-    const receipt = await keeper.put('refused');
-    await keeper.close();
+    leaderTab.host.goOffline();
+    const receipt = await leaderTab.put('refused');
+    await leaderTab.close();
     await expect(other.forget()).rejects.toMatchObject({ code: 'space-unsynced' });
-    keeper.host.goOnline();
+    leaderTab.host.goOnline();
     await pass();
-    await expect(keeper.forget()).rejects.toMatchObject({ code: 'space-unsynced' });
-    (await keeper.open()).dismiss(receipt.id);
-    await keeper.close();
-    await keeper.forget();
+    await expect(leaderTab.forget()).rejects.toMatchObject({ code: 'space-unsynced' });
+    (await leaderTab.open()).dismiss(receipt.id);
+    await leaderTab.close();
+    await leaderTab.forget();
     expect(await other.stored()).toEqual([]);
   });
 
@@ -193,12 +193,12 @@ describe('when the right to read ends', () => {
     const { device, fill, server, pass, reports } = world();
     await fill('room');
     const { tab, disk } = device();
-    const [keeper, other] = [await tab(), await tab()];
+    const [leaderTab, other] = [await tab(), await tab()];
     // The record for its undo has the former row.
     await other.put('theirs');
     server.space('room').isReadOnly = true;
     const waiting = await other.put('waiting');
-    const rooms = [await keeper.open(), await other.open()];
+    const rooms = [await leaderTab.open(), await other.open()];
     const lives = rooms.map((room) => room.live((tx) => tx.note.all().map((note) => note.id)));
     expect(await disk()).toMatch('secret');
 
@@ -209,7 +209,7 @@ describe('when the right to read ends', () => {
     expect(other.host.facts(id('room'))?.stalled?.code).toBe('access-ended');
     expect(await disk()).not.toMatch(/secret|theirs/);
     const later = await other.put('later');
-    await keeper.end();
+    await leaderTab.end();
     await pass(500);
     const third = await tab();
     expect(ids(await third.open())).toEqual(['later', 'waiting']);
@@ -230,23 +230,23 @@ describe('when the right to read ends', () => {
       const { server, pass } = all;
       await all.fill('room');
       const { tab, disk } = all.device();
-      const [keeper, other] = [await tab(), await tab()];
-      await keeper.put('before');
+      const [leaderTab, other] = [await tab(), await tab()];
+      await leaderTab.put('before');
       await other.put('after');
-      keeper.host.goOffline();
+      leaderTab.host.goOffline();
       await pass();
       server.space('room').primary.rollBack(2, server.history = 'two');
       server.deny('room');
-      keeper.host.goOnline();
+      leaderTab.host.goOnline();
       await pass();
       expect(ids(await other.open())).toEqual([]);
       expect(await disk()).not.toMatch('secret');
-      return { ...all, tab, disk, keeper, other };
+      return { ...all, tab, disk, leaderTab, other };
     }
 
     it.each([0, 1, 2])('own commits that are lost become conflicts when it returns (%i tabs end before)', async (ending) => {
-      const { server, pass, reports, tab, disk, keeper, other } = await restored();
-      for (const one of [keeper, other].slice(0, ending)) await one.end();
+      const { server, pass, reports, tab, disk, leaderTab, other } = await restored();
+      for (const one of [leaderTab, other].slice(0, ending)) await one.end();
       await pass(500);
       const room = await (await tab()).open();
       expect(room.conflicts()).toEqual([]);
@@ -258,8 +258,8 @@ describe('when the right to read ends', () => {
     });
 
     it('the space counts as stored until the app forgets these commits', async () => {
-      const { tab, disk, keeper, other } = await restored();
-      for (const one of [other, keeper]) await one.end();
+      const { tab, disk, leaderTab, other } = await restored();
+      for (const one of [other, leaderTab]) await one.end();
       const next = await tab();
       expect(await next.stored()).toEqual(['room']);
       await next.forget();
@@ -299,12 +299,12 @@ describe('when the right to read ends', () => {
     const { device, fill, server, pass } = world();
     await fill('room');
     const { tab } = device();
-    const [keeper, other] = [await tab(), await tab()];
+    const [leaderTab, other] = [await tab(), await tab()];
     await other.open();
     await other.close();
     server.deny('room');
     await pass();
-    expect(await keeper.stored()).toEqual([]);
+    expect(await leaderTab.stored()).toEqual([]);
   });
 
   it('closed spaces lose their rows after the start, and with an open space of their rule', async () => {
@@ -347,9 +347,9 @@ describe('when an operator erases the history', () => {
     await fill('room');
     if (isPaged) server.space('room').keptFrom = 1;
     const { tab, disk } = device();
-    const [keeper, other] = [await tab(), await tab()];
+    const [leaderTab, other] = [await tab(), await tab()];
     const { id: made } = await other.put('theirs');
-    const rooms = [await keeper.open(), await other.open()];
+    const rooms = [await leaderTab.open(), await other.open()];
     expect(await disk()).toMatch('secret');
     erase(server);
     await pass(2_000);
@@ -358,7 +358,7 @@ describe('when an operator erases the history', () => {
       expect(room.entriesAfter(1, 10)).toBe('trimmed');
       expect(() => room.undo(made, 0)).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
     }
-    for (const one of [other, keeper]) await one.end();
+    for (const one of [other, leaderTab]) await one.end();
     server.isDown = true;
     const room = await (await tab()).open();
     expect([ids(room), room.csn, reports]).toEqual([['theirs'], 3, []]);

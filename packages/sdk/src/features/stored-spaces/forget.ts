@@ -11,7 +11,7 @@ import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 
-/** The keeper may change while a call waits, so the call is repeated after this time. */
+/** The leader tab may change while a call waits, so the call is repeated after this time. */
 const AGAIN_MS = 500;
 const ATTEMPTS_MAX = 60;
 
@@ -35,7 +35,7 @@ export function forget<A extends AppDefinition>(
     if (host.isAsked(space)) return end(failed(spaceOpen(space)));
     const open = machine.spaces.get(space);
     if (open === undefined) {
-      if (host.isKeeper) host.want(space, (opened) => (opened.ok ? attempt() : end(opened)));
+      if (host.isLeaderTab) host.want(space, (opened) => (opened.ok ? attempt() : end(opened)));
       else stops.push(host.forgetElsewhere?.(space, end) ?? (() => undefined));
       return;
     }
@@ -47,11 +47,11 @@ export function forget<A extends AppDefinition>(
       return end(failed(spaceUnsynced(space)));
     }
     if (host.isAskedElsewhere?.(space) === true) return end(failed(spaceOpen(space)));
-    // A peer's message is being checked, or the keeper has yet to hear of an acknowledgement.
+    // A peer's message is being checked, or the leader tab has yet to hear of an acknowledgement.
     if (open.hasWork || machine.isNeeded(open)) return;
     machine.release(open, host.now);
-    if (host.isKeeper) machine.dropRows(open, () => end(succeeded(undefined)));
-    // The end of the turn closes the space here, and tells the keeper.
+    if (host.isLeaderTab) machine.dropRows(open, () => end(succeeded(undefined)));
+    // The end of the turn closes the space here, and tells the leader tab.
     else clock.soon(() => { if (!machine.spaces.has(space)) attempt(); });
   };
 

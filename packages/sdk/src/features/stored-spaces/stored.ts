@@ -33,7 +33,7 @@ export function stored<A extends AppDefinition>(host: ReplicaHost<A>, done: Done
           const hasData = [replica.tentative, replica.conflicts(), replica.insides.state.doubted]
             .some(({ length }) => length > 0);
           if (hasData || hasRows(replica.head)) names.add(space);
-          else if (replica.isKeeper || replica.csn > 0) names.delete(space);
+          else if (replica.isLeaderTab || replica.csn > 0) names.delete(space);
         }
         answer(succeeded([...names].sort()));
       });

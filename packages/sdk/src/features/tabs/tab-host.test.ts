@@ -1168,8 +1168,8 @@ describe('tabs of one profile', () => {
 
     await one.crash();
     await pass(3_000);
-    const keeper = [b, c].find(({ isKeeper }) => isKeeper);
-    expect(keeper?.head.former).toContain(former);
+    const leaderTab = [b, c].find(({ isLeaderTab }) => isLeaderTab);
+    expect(leaderTab?.head.former).toContain(former);
     await restoreTo(0, 'three');
     // The retried update is lost again. Of 'x', only the number is known.
     expect([inbox(b).length, inbox(c).length]).toEqual([2, 2]);

@@ -1,19 +1,21 @@
 /**
- * Runs the replica of one tab. One tab of a browser profile, the keeper, has the disk and the
+ * Runs the replica of one tab. One tab of a browser profile, the leader tab, has the disk and the
  * network, and the others reach both through it. While the app runs, another tab can become the
- * keeper. The replica's state machine, its spaces and everything that the app uses stay the same.
- * Two more state machines decide (features/tabs/machine/election.ts,
+ * leader tab. The replica's state machine, its spaces and everything that the app uses stay the
+ * same. Two more state machines decide (features/tabs/machine/election.ts,
  * features/tabs/machine/tab-machine.ts). This file connects them with the locks, the channel and
  * the store.
  *
  * A page starts like this:
  *
  * 1. `start`: the tab takes the lock of a free number, its seat. Each tab numbers its own updates.
- * 2. `#newElection`: it waits for the lock of the keeper, and asks whether there is a keeper.
+ * 2. `#newElection`: it waits for the lock of the leader tab, and asks whether there is a leader
+ *    tab.
  * 3. If it gets the lock, it opens the store (`#rise`), reads the profile and starts the replica's
- *   state machine on the disk (`#useTaken`). If a keeper answers first, the state machine starts
- *   without a disk, and with a link to the keeper (`#heard`).
- * 4. `#startedWith`: `openReplica` goes on. Spaces come from the disk or from the keeper (`bring`).
+ *   state machine on the disk (`#useTaken`). If a leader tab answers first, the state machine
+ *   starts without a disk, and with a link to the leader tab (`#heard`).
+ * 4. `#startedWith`: `openReplica` goes on. Spaces come from the disk or from the leader tab
+ *    (`bring`).
  */
 import { takeOver } from '../../drivers/storage/fenced-store.js';
 import { failed, storeDeleted, succeeded } from '../../drivers/storage/store-queue.js';
@@ -39,7 +41,9 @@ import { ReplicaHost } from '../../host/replica-host.js';
 import { closeUnsaved, replicaClosed } from '../../host/closing.js';
 import { loaded } from '../../host/on-demand.js';
 import { patience, storeSilent } from '../../host/patience.js';
-import { caught, orFail, readStoredProfile, refusalOf, type Result } from '../../host/stored-profile.js';
+import {
+  caught, orFail, readStoredProfile, refusalOf, type Result,
+} from '../../host/stored-profile.js';
 import { readStoredSpace } from '../../host/stored-space.js';
 import { forget } from '../stored-spaces/forget.js';
 import { TabWire, type FarEnd } from './tab-wire.js';
@@ -55,7 +59,7 @@ const NOTHING: StoredRecords = { meta: [], updates: [], entries: [], pages: [] }
 type SharedStorage = Storage & Required<Pick<Storage, 'share' | 'sharedName'>>;
 
 export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHost<A> {
-  /** Without the one to the keeper, which cuts a tab's link if the tab opens another one. */
+  /** Without the one to the leader tab, which cuts a tab's link if the tab opens another one. */
   readonly serverTransports: readonly Transport[];
   readonly #driver: TabDriver;
   readonly #storage: SharedStorage;
@@ -72,7 +76,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
    */
   #seen: ((view: unknown) => void) | undefined;
   #tabs: TabMachine<A> | undefined;
-  /** The calls of `forget` that wait for the keeper's answer. */
+  /** The calls of `forget` that wait for the leader tab's answer. */
   readonly #forgetting = new Map<number, Done<void>>();
   #started: Done<void> | undefined;
   /**
@@ -90,12 +94,12 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   constructor(config: HostConfig<A>, driver: TabDriver, storage: SharedStorage) {
     const late: { wire?: TabWire; election?: Election } = {};
     // The transport that leads to the tab with the disk.
-    const toKeeper: Transport = {
+    const toLeaderTab: Transport = {
       name: 'tabs',
       connect: (events) =>
         late.wire?.connect(late.election?.seat ?? 0, events) ?? (() => undefined),
     };
-    super({ ...config, transports: [...config.transports, toKeeper] });
+    super({ ...config, transports: [...config.transports, toLeaderTab] });
     this.serverTransports = config.transports;
     this.#driver = driver;
     this.#storage = storage;
@@ -252,7 +256,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     this.#election.notRisen();
   }
 
-  // ---- another tab becomes the keeper, or this one
+  // ---- another tab becomes the leader tab, or this one
 
   /** This tab has taken over the disk, which has these records of the open spaces. */
   #tellExtensions(found: ReadonlyMap<SpaceId, StoredRecords>): void {
@@ -294,7 +298,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     store: Store, profile: Profile | undefined, readings: ReadonlyMap<SpaceId, SpaceReading>,
   ): void {
     this.watch(store);
-    this.#tabs?.becomeKeeper(profile, readings, this.now);
+    this.#tabs?.becomeLeaderTab(profile, readings, this.now);
     this.#risen();
   }
 
@@ -403,8 +407,8 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     });
   }
 
-  override get isKeeper(): boolean {
-    return this.#isLeading && super.isKeeper;
+  override get isLeaderTab(): boolean {
+    return this.#isLeading && super.isLeaderTab;
   }
 
   override isAskedElsewhere(space: SpaceId): boolean {
@@ -420,7 +424,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   #forgetForOther(far: FarEnd, { space, id }: Extract<TabWord, { kind: 'forget' }>): void {
     forget(this, space, (result) => {
-      // If this tab is no longer the keeper, the other tab asks the next one.
+      // If this tab is no longer the leader tab, the other tab asks the next one.
       if (!this.#isLeading || this.phase !== 'running') return;
       if (result.ok) return far.word({ kind: 'forgotten', id });
       const { code, message } = result.error;
@@ -433,8 +437,8 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   protected override companion(): MachineConfig<A>['companion'] {
     return (machine) => {
       this.#tabs = new TabMachine<A>({
-        machine, seat: this.#election.seat, isKeeper: this.store !== undefined,
-        toKeeper: this.config.transports.length - 1,
+        machine, seat: this.#election.seat, isLeaderTab: this.store !== undefined,
+        toLeaderTab: this.config.transports.length - 1,
         out: {
           word: (link, word) => this.#word(link, word),
           want: (space) => this.#wantForOther(space),
@@ -466,7 +470,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
         heard: (profile) => this.#heard(profile),
         deleted: () => this.#deleted(),
         connected: (seat, far) => this.#connected(seat, far),
-        word: (word) => this.#wordFromKeeper(word),
+        word: (word) => this.#wordFromLeaderTab(word),
       },
     });
   }
@@ -513,8 +517,9 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   /**
    * A tab that is closed or crashes says nothing, and its link ends only after a long silence. Its
-   * presence should end at once. So it holds one more lock, for which the keeper waits. Waiting for
-   * the seat itself could take it from a tab that must ask for its locks again (moved-locks.ts).
+   * presence should end at once. So it holds one more lock, for which the leader tab waits. Waiting
+   * for the seat itself could take it from a tab that must ask for its locks again
+   * (moved-locks.ts).
    */
   #watchSeat(link: LinkId, seat: number): void {
     const stop = this.#whenAliveLock(seat, () => {
@@ -541,14 +546,14 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     else end.word(word);
   }
 
-  #wordFromKeeper(word: TabWord): void {
+  #wordFromLeaderTab(word: TabWord): void {
     if (word.kind === 'seen') return this.#seen?.(word.view);
     if (word.kind === 'forgotten') {
       const { id, refusal } = word;
       return this.#forgetting.get(id)?.(
         refusal ? failed(new OxbowError(refusal.code, refusal.message)) : succeeded(undefined));
     }
-    this.#tabs?.wordFromKeeper(word, this.now);
+    this.#tabs?.wordFromLeaderTab(word, this.now);
     if (word.kind === 'status' && word.waiting !== undefined) this.openFirst(word.waiting);
     this.#pursueClose();
   }
@@ -622,7 +627,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
    * For the inspector: asks the tab with the disk and the network to describe its links and its
    * store. `seen` is called with each answer. If this is that tab, there is no answer.
    */
-  askKeeper(isPinging: boolean, seen: (view: unknown) => void): void {
+  askLeaderTab(isPinging: boolean, seen: (view: unknown) => void): void {
     this.#seen = seen;
     this.#wire.word({ kind: 'look', isPinging });
   }
@@ -631,8 +636,8 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #look(far: FarEnd, isPinging: boolean): void {
     if (isPinging) this.hurry();
     const looked = { host: this, wallNow: () => this.config.clock.now() };
-    loaded('the data for the inspector of another tab', import('./keeper-view.js')).then(
-      ({ keeperView }) => far.word({ kind: 'seen', view: keeperView(looked) }),
+    loaded('the data for the inspector of another tab', import('./leader-tab-view.js')).then(
+      ({ leaderTabView }) => far.word({ kind: 'seen', view: leaderTabView(looked) }),
       (error: OxbowError) => this.config.onReport?.(error),
     );
   }

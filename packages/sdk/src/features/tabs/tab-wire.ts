@@ -15,11 +15,11 @@ import type { TabWord } from './machine/tab-word.js';
 const WIRE_VERSION = 1;
 
 type Message =
-  /** Asks which tab is the keeper (the tab that has the disk and the network). */
+  /** Asks which tab is the leader tab (the tab that has the disk and the network). */
   | { readonly kind: 'seek' }
-  /** The sender is the keeper. */
+  /** The sender is the leader tab. */
   | { readonly kind: 'lead'; readonly profile: Profile }
-  /** The sender is becoming the keeper. */
+  /** The sender is becoming the leader tab. */
   | { readonly kind: 'rising' }
   /** A user signs out, so the store will be deleted now. */
   | { readonly kind: 'deleted' }

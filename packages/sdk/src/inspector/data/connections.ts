@@ -1,6 +1,8 @@
 /** The links of a replica: their state, round-trip times and unacknowledged data. */
 import type { Inspection } from '../../api/inspection.js';
-import { keeperView, type ConnectionView, type KeeperView } from '../../features/tabs/keeper-view.js';
+import {
+  leaderTabView, type ConnectionView, type LeaderTabView,
+} from '../../features/tabs/leader-tab-view.js';
 import type { LinkHealth } from '../../replica/links/session.js';
 
 /**
@@ -8,22 +10,22 @@ import type { LinkHealth } from '../../replica/links/session.js';
  * `seen` is its own description of them, which is undefined until it has answered.
  */
 export function connectionsOf(
-  inspection: Inspection, seen: KeeperView | undefined,
+  inspection: Inspection, seen: LeaderTabView | undefined,
 ): readonly ConnectionView[] {
   const { machine } = inspection.host;
-  const own = keeperView(inspection).connections;
-  if (isKeeper(inspection)) return own;
+  const own = leaderTabView(inspection).connections;
+  if (isLeaderTab(inspection)) return own;
   const used = own.filter(({ state }) => state !== 'offline');
-  const far = machine.links.map(keepersLink);
+  const far = machine.links.map(leaderTabsLink);
   const told = seen?.connections.map((link) => ({ ...link, isOfKeeper: true }));
   return [...used, ...told ?? far];
 }
 
 /** Whether this tab has the disk and the network. */
-export const isKeeper = ({ host: { machine } }: Inspection): boolean =>
-  [...machine.spaces.values()].every(({ replica }) => replica.insides.state.isKeeper);
+export const isLeaderTab = ({ host: { machine } }: Inspection): boolean =>
+  [...machine.spaces.values()].every(({ replica }) => replica.insides.state.isLeaderTab);
 
-const keepersLink = (health: LinkHealth): ConnectionView => ({
+const leaderTabsLink = (health: LinkHealth): ConnectionView => ({
   ...health, isOfKeeper: true, replica: undefined, roundTripMs: undefined, version: undefined,
   liveSince: undefined, flow: undefined, spaces: [],
 });

@@ -4,17 +4,19 @@
  * first `inspect` until `close`.
  */
 import { INSPECTION, type Inspection } from '../../api/inspection.js';
-import type { ConnectionView, KeeperView } from '../../features/tabs/keeper-view.js';
+import type { ConnectionView, LeaderTabView } from '../../features/tabs/leader-tab-view.js';
 import type { KeyText, SpaceId } from '../../protocol/index.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { SpaceFacts } from '../../replica/health.js';
-import { connectionsOf, isKeeper } from './connections.js';
+import { connectionsOf, isLeaderTab } from './connections.js';
 import type { InspectedState } from './inspected-state.js';
 import { peersOf, type PeersView } from './peers.js';
 import { rowPair, rowsOf, tablesOf, type FoundRows, type RowPair, type RowSearch } from './rows.js';
 import { RebaseRecorder, type RebaseStep } from './steps.js';
 import { contentsOf, storageOf, type StorageView, type StoreContents } from './storage-view.js';
-import { entriesOf, reach, rowsAt, type EntryView, type RowsThen, type RowsThenSearch } from './travel.js';
+import {
+  entriesOf, reach, rowsAt, type EntryView, type RowsThen, type RowsThenSearch,
+} from './travel.js';
 import { updatesOf, type UpdateView } from './updates.js';
 
 /** Any `Replica`. */
@@ -65,7 +67,7 @@ export class Inspector {
   /**
    * The last answer of the tab that has the disk and the network. Undefined if this is that tab.
    */
-  #seen: KeeperView | undefined;
+  #seen: LeaderTabView | undefined;
   #askedMs = -Infinity;
   /**
    * Whether the tab with the disk and the network has answered our latest question. A frozen tab
@@ -151,7 +153,7 @@ export class Inspector {
    * links. Its answer arrives a moment later, and then subscribers are called.
    */
   connections(): readonly ConnectionView[] {
-    return connectionsOf(this.#inspection, this.#keepersView());
+    return connectionsOf(this.#inspection, this.#leaderTabsView());
   }
 
   /**
@@ -166,7 +168,7 @@ export class Inspector {
   ping(): void {
     this.#inspection.host.hurry();
     this.#askedMs = -Infinity;
-    this.#keepersView(true);
+    this.#leaderTabsView(true);
   }
 
   /**
@@ -174,7 +176,7 @@ export class Inspector {
    * `connections`.
    */
   storage(): StorageView {
-    return storageOf(this.#inspection, this.#keepersView());
+    return storageOf(this.#inspection, this.#leaderTabsView());
   }
 
   /** Counts the records in the store. This reads the whole store. */
@@ -207,9 +209,9 @@ export class Inspector {
    * The newest answer of the tab that has the disk and the network. That tab is asked again only
    * now and then: each answer calls the subscribers, and they call this function again.
    */
-  #keepersView(isPinging = false): KeeperView | undefined {
+  #leaderTabsView(isPinging = false): LeaderTabView | undefined {
     const { host } = this.#inspection;
-    if (this.#isClosed || host.askKeeper === undefined || isKeeper(this.#inspection)) {
+    if (this.#isClosed || host.askLeaderTab === undefined || isLeaderTab(this.#inspection)) {
       return (this.#seen = undefined);
     }
     const waitMs = this.#askedMs + ASK_MS - host.now;
@@ -223,9 +225,9 @@ export class Inspector {
     this.#askedMs = host.now;
     if (!this.#isAnswered) this.#seen = undefined;
     this.#isAnswered = false;
-    host.askKeeper(isPinging, (view) => {
-      // reason: features/tabs/keeper-view.ts made it in a tab of the same origin.
-      this.#seen = view as KeeperView;
+    host.askLeaderTab(isPinging, (view) => {
+      // reason: features/tabs/leader-tab-view.ts made it in a tab of the same origin.
+      this.#seen = view as LeaderTabView;
       this.#isAnswered = true;
       this.#changed();
     });

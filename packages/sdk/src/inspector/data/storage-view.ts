@@ -2,7 +2,9 @@
 import type { StorageHealth } from '../../api/health.js';
 import type { Inspection } from '../../api/inspection.js';
 import { COLLECTIONS, type Collection, type Store } from '../../drivers/storage/storage.js';
-import { keeperView, type KeeperView, type StoreView } from '../../features/tabs/keeper-view.js';
+import {
+  leaderTabView, type LeaderTabView, type StoreView,
+} from '../../features/tabs/leader-tab-view.js';
 import type { OxbowError } from '../../protocol/index.js';
 
 export interface StorageView extends StorageHealth, StoreView {
@@ -30,9 +32,9 @@ export interface Amount {
  * `seen` is the description of the store by the tab that has the disk. Undefined if this is that
  * tab, or if it has not answered yet.
  */
-export function storageOf(inspection: Inspection, seen: KeeperView | undefined): StorageView {
+export function storageOf(inspection: Inspection, seen: LeaderTabView | undefined): StorageView {
   const { health } = inspection;
-  const { store } = seen ?? keeperView(inspection);
+  const { store } = seen ?? leaderTabView(inspection);
   return { ...health.storage, ...store, unsynced: health.unsynced, unsaved: health.unsaved };
 }
 

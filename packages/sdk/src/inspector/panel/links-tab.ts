@@ -1,5 +1,5 @@
 /** The tab for connections: address, state, round-trip time, unacknowledged data. */
-import type { ConnectionView } from '../../features/tabs/keeper-view.js';
+import type { ConnectionView } from '../../features/tabs/leader-tab-view.js';
 import type { Inspector } from '../data/inspector.js';
 import { button, chip, el, facts, ItemList, table, type Item } from './dom.js';
 import type { Tab } from './tab.js';
@@ -40,7 +40,7 @@ function itemOf(link: ConnectionView, index: number): Item {
     signature: JSON.stringify(link),
     line: () => [
       chip(state, state), el('b', {}, address ?? transport),
-      el('span', { class: 'soft' }, [isOfKeeper && 'of the keeper tab', trip].filter(Boolean).join(', ')),
+      el('span', { class: 'soft' }, [isOfKeeper && 'of the leader tab', trip].filter(Boolean).join(', ')),
       el('span', { class: 'soft cut' }, reason ?? ''),
     ],
     body: () => [

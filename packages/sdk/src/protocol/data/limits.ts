@@ -251,11 +251,11 @@ export const healthyMs = 10_000;
  * A tab that was silent for this time counts as closed. Hidden tabs send a message once a minute.
  */
 export const guestSilentMs = 150_000;
-/** How often a tab checks whether another tab has the disk and the network (the keeper). */
+/** How often a tab checks whether another tab has the disk and the network (the leader tab). */
 export const tabTickMs = 1_000;
 /**
- * If the tab with the disk and the network (the keeper) leaves questions unanswered for this many
- * checks, another tab takes its place.
+ * If the tab with the disk and the network (the leader tab) leaves questions unanswered for this
+ * many checks, another tab takes its place.
  */
 export const tabSilentTicks = 6;
 /**

@@ -66,9 +66,9 @@ describe('an exchange', () => {
   });
 
   it('does not offer rows back to their sender, so its own updates do not wait for an answer', () => {
-    const [origin, keeper, tab] = [server(3), new NaiveHolder('k'), new NaiveHolder('t')];
-    const upstream = connect(origin, keeper);
-    const pair = new ExchangePair(side('k', keeper), side('t', tab));
+    const [origin, leaderTab, tab] = [server(3), new NaiveHolder('k'), new NaiveHolder('t')];
+    const upstream = connect(origin, leaderTab);
+    const pair = new ExchangePair(side('k', leaderTab), side('t', tab));
     pair.start();
     pair.run();
     for (let round = 0; round < 5; round++) {
@@ -81,7 +81,7 @@ describe('an exchange', () => {
     tab.write();
     pair.news();
     expect(pair.trace.filter((line) => line.startsWith('t > k  transfer'))).toEqual([]);
-    expect(keeper.state()).toBe(tab.state());
+    expect(leaderTab.state()).toBe(tab.state());
   });
 
   it('sends a page again if the receiver said that it has the page, but could not read it', () => {

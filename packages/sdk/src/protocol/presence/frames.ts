@@ -1,6 +1,7 @@
 /**
- * The frames of presence, between a client and a server, or a tab and the keeper. `decodeMessage`
- * does not know them. They are sent only to a side that has named `presence` in its welcome.
+ * The frames of presence, between a client and a server, or a tab and the leader tab.
+ * `decodeMessage` does not know them. They are sent only to a side that has named `presence` in its
+ * welcome.
  *
  * | frame | field | meaning |
  * | --- | --- | --- |

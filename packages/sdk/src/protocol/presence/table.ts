@@ -1,6 +1,6 @@
 /**
  * The list of the tabs that are present in one space, and its listeners. The leader of the space
- * has one for its clients, and the keeper of a browser has one for the other tabs.
+ * has one for its clients, and the leader tab of a browser has one for the other tabs.
  *
  * Only the newest value of a tab counts, so nothing is queued. Changes are sent in batches, and all
  * listeners get the same frame. A listener with a backlog is skipped. It gets the whole list when

@@ -24,7 +24,7 @@ export interface Place {
   /** The number of this tab. Each tab makes updates under a replica id with its number. */
   readonly seat: number;
   /** True if this tab writes to the disk, also for the other tabs. */
-  readonly isKeeper: boolean;
+  readonly isLeaderTab: boolean;
 }
 
 /** Turns changes of the space into writes to disk (layout.ts). */
@@ -134,14 +134,14 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
 
   constructor(config: OpenSpaceConfig<A>) {
     const { app, space, replica, user, dev, guard, reading, owner, now, place } = config;
-    const { seat, isKeeper } = place ?? { seat: 0, isKeeper: true };
+    const { seat, isLeaderTab } = place ?? { seat: 0, isLeaderTab: true };
     this.space = space;
     this.seat = seat;
     this.right = new KnownRight(space);
-    this.#layout = isKeeper ? reading.layout : UNKEPT;
+    this.#layout = isLeaderTab ? reading.layout : UNKEPT;
     this.#owner = owner;
     this.replica = new SpaceReplica({
-      app, space, replica, user, dev, guard, isKeeper, seat: isKeeper ? seat : undefined,
+      app, space, replica, user, dev, guard, isLeaderTab, seat: isLeaderTab ? seat : undefined,
       neighbours: config.neighbours,
       stored: reading.stored, owner: this.#asOwner(),
     });
@@ -152,7 +152,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     if (!isKnown) this.#layout.headChanged(this.replica.head);
     if (this.replica.lost !== undefined) this.#reissue = 'when-known';
     this.#shown = this.replica.summary();
-    if (place?.isKeeper === true) this.notePageEnd(this.replica.replica);
+    if (place?.isLeaderTab === true) this.notePageEnd(this.replica.replica);
     this.noteProgress(now);
   }
 
@@ -160,8 +160,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * The replica id under which the server, or the tab that we are connected to, knows our updates.
    */
   get self(): ReplicaId {
-    const { replica: { profile, isKeeper } } = this;
-    return isKeeper ? profile : seatId(profile, this.seat);
+    const { replica: { profile, isLeaderTab } } = this;
+    return isLeaderTab ? profile : seatId(profile, this.seat);
   }
 
   /**
@@ -178,7 +178,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   /** From now on changes go neither to a disk nor to another tab. */
   rest(): void {
     this.keepIn();
-    this.replica.insides.state.isKeeper = true;
+    this.replica.insides.state.isLeaderTab = true;
   }
 
   /** Holds back own updates until the server has said again which of them it has. */
@@ -414,7 +414,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     this.#owner.endTurnSoon();
     // The server was restored from a backup. It accepts nothing that was sent before, and the rows
     // that it has sent tell which own updates are committed. So there is nothing to wait for.
-    if (loss === 'history-changed' && this.replica.isKeeper) return this.forceReissue();
+    if (loss === 'history-changed' && this.replica.isLeaderTab) return this.forceReissue();
     this.#reissue = 'when-known';
     this.#areSentUnderWay = true;
   }

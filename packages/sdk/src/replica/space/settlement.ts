@@ -129,7 +129,7 @@ export class Settler<A extends AppDefinition> {
     }
     batch.insert(entries);
     // Updates of this browser's other tabs are passed on only when they are on disk.
-    const isHeldBack = ({ own }: LogEntry): boolean => own && state.isKeeper;
+    const isHeldBack = ({ own }: LogEntry): boolean => own && state.isLeaderTab;
     for (const entry of entries) if (!isHeldBack(entry)) state.ground.log.release(entry);
     // Own updates may build on a dropped update that is back now. It must be passed on before them.
     if (updates.some(({ id }) => id.seq <= (this.#dropped.get(id.replica) ?? 0))) {
@@ -234,7 +234,7 @@ export class Settler<A extends AppDefinition> {
     rerunOthers?.(this.change);
     // The server may have commits under sequence numbers that we would use next: a peer brought it
     // updates that our store has lost.
-    if (state.isKeeper && state.nextSeq <= state.ledger.seqOf(state.ids.replica)) return true;
+    if (state.isLeaderTab && state.nextSeq <= state.ledger.seqOf(state.ids.replica)) return true;
     return state.firstOwns().some(({ update: { id } }) =>
       state.isOnlyOurs(id.replica) && id.seq <= state.ledger.seqOf(id.replica));
   }
@@ -277,7 +277,7 @@ export class Settler<A extends AppDefinition> {
     const entry = new LogEntry(update, own, state.userOf(update.id.replica));
     if (!own) return entry;
     const { replica, seq } = update.id;
-    if (!state.isKeeper && seq <= (state.savedByKeeper[replica] ?? 0)) entry.stage = 'saved';
+    if (!state.isLeaderTab && seq <= (state.savedByLeaderTab[replica] ?? 0)) entry.stage = 'saved';
     this.parted.rejoin(entry);
     const former = update.formerly ? state.ownBy(update.formerly) : state.reissueOf(update.id);
     // If a tab has lost its unsaved updates, another tab may have used their numbers again. Then
@@ -497,7 +497,7 @@ export class Settler<A extends AppDefinition> {
    * conflicts, so that the user can repeat them.
    */
   #rollBack({ records, forgotten }: RolledBack): void {
-    const { ledger, undos, isKeeper, csn } = this.#state;
+    const { ledger, undos, isLeaderTab, csn } = this.#state;
     const isGone = (id: UpdateId): boolean => id.seq > ledger.seqOf(id.replica);
     undos.rollBack(isGone);
     for (const record of records) {
@@ -512,7 +512,7 @@ export class Settler<A extends AppDefinition> {
     }
     // Only the tab that writes to the disk reports this. Other tabs may have started later, and
     // know less.
-    if (forgotten > 0 && isKeeper) this.#owner.report(forgottenError(forgotten));
+    if (forgotten > 0 && isLeaderTab) this.#owner.report(forgottenError(forgotten));
   }
 
   #putConflict(record: ConflictRecord): void {
@@ -556,7 +556,7 @@ export class Settler<A extends AppDefinition> {
       readonly causes: Causes;
     },
   ): boolean {
-    const { ledger, at, ground: { log }, isKeeper } = this.#state;
+    const { ledger, at, ground: { log }, isLeaderTab } = this.#state;
     const { id, context, rescued = false } = entry.update;
     const mark = ledger.markOf(id.replica);
     const isSettled = id.seq <= ledger.seqOf(id.replica);
@@ -570,20 +570,20 @@ export class Settler<A extends AppDefinition> {
       || forked.has(id.replica);
     if (isVoid && entry.own) return false;
     if (isVoid || isSettled) {
-      const byKeeper = this.#state.toldOf?.(entry);
+      const byLeaderTab = this.#state.toldOf?.(entry);
       const byBase = isVoid || !entry.own ? undefined : told.outcomeOf(id);
       const isMoot = byBase !== undefined
         && this.#noteOutcome(entry, { user: entry.user, body: entry.update, ...byBase }, causes);
       causes.noteRefused([entry]);
       log.remove(entry);
-      const outcome = byKeeper ?? byBase?.outcome ?? { kind: 'unknown' };
+      const outcome = byLeaderTab ?? byBase?.outcome ?? { kind: 'unknown' };
       if (entry.own) this.#noteTakenBack(entry.update, outcome);
       const settled = { csn: byBase?.csn ?? 0, at, outcome, effects: [], obstacles: [] };
-      this.#settle(entry, settled, byKeeper !== undefined || isMoot);
+      this.#settle(entry, settled, byLeaderTab !== undefined || isMoot);
     } else if (!entry.own) {
       entry.user = this.#state.userOf(id.replica);
     }
-    return isVoid && isKeeper && rescued;
+    return isVoid && isLeaderTab && rescued;
   }
 }
 

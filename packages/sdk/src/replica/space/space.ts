@@ -149,7 +149,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // writes to the disk, the update goes to that tab at once.
     this.#owner.changes.updateAdded({ update: entry.update });
     if (undoes !== undefined) this.#acceptUndosOf(undoes.id);
-    if (!state.isKeeper && state.ids.lost === undefined) this.stages.releaseToKeeper(entry);
+    if (!state.isLeaderTab && state.ids.lost === undefined) this.stages.releaseToLeaderTab(entry);
 
     // Listeners are called at the end of the turn, too, but React needs some results at once.
     this.#somethingChanged(this.#listeners.count === 0 && !this.#lives.hasMarked);
@@ -328,8 +328,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   /**
    * True if this program writes to the disk. False in a tab that leaves the disk to another tab.
    */
-  get isKeeper(): boolean {
-    return this.#state.isKeeper;
+  get isLeaderTab(): boolean {
+    return this.#state.isLeaderTab;
   }
 
   /**
@@ -563,7 +563,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const isDropped = voided !== undefined && !this.#state.ids.isOurs(voided.replica);
     if (isDropped) {
       const orphans = this.#settler.drop(voided);
-      if (this.isKeeper) this.adopt(orphans);
+      if (this.isLeaderTab) this.adopt(orphans);
     }
     // Listeners are called at the end of the turn.
     this.#received(isDropped || taken.length > 0, isCloned || isTakenOver ? 'cloned' : undefined);
@@ -608,18 +608,18 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    */
   #forgetDeleted(): void {
     this.#settler.forgetUndos();
-    if (this.isKeeper) this.#report(spaceDeletedError());
+    if (this.isLeaderTab) this.#report(spaceDeletedError());
   }
 
   learned(told: Told): void {
     const { summary, settledSeq } = told;
-    const { ids: { profile, replica, lost, seat }, history, isKeeper } = this.#state;
+    const { ids: { profile, replica, lost, seat }, history, isLeaderTab } = this.#state;
     if (isForeign(history, summary.history) || lost !== undefined || seat === undefined) return;
     // The tab that writes to the disk talks to servers under the replica id of this browser. Each
     // other tab talks to that tab under an id of its own.
-    const asked = isKeeper ? profile : replica;
+    const asked = isLeaderTab ? profile : replica;
     if (showsClone(this.#state, asked, told)) return this.#received(false, 'cloned');
-    if (!isKeeper) return;
+    if (!isLeaderTab) return;
     if (summary.csn === 0) this.#state.isEmpty = true;
     const seq = Math.max(settledSeq, summary.vector[asked] ?? 0);
     this.stages.raise('shared', { ...summary.vector, [asked]: seq });

@@ -76,7 +76,7 @@ export class OwnStages<A extends AppDefinition> {
   }
 
   /** Another tab writes to the disk, so the update goes to that tab at once. */
-  releaseToKeeper(entry: LogEntry): void {
+  releaseToLeaderTab(entry: LogEntry): void {
     this.#state.ground.log.release(entry);
   }
 

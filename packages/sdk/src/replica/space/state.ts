@@ -44,7 +44,7 @@ export interface StateConfig<A extends AppDefinition> {
    * they are on disk. If another tab writes to the disk, own updates go to that tab at once.
    * Default: true.
    */
-  readonly isKeeper?: boolean;
+  readonly isLeaderTab?: boolean;
   /** The user in whose name own updates run. */
   readonly user: string | null;
   /** Freeze rows, and report mutations that are not deterministic. */
@@ -77,9 +77,9 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   readonly undos: Undos;
   readonly dev: boolean;
   readonly ids: OwnIds;
-  isKeeper: boolean;
+  isLeaderTab: boolean;
   /** If another tab writes to the disk: which of the profile's updates are on disk. */
-  savedByKeeper: VersionVector = {};
+  savedByLeaderTab: VersionVector = {};
   /**
    * If another tab writes to the disk: updates read from a file that the other tab must bring to
    * the server.
@@ -155,7 +155,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     this.runner = new Runner({ app, space: this.space, dev, guard, lifting: this.lifting });
     const head = stored?.head;
     this.ids = new OwnIds(head ?? { replica }, 'seat' in config ? config.seat : 0);
-    this.isKeeper = config.isKeeper ?? true;
+    this.isLeaderTab = config.isLeaderTab ?? true;
     this.history = head?.history ?? '';
     this.csn = head?.csn ?? 0;
     this.at = head?.at ?? 0;
@@ -296,14 +296,14 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   }
 
   isFormer(replica: ReplicaId): boolean {
-    return this.isKeeper && !this.ids.isOurs(replica) && this.ids.wasOurs(replica);
+    return this.isLeaderTab && !this.ids.isOurs(replica) && this.ids.wasOurs(replica);
   }
 
   /**
    * True if we know every update that was made under that id, unless a copy of this replica exists.
    */
   isOnlyOurs(replica: ReplicaId): boolean {
-    return this.isKeeper ? this.ids.isOurs(replica) : replica === this.ids.replica;
+    return this.isLeaderTab ? this.ids.isOurs(replica) : replica === this.ids.replica;
   }
 
   /** Finds an update in the log that has got a new id here. `firstId`: the id that it had first. */

@@ -1,5 +1,5 @@
 /**
- * Decides which files stay on this device, and which ones the device must send. Only the keeper tab
+ * Decides which files stay on this device, and which ones the device must send. Only the leader tab
  * acts on it. The `.file` row of a file says whether the server has it:
  *
  * | row | the file | what happens |
@@ -182,7 +182,7 @@ export class Cache {
       if (!machine.spaces.has(space)) yield* attempt(call((done) => out.want(space, done)));
       const open = machine.spaces.get(space);
       const found = copies.all.get(place);
-      if (open === undefined || !out.isKeeper() || !mayGo(found)) continue;
+      if (open === undefined || !out.isLeaderTab() || !mayGo(found)) continue;
       this.judge(open, [found]);
       const { replica } = open;
       const copy = copies.all.get(place);
@@ -203,7 +203,7 @@ export class Cache {
     if (row?.state !== 'stored') return false;
     if (isConfirmed(place) || right.value === 'r') return true;
     return row.unnamedAt === undefined
-      && (replica.csn > csn || (out.isKeeper() && isCurrent(machine, space)));
+      && (replica.csn > csn || (out.isLeaderTab() && isCurrent(machine, space)));
   }
 
   /** True if the server lacks the file, and this device could send it. */

@@ -2,7 +2,7 @@
  * The files of one replica. It extends the replica's state machine, from which it reads the rows
  * and over whose link it gets tickets. Nothing that the replica does waits for a file.
  *
- * Each tab adds and reads files itself. The keeper tab also does the work in the background, in
+ * Each tab adds and reads files itself. The leader tab also does the work in the background, in
  * `#plan`: it decides what stays (cache.ts), sends what is unsent (uploads.ts), and fetches what is
  * kept (downloads.ts).
  */
@@ -90,7 +90,7 @@ export class FileMachine implements Extension {
   readonly #adding: SpaceId[] = [];
   /** Each add holds a chunk in memory, and a user may choose hundreds of photos at once. */
   readonly #addSlots = new Slots(4);
-  #isKeeper = false;
+  #isLeaderTab = false;
   #isStopped = false;
   #timer: { readonly atMs: number; readonly cancel: () => void } | undefined;
   #roundMs = 0;
@@ -288,21 +288,21 @@ export class FileMachine implements Extension {
   endTurn(news: readonly SpaceId[]): void {
     this.#server.endTurn();
     this.#peers?.endTurn();
-    const isKeeper = this.#out.isKeeper();
-    if (isKeeper !== this.#isKeeper) {
-      this.#isKeeper = isKeeper;
+    const isLeaderTab = this.#out.isLeaderTab();
+    if (isLeaderTab !== this.#isLeaderTab) {
+      this.#isLeaderTab = isLeaderTab;
       // A tab that has died may have written notes of which it told nobody.
-      if (isKeeper) this.#load(0);
+      if (isLeaderTab) this.#load(0);
       else this.#plan();
     }
-    if (isKeeper && this.#afterLoad === undefined && this.#copies.all.size > 0) {
+    if (isLeaderTab && this.#afterLoad === undefined && this.#copies.all.size > 0) {
       for (const open of this.#machine.spaces.values()) this.#cache.noteUpdates(open);
     }
     if (news.length > 0 || this.#unsentIn.size + this.#keeps.size > 0) this.#wake();
   }
 
   isNeeded(open: OpenSpace): boolean {
-    if (!this.#isKeeper) return false;
+    if (!this.#isLeaderTab) return false;
     if (this.#afterLoad !== undefined || this.#unsentIn.has(open.space)) return true;
     const isUndone = this.#cache.isUndone(open);
     if (isUndone) this.#wake();
@@ -320,8 +320,8 @@ export class FileMachine implements Extension {
 
   onClosed(space: SpaceId): void {
     this.#server.forget(space);
-    // Only the keeper knows that no other tab has the space open.
-    if (this.#isKeeper) this.#keeps.delete(space);
+    // Only the leader tab knows that no other tab has the space open.
+    if (this.#isLeaderTab) this.#keeps.delete(space);
     this.#wishes.keeps.delete(space);
     this.#asked.delete(space);
   }
@@ -366,7 +366,7 @@ export class FileMachine implements Extension {
     const { spaces } = this.#machine;
     const out = this.#out;
     const copies = this.#copies;
-    if (!out.isKeeper()) {
+    if (!out.isLeaderTab()) {
       this.#uploads.plan([]);
       return this.#downloads.plan([]);
     }
@@ -432,7 +432,7 @@ export class FileMachine implements Extension {
   /** A plan looks at all copies, so the more there are, the more changes share one. */
   #wake(delayMs = PLAN_MS + (this.#copies.all.size >> 4)): void {
     const atMs = this.#out.now() + delayMs;
-    if (this.#isStopped || !this.#isKeeper || atMs >= (this.#timer?.atMs ?? Infinity)) return;
+    if (this.#isStopped || !this.#isLeaderTab || atMs >= (this.#timer?.atMs ?? Infinity)) return;
     this.#timer?.cancel();
     const cancel = this.#out.after(delayMs, () => {
       this.#timer = undefined;

@@ -27,8 +27,8 @@ export interface Copy {
   /** How many bytes are here, from the start of the file. */
   readonly bytes: number;
   /**
-   * True if the keeper has decided to send the file. It is saved for the time in which the space is
-   * closed. While the space is open, `Cache.isUnsent` knows sooner.
+   * True if the leader tab has decided to send the file. It is saved for the time in which the
+   * space is closed. While the space is open, `Cache.isUnsent` knows sooner.
    */
   readonly isUnsent?: boolean;
   /** True from `add` until an update or a row names the file. */
@@ -66,9 +66,9 @@ export type FileWord =
   | { readonly kind: 'budget'; readonly bytes: number }
   /** The disk is full. */
   | { readonly kind: 'full' }
-  /** From the keeper: the spaces in which it can ask peers (peer-files.ts). */
+  /** From the leader tab: the spaces in which it can ask peers (peer-files.ts). */
   | { readonly kind: 'near'; readonly seat: number; readonly spaces: readonly SpaceId[] }
-  /** Asks the keeper for a piece that only peers may have. */
+  /** Asks the leader tab for a piece that only peers may have. */
   | { readonly kind: 'fetch'; readonly ask: string; readonly what: FilePiece }
   /** `text`: the bytes as base64, because a channel need only carry JSON. */
   | { readonly kind: 'fetched'; readonly ask: string; readonly text?: string | undefined };
@@ -104,7 +104,7 @@ export interface FileOutputs {
   /** Sends to the other tabs. */
   post(word: FileWord): void;
   /** True if this tab has the replica's disk and network. */
-  isKeeper(): boolean;
+  isLeaderTab(): boolean;
   /** True if the store ends with the page. */
   isVolatile(): boolean;
   /** Brings a space into memory, without keeping it there. */

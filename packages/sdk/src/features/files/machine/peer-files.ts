@@ -2,7 +2,7 @@
  * Peers as a source of files. Nobody announces what it has: the replica asks the connected members
  * of the space in turn, the quickest first, until one sends a piece with the right hash.
  *
- * Only the keeper tab has the links. It tells the other tabs in which spaces it has peers, and
+ * Only the leader tab has the links. It tells the other tabs in which spaces it has peers, and
  * fetches pieces for them.
  */
 import {
@@ -40,8 +40,10 @@ interface Peer {
   readonly serving: Serving;
 }
 
-/** As long as a request to the server may take. The end of a keeper is usually noticed sooner. */
-const KEEPER_MS = 300_000;
+/**
+ * As long as a request to the server may take. The end of a leader tab is usually noticed sooner.
+ */
+const LEADER_TAB_MS = 300_000;
 
 export class PeerFiles implements FileSource {
   readonly isGuess = true;
@@ -51,11 +53,11 @@ export class PeerFiles implements FileSource {
   #bySpace = new Map<SpaceId, readonly Peer[]>();
   /** An honest peer checks what it sends. So a replica that has lied once is not asked again. */
   readonly #liars = new Set<ReplicaId>();
-  /** What this tab has said last as the keeper. */
+  /** What this tab has said last as the leader tab. */
   #said: string | undefined;
-  /** What another tab has said last as the keeper. */
-  #keeper: Extract<FileWord, { kind: 'near' }> | undefined;
-  readonly #askedOfKeeper = new Map<string, (text?: string) => void>();
+  /** What another tab has said last as the leader tab. */
+  #leaderTab: Extract<FileWord, { kind: 'near' }> | undefined;
+  readonly #askedOfLeaderTab = new Map<string, (text?: string) => void>();
   #isStopped = false;
 
   constructor(parts: Parts) {
@@ -64,12 +66,12 @@ export class PeerFiles implements FileSource {
   }
 
   has(space: SpaceId): boolean {
-    return this.#keeper?.spaces.includes(space) ?? this.#worthAsking(space).length > 0;
+    return this.#leaderTab?.spaces.includes(space) ?? this.#worthAsking(space).length > 0;
   }
 
   *get(space: SpaceId, id: FileId, piece: Piece, list?: Bytes): Task<Bytes | undefined> {
     const { out, copies } = this.#parts;
-    if (this.#keeper !== undefined) return yield* this.#askKeeper({ space, id, piece });
+    if (this.#leaderTab !== undefined) return yield* this.#askLeaderTab({ space, id, piece });
     const peers = this.#worthAsking(space).sort((a, b) => a.asking.slowestMs - b.asking.slowestMs);
     for (const { replica, asking } of peers) {
       if (this.#liars.has(replica)) continue;
@@ -84,19 +86,19 @@ export class PeerFiles implements FileSource {
 
   hear(word: FileWord): void {
     const { machine, out, downloads, textOf } = this.#parts;
-    if (word.kind === 'near' && !out.isKeeper()) {
-      if (word.seat !== this.#keeper?.seat) this.#forgetKeeper();
-      this.#keeper = word;
+    if (word.kind === 'near' && !out.isLeaderTab()) {
+      if (word.seat !== this.#leaderTab?.seat) this.#forgetLeaderTab();
+      this.#leaderTab = word;
     } else if (word.kind === 'hello') {
-      if (word.seat === this.#keeper?.seat) this.#forgetKeeper();
+      if (word.seat === this.#leaderTab?.seat) this.#forgetLeaderTab();
       this.#said = undefined;
       machine.endTurnSoon();
-    } else if (word.kind === 'fetch' && out.isKeeper()) {
+    } else if (word.kind === 'fetch' && out.isLeaderTab()) {
       const { ask, what: { space, id, piece } } = word;
       // After a failure, the other tab has its own error for a file that is absent.
       run(downloads.read(space, id, piece), (read) =>
         out.post({ kind: 'fetched', ask, text: read.ok ? textOf(read.value) : undefined }));
-    } else if (word.kind === 'fetched') this.#askedOfKeeper.get(word.ask)?.(word.text);
+    } else if (word.kind === 'fetched') this.#askedOfLeaderTab.get(word.ask)?.(word.text);
   }
 
   /** The machine of the peers was added earlier, so it has sent the updates of this turn. */
@@ -104,11 +106,11 @@ export class PeerFiles implements FileSource {
     const { out, wake } = this.#parts;
     this.#noteLinks();
     for (const { serving } of this.#peers.values()) serving.endTurn();
-    if (!out.isKeeper()) {
+    if (!out.isLeaderTab()) {
       this.#said = undefined;
       return;
     }
-    this.#forgetKeeper();
+    this.#forgetLeaderTab();
     const spaces = [...this.#bySpace.keys()].filter((space) => this.has(space));
     const text = JSON.stringify(spaces);
     if (text === this.#said) return;
@@ -120,7 +122,7 @@ export class PeerFiles implements FileSource {
   stop(): void {
     this.#isStopped = true;
     this.#noteLinks();
-    this.#forgetKeeper();
+    this.#forgetLeaderTab();
   }
 
   #onMessage(link: LinkId, message: FileAsk | FileSlice): void {
@@ -161,24 +163,24 @@ export class PeerFiles implements FileSource {
       .filter(({ replica, asking }) => asking.isUsable && !this.#liars.has(replica));
   }
 
-  #askKeeper(what: FilePiece): Task<Bytes | undefined> {
+  #askLeaderTab(what: FilePiece): Task<Bytes | undefined> {
     const { out, bytesOf } = this.#parts;
     return call((done) => {
       const ask = out.newId();
       const answer = (text?: string): void => {
         cancel();
-        this.#askedOfKeeper.delete(ask);
+        this.#askedOfLeaderTab.delete(ask);
         done({ ok: true, value: text === undefined ? undefined : bytesOf(text) });
       };
-      const cancel = out.after(KEEPER_MS, () => answer());
-      this.#askedOfKeeper.set(ask, answer);
+      const cancel = out.after(LEADER_TAB_MS, () => answer());
+      this.#askedOfLeaderTab.set(ask, answer);
       out.post({ kind: 'fetch', ask, what });
     });
   }
 
-  #forgetKeeper(): void {
-    this.#keeper = undefined;
-    for (const answer of [...this.#askedOfKeeper.values()]) answer();
+  #forgetLeaderTab(): void {
+    this.#leaderTab = undefined;
+    for (const answer of [...this.#askedOfLeaderTab.values()]) answer();
   }
 }
 

@@ -74,7 +74,7 @@ export class Overtaking {
       const follows = this.#lookups.predecessorsOf(entry);
       entry.update = { ...entry.update, order: { follows, isOvertaken: true } };
       entry.stale = true;
-      if (state.isKeeper) owner.changes.updateAdded({ update: entry.update });
+      if (state.isLeaderTab) owner.changes.updateAdded({ update: entry.update });
     }
     settler.change(() => undefined);
     changed();

@@ -263,8 +263,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   }
 
   /** False if another tab writes to the disk. That may also be so after this tab was frozen. */
-  get isKeeper(): boolean {
-    return [...this.#machine.spaces.values()].every(({ replica }) => replica.isKeeper);
+  get isLeaderTab(): boolean {
+    return [...this.#machine.spaces.values()].every(({ replica }) => replica.isLeaderTab);
   }
 
   /** The links that are not silent. */
@@ -286,7 +286,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   #isKept(space: SpaceId): boolean {
     return this.#alone.has(space) && this.#ownCertificate(space)?.certificate.isKept === true
-      && this.#spaces.get(space)?.open.replica.isKeeper === true;
+      && this.#spaces.get(space)?.open.replica.isLeaderTab === true;
   }
 
   get #fixed(): readonly ReplicaId[] {
@@ -410,8 +410,8 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     const machine = this.#machine;
     for (const end of this.#ends.values()) this.#handshake.proveAgain(end);
     for (const open of machine.spaces.values()) {
-      const { profile, isKeeper, head } = open.replica;
-      const isServed = isKeeper && !this.#alone.has(open.space);
+      const { profile, isLeaderTab, head } = open.replica;
+      const isServed = isLeaderTab && !this.#alone.has(open.space);
       if (profile === machine.replica || open.isWaiting || !isServed) continue;
       // The rows of the new history bring the new id by themselves.
       if (isForeign(head.history, this.group?.history() ?? '')) continue;
@@ -471,7 +471,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
 
   /** Others may rely on this replica to bring their updates to the server. */
   isNeeded({ space, replica }: OpenSpace): boolean {
-    if (!replica.isKeeper || this.#isForbidden(space)) return false;
+    if (!replica.isLeaderTab || this.#isForbidden(space)) return false;
     return replica.insides.state.ground.log.size > 0
       || [...this.#ends.values()].some((end) => end.isChecking && end.memberOf(space));
   }
@@ -533,7 +533,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
   endTurn(news: readonly SpaceId[]): void {
     // The app has gone offline on purpose, so nobody gets anything.
     if (!this.#machine.isOnline) this.#cutAll('the app is offline');
-    if (!this.isKeeper) this.#cutAll('another tab has the connections');
+    if (!this.isLeaderTab) this.#cutAll('another tab has the connections');
     this.#servers.endTurn();
     this.#noteServers();
     if (this.group !== undefined) this.#keepUpWithId();
@@ -853,7 +853,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     this.#machine.onHealth();
     for (const space of this.#spaces.keys()) {
       const isAlone = this.#alone.has(space);
-      if (this.isReady && isOnline && this.isKeeper) this.#meetings.seek(space, isAlone, now);
+      if (this.isReady && isOnline && this.isLeaderTab) this.#meetings.seek(space, isAlone, now);
       const members = this.#answering.filter((end) => this.#talk(end, space)?.mayRead);
       introduce(space, members, (end) => this.#openTalk(end, space),
         ({ guest }) => this.group?.isToPrimary(guest.link) === true);

@@ -1,7 +1,7 @@
 /**
  * Presence in one space, as one tab sees it. It sends the values of this browser's tabs on every
  * way that there is, and merges what comes back into one list with one entry for each tab. In the
- * keeper it also serves that list to the other tabs, as a server does.
+ * leader tab it also serves that list to the other tabs, as a server does.
  */
 import { OxbowError, type SpaceId } from '../../../protocol/index.js';
 import {
@@ -87,7 +87,7 @@ export class SpacePresence {
     this.#table.listen(served, read, has);
   }
 
-  /** A frame of a server, or of the keeper. */
+  /** A frame of a server, or of the leader tab. */
   onOthers(link: LinkId, frame: OthersFrame, chars: number): void {
     const { now, spaces } = this.#machine;
     const subscription = this.#subscriptions.get(link);
@@ -103,9 +103,9 @@ export class SpacePresence {
       ));
     }
     const hadList = subscription.hasList;
-    const { profile, isKeeper } = open.replica;
+    const { profile, isLeaderTab } = open.replica;
     const isOurs = ([replica, seat]: TabEntry): boolean =>
-      replica === profile && (isKeeper || seat === open.seat);
+      replica === profile && (isLeaderTab || seat === open.seat);
     subscription.onList(frame, chars, isOurs, now);
     for (const key of this.#fading.keys()) {
       if (subscription.listed.has(key)) this.#fading.delete(key);

@@ -1,6 +1,6 @@
 /**
- * Presence in one space on one link to a server, or to the keeper: sends the values of our tabs,
- * and keeps a copy of the other side's list.
+ * Presence in one space on one link to a server, or to the leader tab: sends the values of our
+ * tabs, and keeps a copy of the other side's list.
  */
 import type { SpaceId } from '../../../protocol/index.js';
 import {

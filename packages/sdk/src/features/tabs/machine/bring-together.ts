@@ -23,7 +23,7 @@ export function diskOf<A extends AppDefinition>(
 ): SpaceReplica<A> {
   return new SpaceReplica<A>({
     app, dev, space: memory.insides.state.space, user: identity.user, seat: undefined,
-    isKeeper: false, replica: reading.stored?.head.replica ?? memory.profile,
+    isLeaderTab: false, replica: reading.stored?.head.replica ?? memory.profile,
     stored: reading.stored,
     owner: {
       changes: reading.layout, endTurnSoon: () => undefined, identityLost: () => undefined,

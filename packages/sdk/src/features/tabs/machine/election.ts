@@ -1,11 +1,12 @@
 /**
- * Several tabs of one browser share a store on disk. Only one of them, the *keeper*, uses the disk
- * and the network, also for the others. This file decides which one. The keeper holds a lock, which
- * becomes free when the tab closes or crashes, and a waiting tab gets it. But a page that the
- * browser has frozen keeps its locks, for minutes or days. So the other tabs ask the keeper for a
- * sign of life, which it can give even when its timers are slowed down. If no answer comes for a
- * while, another tab takes the lock by force. A keeper that was only slow loses nothing but its
- * role: the store accepts no more writes from it (drivers/storage/fenced-store.ts).
+ * Several tabs of one browser share a store on disk. Only one of them, the *leader tab*, uses the
+ * disk and the network, also for the others. This file decides which one. The leader tab holds a
+ * lock, which becomes free when the tab closes or crashes, and a waiting tab gets it. But a page
+ * that the browser has frozen keeps its locks, for minutes or days. So the other tabs ask the
+ * leader tab for a sign of life, which it can give even when its timers are slowed down. If no
+ * answer comes for a while, another tab takes the lock by force. A leader tab that was only slow
+ * loses nothing but its role: the store accepts no more writes from it
+ * (drivers/storage/fenced-store.ts).
  *
  * Silence is counted in ticks of this tab, never in elapsed time. A tab that was frozen itself has
  * heard nothing for long, and must listen first.
@@ -23,26 +24,27 @@ export interface ElectionOutputs {
    */
   holdSeat(seat: number): void;
   /**
-   * Wait for the keeper's lock. The host answers with `leadHeld`, perhaps much later. If another
-   * tab takes the lock away after that, the host calls `leadLost`.
+   * Wait for the leader tab's lock. The host answers with `leadHeld`, perhaps much later. If
+   * another tab takes the lock away after that, the host calls `leadLost`.
    */
   queueForLead(): void;
   /**
-   * Stop waiting for the keeper's lock, and take it by force. The answers are those of
+   * Stop waiting for the leader tab's lock, and take it by force. The answers are those of
    * `queueForLead`.
    */
   stealLead(): void;
-  /** Release the keeper's lock, or stop waiting for it. */
+  /** Release the leader tab's lock, or stop waiting for it. */
   leaveLead(): void;
   /**
-   * This tab has the keeper's lock, so open the store. The host answers with `risen` or `notRisen`.
+   * This tab has the leader tab's lock, so open the store. The host answers with `risen` or
+   * `notRisen`.
    */
   rise(): void;
   /** Another tab has the store now, so stop using it here. */
   fall(): void;
   /**
-   * Ask the other tabs which one is the keeper, or is about to become it. The host calls `heard`
-   * when that tab answers.
+   * Ask the other tabs which one is the leader tab, or is about to become it. The host calls
+   * `heard` when that tab answers.
    */
   seek(): void;
   failed(error: OxbowError): void;
@@ -56,7 +58,7 @@ export class Election {
   readonly #out: ElectionOutputs;
   #phase: Phase = 'new';
   #seat = 0;
-  /** For how many ticks this tab has heard nothing of the keeper. */
+  /** For how many ticks this tab has heard nothing of the leader tab. */
   #silentTicks = 0;
   /**
    * How many ticks this tab still waits before it tries to take over the disk again. 0: it may try
@@ -108,7 +110,8 @@ export class Election {
   }
 
   /**
-   * Another tab took the keeper's lock by force, or the store says that it belongs to another tab.
+   * Another tab took the leader tab's lock by force, or the store says that it belongs to another
+   * tab.
    */
   leadLost(): void {
     if (this.#phase !== 'rising' && this.#phase !== 'leading') return;
@@ -135,7 +138,7 @@ export class Election {
     this.#becomeTab();
   }
 
-  /** The keeper, or the tab that is about to become it, has answered. */
+  /** The leader tab, or the tab that is about to become it, has answered. */
   heard(): void {
     this.#silentTicks = 0;
   }

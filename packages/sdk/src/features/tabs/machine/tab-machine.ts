@@ -1,12 +1,12 @@
 /**
- * Several tabs of one browser share a store on disk. One of them, the *keeper*, uses the disk and
- * the network. The other tabs are connected to the keeper. This class is the part of a tab that
- * deals with that. It extends the state machine of a replica (machine.ts), which does not know of
- * other tabs. The role of a tab can change at any moment without the app noticing.
+ * Several tabs of one browser share a store on disk. One of them, the *leader tab*, uses the disk
+ * and the network. The other tabs are connected to the leader tab. This class is the part of a tab
+ * that deals with that. It extends the state machine of a replica (machine.ts), which does not know
+ * of other tabs. The role of a tab can change at any moment without the app noticing.
  *
- * The keeper serves the other tabs as a server would, with two differences: it sends their updates
- * on only when they are on disk, and it tells them how far the updates of this browser have come.
- * Any other tab has a single connection, the one to the keeper.
+ * The leader tab serves the other tabs as a server would, with two differences: it sends their
+ * updates on only when they are on disk, and it tells them how far the updates of this browser have
+ * come. Any other tab has a single connection, the one to the leader tab.
  *
  * Each tab has a number, its *seat*, and makes updates under a replica id of its own. The *profile*
  * is what all tabs of the browser share, with one replica id.
@@ -34,31 +34,31 @@ import type { LinkHealth } from '../../../replica/links/session.js';
 import { ServedTab, servedView, type ServedOutputs } from './served-tab.js';
 import type { OpenSpace, Place } from '../../../replica/space/open-space.js';
 import {
-  becomeFollower, becomeKeeper, followRename, forgetConflict, forgetIssuedAnew, forgetUnkept,
+  becomeFollower, becomeLeaderTab, followRename, forgetConflict, forgetIssuedAnew, forgetUnkept,
   holdsAll, holdsRenamed, isSeatKept, issuedAnew, rename, replaceConflicts, takeSeat, takeUndos,
   toldApplied, toldKept,
 } from './tab-side.js';
 import { bringShown } from '../../../replica/space/unsynced.js';
-import type { KeeperFacts, KeeperStatus, TabWord } from './tab-word.js';
+import type { LeaderTabFacts, LeaderTabStatus, TabWord } from './tab-word.js';
 
 export interface TabConfig<A extends AppDefinition> {
   readonly machine: ReplicaMachine<A>;
   readonly seat: number;
-  readonly isKeeper: boolean;
+  readonly isLeaderTab: boolean;
   /**
-   * The number of the transport that leads to the keeper. The keeper itself uses all the other
-   * transports.
+   * The number of the transport that leads to the leader tab. The leader tab itself uses all the
+   * other transports.
    */
-  readonly toKeeper: number;
+  readonly toLeaderTab: number;
   readonly out: TabOutputs;
 }
 
 export interface TabOutputs extends ServedOutputs {
   /** Another tab wants a space that is not open here. Open it from disk, or call `refuse`. */
   want(space: SpaceId): void;
-  /** The app waits for a space that the keeper cannot open. */
+  /** The app waits for a space that the leader tab cannot open. */
   refused(space: SpaceId, refusal: Stall): void;
-  /** The app may have the space, because everything that the keeper had of it has arrived. */
+  /** The app may have the space, because everything that the leader tab had of it has arrived. */
   ready(space: SpaceId): void;
   /** Another tab asks to go offline or online. */
   online(isOnline: boolean): void;
@@ -66,45 +66,45 @@ export interface TabOutputs extends ServedOutputs {
 
 export class TabMachine<A extends AppDefinition = AppDefinition> implements Companion {
   readonly Commits = CommitSender;
-  /** The keeper passes watches of heads on to the server. */
+  /** The leader tab passes watches of heads on to the server. */
   readonly feature = 'heads';
   readonly #machine: ReplicaMachine<A>;
   readonly #config: TabConfig<A>;
   readonly #served = new Map<LinkId, ServedTab<A>>();
-  #isKeeper: boolean;
+  #isLeaderTab: boolean;
   #isLeaving = false;
-  #status: KeeperStatus | undefined;
+  #status: LeaderTabStatus | undefined;
   /**
    * Whether the app wants to be online, according to its last call of `setOnline`. Undefined as
-   * soon as the keeper has done that.
+   * soon as the leader tab has done that.
    */
   #wish: boolean | undefined;
-  /** Which messages were already sent to the keeper, on the connection `#saidOn`. */
+  /** Which messages were already sent to the leader tab, on the connection `#saidOn`. */
   #said = new Set<string>();
   #saidOn: LinkId | undefined;
   /**
-   * For each space: the connection on which the keeper has begun to send it, and the replica id
-   * that the browser had then. The keeper knows this tab by an id that is derived from it.
+   * For each space: the connection on which the leader tab has begun to send it, and the replica id
+   * that the browser had then. The leader tab knows this tab by an id that is derived from it.
    */
   readonly #servedAs = new Map<SpaceId, { readonly link: LinkId; readonly profile: ReplicaId }>();
 
   constructor(config: TabConfig<A>) {
     this.#config = config;
     this.#machine = config.machine;
-    this.#isKeeper = config.isKeeper;
+    this.#isLeaderTab = config.isLeaderTab;
     this.#useTransports();
   }
 
   get place(): Place {
-    return { seat: this.#config.seat, isKeeper: this.#isKeeper };
+    return { seat: this.#config.seat, isLeaderTab: this.#isLeaderTab };
   }
 
   /**
-   * What the keeper has last said about its disk and network. Undefined if this tab is the keeper,
-   * or if it has heard nothing yet.
+   * What the leader tab has last said about its disk and network. Undefined if this tab is the
+   * leader tab, or if it has heard nothing yet.
    */
-  get status(): KeeperStatus | undefined {
-    return this.#isKeeper ? undefined : this.#status;
+  get status(): LeaderTabStatus | undefined {
+    return this.#isLeaderTab ? undefined : this.#status;
   }
 
   /** The replica id and the user of this browser, as told to other tabs. */
@@ -121,7 +121,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   }
 
   get isOnline(): boolean {
-    if (this.#isKeeper) return this.#machine.sessions.isOnline;
+    if (this.#isLeaderTab) return this.#machine.sessions.isOnline;
     return this.#wish ?? this.#status?.isOnline ?? true;
   }
 
@@ -134,7 +134,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   setOnline(isOnline: boolean, now: number): void {
     this.#machine.turn(now, () => {
       const { sessions } = this.#machine;
-      if (!this.#isKeeper) this.#wish = isOnline;
+      if (!this.#isLeaderTab) this.#wish = isOnline;
       else if (isOnline) sessions.goOnline(now);
       else sessions.goOffline();
       this.#machine.onHealth();
@@ -142,17 +142,17 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   }
 
   /**
-   * The connections to servers, as the keeper reports them. Undefined if this tab is the keeper, or
-   * if it is not connected to the keeper.
+   * The connections to servers, as the leader tab reports them. Undefined if this tab is the leader
+   * tab, or if it is not connected to the leader tab.
    */
   get links(): readonly LinkHealth[] | undefined {
-    if (this.#isKeeper || this.#upstream === undefined) return undefined;
+    if (this.#isLeaderTab || this.#upstream === undefined) return undefined;
     return this.#status?.links;
   }
 
   /**
-   * Adds what only the keeper knows, because only the keeper is connected to servers. `own`: the
-   * facts of this tab.
+   * Adds what only the leader tab knows, because only the leader tab is connected to servers.
+   * `own`: the facts of this tab.
    */
   facts(own: SpaceFacts, space: SpaceId): SpaceFacts {
     const told = this.#toldOf(space);
@@ -165,7 +165,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     return this.#toldOf(space)?.stalled;
   }
 
-  #toldOf(space: SpaceId): KeeperFacts | undefined {
+  #toldOf(space: SpaceId): LeaderTabFacts | undefined {
     return this.#upstream && this.#status?.spaces?.find((one) => one.space === space);
   }
 
@@ -178,7 +178,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   }
 
   /**
-   * True if everything that was written in this tab is on disk, and the keeper knows which
+   * True if everything that was written in this tab is on disk, and the leader tab knows which
    * conflicts the user has acknowledged here.
    */
   get isKept(): boolean {
@@ -196,7 +196,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   }
 
   isWanted(space: SpaceId): boolean {
-    // A keeper of an older build could not serve the space again on this connection.
+    // A leader tab of an older build could not serve the space again on this connection.
     if (this.#upstream !== undefined && this.#status && !this.#status.closesSpaces) return true;
     for (const { wanted } of this.#served.values()) if (wanted.has(space)) return true;
     return false;
@@ -232,16 +232,16 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     for (const key of this.#said) if (key.startsWith(`${space} `)) this.#said.delete(key);
   }
 
-  // ---- this tab becomes the keeper, or another one does
+  // ---- this tab becomes the leader tab, or another one does
 
   /** This tab has the disk now. `readings`: what the disk has of the open spaces. */
-  becomeKeeper(
+  becomeLeaderTab(
     profile: Profile | undefined, readings: ReadonlyMap<SpaceId, SpaceReading>, now: number,
   ): void {
     this.#machine.turn(now, () => {
       const { identity, sessions, spaces } = this.#machine;
       const isOnline = this.isOnline;
-      this.#isKeeper = true;
+      this.#isLeaderTab = true;
       this.#status = undefined;
       this.#wish = undefined;
       identity.adopt(profile);
@@ -257,11 +257,11 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     });
   }
 
-  /** Another tab is the keeper now. What is not on disk yet goes there through that tab. */
+  /** Another tab is the leader tab now. What is not on disk yet goes there through that tab. */
   becomeFollower(now: number): void {
     this.#machine.turn(now, () => {
       const { saving, spaces, sessions, identity } = this.#machine;
-      this.#isKeeper = false;
+      this.#isLeaderTab = false;
       this.#isLeaving = false;
       for (const { guest } of [...this.#served.values()]) guest.cut('another tab keeps the disk');
       saving.startOver();
@@ -322,11 +322,11 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   linkClosed(link: LinkId): boolean {
     const served = this.#served.get(link);
     served?.guest.closed();
-    if (served === undefined && !this.#isKeeper) this.#keeperGone();
+    if (served === undefined && !this.#isLeaderTab) this.#leaderTabGone();
     return served !== undefined;
   }
 
-  #keeperGone(): void {
+  #leaderTabGone(): void {
     for (const { replica } of this.#machine.spaces.values()) forgetUnkept(replica);
   }
 
@@ -335,8 +335,9 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     this.#machine.turn(now, () => { if (this.#served.has(link)) this.#onTabsWord(word); });
   }
 
-  wordFromKeeper(word: TabWord, now: number): void {
-    this.#machine.turn(now, () => { if (this.#upstream !== undefined) this.#onKeepersWord(word); });
+  wordFromLeaderTab(word: TabWord, now: number): void {
+    this.#machine.turn(now, () =>
+      { if (this.#upstream !== undefined) this.#onLeaderTabsWord(word); });
   }
 
   // ---- called by the state machine of the replica (machine.ts)
@@ -346,7 +347,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   }
 
   /**
-   * Updates of this tab in the space need new ids. The keeper chooses a new replica id for the
+   * Updates of this tab in the space need new ids. The leader tab chooses a new replica id for the
    * browser, and gives new ids to the updates that it has. As soon as this tab has all of those, it
    * gives new ids to its remaining updates.
    */
@@ -365,12 +366,12 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
 
   endTurn(news: readonly SpaceId[]): void {
     for (const served of this.#served.values()) served.endTurn(news, this.#isLeaving);
-    if (this.#isKeeper) return;
+    if (this.#isLeaderTab) return;
     const isOnline = this.#wish;
     if (isOnline !== undefined) this.#sayOnce(`online ${isOnline}`, { kind: 'online', isOnline });
     for (const open of this.#machine.spaces.values()) {
       this.#maybeSeat(open);
-      // The keeper cannot use these messages before it has opened the space.
+      // The leader tab cannot use these messages before it has opened the space.
       if (this.#servedAs.get(open.space)?.link !== this.#upstream?.link) continue;
       for (const [key, id] of open.acknowledged) {
         this.#sayOnce(`${open.space} ${key}`, { kind: 'acknowledged', space: open.space, id });
@@ -388,7 +389,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     }
   }
 
-  // ---- only in the keeper
+  // ---- only in the leader tab
 
   #onLive(guest: Guest): void {
     const { now, out } = this.#machine;
@@ -413,7 +414,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     this.#served.delete(link);
     served?.gone();
     // The tab may be back in a moment, for example after a reload.
-    if (!this.#isKeeper) return;
+    if (!this.#isLeaderTab) return;
     for (const space of served?.wanted ?? []) this.#machine.linger(space, this.#machine.now);
   }
 
@@ -477,7 +478,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   }
 
   /**
-   * This tab has become the keeper. Merges what the disk has of a space with what is in memory
+   * This tab has become the leader tab. Merges what the disk has of a space with what is in memory
    * here, and writes to the disk what is missing there.
    */
   #adopt(open: OpenSpace<A>, reading: SpaceReading): void {
@@ -503,9 +504,9 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     state.ids.noteFormer([...disk.insides.state.ids.former, ...state.ids.former]);
     state.ids.noteAnew(byReplica(disk.insides.state.ids.anew));
     open.keepIn(reading.layout, fresh);
-    // The former keeper has stored the right that it has told, if the space has any records.
+    // The former leader tab has stored the right that it has told, if the space has any records.
     open.right.stored = reading.stored && open.right.value;
-    becomeKeeper(memory);
+    becomeLeaderTab(memory);
     const { log } = state.ground;
     log.withdraw(fresh.flatMap(({ id }) => log.get(id) ?? []).filter(({ own }) => own));
     if (state.ids.seat === undefined) this.#seated(open);
@@ -516,12 +517,12 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   // ---- only in the other tabs
 
   get #upstream(): { readonly link: LinkId; readonly peer: SyncLink } | undefined {
-    if (this.#isKeeper) return undefined;
+    if (this.#isLeaderTab) return undefined;
     for (const [link, peer] of this.#machine.peers) return { link, peer };
     return undefined;
   }
 
-  #onKeepersWord(word: TabWord): void {
+  #onLeaderTabsWord(word: TabWord): void {
     if (word.kind === 'status') return this.#onStatus(word);
     const open = this.#spaceOf(word);
     if (open === undefined) return;
@@ -537,8 +538,8 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
         return rename(open.replica, profile);
       }
       case 'kept':
-        // This is the first message about the space from a new keeper. Updates that the keeper
-        // before it had saved may be gone.
+        // This is the first message about the space from a new leader tab. Updates that the leader
+        // tab before it had saved may be gone.
         if (this.#servedAs.get(word.space)?.link !== this.#upstream?.link) {
           open.replica.insides.state.everSaved = {};
         }
@@ -562,13 +563,13 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     }
   }
 
-  #onStatus(status: KeeperStatus): void {
+  #onStatus(status: LeaderTabStatus): void {
     const { identity, spaces } = this.#machine;
     this.#status = status;
     for (const { space, stalled, right } of status.spaces ?? []) {
       const open = spaces.get(space);
       if (open === undefined) continue;
-      // Without any commit, the keeper has no empty rows to send in place of ours.
+      // Without any commit, the leader tab has no empty rows to send in place of ours.
       if (stalled?.code === 'access-ended' && open.replica.csn === 0) open.replica.dropRows();
       open.right.value = right;
     }
@@ -590,8 +591,8 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     if (seat !== undefined || upstream === undefined) return;
     if (toldOf && this.#holdsAll(open, upstream.peer)) return this.#seated(open);
     const refusal = upstream.peer.refusalOf(open.space);
-    // Give up only if the keeper has never opened the space on this connection. Later refusals are
-    // retried.
+    // Give up only if the leader tab has never opened the space on this connection. Later refusals
+    // are retried.
     if (!refusal || this.#servedAs.get(open.space)?.link === upstream.link) return;
     this.#machine.dropSpace(open);
     this.#config.out.refused(open.space, refusal);
@@ -599,7 +600,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
 
   #seated(open: OpenSpace<A>): void {
     takeSeat(open.replica, this.#config.seat);
-    if (this.#isKeeper) open.notePageEnd(open.replica.replica);
+    if (this.#isLeaderTab) open.notePageEnd(open.replica.replica);
     this.#config.out.ready(open.space);
   }
 
@@ -613,7 +614,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     followRename({ insides: open.replica.insides, reissue: (profile) => open.reissue(profile) });
   }
 
-  /** Sends a message to the keeper, once on each connection. */
+  /** Sends a message to the leader tab, once on each connection. */
   #sayOnce(key: string, word: TabWord): void {
     const link = this.#upstream?.link;
     if (link === undefined) return;
@@ -627,11 +628,11 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
   // ---- private methods
 
   /**
-   * The keeper uses all transports except the one that leads to itself. Any other tab uses only
+   * The leader tab uses all transports except the one that leads to itself. Any other tab uses only
    * that one.
    */
   #useTransports(): void {
-    const { toKeeper } = this.#config;
-    this.#machine.sessions.use((transport) => (transport === toKeeper) !== this.#isKeeper);
+    const { toLeaderTab } = this.#config;
+    this.#machine.sessions.use((transport) => (transport === toLeaderTab) !== this.#isLeaderTab);
   }
 }

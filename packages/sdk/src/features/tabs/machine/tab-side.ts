@@ -1,6 +1,6 @@
 /**
- * The steps by which a space changes between the leader tab (`keeper`) and a follower, and by which
- * all tabs follow when the profile gets a new replica id. None of them loses an update.
+ * The steps by which a space changes between the leader tab (`leader tab`) and a follower, and by
+ * which all tabs follow when the profile gets a new replica id. None of them loses an update.
  */
 import type { AppDefinition } from '../../../model/index.js';
 import {
@@ -26,8 +26,8 @@ export interface Kept {
 }
 
 /**
- * True if this tab has everything that the keeper has told it of. That includes every update made
- * under `self`, the id by which the keeper knows this tab.
+ * True if this tab has everything that the leader tab has told it of. That includes every update
+ * made under `self`, the id by which the leader tab knows this tab.
  */
 export function holdsAll<A extends AppDefinition>(
   { insides: { state } }: Space<A>,
@@ -41,12 +41,12 @@ export function holdsAll<A extends AppDefinition>(
 
 /**
  * The replica id of this browser is about to change. True if this tab has every update that is
- * already on disk under the new id. The summary that the keeper sends does not tell that: if the
- * new id is in doubt, too, its updates are held back and missing in the summary.
+ * already on disk under the new id. The summary that the leader tab sends does not tell that: if
+ * the new id is in doubt, too, its updates are held back and missing in the summary.
  */
 export function holdsRenamed<A extends AppDefinition>({ insides: { state } }: Space<A>): boolean {
-  const { ids: { nextProfile }, savedByKeeper } = state;
-  return byReplica(savedByKeeper).every(([id, seq]) =>
+  const { ids: { nextProfile }, savedByLeaderTab } = state;
+  return byReplica(savedByLeaderTab).every(([id, seq]) =>
     nextProfile === undefined || !isSeatOf(nextProfile, id) || state.knownSeq(id) >= seq);
 }
 
@@ -64,15 +64,15 @@ export function takeSeat<A extends AppDefinition>({ insides }: Space<A>, seat: n
  * From now on this tab writes to the disk. The disk has everything that this tab has in memory, or
  * soon will.
  */
-export function becomeKeeper<A extends AppDefinition>({ insides: { state } }: Space<A>): void {
-  state.isKeeper = true;
+export function becomeLeaderTab<A extends AppDefinition>({ insides: { state } }: Space<A>): void {
+  state.isLeaderTab = true;
 }
 
 /** Another tab writes to the disk now. Updates of this tab that are not on disk go to that tab. */
 export function becomeFollower<A extends AppDefinition>(space: Space<A>): void {
   const { insides: { state } } = space;
-  if (!state.isKeeper) return;
-  state.isKeeper = false;
+  if (!state.isLeaderTab) return;
+  state.isLeaderTab = false;
   forgetUnkept(space);
   const { log } = state.ground;
   for (const entry of log.unreleasedOwn()) log.release(entry);
@@ -99,18 +99,20 @@ export function isSeatKept<A extends AppDefinition>({ insides: { state } }: Spac
   return log.get({ replica, seq: log.lastSeq(replica) ?? 0 })?.stage !== 'local';
 }
 
-/** The keeper has told how far the updates of this browser have come. */
+/** The leader tab has told how far the updates of this browser have come. */
 export function toldKept<A extends AppDefinition>(
   { insides: { state }, stages }: Pick<SpaceReplica<A>, 'insides' | 'stages'>,
   { saved, shared }: Kept,
 ): void {
-  state.savedByKeeper = saved;
+  state.savedByLeaderTab = saved;
   state.everSaved = highest([...byReplica(state.everSaved), ...byReplica(saved)]);
   stages.raise('saved', saved);
   stages.raise('shared', shared);
 }
 
-/** In the keeper: how far the updates of this browser have come, to be told to the other tabs. */
+/**
+ * In the leader tab: how far the updates of this browser have come, to be told to the other tabs.
+ */
 export function keptOf<A extends AppDefinition>({ insides: { state } }: Space<A>): Kept {
   const saved: Record<ReplicaId, number> = {};
   const shared: Record<ReplicaId, number> = {};
@@ -128,8 +130,8 @@ export function issuedAnew<A extends AppDefinition>({ insides: { state } }: Spac
 }
 
 /**
- * The keeper has given this browser another replica id in this space. The updates of this tab get
- * that id when everything that was made under the old one is known here.
+ * The leader tab has given this browser another replica id in this space. The updates of this tab
+ * get that id when everything that was made under the old one is known here.
  */
 export function rename<A extends AppDefinition>({ insides }: Space<A>, profile: ReplicaId): void {
   const { state } = insides;
@@ -170,9 +172,9 @@ export function isBeingRenamed<A extends AppDefinition>({ insides }: Space<A>): 
 }
 
 /**
- * The keeper has given this browser a new replica id, and this tab now has everything that the
- * keeper had then. The updates that are still here under the former id are now sent under the new
- * one. There are three exceptions:
+ * The leader tab has given this browser a new replica id, and this tab now has everything that the
+ * leader tab had then. The updates that are still here under the former id are now sent under the
+ * new one. There are three exceptions:
  *
  * - An update that had reached the disk was given its new id there. It may have been committed
  *   since, and the committed rows of a restored server do not show that.
@@ -207,7 +209,7 @@ export function followRename<A extends AppDefinition>(
   for (const entry of log.unreleasedOwn()) log.release(entry);
 }
 
-/** Makes the list of conflicts the same as in the keeper. */
+/** Makes the list of conflicts the same as in the leader tab. */
 export function replaceConflicts<A extends AppDefinition>(
   { insides }: Space<A>, records: readonly ConflictRecord[],
 ): void {
@@ -222,7 +224,7 @@ export function replaceConflicts<A extends AppDefinition>(
 }
 
 /**
- * Remembers what the keeper knows about the outcomes of updates that were made in this browser.
+ * Remembers what the leader tab knows about the outcomes of updates that were made in this browser.
  * `records` is its list of conflicts. `after` has a number for each tab: committed updates of that
  * tab with a higher number were applied, unless `records` names them. This tab's own list of
  * conflicts cannot tell that, because the user may have dismissed some of them meanwhile.
@@ -232,14 +234,14 @@ export function toldApplied<A extends AppDefinition>(
 ): void {
   const listed = new Map(records.map(({ id, outcome }) => [updateKey(id), outcome]));
   state.toldOf = ({ stage, update: { id } }) => {
-    if (state.isKeeper || stage === 'local') return undefined;
+    if (state.isLeaderTab || stage === 'local') return undefined;
     const kind = id.seq > (after[id.replica] ?? Infinity) ? 'applied' : 'unknown';
     return listed.get(updateKey(id)) ?? { kind };
   };
 }
 
 /**
- * Notes which updates can be undone, as the keeper has told. Leaves out those that were undone
+ * Notes which updates can be undone, as the leader tab has told. Leaves out those that were undone
  * already.
  */
 export function takeUndos<A extends AppDefinition>(

@@ -1,5 +1,5 @@
 /**
- * Only one tab of a browser, the *keeper*, uses the disk and the network. The other tabs are
+ * Only one tab of a browser, the *leader tab*, uses the disk and the network. The other tabs are
  * connected to it. They exchange updates and commits in the same way as a client and a server. This
  * file lists the additional messages between them. The tabs may run different builds of the app, so
  * unknown messages are ignored.
@@ -18,15 +18,15 @@ import type { PageEnd } from '../../../replica/disk/page-ends.js';
 import type { Profile } from '../../../replica/disk/profile.js';
 
 /**
- * The state of the disk and the network. The keeper sends it to the other tabs, so that every tab
- * can show it.
+ * The state of the disk and the network. The leader tab sends it to the other tabs, so that every
+ * tab can show it.
  */
-export interface KeeperStatus {
+export interface LeaderTabStatus {
   readonly profile: Profile;
   readonly isOnline: boolean;
   readonly links: readonly LinkHealth[];
   /** The spaces that the other tab has open. Older builds do not send this field. */
-  readonly spaces?: readonly KeeperFacts[];
+  readonly spaces?: readonly LeaderTabFacts[];
   readonly storage: StorageStatus;
   /** Older builds lack this field. They cannot serve a space again that the tab has left. */
   readonly closesSpaces?: true;
@@ -37,8 +37,8 @@ export interface KeeperStatus {
   readonly waiting?: readonly SpaceId[];
 }
 
-/** How far the keeper has come with a space. */
-export interface KeeperFacts extends Pick<SpaceFacts, 'arriving' | 'stalled' | 'right'> {
+/** How far the leader tab has come with a space. */
+export interface LeaderTabFacts extends Pick<SpaceFacts, 'arriving' | 'stalled' | 'right'> {
   readonly space: SpaceId;
   /**
    * The number of the last commit that is known to exist. Undefined until a server has named one.
@@ -48,7 +48,7 @@ export interface KeeperFacts extends Pick<SpaceFacts, 'arriving' | 'stalled' | '
 
 export function statusOf<A extends AppDefinition>(
   machine: ReplicaMachine<A>, storage: StorageStatus, open: readonly SpaceId[],
-): KeeperStatus {
+): LeaderTabStatus {
   const { identity: { profile }, sessions, now } = machine;
   const spaces = open.map((space) => {
     const { csn = 0, behind, arriving, stalled, right } = machine.facts(space, now) ?? {};
@@ -81,7 +81,7 @@ export interface StorageStatus {
 }
 
 export type TabWord =
-  // Messages from the keeper, the tab that has the disk.
+  // Messages from the leader tab, the tab that has the disk.
   /** The first message about a space: the profile's id in it. */
   | {
       readonly kind: 'seat'; readonly space: SpaceId; readonly profile: ReplicaId;
@@ -114,29 +114,31 @@ export type TabWord =
     }
   /** Later updates have gone before these (features/multi-space/machine/overtaking.ts). */
   | { readonly kind: 'overtaken'; readonly space: SpaceId; readonly ids: readonly UpdateId[] }
-  | ({ readonly kind: 'status' } & KeeperStatus)
+  | ({ readonly kind: 'status' } & LeaderTabStatus)
   /**
-   * The connections and the store of the keeper, for an inspector in another tab
-   * (features/tabs/keeper-view.ts).
+   * The connections and the store of the leader tab, for an inspector in another tab
+   * (features/tabs/leader-tab-view.ts).
    */
   | { readonly kind: 'seen'; readonly view: unknown }
   // The user has acknowledged this conflict.
   | { readonly kind: 'acknowledged'; readonly space: SpaceId; readonly id: UpdateId }
   /**
-   * This tab has read these updates from a file of unsynced updates, so the keeper must send them
-   * to the server. Otherwise the keeper might leave that to their author, if it knows them from a
-   * bundle (a file that only shows data).
+   * This tab has read these updates from a file of unsynced updates, so the leader tab must send
+   * them to the server. Otherwise the leader tab might leave that to their author, if it knows them
+   * from a bundle (a file that only shows data).
    */
   | { readonly kind: 'rescued'; readonly space: SpaceId; readonly ids: readonly UpdateId[] }
   /**
-   * Updates of this tab cannot be sent under the present replica id, so the keeper must choose a
-   * new one.
+   * Updates of this tab cannot be sent under the present replica id, so the leader tab must choose
+   * a new one.
    */
   | { readonly kind: 'lost'; readonly space: SpaceId }
   /** The app has asked to go online or offline. */
   | { readonly kind: 'online'; readonly isOnline: boolean }
-  /** The app forgets a space. The keeper answers with `forgotten` and the same `id`. */
+  /** The app forgets a space. The leader tab answers with `forgotten` and the same `id`. */
   | { readonly kind: 'forget'; readonly space: SpaceId; readonly id: number }
   | { readonly kind: 'forgotten'; readonly id: number; readonly refusal?: Stall }
-  /** For an inspector: the keeper answers with `seen`. `isPinging`: it first pings the servers. */
+  /**
+   * For an inspector: the leader tab answers with `seen`. `isPinging`: it first pings the servers.
+   */
   | { readonly kind: 'look'; readonly isPinging: boolean };

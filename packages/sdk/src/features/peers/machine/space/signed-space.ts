@@ -99,7 +99,7 @@ export class SignedSpace {
   keepUp(): boolean {
     if (this.#stores !== this.open.stores) this.#saveAll();
     // Updates arrive in other tabs without passing through the code for peers.
-    if (!this.state.isKeeper) this.rivals.hide();
+    if (!this.state.isLeaderTab) this.rivals.hide();
     this.#dropAgain();
     const { history, csn, deletedCsn, ledger, kept } = this.state;
     const before = this.#before;
@@ -163,10 +163,10 @@ export class SignedSpace {
       if (state.held(id)?.own !== false) continue;
       // Updates from a file may be among them. Only this replica can still send those.
       const orphans = settler.drop(id);
-      if (orphans.length > 0 && state.isKeeper) this.open.replica.adopt(orphans);
+      if (orphans.length > 0 && state.isLeaderTab) this.open.replica.adopt(orphans);
     }
     for (const { removed, update: { id, at } } of before.reverse()) {
-      if (removed && state.isKeeper) this.#dropped.set(id.replica, { id, at });
+      if (removed && state.isLeaderTab) this.#dropped.set(id.replica, { id, at });
     }
     this.hasNewNotes = true;
     changed();
@@ -180,7 +180,7 @@ export class SignedSpace {
     for (const { id, at } of [...this.#dropped.values()]) {
       const held = this.state.held(id);
       // A peer has sent it again, or the user has imported it from a file.
-      if (this.state.isKeeper && (held?.isAwaited === true || this.updates.of(id) !== undefined)) {
+      if (this.state.isLeaderTab && (held?.isAwaited === true || this.updates.of(id) !== undefined)) {
         this.#dropped.delete(id.replica);
         this.hasNewNotes = true;
       } else if (held?.update.at === at && !held.isAwaited) this.#drop([id]);

@@ -1,7 +1,8 @@
 /**
  * Describes the links and the store of this tab as plain data, for the inspector in another tab.
- * Only one tab, the keeper, has the links to servers and the store. An inspector in that tab reads
- * them directly. In any other tab it asks the keeper, which loads this file only when asked.
+ * Only one tab, the leader tab, has the links to servers and the store. An inspector in that tab
+ * reads them directly. In any other tab it asks the leader tab, which loads this file only when
+ * asked.
  */
 import { isSeatOf } from '../../protocol/index.js';
 import type { ReplicaId, SpaceId } from '../../protocol/index.js';
@@ -16,8 +17,8 @@ type Looked = Pick<Inspection, 'host' | 'wallNow'>;
 
 export interface ConnectionView extends LinkHealth {
   /**
-   * True if the link belongs to the keeper (the tab with the links to servers), and this tab uses
-   * it only through the keeper.
+   * True if the link belongs to the leader tab (the tab with the links to servers), and this tab
+   * uses it only through the leader tab.
    */
   readonly isOfKeeper: boolean;
   /** The replica id under which this side sends its own updates on this link. */
@@ -66,12 +67,12 @@ export interface StoredSpaceView {
   readonly damage: Stall | undefined;
 }
 
-export interface KeeperView {
+export interface LeaderTabView {
   readonly connections: readonly ConnectionView[];
   readonly store: StoreView;
 }
 
-export function keeperView(looked: Looked): KeeperView {
+export function leaderTabView(looked: Looked): LeaderTabView {
   const { sessions } = looked.host.machine;
   return {
     connections: sessions.all.map((session) => linkOf(looked, session)),
