@@ -107,12 +107,12 @@ async function statesOf(node: string): Promise<{ readonly homes: number[]; reado
 }
 
 const copyIn = (store: StateStore): Promise<Copy> => new Promise((resolve, reject) => {
-  store.exportState((picture?: StateExport, error?: Error) => {
-    if (picture === undefined) return reject(error ?? new Error('no picture'));
-    picture.sharedDigest((hex, why) => {
-      picture.close();
+  store.exportState((snapshot?: StateExport, error?: Error) => {
+    if (snapshot === undefined) return reject(error ?? new Error('no snapshot'));
+    snapshot.sharedDigest((hex, why) => {
+      snapshot.close();
       if (hex === undefined) reject(why ?? new Error('no digest'));
-      else resolve({ slot: picture.head.slot, digest: hex });
+      else resolve({ slot: snapshot.head.slot, digest: hex });
     });
   });
 });

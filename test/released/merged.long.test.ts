@@ -62,7 +62,7 @@ test('backups, the list of spaces and the past are whole while the groups of bui
 
   for (const file of backups) {
     await restoreData(file, `${file}.data`);
-    const spaces = await withStoppedStore(`${file}.data`, async ({ picture }) => listSpaces(await picture()));
+    const spaces = await withStoppedStore(`${file}.data`, async ({ snapshot }) => listSpaces(await snapshot()));
     expect(spaces.map(({ space }) => space), file).toEqual(ACCOUNTS.toSorted());
   }
   const { command } = scene.releasedProgram();

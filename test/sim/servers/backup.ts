@@ -29,8 +29,8 @@ const CHUNK_BYTES = 4 * 1024;
  * called.
  */
 export function takeBackup(store: StateStore, done: (backup: SimBackup) => void): void {
-  store.exportState((picture, error) => {
-    const from = given(picture, error);
+  store.exportState((snapshot, error) => {
+    const from = given(snapshot, error);
     const { slot } = from.head;
     readAll(from, (chunks) => from.digest((hex, failure) => {
       from.close();
@@ -39,10 +39,10 @@ export function takeBackup(store: StateStore, done: (backup: SimBackup) => void)
   });
 }
 
-function readAll(picture: StateExport, done: (chunks: Uint8Array[]) => void): void {
+function readAll(snapshot: StateExport, done: (chunks: Uint8Array[]) => void): void {
   const chunks: Uint8Array[] = [];
   const read = (cursor: Uint8Array | undefined): void => {
-    picture.read(cursor, CHUNK_BYTES, (chunk, error) => {
+    snapshot.read(cursor, CHUNK_BYTES, (chunk, error) => {
       const { bytes, next } = given(chunk, error);
       chunks.push(bytes);
       if (next === undefined) done(chunks);

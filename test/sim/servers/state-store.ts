@@ -188,12 +188,12 @@ export class SimStateStore implements StateStore {
   }
 
   exportState(
-    done: (picture: StateExport | undefined, error?: Error) => void, withPast?: boolean,
+    done: (snapshot: StateExport | undefined, error?: Error) => void, withPast?: boolean,
   ): void {
     this.#store.exportState(done, withPast);
   }
 
-  exportAt(slot: number, done: (picture: StateExport | undefined, error?: Error) => void): void {
+  exportAt(slot: number, done: (snapshot: StateExport | undefined, error?: Error) => void): void {
     this.#store.exportAt(slot, done);
   }
 

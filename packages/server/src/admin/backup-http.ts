@@ -10,12 +10,12 @@ import type { StateExport } from '../snapshots/state-transfer.js';
 import { backupBytes, type BackupTaking } from '../backup/backup-file.js';
 
 /**
- * Sends the backup, and then closes the snapshot `picture`. While the snapshot is open, the
+ * Sends the backup, and then closes `snapshot`. While the snapshot is open, the
  * database file grows, because LMDB may not overwrite what the snapshot needs. So the connection is
  * cut if the receiver stops reading.
  */
 export async function answerBackup(
-  response: ServerResponse, picture: StateExport, taking: BackupTaking,
+  response: ServerResponse, snapshot: StateExport, taking: BackupTaking,
   unreadMs = socketLimits.unreadMs,
 ): Promise<void> {
   response.setTimeout(unreadMs, () => response.destroy());
@@ -25,7 +25,7 @@ export async function answerBackup(
     'X-Content-Type-Options': 'nosniff',
   });
   try {
-    await pipeline(backupBytes(picture, taking), response);
+    await pipeline(backupBytes(snapshot, taking), response);
   } catch (error) {
     // The client has left, or reading failed. Cut the response: the missing last line shows that
     // the backup is incomplete.

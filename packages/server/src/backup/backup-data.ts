@@ -70,8 +70,8 @@ export async function backupData(
   if (!hasState(state)) throw noState(data);
   const lock = await lockAll(data);
   const { past } = options;
-  const save: Save = (picture, caution) => saveBackup(
-    backupBytes(picture, { takenAt, caution, atUs: past?.atUs }), to, backupName(takenAt), options);
+  const save: Save = (snapshot, caution) => saveBackup(
+    backupBytes(snapshot, { takenAt, caution, atUs: past?.atUs }), to, backupName(takenAt), options);
   try {
     return { ...await backupWhole(data, save, past), lost: [] };
   } catch (error) {
@@ -87,7 +87,7 @@ export async function backupData(
   }
 }
 
-type Save = (picture: StateExport, caution: string | undefined) => Promise<SavedBackup>;
+type Save = (snapshot: StateExport, caution: string | undefined) => Promise<SavedBackup>;
 
 const isDamaged = (error: unknown): error is OxbowError =>
   error instanceof OxbowError && error.code === 'store-damaged';
@@ -107,7 +107,7 @@ async function backupReadable(data: string, save: Save, damage: OxbowError): Pro
     const copies = all.filter(({ slot }) => slot > 0).sort((a, b) => a.slot - b.slot);
     const newest = new Map(copies.map((copy) => [copy.group, copy]));
     const groups = [...newest.values()].sort((a, b) => a.group - b.group);
-    const [zero, ...others] = groups.map(({ snapshot }) => snapshot);
+    const [zero, ...others] = groups.map((group) => group.snapshot);
     if (zero === undefined || groups.every(({ saved }) => saved === 0)) throw damage;
     const partitionsElsewhere = paths.length === 0 ? 0 : await elsewhereOf(data, newest);
     const lost = groups.flatMap((group) => group.lost).sort();
@@ -118,8 +118,8 @@ async function backupReadable(data: string, save: Save, damage: OxbowError): Pro
       ...(partitionsElsewhere === 0 ? [] : [elsewhere(partitionsElsewhere)]),
     ].join(' ');
     const leftOut = paths.length === 0 ? undefined : MAP_SPACE;
-    const { picture } = await mergeStates([zero, ...others], { leftOut });
-    return { ...await save(picture, caution), lost, partitionsElsewhere, mayLackCommits: true };
+    const { snapshot } = await mergeStates([zero, ...others], { leftOut });
+    return { ...await save(snapshot, caution), lost, partitionsElsewhere, mayLackCommits: true };
   } finally {
     for (const file of files) file.close();
   }
@@ -167,7 +167,7 @@ async function backupWhole(
         ...(merged.caution === undefined ? [] : [merged.caution]),
       ];
       const caution = cautions.length === 0 ? undefined : cautions.join(' ');
-      const saved = await save(merged.picture, caution);
+      const saved = await save(merged.snapshot, caution);
       return { ...saved, partitionsElsewhere, mayLackCommits: !isClean };
     } finally {
       await partitions.close();
@@ -253,12 +253,12 @@ class StoppedPartitions {
     const withPast = past !== undefined;
     const zero = await exported(store, withPast);
     if (this.#files.length === 0) {
-      return withPast ? mergeStates([zero], { past }) : { picture: zero, caution: undefined };
+      return withPast ? mergeStates([zero], { past }) : { snapshot: zero, caution: undefined };
     }
-    const pictures = await Promise.all(this.#files.map((file) => file.exportAll(
+    const snapshots = await Promise.all(this.#files.map((file) => file.exportAll(
       [...this.newest].filter(([, copy]) => copy.file === file).map(([group]) => group),
       withPast)));
-    return mergeStates([zero, ...pictures.flat()], { leftOut: MAP_SPACE, past });
+    return mergeStates([zero, ...snapshots.flat()], { leftOut: MAP_SPACE, past });
   }
 
   async close(): Promise<void> {
@@ -288,7 +288,7 @@ export interface StoppedStore {
   /** True if the server was stopped properly. Its state then has everything that its log has. */
   readonly isWhole: boolean;
   /** Takes a snapshot of the whole state, or of its past. */
-  picture(past?: PastWanted): Promise<StateExport>;
+  snapshot(past?: PastWanted): Promise<StateExport>;
 }
 
 /**
@@ -309,7 +309,7 @@ export async function withStoppedStore<T>(
       return await read({
         isWhole,
         store: newestIn([...partitions.stores, store]),
-        picture: async (past) => (await partitions.withAll(store, past)).picture,
+        snapshot: async (past) => (await partitions.withAll(store, past)).snapshot,
       });
     } finally {
       await partitions.close();
@@ -467,9 +467,9 @@ function opened(store: StateStore): Promise<StorePlace> {
 
 function exported(store: StateStore, withPast: boolean): Promise<StateExport> {
   return new Promise((resolve, reject) => {
-    store.exportState((picture, error) => {
-      if (picture === undefined) reject(error ?? new Error('no picture'));
-      else resolve(picture);
+    store.exportState((snapshot, error) => {
+      if (snapshot === undefined) reject(error ?? new Error('no snapshot'));
+      else resolve(snapshot);
     }, withPast);
   });
 }

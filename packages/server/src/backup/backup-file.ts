@@ -15,7 +15,9 @@ import { crc32, createGzip } from 'node:zlib';
 import { ensureFolder, renameOver, syncFolder } from '@oxbow/sdk/disk';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
-import { decodeRecords, type Refusal, type TravellingRecord } from '../store/records/state-chunks.js';
+import {
+  decodeRecords, type Refusal, type TravellingRecord,
+} from '../store/records/state-chunks.js';
 import { isSpaceKey } from '../store/records/store-keys.js';
 import { ByteReader, GZIP_OPTIONS } from './byte-reader.js';
 import { FileRows, type BackedUpFile } from './file-rows.js';
@@ -82,19 +84,19 @@ const LINE_BYTES_MAX = 4_096;
 const FRAME_HEAD_BYTES = 8;
 
 /**
- * Yields the bytes of a backup file. `picture` is a snapshot of the state, and is closed at the
+ * Yields the bytes of a backup file. `snapshot` is a snapshot of the state, and is closed at the
  * end. Errors: `store-damaged`.
  */
 export async function* backupBytes(
-  picture: StateExport, taking: BackupTaking,
+  snapshot: StateExport, taking: BackupTaking,
 ): AsyncGenerator<Uint8Array> {
   try {
-    const { slot, cluster } = picture.head;
+    const { slot, cluster } = snapshot.head;
     yield headLine({ ...taking, slot, cluster });
     const hash = createHash('sha256');
     let cursor: Uint8Array | undefined;
     do {
-      const chunk = await readChunk(picture, cursor);
+      const chunk = await readChunk(snapshot, cursor);
       cursor = chunk.next;
       hash.update(chunk.bytes);
       if (chunk.bytes.length > 0) yield frameHead(chunk.bytes);
@@ -103,7 +105,7 @@ export async function* backupBytes(
     yield Buffer.alloc(FRAME_HEAD_BYTES);
     yield line({ digest: hash.digest('hex') });
   } finally {
-    picture.close();
+    snapshot.close();
   }
 }
 
@@ -356,11 +358,11 @@ function headOf(fields: Readonly<Record<string, unknown>>, bad: Refusal): Backup
 }
 
 export function readChunk(
-  picture: Pick<StateExport, 'read'>, cursor: Uint8Array | undefined, bytesMax = CHUNK_BYTES,
+  snapshot: Pick<StateExport, 'read'>, cursor: Uint8Array | undefined, bytesMax = CHUNK_BYTES,
 ): Promise<StateChunk> {
   return new Promise((resolve, reject) => {
-    picture.read(cursor, bytesMax, (chunk, error) => {
-      if (chunk === undefined) reject(error ?? new Error('the picture gave no chunk'));
+    snapshot.read(cursor, bytesMax, (chunk, error) => {
+      if (chunk === undefined) reject(error ?? new Error('the snapshot gave no chunk'));
       else resolve(chunk);
     });
   });

@@ -24,12 +24,12 @@ function nodeOf(...statuses: readonly ClusterStatus[]): BackupNode & { readonly 
     },
     exportState: () => {
       open += 1;
-      const picture: StateExport = {
+      const snapshot: StateExport = {
         head: { slot, cluster: 'k', bytes: 0 }, read: () => undefined, digest: () => undefined,
         sharedDigest: () => undefined,
         close: () => (open -= 1),
       };
-      return Promise.resolve({ picture, committedSlot });
+      return Promise.resolve({ snapshot, committedSlot });
     },
   };
 }
@@ -48,13 +48,13 @@ test('a server that lacks commits refuses a backup, and names a server that has 
 test('a server that lacks commits only briefly, or during an election, waits and then gives a complete backup', async () => {
   const node = nodeOf(seen({ a: 5, b: 9 }, 'nobody'), seen({ a: 5, b: 9 }, 'b'), seen({ a: 9, b: 9 }, 'b'));
   expect(await backupSource(node)).toMatchObject({
-    kind: 'given', caution: undefined, picture: { head: { slot: 9 } },
+    kind: 'given', caution: undefined, snapshot: { head: { slot: 9 } },
   });
 });
 
 test('a backup need not contain commits that were made after it was requested', async () => {
   const node = nodeOf(seen({ a: 5, b: 9 }, 'b'), seen({ a: 9, b: 12 }, 'b'));
-  expect(await backupSource(node)).toMatchObject({ kind: 'given', picture: { head: { slot: 9 } } });
+  expect(await backupSource(node)).toMatchObject({ kind: 'given', snapshot: { head: { slot: 9 } } });
   expect(node.open()).toBe(1);
 });
 

@@ -14,8 +14,8 @@ import type { StateExport } from '../snapshots/state-transfer.js';
 import { furthestMember, type ClusterStatus } from '../cluster/status/cluster-status.js';
 import { patience, PATIENCE_MS } from './patience.js';
 
-export interface BackupPicture {
-  readonly picture: StateExport;
+export interface BackupSnapshot {
+  readonly snapshot: StateExport;
   /**
    * The last log entry that was committed when the backup was requested. Undefined if no leader has
    * answered.
@@ -26,11 +26,11 @@ export interface BackupPicture {
 export interface BackupNode {
   status(): ClusterStatus;
   /** `withPast`: see `StateStore.exportState`. */
-  exportState(withPast: boolean): Promise<BackupPicture>;
+  exportState(withPast: boolean): Promise<BackupSnapshot>;
 }
 
 export type BackupSource =
-  | { readonly kind: 'given'; readonly picture: StateExport; readonly caution: string | undefined }
+  | { readonly kind: 'given'; readonly snapshot: StateExport; readonly caution: string | undefined }
   | { readonly kind: 'refused'; readonly why: Advice };
 
 const POLL_MS = 50;
@@ -52,16 +52,16 @@ export async function backupSource(
       return refused(status, 'has no data: it waits to be added, or to get the state of another node');
     }
     if (standing === 'member') {
-      const { picture, committedSlot } = await node.exportState(withPast);
+      const { snapshot, committedSlot } = await node.exportState(withPast);
       if (committed === undefined) levelAt = performance.now() + patienceMs;
       committed ??= committedSlot;
-      const { slot } = picture.head;
+      const { slot } = snapshot.head;
       const lack = lackOf(slot, committed);
       if (lack === undefined && (committed !== undefined || isLast)) {
         const caution = committed === undefined ? cautionOf(status, slot) : undefined;
-        return { kind: 'given', picture, caution };
+        return { kind: 'given', snapshot, caution };
       }
-      picture.close();
+      snapshot.close();
       if (isLast && lack !== undefined) return refused(status, lack);
     } else if (isLast) {
       return refused(status, 'is still starting');

@@ -12,8 +12,8 @@ import { ClusterData } from './cluster-data.js';
 const storeOf = (disk: MemoryDisk): MemoryStore =>
   new MemoryStore(disk, (task) => void setImmediate(task));
 
-const pictureOf = (disk: MemoryDisk): Promise<StateExport> => new Promise((resolve, reject) => {
-  storeOf(disk).exportState((picture, error) => (picture === undefined ? reject(error ?? new Error('none')) : resolve(picture)));
+const snapshotOf = (disk: MemoryDisk): Promise<StateExport> => new Promise((resolve, reject) => {
+  storeOf(disk).exportState((snapshot, error) => (snapshot === undefined ? reject(error ?? new Error('none')) : resolve(snapshot)));
 });
 
 test('a backup waits until a node that was just started knows the partitions', async () => {
@@ -36,18 +36,18 @@ test('a backup waits until a node that was just started knows the partitions', a
       groups: [], isRegrouping: false,
       hasHeardOf: (group) => allGroups.includes(group),
       groupOf: () => 1, leaderOf: () => 'b', barrier: (_group, done) => done(1), quiet: (_number, _isBegin, done) => done(true),
-      reads: { open: async () => [await pictureOf(one)] },
+      reads: { open: async () => [await snapshotOf(one)] },
     },
   });
   setTimeout(() => (allGroups = [1]), 100);
   const whole = await data.backup({
-    status: () => seen({ a: 1, b: 1, c: 1 }), exportState: async () => ({ picture: await pictureOf(zero), committedSlot: 1 }),
+    status: () => seen({ a: 1, b: 1, c: 1 }), exportState: async () => ({ snapshot: await snapshotOf(zero), committedSlot: 1 }),
   });
   if (whole.kind === 'refused') throw new Error(whole.why.message);
   const names: string[] = [];
   let cursor: Uint8Array | undefined;
   do {
-    const chunk = await readChunk(whole.picture, cursor);
+    const chunk = await readChunk(whole.snapshot, cursor);
     const keys = decodeRecords(chunk.bytes, undefined).map(({ key }) => key);
     names.push(...keys.filter(isSpaceKey).map(spaceOf));
     cursor = chunk.next;

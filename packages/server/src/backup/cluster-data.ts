@@ -16,14 +16,14 @@ import { MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { StateStore, StoredSpace } from '../space/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
-import { picturePartitions, type GroupCopy, type PicturedNode } from './partitions-backup.js';
+import { snapshotPartitions, type GroupCopy, type SnapshotNode } from './partitions-backup.js';
 import { patience, PATIENCE_MS } from './patience.js';
 import {
   textSource, type ReadQuestion, type ReadSource, type RemoteReads, type WantedState,
 } from './remote-reads.js';
 
 /** What is needed of the node's groups. */
-export interface ReadNode extends Pick<PicturedNode, 'leaderOf' | 'barrier' | 'quiet'> {
+export interface ReadNode extends Pick<SnapshotNode, 'leaderOf' | 'barrier' | 'quiet'> {
   /** The groups of all partitions, on any node. */
   readonly allGroups: readonly number[];
   /** The groups of which this node is a member. */
@@ -49,20 +49,22 @@ export interface ClusterDataParts {
 }
 
 /** A snapshot of the states of all groups as one state, or the reason why there is none. */
-export type WholePicture = BackupSource;
+export type WholeSnapshot = BackupSource;
 
 const POLL_MS = 50;
 
 /** Takes the snapshot for a backup of a server without partitions. Errors: as `mergeStates`. */
-export async function backupOfOneGroup(node: BackupNode, past?: PastWanted): Promise<WholePicture> {
+export async function backupOfOneGroup(
+  node: BackupNode, past?: PastWanted,
+): Promise<WholeSnapshot> {
   const source = await backupSource(node, PATIENCE_MS, past !== undefined);
   if (source.kind === 'refused' || past === undefined) return source;
-  return given(await mergeStates([source.picture], { past }), source.caution);
+  return given(await mergeStates([source.snapshot], { past }), source.caution);
 }
 
-function given({ picture, caution }: Merged, ...more: (string | undefined)[]): WholePicture {
+function given({ snapshot, caution }: Merged, ...more: (string | undefined)[]): WholeSnapshot {
   const all = [...more, caution].filter((text) => text !== undefined);
-  return { kind: 'given', picture, caution: all.length === 0 ? undefined : all.join(' ') };
+  return { kind: 'given', snapshot, caution: all.length === 0 ? undefined : all.join(' ') };
 }
 
 export class ClusterData {
@@ -77,17 +79,17 @@ export class ClusterData {
    * all spaces that are in no partition. The map is left out, because it names groups that a
    * restored cluster does not have.
    */
-  async backup(system: BackupNode, past?: PastWanted): Promise<WholePicture> {
+  async backup(system: BackupNode, past?: PastWanted): Promise<WholeSnapshot> {
     const { name, node } = this.#parts;
     const withPast = past !== undefined;
     const source = await backupSource(system);
     if (source.kind === 'refused') return source;
     // It only shows that this node has the map. The snapshots of all groups must be taken together.
-    source.picture.close();
+    source.snapshot.close();
     const status = () => system.status();
     const givesUp = patience(PATIENCE_MS);
     await this.#mapFollowed(() => givesUp(status()));
-    const found = await picturePartitions({
+    const found = await snapshotPartitions({
       node: name, status, zero: () => system.exportState(withPast),
       quiet: (number, isBegin, done) => node.quiet(number, isBegin, done),
       wanted: () => node.allGroups,
@@ -100,7 +102,7 @@ export class ClusterData {
         : node.reads.open(from, { what: 'states', groups, withPast })),
     });
     if (found.kind === 'refused') return found;
-    const merged = await mergeStates(found.pictures, { leftOut: MAP_SPACE, past });
+    const merged = await mergeStates(found.snapshots, { leftOut: MAP_SPACE, past });
     return given(merged, source.caution, found.caution);
   }
 
@@ -248,11 +250,11 @@ export class ClusterData {
   }
 
   async #figuresOf(groups: readonly number[]): Promise<readonly SpaceFigures[]> {
-    const pictures = await this.#parts.states.exportAll(groups);
+    const snapshots = await this.#parts.states.exportAll(groups);
     try {
       const all: SpaceFigures[] = [];
-      for (const [at, picture] of pictures.entries()) {
-        for (const figures of await listSpaces(picture)) {
+      for (const [at, snapshot] of snapshots.entries()) {
+        for (const figures of await listSpaces(snapshot)) {
           // The asking node cannot tell an old copy from the present one if it gets both.
           const owner = this.#groupOf(figures.space);
           if (owner === groups[at] || !groups.includes(owner)) all.push(figures);
@@ -260,7 +262,7 @@ export class ClusterData {
       }
       return all;
     } finally {
-      for (const picture of pictures) picture.close();
+      for (const snapshot of snapshots) snapshot.close();
     }
   }
 }

@@ -20,8 +20,8 @@ beforeEach(() => {
 });
 afterEach(() => fs.rmSync(folder, { recursive: true, force: true }));
 
-const pictureOf = (store: StateStore): Promise<StateExport> => new Promise((resolve, reject) => {
-  store.exportState((picture, error) => (picture === undefined ? reject(error ?? new Error('none')) : resolve(picture)));
+const snapshotOf = (store: StateStore): Promise<StateExport> => new Promise((resolve, reject) => {
+  store.exportState((snapshot, error) => (snapshot === undefined ? reject(error ?? new Error('none')) : resolve(snapshot)));
 });
 
 /** Commits `count` updates to a space, each in a slot of its own. */
@@ -43,8 +43,8 @@ test('a backup of several groups is restored as one state with all their spaces,
   await fill(two, 'home/c', 0, 4);
   const stores = new Map([['zebra', zero], ['home/a', one], ['home/b', one], ['home/c', two]]);
 
-  const pictures = await states.exportAll();
-  const { picture: merged } = await mergeStates([await pictureOf(zero), ...pictures], { leftOut: space('map') });
+  const snapshots = await states.exportAll();
+  const { snapshot: merged } = await mergeStates([await snapshotOf(zero), ...snapshots], { leftOut: space('map') });
   const file = join(folder, 'all.backup');
   const { report } = await saveBackup(backupBytes(merged, { takenAt: '2026-01-02T03:04:05.006Z' }), file, 'x');
   expect(report).toMatchObject({ spaces: 4, slot: 5 });
@@ -74,7 +74,7 @@ test('a backup that is taken while spaces move to other groups has each space on
   const source = states.store(18);
   await fill(source, 'copied', 0, 1);
 
-  const { picture: merged } = await mergeStates([await pictureOf(zero), ...await states.exportAll()]);
+  const { snapshot: merged } = await mergeStates([await snapshotOf(zero), ...await states.exportAll()]);
   const file = join(folder, 'all.backup');
   const { report } = await saveBackup(backupBytes(merged, { takenAt: '2026-01-02T03:04:05.006Z' }), file, 'x');
   expect(report).toMatchObject({ spaces: 3 });
@@ -101,8 +101,8 @@ test('a backup of a stopped server has the spaces of all its partitions, and so 
 
   const { path, report } = await backupData(data, folder, '2026-01-02T03:04:05.006Z');
   expect(report).toMatchObject({ spaces: 2, caution: undefined });
-  const [names, found] = await withStoppedStore(data, async ({ store, picture }) =>
-    [(await listSpaces(await picture())).map((figures) => figures.space), await readSpace(store, space('home/a'))] as const);
+  const [names, found] = await withStoppedStore(data, async ({ store, snapshot }) =>
+    [(await listSpaces(await snapshot())).map((figures) => figures.space), await readSpace(store, space('home/a'))] as const);
   expect(names).toEqual(['home/a', 'zebra']);
   expect(found?.head.csn).toBe(2);
   fs.rmSync(join(data, 'state'), { recursive: true });
@@ -168,7 +168,7 @@ test('a backup has an update over several groups in all its spaces or in none, a
   ]);
   await apply(zero, 2, [{ space: free, entries: [], words: [holding(free, other, 2, effects)] }]);
 
-  const { picture: merged } = await mergeStates([await pictureOf(zero), ...await states.exportAll()]);
+  const { snapshot: merged } = await mergeStates([await snapshotOf(zero), ...await states.exportAll()]);
   const file = join(folder, 'all.backup');
   await saveBackup(backupBytes(merged, { takenAt: '2026-01-02T03:04:05.006Z' }), file, 'x');
   const target = join(folder, 'restored');

@@ -17,7 +17,9 @@
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { StateExport, StateHead } from '../snapshots/state-transfer.js';
-import { encodeRecords, StreamedState, type TravellingRecord } from '../store/records/state-chunks.js';
+import {
+  encodeRecords, StreamedState, type TravellingRecord,
+} from '../store/records/state-chunks.js';
 import {
   metaKey, OF_SPACE, renumbered, spaceNumberOf, spaceOf, type SpaceRecordKind,
 } from '../store/records/store-keys.js';
@@ -27,12 +29,12 @@ import {
 import { inParallel } from './in-parallel.js';
 import { statesAt, type PastWanted } from './past-state.js';
 import { settleStates } from './settled-states.js';
-import { recordsIn, type Picture, type StateRecords } from './state-records.js';
+import { recordsIn, type Snapshot, type StateRecords } from './state-records.js';
 
 const SPACES_AT_ONCE = 1_000;
 
 export interface Merged {
-  readonly picture: StateExport;
+  readonly snapshot: StateExport;
   /** See `PastStates.caution`. */
   readonly caution: string | undefined;
 }
@@ -45,20 +47,20 @@ interface MergeOptions {
 }
 
 /**
- * `pictures`: snapshots of the states, that of group 0 first. The merged state has the slot and the
- * cluster of group 0. The snapshots are closed when the result is closed, or after an error.
+ * `snapshots`: snapshots of the states, that of group 0 first. The merged state has the slot and
+ * the cluster of group 0. The snapshots are closed when the result is closed, or after an error.
  * Errors: `store-damaged`, and those of `statesAt`.
  */
 export async function mergeStates(
-  pictures: readonly [Picture, ...Picture[]], options: MergeOptions = {},
+  snapshots: readonly [Snapshot, ...Snapshot[]], options: MergeOptions = {},
 ): Promise<Merged> {
   const close = (): void => {
-    for (const picture of pictures) picture.close();
+    for (const snapshot of snapshots) snapshot.close();
   };
   try {
-    const settled = await settleStates(pictures, options.past?.atUs);
-    const states = settled.map((picture) => recordsIn(picture, options.past?.space));
-    return await mergeRecords(states, { ...options, head: pictures[0].head, close });
+    const settled = await settleStates(snapshots, options.past?.atUs);
+    const states = settled.map((snapshot) => recordsIn(snapshot, options.past?.space));
+    return await mergeRecords(states, { ...options, head: snapshots[0].head, close });
   } catch (error) {
     close();
     throw error;
@@ -90,7 +92,7 @@ export async function mergeRecords(
     spaces += numbers.length;
   }
   await inParallel(parts, (part) => part.sum());
-  return { picture: new StreamedState(head, chunksOf(parts, spaces), close), caution };
+  return { snapshot: new StreamedState(head, chunksOf(parts, spaces), close), caution };
 }
 
 /** For each space, the place of the state with its newest copy. Of equal ones, the last counts. */

@@ -3,7 +3,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import { seen } from '../host/testing/seen-status.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
-import { picturePartitions, type PicturedNode } from './partitions-backup.js';
+import { snapshotPartitions, type SnapshotNode } from './partitions-backup.js';
 import type { GroupView } from '../cluster/status/partitions-status.js';
 
 // reason: any text can be an id in a test.
@@ -14,16 +14,16 @@ const self = 'a.12345678' as MemberId;
  * last slots of the groups of which this node has a copy. `opened` lists the states that were
  * opened, and on which node.
  */
-function nodeWith(applied: readonly number[], more: Partial<PicturedNode> = {}) {
+function nodeWith(applied: readonly number[], more: Partial<SnapshotNode> = {}) {
   const opened: string[] = [];
   const groups = applied.map((appliedSlot, at): GroupView => ({
     group: at + 1, self, leader: 'b', linked: new Set(), chosenSlot: 9, appliedSlot, lacksState: false,
     configuration: { number: 0, fromSlot: 1, voters: [], learners: [] },
   }));
-  // reason: nobody reads this picture.
+  // reason: nobody reads this snapshot.
   const zero = { head: { slot: 9 }, close: () => opened.push('closed') } as unknown as StateExport;
-  const node: PicturedNode = {
-    node: 'a', status: () => seen({ a: 9, b: 9, c: 9 }), zero: () => Promise.resolve({ picture: zero, committedSlot: 9 }),
+  const node: SnapshotNode = {
+    node: 'a', status: () => seen({ a: 9, b: 9, c: 9 }), zero: () => Promise.resolve({ snapshot: zero, committedSlot: 9 }),
     quiet: (_number, isBegin, done) => {
       opened.push(isBegin ? 'quiet' : 'loud');
       done(true);
@@ -33,7 +33,7 @@ function nodeWith(applied: readonly number[], more: Partial<PicturedNode> = {}) 
     barrier: (_group, done) => done(9),
     open: (from, wanted) => {
       opened.push(`${from}: ${wanted.map(({ group, slot }) => `${group} at ${slot}`).join()}`);
-      // reason: nobody reads these pictures.
+      // reason: nobody reads these snapshots.
       return Promise.resolve(wanted.map(() => ({ close: () => opened.push('closed') }) as unknown as StateExport));
     },
     ...more,
@@ -43,7 +43,7 @@ function nodeWith(applied: readonly number[], more: Partial<PicturedNode> = {}) 
 
 test('a backup reads each partition from this node if it has a copy, and otherwise from the leader', async () => {
   const { node, opened } = nodeWith([9, 12]);
-  expect(await picturePartitions(node)).toMatchObject({ kind: 'given', pictures: [{}, {}, {}, {}], caution: undefined });
+  expect(await snapshotPartitions(node)).toMatchObject({ kind: 'given', snapshots: [{}, {}, {}, {}], caution: undefined });
   expect(opened).toEqual(['quiet', 'a: 1 at 9,2 at 9', 'b: 3 at 9', 'loud']);
 });
 
@@ -51,7 +51,7 @@ test('a backup is taken again if partitions have got another group meanwhile', a
   let wanted = [1, 2];
   const mapFollowed = (): Promise<void> => Promise.resolve(void (wanted = [1, 3]));
   const { node, opened } = nodeWith([9, 9, 9], { mapFollowed, wanted: () => wanted });
-  expect(await picturePartitions(node)).toMatchObject({ kind: 'given', caution: undefined });
+  expect(await snapshotPartitions(node)).toMatchObject({ kind: 'given', caution: undefined });
   expect(opened.filter((line) => line.startsWith('a:'))).toEqual(['a: 1 at 9,2 at 9', 'a: 1 at 9,3 at 9']);
   expect(opened.filter((line) => line === 'closed')).toHaveLength(3);
 });
@@ -60,35 +60,35 @@ test('a backup waits until a node that is slightly behind has caught up', async 
   let looks = 0;
   const [late, level] = [nodeWith([9, 7, 9]).node.groups(), nodeWith([9, 9, 9]).node.groups()];
   const { node, opened } = nodeWith([], { groups: () => (++looks > 4 ? level : late) });
-  expect(await picturePartitions(node)).toMatchObject({ kind: 'given' });
+  expect(await snapshotPartitions(node)).toMatchObject({ kind: 'given' });
   expect(opened).toEqual(['quiet', 'a: 1 at 9,2 at 9,3 at 9', 'loud']);
 });
 
 test('a backup reads a partition from its leader if this node stays behind', async () => {
   const { node, opened } = nodeWith([9, 7, 9]);
-  expect(await picturePartitions(node, 0)).toMatchObject({ kind: 'given' });
+  expect(await snapshotPartitions(node, 0)).toMatchObject({ kind: 'given' });
   expect(opened).toEqual(['quiet', 'a: 1 at 9,3 at 9', 'b: 2 at 9', 'loud']);
 });
 
 test('a backup says what it may lack if a partition has no leader', async () => {
-  const barrier: PicturedNode['barrier'] = (group, done) => done(group === 2 ? undefined : 9);
-  expect(await picturePartitions(nodeWith([9, 3, 9], { barrier }).node, 0)).toMatchObject({
+  const barrier: SnapshotNode['barrier'] = (group, done) => done(group === 2 ? undefined : 9);
+  expect(await snapshotPartitions(nodeWith([9, 3, 9], { barrier }).node, 0)).toMatchObject({
     kind: 'given', caution: expect.stringMatching(/^No leader answered for 1 of the partitions/) as string,
   });
 });
 
 test('a backup says what it may lack if the newest commits of group 0 are not known', async () => {
   const { node } = nodeWith([9, 9, 9]);
-  const zero: PicturedNode['zero'] = async () => ({ ...await node.zero(), committedSlot: undefined });
-  expect(await picturePartitions({ ...node, zero }, 0)).toMatchObject({
+  const zero: SnapshotNode['zero'] = async () => ({ ...await node.zero(), committedSlot: undefined });
+  expect(await snapshotPartitions({ ...node, zero }, 0)).toMatchObject({
     kind: 'given', caution: expect.stringMatching(/^Not all partitions/) as string,
   });
 });
 
 test('a backup is refused if a partition has neither a leader nor a copy on this node', async () => {
-  const barrier: PicturedNode['barrier'] = (group, done) => done(group === 3 ? undefined : 9);
+  const barrier: SnapshotNode['barrier'] = (group, done) => done(group === 3 ? undefined : 9);
   const { node, opened } = nodeWith([9, 9], { barrier, leaderOf: () => undefined });
-  expect(await picturePartitions(node, 0)).toMatchObject({
+  expect(await snapshotPartitions(node, 0)).toMatchObject({
     kind: 'refused', why: { code: 'backup-incomplete', message: expect.stringMatching(/^No leader answers for 1 of .* start them/) as string },
   });
   expect(opened).toEqual([]);
@@ -96,9 +96,9 @@ test('a backup is refused if a partition has neither a leader nor a copy on this
 
 test('a backup is refused, and closes what it has opened, if one partition cannot be read', async () => {
   const { node, opened } = nodeWith([9, 9]);
-  const open: PicturedNode['open'] = (from, wanted) => (from === 'a'
+  const open: SnapshotNode['open'] = (from, wanted) => (from === 'a'
     ? node.open(from, wanted) : Promise.reject(new OxbowError('node-unreachable', "'b' does not answer.")));
-  expect(await picturePartitions({ ...node, open }, 0)).toMatchObject({
+  expect(await snapshotPartitions({ ...node, open }, 0)).toMatchObject({
     kind: 'refused', why: { message: expect.stringContaining("'b' does not answer") as string },
   });
   expect(opened).toEqual(['quiet', 'a: 1 at 9,2 at 9', 'closed', 'closed', 'loud']);
@@ -107,10 +107,10 @@ test('a backup is refused, and closes what it has opened, if one partition canno
 test('a backup is taken again if a node was not quiet all the time, and at last says what it may lack', async () => {
   const { node, opened } = nodeWith([9, 9, 9]);
   let asked = 0;
-  const quiet: PicturedNode['quiet'] = (_number, _isBegin, done) => done(++asked !== 2);
-  expect(await picturePartitions({ ...node, quiet })).toMatchObject({ kind: 'given', caution: undefined });
+  const quiet: SnapshotNode['quiet'] = (_number, _isBegin, done) => done(++asked !== 2);
+  expect(await snapshotPartitions({ ...node, quiet })).toMatchObject({ kind: 'given', caution: undefined });
   expect(opened).toEqual(['a: 1 at 9,2 at 9,3 at 9', 'closed', 'closed', 'closed', 'closed', 'a: 1 at 9,2 at 9,3 at 9']);
-  expect(await picturePartitions({ ...node, quiet: (_number, _isBegin, done) => done(false) }, 0)).toMatchObject({
+  expect(await snapshotPartitions({ ...node, quiet: (_number, _isBegin, done) => done(false) }, 0)).toMatchObject({
     kind: 'given', caution: expect.stringMatching(/^Not all partitions/) as string,
   });
 });
@@ -127,7 +127,7 @@ async function backupWhileElecting(electedAtS: number, up: Readonly<Record<strin
       done(group === 2 && seconds < electedAtS ? undefined : 9);
     },
   });
-  return { backup: await picturePartitions(node), seconds, opened };
+  return { backup: await snapshotPartitions(node), seconds, opened };
 }
 
 test('while all nodes are up, a backup waits for a slow election, and pauses updates only once', async () => {

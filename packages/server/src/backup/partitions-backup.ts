@@ -21,7 +21,7 @@ import type { WantedState } from './remote-reads.js';
 /** How far this node's copy of a group has come. */
 export type GroupCopy = Pick<GroupView, 'group' | 'appliedSlot' | 'lacksState'>;
 
-export interface PicturedNode {
+export interface SnapshotNode {
   readonly node: string;
   readonly status: () => ClusterStatus;
   /**
@@ -29,7 +29,7 @@ export interface PicturedNode {
    * Undefined: no leader has answered.
    */
   readonly zero: () => Promise<{
-    readonly picture: StateExport; readonly committedSlot: number | undefined;
+    readonly snapshot: StateExport; readonly committedSlot: number | undefined;
   }>;
   /** Begins or ends a quiet time on all nodes. `done` gets false if that is not certain. */
   readonly quiet: (number: number, isBegin: boolean, done: (isSure: boolean) => void) => void;
@@ -47,11 +47,11 @@ export interface PicturedNode {
   readonly open: (from: string, groups: readonly WantedState[]) => Promise<readonly StateExport[]>;
 }
 
-export type PartitionPictures =
+export type PartitionSnapshots =
   | {
     readonly kind: 'given';
     /** That of group 0 comes first. */
-    readonly pictures: readonly [StateExport, ...StateExport[]];
+    readonly snapshots: readonly [StateExport, ...StateExport[]];
     /** A warning, if the newest commits may be missing. */
     readonly caution: string | undefined;
   }
@@ -61,9 +61,9 @@ const POLL_MS = 50;
 /** In a quiet time, wait only this long until the states here have the newest commits. */
 const LEVEL_MS = 1_000;
 
-export async function picturePartitions(
-  node: PicturedNode, patienceMs = PATIENCE_MS,
-): Promise<PartitionPictures> {
+export async function snapshotPartitions(
+  node: SnapshotNode, patienceMs = PATIENCE_MS,
+): Promise<PartitionSnapshots> {
   const givesUp = patience(patienceMs);
   /** Until then, this node's own copies may catch up. Later, the leaders' copies are read. */
   const levelAt = performance.now() + patienceMs;
@@ -83,10 +83,10 @@ export async function picturePartitions(
         + '`oxbow cluster doctor` says which nodes are missing: start them, and take the backup then.');
       const beganAt = performance.now();
       try {
-        const { pictures, isSure } = await takeTogether(node, committed);
+        const { snapshots, isSure } = await takeTogether(node, committed);
         const silent = isSure ? 0 : node.wanted().filter((group) => !committed.has(group)).length;
-        if (isSure || isLast) return { kind: 'given', pictures, caution: cautionOf(silent, isSure) };
-        for (const picture of pictures) picture.close();
+        if (isSure || isLast) return { kind: 'given', snapshots, caution: cautionOf(silent, isSure) };
+        for (const snapshot of snapshots) snapshot.close();
       } catch (error) {
         // A partition has moved, or the link to its leader was cut.
         const isPassing = error instanceof OxbowError && error.code !== 'store-damaged';
@@ -103,7 +103,7 @@ export async function picturePartitions(
 }
 
 /** Asks those groups for their committed slots that are not in the list. */
-async function askAll(node: PicturedNode, committed: Map<number, number>): Promise<void> {
+async function askAll(node: SnapshotNode, committed: Map<number, number>): Promise<void> {
   await Promise.all(node.wanted().filter((group) => !committed.has(group)).map(async (group) => {
     const slot = await new Promise<number | undefined>((done) => node.barrier(group, done));
     if (slot !== undefined) committed.set(group, slot);
@@ -111,14 +111,14 @@ async function askAll(node: PicturedNode, committed: Map<number, number>): Promi
 }
 
 interface Together {
-  readonly pictures: readonly [StateExport, ...StateExport[]];
+  readonly snapshots: readonly [StateExport, ...StateExport[]];
   /** False: updates over several groups may be in some of them only. */
   readonly isSure: boolean;
 }
 
 /** Takes all snapshots in a quiet time. `former`: slots that they must have in any case. */
 async function takeTogether(
-  node: PicturedNode, former: ReadonlyMap<number, number>,
+  node: SnapshotNode, former: ReadonlyMap<number, number>,
 ): Promise<Together> {
   const number = randomInt(2 ** 32);
   const quiet = (isBegin: boolean): Promise<boolean> =>
@@ -136,19 +136,19 @@ async function takeTogether(
     }
     const { places } = placesOf(node, slots);
     opened.push(...await openAll(node, places));
-    const { picture, committedSlot = Infinity } = await node.zero();
-    opened.push(picture);
+    const { snapshot, committedSlot = Infinity } = await node.zero();
+    opened.push(snapshot);
     // The map in this last snapshot must have no other groups. A new one may have newer commits of
     // its spaces than the sources, which may even have deleted them.
     const taken = new Set([...places.values()].flat().map(({ group }) => group));
     await node.mapFollowed();
     if (node.wanted().some((group) => !taken.has(group))) throw regrouped();
-    const isLevel = picture.head.slot >= committedSlot && committed.size === node.wanted().length;
+    const isLevel = snapshot.head.slot >= committedSlot && committed.size === node.wanted().length;
     const hasLasted = await quiet(false);
     const isSure = hasBegun && isLevel && hasLasted;
-    return { pictures: [picture, ...opened.slice(0, -1)], isSure };
+    return { snapshots: [snapshot, ...opened.slice(0, -1)], isSure };
   } catch (error) {
-    for (const picture of opened) picture.close();
+    for (const snapshot of opened) snapshot.close();
     await quiet(false);
     throw error;
   }
@@ -163,7 +163,7 @@ interface Places {
   readonly lost: readonly number[];
 }
 
-function placesOf(node: PicturedNode, committed: ReadonlyMap<number, number>): Places {
+function placesOf(node: SnapshotNode, committed: ReadonlyMap<number, number>): Places {
   const own = new Map(node.groups().map((view) => [view.group, view]));
   const places = new Map<string, WantedState[]>();
   const lost: number[] = [];
@@ -181,14 +181,14 @@ function placesOf(node: PicturedNode, committed: ReadonlyMap<number, number>): P
 }
 
 async function openAll(
-  node: PicturedNode, places: Places['places'],
+  node: SnapshotNode, places: Places['places'],
 ): Promise<readonly StateExport[]> {
   const opened = await Promise.allSettled(
     [...places].map(([from, groups]) => node.open(from, groups)));
-  const pictures = opened.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+  const snapshots = opened.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   const failed = opened.find((result) => result.status === 'rejected');
-  if (failed === undefined) return pictures;
-  for (const picture of pictures) picture.close();
+  if (failed === undefined) return snapshots;
+  for (const snapshot of snapshots) snapshot.close();
   throw failed.reason;
 }
 
@@ -203,5 +203,5 @@ function cautionOf(silent: number, isSure: boolean): string | undefined {
 const regrouped = (): OxbowError =>
   new OxbowError('node-not-ready', 'Some partitions have just got another group. Try again.');
 
-const refused = (message: string): PartitionPictures =>
+const refused = (message: string): PartitionSnapshots =>
   ({ kind: 'refused', why: { code: 'backup-incomplete', message } });

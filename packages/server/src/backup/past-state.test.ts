@@ -73,20 +73,20 @@ class Group {
     return this.#counts.get(name) ?? 0;
   }
 
-  async picture(): Promise<StateExport> {
+  async snapshot(): Promise<StateExport> {
     await opened(this.store);
-    return new Promise((resolve, reject) => this.store.exportState((picture, error) =>
-      (picture === undefined ? reject(error ?? new Error('none')) : resolve(picture)), true));
+    return new Promise((resolve, reject) => this.store.exportState((snapshot, error) =>
+      (snapshot === undefined ? reject(error ?? new Error('none')) : resolve(snapshot)), true));
   }
 }
 
 /** Backs the groups up as they were at this step, and restores them. */
 async function restoredAt(step: number, [zero, ...others]: [Group, ...Group[]], only?: SpaceId) {
   const past = pastWanted(usOf(step), START_MS + 1_000_000, only);
-  const { picture, caution } = await mergeStates(
-    [await zero.picture(), ...await Promise.all(others.map((group) => group.picture()))], { past });
+  const { snapshot, caution } = await mergeStates(
+    [await zero.snapshot(), ...await Promise.all(others.map((group) => group.snapshot()))], { past });
   const data = fs.mkdtempSync(join(folder, 'restored-'));
-  await restoreData({ name: 'past', bytes: backupBytes(picture, { takenAt: '' }) }, data);
+  await restoreData({ name: 'past', bytes: backupBytes(snapshot, { takenAt: '' }) }, data);
   return { caution, store: storeIn(join(data, 'state')) };
 }
 

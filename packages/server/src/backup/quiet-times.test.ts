@@ -29,14 +29,14 @@ async function amountsInBackups(isQuiet: boolean): Promise<readonly number[]> {
   for (let n = 0; n < BACKUPS; n++) {
     writer.write(500);
     if (isQuiet) expect(cluster.quiet('a', true)).toBe(true);
-    const pictures: StateExport[] = [];
+    const snapshots: StateExport[] = [];
     for (const { group } of cluster.map.rows) {
       const disk = cluster.stateOf('b', group) ?? new MemoryDisk({ history: '' });
-      new MemoryStore(disk, (task) => task()).exportState((picture) => picture && pictures.push(picture));
+      new MemoryStore(disk, (task) => task()).exportState((snapshot) => snapshot && snapshots.push(snapshot));
       writer.write(50);
     }
     if (isQuiet) expect(cluster.quiet('a', false)).toBe(true);
-    found.push(new Set(await amountsIn(pictures)).size);
+    found.push(new Set(await amountsIn(snapshots)).size);
   }
   expect(writer.finish(30_000)).toEqual([]);
   expect(cluster.failures).toEqual([]);
@@ -45,7 +45,7 @@ async function amountsInBackups(isQuiet: boolean): Promise<readonly number[]> {
 
 async function amountsIn([first, ...others]: readonly StateExport[]): Promise<readonly unknown[]> {
   if (first === undefined) throw new Error('no group was copied');
-  const { picture: merged } = await mergeStates([first, ...others]);
+  const { snapshot: merged } = await mergeStates([first, ...others]);
   const records = new MemoryRecords();
   let cursor: Uint8Array | undefined;
   do {

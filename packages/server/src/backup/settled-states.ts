@@ -15,8 +15,12 @@ import type { SpaceEntries } from '../space/state-store.js';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
 import type { Committed, Prepared, TransactionWord } from '../transactions/log-words.js';
 import { keyOf } from '../transactions/message.js';
-import { decodeRecords, encodeRecords, type TravellingRecord } from '../store/records/state-chunks.js';
-import { isWordKey, ledgerKey, metaKey, rowKey, spaceKey, WORDS } from '../store/records/store-keys.js';
+import {
+  decodeRecords, encodeRecords, type TravellingRecord,
+} from '../store/records/state-chunks.js';
+import {
+  isWordKey, ledgerKey, metaKey, rowKey, spaceKey, WORDS,
+} from '../store/records/store-keys.js';
 import {
   openRecord, readSpaceRecord, sealOf, type RecordView, type SpaceRecord,
 } from '../store/records/store-records.js';
@@ -24,7 +28,7 @@ import { writeRun, type Former } from '../store/records/store-writes.js';
 import { readUnsettled } from '../store/records/unsettled-records.js';
 import { readChunk } from './backup-file.js';
 import { inParallel } from './in-parallel.js';
-import { valueOf, type Picture } from './state-records.js';
+import { valueOf, type Snapshot } from './state-records.js';
 
 /**
  * Returns the snapshots in the same order. `atUs`: the moment to which they will be taken back. An
@@ -32,27 +36,27 @@ import { valueOf, type Picture } from './state-records.js';
  * `store-damaged`.
  */
 export async function settleStates(
-  pictures: readonly Picture[], atUs?: number,
-): Promise<readonly Picture[]> {
-  const words = await inParallel(pictures, wordsIn);
-  const homes = new Map<string, { readonly committed: Committed; readonly picture: Picture }>();
-  for (const [at, picture] of pictures.entries()) {
+  snapshots: readonly Snapshot[], atUs?: number,
+): Promise<readonly Snapshot[]> {
+  const words = await inParallel(snapshots, wordsIn);
+  const homes = new Map<string, { readonly committed: Committed; readonly snapshot: Snapshot }>();
+  for (const [at, snapshot] of snapshots.entries()) {
     for (const word of words[at] ?? []) {
       if (word.word !== 'committed' || word.timestamp > (atUs ?? Infinity)) continue;
-      homes.set(keyOf(word.transaction), { committed: word, picture });
+      homes.set(keyOf(word.transaction), { committed: word, snapshot });
     }
   }
-  return Promise.all(pictures.map(async (picture, at) => {
+  return Promise.all(snapshots.map(async (snapshot, at) => {
     const parts: Part[] = [];
     for (const word of words[at] ?? []) {
       const home = word.word === 'prepared' ? homes.get(keyOf(word.transaction)) : undefined;
       if (word.word !== 'prepared' || home?.committed.parts[word.space] !== word.csn) continue;
-      const { at: atMs = 0 } = await spaceIn(home.picture, word.transaction.home) ?? {};
+      const { at: atMs = 0 } = await spaceIn(home.snapshot, word.transaction.home) ?? {};
       const timestampUs = atUs === undefined ? undefined : home.committed.timestamp;
       parts.push({ prepared: word, atMs, timestampUs });
     }
-    if (parts.length === 0) return picture;
-    return new CompletedState(picture, await recordsFor(picture, parts));
+    if (parts.length === 0) return snapshot;
+    return new CompletedState(snapshot, await recordsFor(snapshot, parts));
   }));
 }
 
@@ -64,13 +68,13 @@ interface Part {
   readonly timestampUs: number | undefined;
 }
 
-async function wordsIn(picture: Picture): Promise<readonly TransactionWord[]> {
+async function wordsIn(snapshot: Snapshot): Promise<readonly TransactionWord[]> {
   const counted = metaKey('words');
-  const count = await valueOf(picture, counted);
+  const count = await valueOf(snapshot, counted);
   if (count === undefined) return [];
   const records: { readonly key: Buffer; readonly value: string }[] = [];
   for (let cursor: Uint8Array | undefined = WORDS.start; cursor !== undefined;) {
-    const chunk: StateChunk = await readChunk(picture, cursor);
+    const chunk: StateChunk = await readChunk(snapshot, cursor);
     const found = decodeRecords(chunk.bytes, undefined);
     const words = found.filter(({ key }) => isWordKey(key));
     for (const { key, value } of words) records.push({ key, value: value.toString() });
@@ -80,20 +84,20 @@ async function wordsIn(picture: Picture): Promise<readonly TransactionWord[]> {
   return readUnsettled(view);
 }
 
-async function spaceIn(picture: Picture, space: Prepared['space']): Promise<SpaceRecord | undefined> {
+async function spaceIn(snapshot: Snapshot, space: Prepared['space']): Promise<SpaceRecord | undefined> {
   const key = spaceKey(space);
-  const value = await valueOf(picture, key);
+  const value = await valueOf(snapshot, key);
   return value === undefined ? undefined : readSpaceRecord(key, value);
 }
 
 /** The records that change with these commits. `null`: the record is deleted. */
 type Changes = ReadonlyMap<string, Buffer | null>;
 
-async function recordsFor(picture: Picture, parts: readonly Part[]): Promise<Changes> {
+async function recordsFor(snapshot: Snapshot, parts: readonly Part[]): Promise<Changes> {
   /** The records that `writeRun` may need, by their keys. */
   const known = new Map<string, string>();
   const look = async (key: Buffer): Promise<string | undefined> => {
-    const value = await valueOf(picture, key);
+    const value = await valueOf(snapshot, key);
     if (value !== undefined) known.set(nameOf(key), value);
     return value;
   };
@@ -115,7 +119,7 @@ async function recordsFor(picture: Picture, parts: readonly Part[]): Promise<Cha
     batches.push({ space, entries: [entry] });
   }
   const spaces = metaKey('spaces');
-  const count = await valueOf(picture, spaces);
+  const count = await valueOf(snapshot, spaces);
   const former: Former = {
     range: () => [],
     value: (key) => known.get(nameOf(key)),
@@ -143,16 +147,16 @@ const ALL_KEPT = { keptEntriesMax: Infinity, keptCharsMax: Infinity };
 const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1');
 
 /** A snapshot in which some records are replaced, deleted or new. */
-class CompletedState implements Picture {
+class CompletedState implements Snapshot {
   readonly head: StateExport['head'];
-  readonly #picture: Picture;
+  readonly #snapshot: Snapshot;
   readonly #changes: Changes;
   /** The keys of the changes, in order. */
   readonly #keys: readonly string[];
 
-  constructor(picture: Picture, changes: Changes) {
-    this.head = picture.head;
-    this.#picture = picture;
+  constructor(snapshot: Snapshot, changes: Changes) {
+    this.head = snapshot.head;
+    this.#snapshot = snapshot;
     this.#changes = changes;
     this.#keys = [...changes.keys()].sort();
   }
@@ -161,7 +165,7 @@ class CompletedState implements Picture {
     cursor: Uint8Array | undefined, bytesMax: number,
     done: (chunk: StateChunk | undefined, error?: Error) => void,
   ): void {
-    readChunk(this.#picture, cursor, bytesMax).then(({ bytes, next }) => {
+    readChunk(this.#snapshot, cursor, bytesMax).then(({ bytes, next }) => {
       const after = cursor === undefined ? '' : nameOf(cursor);
       const isInChunk = (key: string): boolean =>
         key > after && (next === undefined || key <= nameOf(next));
@@ -184,7 +188,7 @@ class CompletedState implements Picture {
   }
 
   close(): void {
-    this.#picture.close();
+    this.#snapshot.close();
   }
 }
 

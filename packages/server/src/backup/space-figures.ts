@@ -38,21 +38,21 @@ type Counted = { -readonly [Name in keyof SpaceFigures]: SpaceFigures[Name] } & 
 };
 
 /**
- * Lists all spaces by name, in one pass over the snapshot `picture`. In the snapshot, the records
+ * Lists all spaces by name, in one pass over `snapshot`. In the snapshot, the records
  * about the spaces come before their rows. A deleted space is left out until somebody writes to it
  * again. Errors: `store-damaged`.
  */
-export async function listSpaces(picture: StateExport): Promise<readonly SpaceFigures[]> {
+export async function listSpaces(snapshot: StateExport): Promise<readonly SpaceFigures[]> {
   const spaces = new Map<number, Counted>();
   try {
     let cursor: Uint8Array | undefined;
     do {
-      const chunk = await readChunk(picture, cursor);
+      const chunk = await readChunk(snapshot, cursor);
       for (const { key, value } of decodeRecords(chunk.bytes, undefined)) count(spaces, key, value);
       cursor = chunk.next;
     } while (cursor !== undefined);
   } finally {
-    picture.close();
+    snapshot.close();
   }
   const present = [...spaces.values()].filter(({ wasDeleted, rows }) => !wasDeleted || rows > 0);
   return present.map(({ wasDeleted: _, ...figures }) => figures);

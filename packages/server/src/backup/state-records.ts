@@ -14,7 +14,7 @@ import {
 import { readSpaceRecord } from '../store/records/store-records.js';
 import { readChunk } from './backup-file.js';
 
-export type Picture = Pick<StateExport, 'head' | 'read' | 'close'>;
+export type Snapshot = Pick<StateExport, 'head' | 'read' | 'close'>;
 
 export type RecordPages = AsyncIterable<readonly TravellingRecord[]>;
 
@@ -28,33 +28,35 @@ export interface StateRecords {
 }
 
 /** `only`: leave out all other spaces. */
-export function recordsIn(picture: Picture, only?: SpaceId): StateRecords {
+export function recordsIn(snapshot: Snapshot, only?: SpaceId): StateRecords {
   return {
     isCounted: true,
     records: (kind) => (only === undefined
-      ? pagesOf(picture, startOf(kind), (key) => isOfKind(key, kind))
-      : pagesOfSpace(picture, only, kind)),
-    timeline: async () => timelineIn(await valueOf(picture, metaKey('past')), picture.head.slot),
+      ? pagesOf(snapshot, startOf(kind), (key) => isOfKind(key, kind))
+      : pagesOfSpace(snapshot, only, kind)),
+    timeline: async () => timelineIn(await valueOf(snapshot, metaKey('past')), snapshot.head.slot),
   };
 }
 
-async function* pagesOfSpace(picture: Picture, space: SpaceId, kind: SpaceRecordKind): RecordPages {
+async function* pagesOfSpace(
+  snapshot: Snapshot, space: SpaceId, kind: SpaceRecordKind,
+): RecordPages {
   const key = spaceKey(space);
-  const value = await valueOf(picture, key);
+  const value = await valueOf(snapshot, key);
   if (value === undefined) return;
   if (kind === 'space') return yield [{ key, value: Buffer.from(value) }];
   const { number } = readSpaceRecord(key, value);
   yield* pagesOf(
-    picture, keyBefore(spanOf(kind, number).start),
+    snapshot, keyBefore(spanOf(kind, number).start),
     (found) => isOfKind(found, kind) && spaceNumberOf(found) === number);
 }
 
 /** The records after the key `after`, up to the first one that is not wanted. */
 async function* pagesOf(
-  picture: Picture, after: Buffer, isWanted: (key: Buffer) => boolean,
+  snapshot: Snapshot, after: Buffer, isWanted: (key: Buffer) => boolean,
 ): RecordPages {
   for (let cursor: Uint8Array | undefined = after; cursor !== undefined;) {
-    const chunk: StateChunk = await readChunk(picture, cursor);
+    const chunk: StateChunk = await readChunk(snapshot, cursor);
     const records = decodeRecords(chunk.bytes, undefined);
     const wanted = records.filter(({ key }) => isWanted(key));
     if (wanted.length > 0) yield wanted;
@@ -64,8 +66,8 @@ async function* pagesOf(
 }
 
 /** The value of the record with this key. */
-export async function valueOf(picture: Picture, key: Buffer): Promise<string | undefined> {
-  const { bytes } = await readChunk(picture, keyBefore(key), 1);
+export async function valueOf(snapshot: Snapshot, key: Buffer): Promise<string | undefined> {
+  const { bytes } = await readChunk(snapshot, keyBefore(key), 1);
   const [first] = decodeRecords(bytes, undefined);
   return first?.key.equals(key) === true ? first.value.toString() : undefined;
 }

@@ -209,8 +209,8 @@ async function backupState(flags: BackupFlags): Promise<BackupReport> {
   if (database !== undefined) {
     const source = new DatabaseData(database);
     return tell(await save(async () => {
-      const { picture, caution } = await source.backup(past);
-      return backupBytes(picture, { takenAt, caution, atUs });
+      const { snapshot, caution } = await source.backup(past);
+      return backupBytes(snapshot, { takenAt, caution, atUs });
     }).finally(() => source.close()));
   }
   if (data === undefined) throw unclear();
@@ -269,16 +269,16 @@ export async function exportPast(
   const atUs = readMoment(at, now);
   if ('node' in place) return exportFrom(await fetchPast(place.node, atUs, space), space, write);
   const wanted = pastWanted(atUs, now, space);
-  const read = async (name: string, picture: StateExport, caution?: string): Promise<void> => {
-    const bytes = backupBytes(picture, { takenAt: new Date(now).toISOString(), atUs, caution });
+  const read = async (name: string, snapshot: StateExport, caution?: string): Promise<void> => {
+    const bytes = backupBytes(snapshot, { takenAt: new Date(now).toISOString(), atUs, caution });
     await exportFrom(await BackupReader.open({ name, bytes }), space, write);
   };
   if ('database' in place) {
-    const { picture } = await new DatabaseData(place.database).backup(wanted);
-    return read(place.database.description, picture);
+    const { snapshot } = await new DatabaseData(place.database).backup(wanted);
+    return read(place.database.description, snapshot);
   }
-  return withStoppedStore(place.data, async ({ picture, isWhole }) =>
-    read(place.data, await picture(wanted), isWhole ? undefined : UNCLEAN));
+  return withStoppedStore(place.data, async ({ snapshot, isWhole }) =>
+    read(place.data, await snapshot(wanted), isWhole ? undefined : UNCLEAN));
 }
 
 async function exportFrom(

@@ -113,7 +113,7 @@ const erasing = (name: string, description: string): Command =>
 async function list(flags: SpaceFlags): Promise<void> {
   const place = placeOf(flags);
   const spaces = 'data' in place
-    ? await withStoppedStore(place.data, async ({ picture }) => listSpaces(await picture()))
+    ? await withStoppedStore(place.data, async ({ snapshot }) => listSpaces(await snapshot()))
     : await ('node' in place ? figuresFrom(place.node) : new DatabaseData(place.database).listSpaces());
   if (flags.json === true) await print(linesOf(spaces));
   else say(table(HEADS, spaces.map(rowOf)));

@@ -4,7 +4,7 @@
  * of these and serves the clients (host/node.ts). It knows nothing of Paxos, files or LMDB.
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
-import type { WholePicture } from '../backup/cluster-data.js';
+import type { WholeSnapshot } from '../backup/cluster-data.js';
 import type { PastWanted } from '../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../backup/space-figures.js';
 import type { Contact } from '../clients/connection.js';
@@ -169,7 +169,7 @@ export interface Engine extends ServingEngine {
   /** Undefined: the node runs without partitions. */
   partitions(): PartitionsStatus | undefined;
   /** Takes a snapshot of all spaces, or of their past. Errors: those of `statesAt`. */
-  backup(figures: ServerFigures, past?: PastWanted): Promise<WholePicture>;
+  backup(figures: ServerFigures, past?: PastWanted): Promise<WholeSnapshot>;
   listSpaces(): Promise<readonly SpaceFigures[]>;
   /** Undefined: there is no such space. */
   readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined>;

@@ -571,8 +571,8 @@ export class NodeServer implements OxbowServer {
     await Promise.allSettled([this.#opening]);
     const whole = await this.#engine.backup(this.#figures(), past);
     if (whole.kind === 'refused') return whole.why;
-    const { picture, caution } = whole;
-    await answerBackup(response, picture, { takenAt, caution, atUs: past?.atUs });
+    const { snapshot, caution } = whole;
+    await answerBackup(response, snapshot, { takenAt, caution, atUs: past?.atUs });
     return undefined;
   }
 

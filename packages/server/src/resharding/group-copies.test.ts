@@ -87,10 +87,10 @@ afterEach(async () => {
 });
 
 const digestOf = (store: StateStore): Promise<string | undefined> => new Promise((resolve, reject) => {
-  store.exportState((picture?: StateExport, error?: Error) => {
-    if (picture === undefined) return reject(error ?? new Error('no picture'));
-    picture.sharedDigest((hex, why) => {
-      picture.close();
+  store.exportState((snapshot?: StateExport, error?: Error) => {
+    if (snapshot === undefined) return reject(error ?? new Error('no snapshot'));
+    snapshot.sharedDigest((hex, why) => {
+      snapshot.close();
       if (why === undefined) resolve(hex);
       else reject(why);
     });

@@ -53,7 +53,7 @@ interface Queued {
 
 interface Import {
   readonly tag: number;
-  readonly picture: string;
+  readonly snapshot: string;
   readonly slot: number;
   readonly base: string;
   isOpen: boolean;
@@ -264,9 +264,9 @@ export class StateFetch {
   #request(fetch: Fetch, cursor: Uint8Array | undefined): void {
     const taking = this.#import;
     const first = this.#config.wantsPast === true
-      ? { picture: WITH_PAST, cursor: new Uint8Array(0) } : undefined;
+      ? { snapshot: WITH_PAST, cursor: new Uint8Array(0) } : undefined;
     const resume = taking === undefined || cursor === undefined
-      ? first : { picture: taking.picture, cursor };
+      ? first : { snapshot: taking.snapshot, cursor };
     fetch.number = ++this.#lastNumber;
     fetch.queue = [];
     fetch.arrived = 0;
@@ -283,11 +283,11 @@ export class StateFetch {
     if (head.slot < fetch.atLeast) return this.#end('outdated');
     fetch.phase = 'taking';
     const taking = this.#import;
-    if (head.isResumed && taking !== undefined && taking.picture === head.picture) return;
+    if (head.isResumed && taking !== undefined && taking.snapshot === head.snapshot) return;
     if (head.isResumed) return this.#again(fetch, 'too-often');
     this.#abort();
     this.#import = {
-      tag: fetch.number, picture: head.picture, slot: head.slot, base: head.base,
+      tag: fetch.number, snapshot: head.snapshot, slot: head.slot, base: head.base,
       isOpen: false, cursor: undefined, isWhole: false, writing: undefined, bytes: 0,
     };
     this.#outputs.openImport(fetch.number, { slot: head.slot, base: head.base });

@@ -11,7 +11,7 @@ import { transferLimits } from './limits.js';
 /** Where to continue after the connection was lost. */
 export interface ResumePoint {
   /** The sender's name for its snapshot. The snapshot may have been deleted meanwhile. */
-  readonly picture: string;
+  readonly snapshot: string;
   readonly cursor: Uint8Array;
 }
 
@@ -27,7 +27,7 @@ export type StateMessage =
   | {
       readonly kind: 'head';
       readonly fetch: number;
-      readonly picture: string;
+      readonly snapshot: string;
       readonly slot: number;
       /**
        * Says where the log continues after this copy of the data (a `Base` of paxos/data/record.ts,
@@ -109,11 +109,11 @@ function describe(message: StateMessage, fields: Fields): void {
       fields.number(message.atLeast);
       fields.u8(message.resume === undefined ? 0 : 1);
       if (message.resume === undefined) return;
-      fields.text(message.resume.picture);
+      fields.text(message.resume.snapshot);
       fields.bytes(message.resume.cursor);
       return;
     case 'head':
-      fields.text(message.picture);
+      fields.text(message.snapshot);
       fields.number(message.slot);
       describeLong(message.base, fields);
       fields.number(message.bytes);
@@ -141,13 +141,13 @@ function read(
     case 'fetch': {
       const [cluster, atLeast] = [reader.text(), reader.number()];
       const resume = reader.flag()
-        ? { picture: reader.text(), cursor: shortBytes(reader) } : undefined;
+        ? { snapshot: reader.text(), cursor: shortBytes(reader) } : undefined;
       return { kind, fetch, cluster, atLeast, resume };
     }
     case 'head': {
-      const [picture, slot] = [reader.text(), reader.number()];
+      const [snapshot, slot] = [reader.text(), reader.number()];
       const base = readLong(reader);
-      return { kind, fetch, picture, slot, base, bytes: reader.number(), isResumed: reader.flag() };
+      return { kind, fetch, snapshot, slot, base, bytes: reader.number(), isResumed: reader.flag() };
     }
     case 'chunk': {
       const [number, checksum] = [reader.number(), reader.u32()];

@@ -20,18 +20,18 @@ export interface OfferOutputs {
   /**
    * Calls `StateStore.exportState` to take a snapshot. The host then calls `opened` with this tag.
    */
-  openPicture(tag: number, withPast: boolean): void;
+  openSnapshot(tag: number, withPast: boolean): void;
   /** Reads the next chunk of a snapshot. The host then calls `chunkRead` with the tag in `read`. */
-  readPicture(picture: number, read: PictureRead): void;
+  readSnapshot(snapshot: number, read: SnapshotRead): void;
   /** Calculates the checksum of a snapshot. The host then calls `digested`. */
-  digestPicture(picture: number): void;
-  closePicture(picture: number): void;
+  digestSnapshot(snapshot: number): void;
+  closeSnapshot(snapshot: number): void;
   /** Called if this server's own data cannot be read. The host must replace it. */
   damaged(error: OxbowError): void;
   log(level: 'info' | 'warn' | 'error', event: string, fields: Readonly<Record<string, unknown>>): void;
 }
 
-export interface PictureRead {
+export interface SnapshotRead {
   readonly tag: number;
   readonly cursor: Uint8Array | undefined;
   readonly bytesMax: number;
@@ -45,7 +45,7 @@ export interface OfferedHead extends StateHead {
   readonly base: string;
 }
 
-interface Picture {
+interface Snapshot {
   readonly tag: number;
   /** True if it also has the past of the rows. */
   readonly withPast: boolean;
@@ -60,7 +60,7 @@ interface Reader {
   readonly to: string;
   readonly fetch: number;
   readonly atLeast: number;
-  readonly picture: Picture;
+  readonly snapshot: Snapshot;
   cursor: Uint8Array | undefined;
   // How many chunks were sent to this server, and how many of them it has written.
   sent: number;
@@ -91,7 +91,7 @@ export class StateOffer {
   readonly #config: OfferConfig;
   readonly #outputs: OfferOutputs;
   readonly #readers = new Map<string, Reader>();
-  #pictures: Picture[] = [];
+  #snapshots: Snapshot[] = [];
   #lastTag = 0;
   #now = 0;
 
@@ -102,7 +102,7 @@ export class StateOffer {
 
   /** True while there is a snapshot. */
   get isBusy(): boolean {
-    return this.#pictures.length > 0;
+    return this.#snapshots.length > 0;
   }
 
   received(from: string, message: StateMessage, now: number): void {
@@ -122,24 +122,24 @@ export class StateOffer {
   }
 
   /**
-   * Call this with the result of `openPicture`. If `head` is undefined, the snapshot could not be
+   * Call this with the result of `openSnapshot`. If `head` is undefined, the snapshot could not be
    * taken because of `error`.
    */
   opened(tag: number, head: OfferedHead | undefined, error: Error | undefined, now: number): void {
     this.#now = now;
-    const picture = this.#pictures.find((other) => other.tag === tag);
-    if (picture === undefined) {
-      if (head !== undefined) this.#outputs.closePicture(tag);
+    const snapshot = this.#snapshots.find((other) => other.tag === tag);
+    if (snapshot === undefined) {
+      if (head !== undefined) this.#outputs.closeSnapshot(tag);
       return;
     }
-    if (head === undefined) return this.#fail(picture, error);
-    picture.head = head;
-    picture.holdUntil = now + this.#config.limits.holdMs;
-    this.#outputs.digestPicture(tag);
-    for (const reader of this.#readersOf(picture)) this.#begin(reader, head);
+    if (head === undefined) return this.#fail(snapshot, error);
+    snapshot.head = head;
+    snapshot.holdUntil = now + this.#config.limits.holdMs;
+    this.#outputs.digestSnapshot(tag);
+    for (const reader of this.#readersOf(snapshot)) this.#begin(reader, head);
   }
 
-  /** Call this with the result of `readPicture`. */
+  /** Call this with the result of `readSnapshot`. */
   chunkRead(
     tag: number, chunk: StateChunk | undefined, error: Error | undefined, now: number,
   ): void {
@@ -147,7 +147,7 @@ export class StateOffer {
     const reader = [...this.#readers.values()].find((other) => other.readTag === tag);
     if (reader === undefined) return;
     reader.readTag = undefined;
-    if (chunk === undefined) return this.#fail(reader.picture, error);
+    if (chunk === undefined) return this.#fail(reader.snapshot, error);
     if (reader.sent === reader.written) reader.movedAt = now;
     reader.sent += 1;
     reader.cursor = chunk.next;
@@ -159,9 +159,9 @@ export class StateOffer {
     this.#pump(reader);
   }
 
-  digested(picture: number, hex: string | undefined, error: Error | undefined, now: number): void {
+  digested(snapshot: number, hex: string | undefined, error: Error | undefined, now: number): void {
     this.#now = now;
-    const found = this.#pictures.find(({ tag }) => tag === picture);
+    const found = this.#snapshots.find(({ tag }) => tag === snapshot);
     if (found === undefined) return;
     if (hex === undefined) return this.#fail(found, error);
     found.digest = hex;
@@ -182,15 +182,15 @@ export class StateOffer {
         this.#say(reader, { kind: 'alive', fetch: reader.fetch });
       }
     }
-    for (const picture of [...this.#pictures]) {
-      const isIdle = this.#readersOf(picture).length === 0;
-      if (isIdle && picture.head !== undefined && now >= picture.holdUntil) this.#close(picture);
+    for (const snapshot of [...this.#snapshots]) {
+      const isIdle = this.#readersOf(snapshot).length === 0;
+      if (isIdle && snapshot.head !== undefined && now >= snapshot.holdUntil) this.#close(snapshot);
     }
   }
 
   /** Deletes all snapshots. Call this when this server's data is replaced, or when it stops. */
   stop(): void {
-    for (const picture of [...this.#pictures]) this.#close(picture);
+    for (const snapshot of [...this.#snapshots]) this.#close(snapshot);
     this.#readers.clear();
   }
 
@@ -202,45 +202,45 @@ export class StateOffer {
       this.#outputs.send(from, { kind: 'refused', fetch, code });
     if (cluster !== this.#config.cluster) return refuse('other-cluster');
     if (this.#readers.size >= this.#config.limits.fetchersMax) return refuse('busy');
-    const resumed = this.#pictures.find((picture) =>
-      picture.head !== undefined && resume?.picture === this.#nameOf(picture));
-    const withPast = resume?.picture.endsWith(WITH_PAST) === true;
-    const picture = resumed ?? this.#pictureFor(atLeast, withPast);
-    if (picture === undefined) return refuse('busy');
+    const resumed = this.#snapshots.find((snapshot) =>
+      snapshot.head !== undefined && resume?.snapshot === this.#nameOf(snapshot));
+    const withPast = resume?.snapshot.endsWith(WITH_PAST) === true;
+    const snapshot = resumed ?? this.#snapshotFor(atLeast, withPast);
+    if (snapshot === undefined) return refuse('busy');
     const reader: Reader = {
-      to: from, fetch, atLeast, picture,
+      to: from, fetch, atLeast, snapshot,
       cursor: resumed === undefined ? undefined : resume?.cursor,
       sent: 0, written: 0, readTag: undefined, isAtEnd: false, isDigestSent: false,
       heardAt: this.#now, movedAt: this.#now, saidAt: this.#now,
     };
     this.#readers.set(from, reader);
-    if (picture.head !== undefined) this.#begin(reader, picture.head);
+    if (snapshot.head !== undefined) this.#begin(reader, snapshot.head);
   }
 
   /**
    * Returns the newest snapshot if it includes all log entries up to `atLeast`. Otherwise takes a
    * new one. Returns undefined if there are too many snapshots already.
    */
-  #pictureFor(atLeast: number, withPast: boolean): Picture | undefined {
-    const newest = this.#pictures.filter((picture) => picture.withPast === withPast).at(-1);
+  #snapshotFor(atLeast: number, withPast: boolean): Snapshot | undefined {
+    const newest = this.#snapshots.filter((snapshot) => snapshot.withPast === withPast).at(-1);
     const slot = newest?.head?.slot ?? Infinity;
     if (newest !== undefined && slot >= atLeast) return newest;
-    const unread = this.#pictures.find((picture) => this.#readersOf(picture).length === 0);
+    const unread = this.#snapshots.find((snapshot) => this.#readersOf(snapshot).length === 0);
     if (unread !== undefined) this.#close(unread);
     // As long as a snapshot exists, the database file cannot reuse the space of deleted data.
-    if (this.#pictures.length >= PICTURES_MAX) return undefined;
-    const picture: Picture = {
+    if (this.#snapshots.length >= SNAPSHOTS_MAX) return undefined;
+    const snapshot: Snapshot = {
       tag: ++this.#lastTag, withPast, head: undefined, digest: undefined, holdUntil: Infinity,
     };
-    this.#pictures.push(picture);
-    this.#outputs.openPicture(picture.tag, withPast);
-    return picture;
+    this.#snapshots.push(snapshot);
+    this.#outputs.openSnapshot(snapshot.tag, withPast);
+    return snapshot;
   }
 
   #begin(reader: Reader, head: OfferedHead): void {
     if (head.slot < reader.atLeast) return this.#refuse(reader, 'outdated');
     this.#say(reader, {
-      kind: 'head', fetch: reader.fetch, picture: this.#nameOf(reader.picture),
+      kind: 'head', fetch: reader.fetch, snapshot: this.#nameOf(reader.snapshot),
       slot: head.slot, base: head.base, bytes: head.bytes, isResumed: reader.cursor !== undefined,
     });
     this.#pump(reader);
@@ -259,28 +259,28 @@ export class StateOffer {
    */
   #pump(reader: Reader): void {
     const { chunkBytes, chunksInFlightMax } = this.#config.limits;
-    const { picture, fetch } = reader;
+    const { snapshot, fetch } = reader;
     if (reader.isAtEnd) {
-      if (reader.isDigestSent || picture.digest === undefined) return;
+      if (reader.isDigestSent || snapshot.digest === undefined) return;
       reader.isDigestSent = true;
       reader.movedAt = this.#now;
-      return this.#say(reader, { kind: 'digest', fetch, hex: picture.digest });
+      return this.#say(reader, { kind: 'digest', fetch, hex: snapshot.digest });
     }
     if (reader.readTag !== undefined || reader.sent - reader.written >= chunksInFlightMax) return;
     const tag = ++this.#lastTag;
     reader.readTag = tag;
-    this.#outputs.readPicture(picture.tag, { tag, cursor: reader.cursor, bytesMax: chunkBytes });
+    this.#outputs.readSnapshot(snapshot.tag, { tag, cursor: reader.cursor, bytesMax: chunkBytes });
   }
 
   /**
    * Returns true if the receiver still sends messages, but makes no progress. Its snapshot must
    * then be deleted, because it lets the log and the database grow.
    */
-  #isStuck({ picture, isDigestSent, sent, written, movedAt }: Reader): boolean {
+  #isStuck({ snapshot, isDigestSent, sent, written, movedAt }: Reader): boolean {
     // In this case, the receiver is waiting for this server.
     if (!isDigestSent && sent === written) return false;
     const { holdMs, checkedBytesPerMsMin } = this.#config.limits;
-    const toCheck = isDigestSent ? (picture.head?.bytes ?? 0) : 0;
+    const toCheck = isDigestSent ? (snapshot.head?.bytes ?? 0) : 0;
     return this.#now - movedAt >= holdMs + toCheck / checkedBytesPerMsMin;
   }
 
@@ -296,32 +296,32 @@ export class StateOffer {
 
   #drop(reader: Reader): void {
     this.#readers.delete(reader.to);
-    reader.picture.holdUntil = this.#now + this.#config.limits.holdMs;
+    reader.snapshot.holdUntil = this.#now + this.#config.limits.holdMs;
   }
 
-  #fail(picture: Picture, error: Error | undefined): void {
+  #fail(snapshot: Snapshot, error: Error | undefined): void {
     const isDamage = error instanceof OxbowError && error.code === 'store-damaged';
     const damage = isDamage ? error : undefined;
     this.#outputs.log('error', 'state-offer-failed', { error });
-    for (const reader of this.#readersOf(picture)) {
+    for (const reader of this.#readersOf(snapshot)) {
       this.#refuse(reader, damage === undefined ? 'failed' : 'damaged');
     }
-    this.#close(picture);
+    this.#close(snapshot);
     if (damage !== undefined) this.#outputs.damaged(damage);
   }
 
-  #close(picture: Picture): void {
-    this.#pictures = this.#pictures.filter((other) => other !== picture);
-    if (picture.head !== undefined) this.#outputs.closePicture(picture.tag);
+  #close(snapshot: Snapshot): void {
+    this.#snapshots = this.#snapshots.filter((other) => other !== snapshot);
+    if (snapshot.head !== undefined) this.#outputs.closeSnapshot(snapshot.tag);
   }
 
-  #readersOf(picture: Picture): Reader[] {
-    return [...this.#readers.values()].filter((reader) => reader.picture === picture);
+  #readersOf(snapshot: Snapshot): Reader[] {
+    return [...this.#readers.values()].filter((reader) => reader.snapshot === snapshot);
   }
 
-  #nameOf({ tag, withPast }: Picture): string {
+  #nameOf({ tag, withPast }: Snapshot): string {
     return `${this.#config.incarnation}/${tag}${withPast ? WITH_PAST : ''}`;
   }
 }
 
-const PICTURES_MAX = 2;
+const SNAPSHOTS_MAX = 2;

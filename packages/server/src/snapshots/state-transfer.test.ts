@@ -32,10 +32,10 @@ const count = fc.nat(2 ** 31);
 const messages: fc.Arbitrary<StateMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('fetch' as const), fetch: count, cluster: fc.string({ maxLength: 40 }), atLeast: count,
-    resume: fc.option(fc.record({ picture: fc.string({ maxLength: 40 }), cursor: bytes(64) }), { nil: undefined }),
+    resume: fc.option(fc.record({ snapshot: fc.string({ maxLength: 40 }), cursor: bytes(64) }), { nil: undefined }),
   }),
   fc.record({
-    kind: fc.constant('head' as const), fetch: count, picture: fc.string({ maxLength: 40 }), slot: count,
+    kind: fc.constant('head' as const), fetch: count, snapshot: fc.string({ maxLength: 40 }), slot: count,
     base: fc.string({ maxLength: 9_000 }), bytes: count, isResumed: fc.boolean(),
   }),
   fc.record({
@@ -78,9 +78,9 @@ test('whatever messages the other server sends, both sides keep to their limits'
     const fetch = new StateFetch({ cluster: 'k', limits: transferLimits }, silentFetch());
     const offer = new StateOffer({ cluster: 'k', incarnation: 'i', limits: transferLimits }, {
       ...silentOffer(),
-      openPicture: () => (opened += 1),
-      closePicture: () => (opened -= 1),
-      readPicture: () => (reading += 1),
+      openSnapshot: () => (opened += 1),
+      closeSnapshot: () => (opened -= 1),
+      readSnapshot: () => (reading += 1),
     });
     fetch.start('x', 5, now);
     for (const [message, from, wait] of steps) {
@@ -137,7 +137,7 @@ function silentFetch(): FetchOutputs {
 
 function silentOffer(): OfferOutputs {
   return {
-    send: () => undefined, openPicture: () => undefined, readPicture: () => undefined,
-    digestPicture: () => undefined, closePicture: () => undefined, damaged: () => undefined, log: () => undefined,
+    send: () => undefined, openSnapshot: () => undefined, readSnapshot: () => undefined,
+    digestSnapshot: () => undefined, closeSnapshot: () => undefined, damaged: () => undefined, log: () => undefined,
   };
 }

@@ -214,14 +214,14 @@ export interface StateStore extends GroupStore {
    * of the rows, which older programs cannot read. Default: false.
    */
   exportState(
-    done: (picture: StateExport | undefined, error?: Error) => void, withPast?: boolean,
+    done: (snapshot: StateExport | undefined, error?: Error) => void, withPast?: boolean,
   ): void;
   /**
    * Takes a snapshot at exactly this slot, even if later slots are written in the same transaction.
    * Call it before any later `apply`, as soon as the slot is known. Errors: `slot-passed` if the
    * database has already reached a later slot.
    */
-  exportAt(slot: number, done: (picture: StateExport | undefined, error?: Error) => void): void;
+  exportAt(slot: number, done: (snapshot: StateExport | undefined, error?: Error) => void): void;
   /**
    * Begins to receive a copy of another server's data. The present data stays as it is until the
    * copy is complete. An earlier import that is not complete is cancelled. Errors:

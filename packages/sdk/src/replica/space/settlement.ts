@@ -13,7 +13,7 @@ import type {
   BaseSnapshot, CommitEntry, Effect, LedgerLine, ReceivedBase, ReplicaId, Update, UpdateBody,
   UpdateId,
 } from '../../protocol/index.js';
-import { snapshotOf, tablesOf } from './base-picture.js';
+import { snapshotOf, tablesOf } from './base-snapshot.js';
 import type { ReplicaChanges } from '../disk/changes.js';
 import { PartedReceipts } from '../identity/parted-receipts.js';
 import { reissued, voidWithout } from '../identity/reissue.js';

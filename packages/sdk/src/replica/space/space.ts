@@ -17,7 +17,7 @@ import type {
   Value,
 } from '../../protocol/index.js';
 import { allBuiltOn, type Undone } from './built-on.js';
-import { PromisedPages } from './base-picture.js';
+import { PromisedPages } from './base-snapshot.js';
 import type { IdentityLoss, SpaceHead, SpaceOwner } from '../disk/changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import { newListeners } from '../primitives/listeners.js';

@@ -8,7 +8,7 @@ import { byReplica, ledgerLineOf, markOf } from '../../protocol/index.js';
 import type {
   CommitEntry, Effect, LedgerLine, Mark, Outcome, ReceivedBase, ReplicaId, Update,
 } from '../../protocol/index.js';
-import { snapshotOf } from '../space/base-picture.js';
+import { snapshotOf } from '../space/base-snapshot.js';
 
 export interface PrimaryRules {
   /** One user for all updates, instead of one for each replica. */

@@ -16,9 +16,9 @@ import { hasState } from '../../store/lmdb/lmdb-environment.js';
 /** Errors: `rows-outdated`, `app-older`, `bad-migration`, and those of opening the folder. */
 export async function mustFitRows(app: AppDefinition, data: string): Promise<void> {
   if (!hasState(join(data, 'state'))) return;
-  await withStoppedStore(data, async ({ store, picture }) => {
+  await withStoppedStore(data, async ({ store, snapshot }) => {
     mustBelongTo(app.name, data);
-    for (const { space } of await listSpaces(await picture())) {
+    for (const { space } of await listSpaces(await snapshot())) {
       // reason: the store lists only valid names of spaces.
       const stored = await readSpace(store, space as SpaceId);
       const misfit = stored && await misfitIn(app, stored);

@@ -134,15 +134,15 @@ export class MemoryStore implements StateStore {
   }
 
   exportState(
-    done: (picture: StateExport | undefined, error?: Error) => void, withPast = false,
+    done: (snapshot: StateExport | undefined, error?: Error) => void, withPast = false,
   ): void {
-    this.#enqueue(() => this.#tell(() => done(this.#picture(withPast))));
+    this.#enqueue(() => this.#tell(() => done(this.#snapshot(withPast))));
   }
 
-  exportAt(slot: number, done: (picture: StateExport | undefined, error?: Error) => void): void {
+  exportAt(slot: number, done: (snapshot: StateExport | undefined, error?: Error) => void): void {
     const take = (error?: Error): void => {
-      const picture = error === undefined ? this.#picture() : undefined;
-      this.#later(() => done(picture, error));
+      const snapshot = error === undefined ? this.#snapshot() : undefined;
+      this.#later(() => done(snapshot, error));
     };
     this.#marks.add({ slot, take }, this.#lastSlot);
     this.#enqueue(() => this.#marks.reached(this.#disk.appliedSlot, undefined));
@@ -190,7 +190,7 @@ export class MemoryStore implements StateStore {
     answerWith((value, error) => this.#tell(() => done(value, error)), task);
   }
 
-  #picture(withPast = false): StateExport {
+  #snapshot(withPast = false): StateExport {
     const { appliedSlot, history, records } = this.#disk;
     const head = { slot: appliedSlot, cluster: history, bytes: records.bytes };
     return new MemoryExport(head, records.copy(), this.#later, withPast);

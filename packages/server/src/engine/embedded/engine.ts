@@ -11,7 +11,7 @@
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { ClusterStatus } from '../../cluster/status/cluster-status.js';
 import type { PartitionsStatus } from '../../cluster/status/partitions-status.js';
-import { backupOfOneGroup, ClusterData, type WholePicture } from '../../backup/cluster-data.js';
+import { backupOfOneGroup, ClusterData, type WholeSnapshot } from '../../backup/cluster-data.js';
 import type { PastWanted } from '../../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../../backup/space-figures.js';
 import type { NodeLinks } from '../../cluster/node-links.js';
@@ -385,7 +385,7 @@ export class EmbeddedEngine implements Engine {
     return this.map?.status();
   }
 
-  backup(figures: ServerFigures, past?: PastWanted): Promise<WholePicture> {
+  backup(figures: ServerFigures, past?: PastWanted): Promise<WholeSnapshot> {
     const { system } = this;
     const node = {
       exportState: (withPast: boolean) => system.exportState(withPast),
@@ -395,7 +395,7 @@ export class EmbeddedEngine implements Engine {
   }
 
   listSpaces(): Promise<readonly SpaceFigures[]> {
-    return this.#data.listSpaces(() => this.system.picture());
+    return this.#data.listSpaces(() => this.system.snapshot());
   }
 
   readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined> {

@@ -241,14 +241,14 @@ export function pastLaws(name: string, make: () => PastStoreUnderTest, isTimed =
 
 /** Copies the whole state of a store to another one. */
 async function copy(from: StateStore, to: StateStore, withPast: boolean): Promise<void> {
-  const picture = await called<StateExport>((done) => from.exportState(done, withPast));
-  const { bytes } = await called<StateChunk>((done) => picture.read(undefined, Infinity, done));
-  const digest = await called<string>((done) => picture.digest(done));
-  const { slot, cluster } = picture.head;
+  const snapshot = await called<StateExport>((done) => from.exportState(done, withPast));
+  const { bytes } = await called<StateChunk>((done) => snapshot.read(undefined, Infinity, done));
+  const digest = await called<string>((done) => snapshot.digest(done));
+  const { slot, cluster } = snapshot.head;
   const taking = await called<StateImport>((done) => to.importState({ slot, cluster, base: undefined }, done));
   await called<true>((done) => taking.write(bytes, (error) => done(true, error)));
   await called<true>((done) => taking.finish(digest, (error) => done(true, error)));
-  picture.close();
+  snapshot.close();
 }
 
 const called = <T>(call: (done: (value: T | undefined, error?: Error) => void) => void): Promise<T> =>

@@ -66,12 +66,12 @@ export function stateTransferLaws(
     test('an imported state equals the exported one and has the same digest, also after it is opened again', async () => {
       await bind(source, 'c1');
       await fill(source, 12);
-      const picture = await exported(source);
-      expect(picture.head).toMatchObject({ slot: 12, cluster: 'c1' });
+      const snapshot = await exported(source);
+      expect(snapshot.head).toMatchObject({ slot: 12, cluster: 'c1' });
       await fill(source, 14, 12);
-      const given = await digest(picture);
-      await copy(picture, await importing(target, { slot: 12, cluster: 'c1', base: '{"b":1}' }), 100);
-      picture.close();
+      const given = await digest(snapshot);
+      await copy(snapshot, await importing(target, { slot: 12, cluster: 'c1', base: '{"b":1}' }), 100);
+      snapshot.close();
       const place = { appliedSlot: 12, history: 'c1', isBound: true, base: '{"b":1}' };
       expect(await opened(target)).toEqual(place);
       expect(await digestNow(target)).toBe(given);
@@ -87,19 +87,19 @@ export function stateTransferLaws(
 
     test('an exported state does not change while the store is written, and can be read again from any cursor', async () => {
       await fill(source, 9);
-      const picture = await exported(source);
-      const before = await chunks(picture, 60);
+      const snapshot = await exported(source);
+      const before = await chunks(snapshot, 60);
       await fill(source, 20, 9);
-      expect(await chunks(picture, 60)).toEqual(before);
+      expect(await chunks(snapshot, 60)).toEqual(before);
       expect(before.length).toBeGreaterThan(5);
       const middle = before[3];
-      const rest = await chunks(picture, 60, middle?.next);
+      const rest = await chunks(snapshot, 60, middle?.next);
       expect(rest).toEqual(before.slice(4));
-      const whole = await chunks(picture, 1e9);
+      const whole = await chunks(snapshot, 1e9);
       expect(whole).toHaveLength(1);
       expect(whole[0]?.bytes).toEqual(Buffer.concat(before.map(({ bytes }) => bytes)));
-      picture.close();
-      picture.close();
+      snapshot.close();
+      snapshot.close();
     });
 
     test('two stores with the same state have the same digest, even if they wrote the slots in different groups', async () => {
@@ -126,9 +126,9 @@ export function stateTransferLaws(
 
       const third = make(BOUNDS);
       const copied = third.open();
-      const picture = await exported(source);
-      await copy(picture, await importing(copied, { slot: 1, cluster: 'c1', base: undefined }), 100);
-      picture.close();
+      const snapshot = await exported(source);
+      await copy(snapshot, await importing(copied, { slot: 1, cluster: 'c1', base: undefined }), 100);
+      snapshot.close();
       expect(await unsettled(copied)).toEqual(await unsettled(source));
       expect(await unsettled(copied)).toHaveLength(2);
 
@@ -148,9 +148,9 @@ export function stateTransferLaws(
       const other = make({ ...BOUNDS, keptEntriesMax: 50 });
       const longer = other.open();
       const shared = async (store: StateStore): Promise<string> => {
-        const picture = await exported(store);
-        const hex = await answered<string>((done) => picture.sharedDigest(done));
-        picture.close();
+        const snapshot = await exported(store);
+        const hex = await answered<string>((done) => snapshot.sharedDigest(done));
+        snapshot.close();
         return hex;
       };
       for (const store of [source, longer]) await fill(store, 12);
@@ -168,10 +168,10 @@ export function stateTransferLaws(
       const first = at(source, 6);
       const all = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((n) => one(source, n));
       await Promise.all(all);
-      const picture = await first;
-      expect(picture.head.slot).toBe(6);
-      expect(await digest(picture)).toBe(wanted);
-      picture.close();
+      const snapshot = await first;
+      expect(snapshot.head.slot).toBe(6);
+      expect(await digest(snapshot)).toBe(wanted);
+      snapshot.close();
       expect((await at(source, 9)).head.slot).toBe(9);
       await expect(at(source, 8)).rejects.toMatchObject({ code: 'slot-passed' });
     });
@@ -186,19 +186,19 @@ export function stateTransferLaws(
     };
 
     test('an export at a slot that changes nothing does not contain the next slot', async () => {
-      const picture = at(source, 5);
+      const snapshot = at(source, 5);
       await fill(source, 4);
       await apply(source, 6, [{ space: SPACE, entries: [entry(5)] }]);
       await fill(target, 4);
-      expect(await digest(await picture)).toBe(await digestNow(target));
+      expect(await digest(await snapshot)).toBe(await digestNow(target));
     });
 
     test('if a chunk is damaged, cut short, missing or out of order, the import fails and the present state stays', async () => {
       await fill(source, 9);
       await fill(target, 3);
       const before = await digestNow(target);
-      const picture = await exported(source);
-      const sent = await chunks(picture, 80);
+      const snapshot = await exported(source);
+      const sent = await chunks(snapshot, 80);
       const { history } = await opened(source);
       const start = () => importing(target, { slot: 9, cluster: history, base: undefined });
       const first = Buffer.from(sent[0]?.bytes ?? []);
@@ -213,10 +213,10 @@ export function stateTransferLaws(
       await expect(written(swapped, first)).rejects.toMatchObject({ code: 'bad-snapshot' });
       const short = await start();
       await written(short, first);
-      await expect(finished(short, await digest(picture))).rejects.toMatchObject({ code: 'bad-snapshot' });
+      await expect(finished(short, await digest(snapshot))).rejects.toMatchObject({ code: 'bad-snapshot' });
       expect(await digestNow(target)).toBe(before);
       expect((await opened(target)).appliedSlot).toBe(3);
-      picture.close();
+      snapshot.close();
     });
 
     test('an import is refused if its state is older than the present one, or belongs to another cluster', async () => {
@@ -227,22 +227,22 @@ export function stateTransferLaws(
       await expect(importing(target, { slot: 9, cluster: 'c2', base: undefined }))
         .rejects.toMatchObject({ code: 'store-foreign' });
       await fill(source, 6);
-      const picture = await exported(source);
+      const snapshot = await exported(source);
       const taking = await importing(target, { ...head, slot: 6 });
-      for (const { bytes } of await chunks(picture, 1_000)) await written(taking, bytes);
+      for (const { bytes } of await chunks(snapshot, 1_000)) await written(taking, bytes);
       await fill(target, 8, 5);
-      await expect(finished(taking, await digest(picture))).rejects.toMatchObject({ code: 'snapshot-outdated' });
+      await expect(finished(taking, await digest(snapshot))).rejects.toMatchObject({ code: 'snapshot-outdated' });
       expect((await opened(target)).appliedSlot).toBe(8);
-      picture.close();
+      snapshot.close();
     });
 
     test('applying a slot that an imported state already contains changes nothing', async () => {
       await fill(source, 6);
       await fill(target, 4);
-      const picture = await exported(source);
-      const given = await digest(picture);
-      await copy(picture, await importing(target, { slot: 6, cluster: 'c1', base: undefined }), 100);
-      picture.close();
+      const snapshot = await exported(source);
+      const given = await digest(snapshot);
+      await copy(snapshot, await importing(target, { slot: 6, cluster: 'c1', base: undefined }), 100);
+      snapshot.close();
       await fill(target, 6, 4);
       expect(await digestNow(target)).toBe(given);
       await fill(source, 8, 6);
@@ -252,49 +252,49 @@ export function stateTransferLaws(
 
     test('a new import ends an earlier one that is still running', async () => {
       await fill(source, 6);
-      const picture = await exported(source);
+      const snapshot = await exported(source);
       const head: ImportHead = { slot: 6, cluster: 'c1', base: undefined };
       const older = await importing(target, head);
-      const [bytes] = (await chunks(picture, 1e9)).map((chunk) => chunk.bytes);
+      const [bytes] = (await chunks(snapshot, 1e9)).map((chunk) => chunk.bytes);
       await written(older, bytes ?? Buffer.alloc(0));
       const newer = await importing(target, head);
-      await expect(finished(older, await digest(picture))).rejects.toMatchObject({ code: 'snapshot-given-up' });
-      await copy(picture, newer, 50);
-      expect(await digestNow(target)).toBe(await digest(picture));
-      picture.close();
+      await expect(finished(older, await digest(snapshot))).rejects.toMatchObject({ code: 'snapshot-given-up' });
+      await copy(snapshot, newer, 50);
+      expect(await digestNow(target)).toBe(await digest(snapshot));
+      snapshot.close();
     });
 
     test('a purge and a new import never stop a store in which another import is ending', async () => {
       await fill(source, 6);
-      const picture = await exported(source);
-      const hex = await digest(picture);
+      const snapshot = await exported(source);
+      const hex = await digest(snapshot);
       const head: ImportHead = { slot: 6, cluster: 'c1', base: undefined };
       const taking = await importing(target, head);
-      for (const { bytes } of await chunks(picture, 1_000)) await written(taking, bytes);
+      for (const { bytes } of await chunks(snapshot, 1_000)) await written(taking, bytes);
       const [end] = await Promise.allSettled([finished(taking, hex), purge(target), importing(target, head)]);
       await close(target);
       target = to.open();
       expect((await opened(target)).appliedSlot).toBe(end.status === 'fulfilled' ? 6 : 0);
-      await copy(picture, await importing(target, head), 1_000);
+      await copy(snapshot, await importing(target, head), 1_000);
       expect(await digestNow(target)).toBe(hex);
-      picture.close();
+      snapshot.close();
     });
 
     test('an aborted import leaves nothing behind', async () => {
       await fill(source, 6);
-      const picture = await exported(source);
+      const snapshot = await exported(source);
       const taking = await importing(target, { slot: 6, cluster: 'c1', base: undefined });
-      await written(taking, (await chunks(picture, 100))[0]?.bytes ?? Buffer.alloc(0));
+      await written(taking, (await chunks(snapshot, 100))[0]?.bytes ?? Buffer.alloc(0));
       await new Promise<void>((done) => taking.abort(done));
-      picture.close();
+      snapshot.close();
       await close(target);
       target = to.open();
       expect((await opened(target)).appliedSlot).toBe(0);
     });
 
     test('an empty state can be exported and imported', async () => {
-      const picture = await exported(source);
-      await copy(picture, await importing(target, { slot: 3, cluster: 'c1', base: undefined }), 100);
+      const snapshot = await exported(source);
+      await copy(snapshot, await importing(target, { slot: 3, cluster: 'c1', base: undefined }), 100);
       expect(await opened(target)).toMatchObject({ appliedSlot: 3, history: 'c1' });
     });
 
@@ -321,9 +321,9 @@ export function stateTransferLaws(
           [from, to] = [make(BOUNDS), make(BOUNDS)];
           [source, target] = [from.open(), to.open()];
           await Promise.all(Array.from({ length: slots }, (_, index) => one(source, index + 1)));
-          const picture = await exported(source);
-          await copy(picture, await importing(target, { slot: slots, cluster: 'c1', base: undefined }), size);
-          picture.close();
+          const snapshot = await exported(source);
+          await copy(snapshot, await importing(target, { slot: slots, cluster: 'c1', base: undefined }), size);
+          snapshot.close();
           expect(await digestNow(target)).toBe(await digestNow(source));
           expect(sorted(await mustLoad(target, SPACE))).toEqual(sorted(await mustLoad(source, SPACE)));
         }),
@@ -346,25 +346,25 @@ const at = (store: StateStore, slot: number): Promise<StateExport> =>
   answered((done) => store.exportAt(slot, done));
 export const importing = (store: StateStore, head: ImportHead): Promise<StateImport> =>
   answered((done) => store.importState(head, done));
-export const digest = (picture: StateExport): Promise<string> =>
-  answered((done) => picture.digest(done));
+export const digest = (snapshot: StateExport): Promise<string> =>
+  answered((done) => snapshot.digest(done));
 
 export async function digestNow(store: StateStore): Promise<string> {
-  const picture = await exported(store);
-  const hex = await digest(picture);
-  picture.close();
+  const snapshot = await exported(store);
+  const hex = await digest(snapshot);
+  snapshot.close();
   return hex;
 }
 
-export async function copy(picture: StateExport, taking: StateImport, size: number): Promise<void> {
-  for (const { bytes } of await chunks(picture, size)) await written(taking, bytes);
-  await finished(taking, await digest(picture));
+export async function copy(snapshot: StateExport, taking: StateImport, size: number): Promise<void> {
+  for (const { bytes } of await chunks(snapshot, size)) await written(taking, bytes);
+  await finished(taking, await digest(snapshot));
 }
 
-async function chunks(picture: StateExport, size: number, from?: Uint8Array) {
+async function chunks(snapshot: StateExport, size: number, from?: Uint8Array) {
   const found: { readonly bytes: Uint8Array; readonly next: Uint8Array | undefined }[] = [];
   for (let cursor = from; ;) {
-    const chunk = await answered<(typeof found)[number]>((done) => picture.read(cursor, size, done));
+    const chunk = await answered<(typeof found)[number]>((done) => snapshot.read(cursor, size, done));
     found.push({ bytes: Buffer.from(chunk.bytes), next: chunk.next && Buffer.from(chunk.next) });
     if (chunk.next === undefined) return found;
     cursor = chunk.next;

@@ -104,14 +104,14 @@ class Bench {
       keepsPast: store.keepsPast === true,
       exportState: (done, withPast) => {
         this.#say(name, 'takes a snapshot');
-        store.exportState((picture, error) => done(picture && {
-          head: picture.head,
-          read: (cursor, bytesMax, read) => picture.read(cursor, bytesMax, read),
-          digest: (digested) => picture.digest(digested),
-          sharedDigest: (digested) => picture.sharedDigest(digested),
+        store.exportState((snapshot, error) => done(snapshot && {
+          head: snapshot.head,
+          read: (cursor, bytesMax, read) => snapshot.read(cursor, bytesMax, read),
+          digest: (digested) => snapshot.digest(digested),
+          sharedDigest: (digested) => snapshot.sharedDigest(digested),
           close: () => {
             this.#say(name, 'deletes the snapshot');
-            picture.close();
+            snapshot.close();
           },
         }, error), withPast);
       },
@@ -235,10 +235,10 @@ function textOf(message: StateMessage): string {
   const { kind, fetch } = message;
   switch (kind) {
     case 'fetch': {
-      const where = message.resume === undefined ? '' : `, after ${hex(message.resume.cursor)} of ${message.resume.picture}`;
+      const where = message.resume === undefined ? '' : `, after ${hex(message.resume.cursor)} of ${message.resume.snapshot}`;
       return `fetch ${fetch}: at least slot ${message.atLeast} of ${message.cluster}${where}`;
     }
-    case 'head': return `head ${fetch}: snapshot ${message.picture} of slot ${message.slot}, ${message.base}${message.isResumed ? ', continued' : ''}`;
+    case 'head': return `head ${fetch}: snapshot ${message.snapshot} of slot ${message.slot}, ${message.base}${message.isResumed ? ', continued' : ''}`;
     case 'chunk': return `chunk ${fetch}: ${message.number}, ${message.bytes.length} bytes${message.next === undefined ? ', the last' : ''}`;
     case 'digest': return `digest ${fetch}: ${message.hex.slice(0, 8)}`;
     case 'written': return `written ${fetch}: up to ${message.upTo}`;

@@ -9,8 +9,8 @@ import { KINDS, openStore } from './testing/file-kinds.js';
 
 const TEAM = space('team');
 
-const pictureOf = (store: StateStore): Promise<StateExport> => new Promise((resolve, reject) =>
-  store.exportState((picture, error) => (picture === undefined ? reject(error) : resolve(picture))));
+const snapshotOf = (store: StateStore): Promise<StateExport> => new Promise((resolve, reject) =>
+  store.exportState((snapshot, error) => (snapshot === undefined ? reject(error) : resolve(snapshot))));
 
 test.each(KINDS)('a store in the file %j with too many readers says that it is busy, goes on writing, and recovers', async (kind) => {
   const path = mkdtempSync(join(tmpdir(), 'oxbow-readers-'));
@@ -23,11 +23,11 @@ test.each(KINDS)('a store in the file %j with too many readers says that it is b
   });
   let csn = 0;
   const write = (): Promise<void> => apply(store, ++csn, [{ space: TEAM, entries: [entry(csn, { effects: [put('a', { csn })] })] }]);
-  const pictures: StateExport[] = [];
+  const snapshots: StateExport[] = [];
   const readUntil = async (count: number): Promise<void> => {
-    while (pictures.length < count) {
+    while (snapshots.length < count) {
       await write();
-      pictures.push(await pictureOf(store));
+      snapshots.push(await snapshotOf(store));
     }
   };
 
@@ -37,7 +37,7 @@ test.each(KINDS)('a store in the file %j with too many readers says that it is b
   await expect(load(store, TEAM)).rejects.toMatchObject({ code: 'store-busy' });
   await expect(readUntil(2_000)).rejects.toMatchObject({ code: 'store-busy' });
   await write();
-  for (const picture of pictures) picture.close();
+  for (const snapshot of snapshots) snapshot.close();
   expect((await load(store, TEAM))?.head.csn).toBe(csn);
   expect(damages).toEqual([]);
 });

@@ -60,7 +60,7 @@ export class SnapshotTransfer {
   readonly #events: SnapshotTransferEvents;
   readonly #offer: StateOffer;
   readonly #fetch: StateFetch;
-  readonly #pictures = new Map<number, StateExport>();
+  readonly #snapshots = new Map<number, StateExport>();
   readonly #imports = new Map<number, StateImport>();
   #isStopped = false;
 
@@ -117,7 +117,7 @@ export class SnapshotTransfer {
   /** Call this at least once a second. */
   tick(): void {
     this.#offer.tick(this.#parts.now());
-    for (const picture of this.#pictures.values()) this.#hold(picture);
+    for (const snapshot of this.#snapshots.values()) this.#hold(snapshot);
     this.#fetch.tick(this.#parts.now());
   }
 
@@ -142,39 +142,39 @@ export class SnapshotTransfer {
     const { store, logger, now } = this.#parts;
     return {
       send: (to, message) => void this.#send(to, message),
-      openPicture: (tag, withPast) =>
-        store.exportState((picture, error) => this.#opened(tag, picture, error), withPast),
-      readPicture: (picture, { tag, cursor, bytesMax }) =>
-        this.#pictures.get(picture)?.read(cursor, bytesMax, (chunk, error) => {
+      openSnapshot: (tag, withPast) =>
+        store.exportState((snapshot, error) => this.#opened(tag, snapshot, error), withPast),
+      readSnapshot: (snapshot, { tag, cursor, bytesMax }) =>
+        this.#snapshots.get(snapshot)?.read(cursor, bytesMax, (chunk, error) => {
           if (!this.#isStopped) this.#offer.chunkRead(tag, chunk, error, now());
         }),
-      digestPicture: (picture) =>
-        this.#pictures.get(picture)?.digest((hex, error) => {
-          if (!this.#isStopped) this.#offer.digested(picture, hex, error, now());
+      digestSnapshot: (snapshot) =>
+        this.#snapshots.get(snapshot)?.digest((hex, error) => {
+          if (!this.#isStopped) this.#offer.digested(snapshot, hex, error, now());
         }),
-      closePicture: (picture) => {
-        this.#pictures.get(picture)?.close();
-        this.#pictures.delete(picture);
+      closeSnapshot: (snapshot) => {
+        this.#snapshots.get(snapshot)?.close();
+        this.#snapshots.delete(snapshot);
       },
       damaged: (error) => this.#events.damaged(error),
       log: (level, event, fields) => logger.log(level, event, fields),
     };
   }
 
-  #opened(tag: number, picture: StateExport | undefined, error: Error | undefined): void {
+  #opened(tag: number, snapshot: StateExport | undefined, error: Error | undefined): void {
     if (this.#isStopped) {
-      picture?.close();
+      snapshot?.close();
       return;
     }
-    const base = picture === undefined ? undefined : this.#parts.baseAt(picture.head.slot);
-    if (picture === undefined || base === undefined) {
-      picture?.close();
+    const base = snapshot === undefined ? undefined : this.#parts.baseAt(snapshot.head.slot);
+    if (snapshot === undefined || base === undefined) {
+      snapshot?.close();
       this.#offer.opened(tag, undefined, error, this.#parts.now());
       return;
     }
-    this.#pictures.set(tag, picture);
-    this.#hold(picture);
-    this.#offer.opened(tag, { ...picture.head, base }, undefined, this.#parts.now());
+    this.#snapshots.set(tag, snapshot);
+    this.#hold(snapshot);
+    this.#offer.opened(tag, { ...snapshot.head, base }, undefined, this.#parts.now());
   }
 
   /** Keeps the log entries that the receiver of this copy will need next. */

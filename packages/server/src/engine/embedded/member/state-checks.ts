@@ -12,7 +12,9 @@ import type { StateStore } from '../../../space/state-store.js';
 import { checkLimits, type CheckLimits } from '../../../snapshots/limits.js';
 import { decodeCheckMessage, encodeCheckMessage } from '../../../snapshots/state-check-message.js';
 import { StateCheck } from '../../../snapshots/state-check.js';
-import { COMMAND_TAG, decodeCommand, encodeCommand, isCommand } from '../../../snapshots/state-command.js';
+import {
+  COMMAND_TAG, decodeCommand, encodeCommand, isCommand,
+} from '../../../snapshots/state-command.js';
 import { isBadMessage } from '../../../snapshots/state-message.js';
 
 export interface StateChecksParts {
@@ -103,10 +105,10 @@ export class StateChecks {
   }
 
   #takeDigest(slot: number): void {
-    this.#parts.store.exportAt(slot, (picture, error) => {
-      if (picture === undefined) return this.#digested(slot, undefined, error);
-      picture.sharedDigest((hex, why) => {
-        picture.close();
+    this.#parts.store.exportAt(slot, (snapshot, error) => {
+      if (snapshot === undefined) return this.#digested(slot, undefined, error);
+      snapshot.sharedDigest((hex, why) => {
+        snapshot.close();
         this.#digested(slot, hex, why);
       });
     });

@@ -6,7 +6,7 @@
  */
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { clusterStatus, type ClusterStatus } from '../../../cluster/status/cluster-status.js';
-import type { BackupPicture } from '../../../backup/backup-source.js';
+import type { BackupSnapshot } from '../../../backup/backup-source.js';
 import { STUCK_TOLD_MAX } from '../../../cluster/cluster-message.js';
 import { placeOf, type NodePlace } from '../../../cluster/node-labels.js';
 import { nameOfMember } from '../../../cluster/node-name.js';
@@ -192,20 +192,20 @@ export class SystemGroup {
   }
 
   /** Takes a snapshot, with the read index that it should have reached. */
-  async exportState(withPast = false): Promise<BackupPicture> {
+  async exportState(withPast = false): Promise<BackupSnapshot> {
     const committedSlot = await new Promise<number | undefined>((done) => {
       const { leadership } = this.group.paxos.member ?? {};
       const leader = leadership?.kind === 'following' ? leadership.leader : undefined;
       if (leader === undefined) this.group.barrier(done);
       else this.#cluster.barrierOf(leader, done);
     });
-    return { committedSlot, picture: await this.picture(withPast) };
+    return { committedSlot, snapshot: await this.snapshot(withPast) };
   }
 
-  picture(withPast = false): Promise<StateExport> {
+  snapshot(withPast = false): Promise<StateExport> {
     return new Promise((resolve, reject) => {
-      this.#parts.store.exportState((picture, error) => {
-        if (picture !== undefined) resolve(picture);
+      this.#parts.store.exportState((snapshot, error) => {
+        if (snapshot !== undefined) resolve(snapshot);
         else reject(error ?? new OxbowError('invariant', 'a database returns a snapshot or an error'));
       }, withPast);
     });

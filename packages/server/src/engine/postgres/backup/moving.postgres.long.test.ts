@@ -54,7 +54,7 @@ const sql = (text: string) => query(postgres.url, text.replaceAll('$s', `"${url.
 
 async function backUpDatabase(past?: PastWanted): Promise<string> {
   const whole = await new DatabaseData(url).backup(past);
-  return (await saveBackup(backupBytes(whole.picture, { takenAt: TAKEN_AT }), fresh('database.gz'), '')).path;
+  return (await saveBackup(backupBytes(whole.snapshot, { takenAt: TAKEN_AT }), fresh('database.gz'), '')).path;
 }
 
 /** Restores a backup into LMDB, and reads these spaces there. */
@@ -231,7 +231,7 @@ test('a backup shows one moment, although commits and an erasure go on while it 
   const whole = await new DatabaseData(url).backup();
   for (let rounds = 0; rounds < 4; rounds++) await round();
   expect((await ask(running, '/cluster/space/forget-history?name=a', 'POST')).status).toBe(200);
-  const { path } = await saveBackup(backupBytes(whole.picture, { takenAt: TAKEN_AT }), fresh('x.backup'), '');
+  const { path } = await saveBackup(backupBytes(whole.snapshot, { takenAt: TAKEN_AT }), fresh('x.backup'), '');
   expect(await spacesIn(path, names)).toEqual(quiet);
 }, 60_000);
 
@@ -264,7 +264,7 @@ test('a node reads only a few snapshots at once, and frees their connections', a
   const data = new DatabaseData(url);
   const [first] = await Promise.all([data.backup(), data.backup(), data.backup(), data.backup()]);
   await expect(data.listSpaces()).rejects.toMatchObject({ code: 'store-busy' });
-  first.picture.close();
+  first.snapshot.close();
   expect(await data.listSpaces()).not.toEqual([]);
   data.close();
   await expect.poll(() => sql("select 1 from pg_stat_activity where state = 'idle in transaction'"), WAIT).toEqual([]);

@@ -1,6 +1,6 @@
 /** Adds to the PostgreSQL engine what operators ask of a node: status, commands and backups. */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
-import type { WholePicture } from '../../../backup/cluster-data.js';
+import type { WholeSnapshot } from '../../../backup/cluster-data.js';
 import type { PastWanted } from '../../../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../../../backup/space-figures.js';
 import { splitVersion } from '../../../cluster/app-version.js';
@@ -125,7 +125,7 @@ export class OperatedEngine extends PostgresEngine implements Engine {
     }).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  async backup(_figures: ServerFigures, past?: PastWanted): Promise<WholePicture> {
+  async backup(_figures: ServerFigures, past?: PastWanted): Promise<WholeSnapshot> {
     return { kind: 'given', ...await this.#data.backup(past) };
   }
 
