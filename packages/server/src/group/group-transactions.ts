@@ -28,14 +28,14 @@ import type { Borrowed, Call, Ran } from '../transactions/surroundings.js';
 import { Transactions } from '../transactions/transactions.js';
 import { Unsettled } from '../transactions/unsettled.js';
 import type { Barriers } from './reads/barriers.js';
-import type { NodeParts } from './parts/config.js';
+import type { GroupContext } from './parts/config.js';
 import type { FenceOutputs } from './parts/outputs.js';
 import type { NewLoan, Pipeline } from './spaces/pipeline.js';
 import type { SpaceDirectory } from './spaces/space-directory.js';
 import { SpaceOpener } from './spaces/space-opener.js';
 
 export interface GroupTransactionsParts {
-  readonly node: NodeParts;
+  readonly node: GroupContext;
   readonly spaces: SpaceDirectory;
   readonly pipeline: Pipeline;
   readonly barriers: Barriers;
@@ -117,7 +117,7 @@ export class GroupTransactions {
     this.#parts.node.outputs.loadUnsettled(leadership);
   }
 
-  /** Called with the transactions that `NodeOutputs.loadUnsettled` has found. */
+  /** Called with the transactions that `GroupOutputs.loadUnsettled` has found. */
   loaded(leadership: string, words: readonly TransactionWord[]): void {
     if (leadership !== this.#leadership) return;
     let timestamp = 0;

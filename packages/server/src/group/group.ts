@@ -42,7 +42,7 @@ import type { TransactionWord } from '../transactions/log-words.js';
 import { isOfOrder, type TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { Barriers, type ClientAsk } from './reads/barriers.js';
-import { uptimeMs, type NodeParts } from './parts/config.js';
+import { uptimeMs, type GroupContext } from './parts/config.js';
 import { FileTasks } from './tasks/file-tasks.js';
 import {
   GroupTransactions, type LoanNews, type Together, type Wait,
@@ -139,7 +139,7 @@ export class Group {
   readonly accessRule: AccessRule | undefined;
   readonly watches: RightWatches | undefined;
   readonly reservations = new Reservations(() => this.#node.turn.elapsedMs);
-  readonly #node: NodeParts;
+  readonly #node: GroupContext;
   readonly #pipeline: Pipeline;
   readonly #predecessors: Predecessors;
   /** Undefined: the node has only one group. */
@@ -174,7 +174,7 @@ export class Group {
   /** The replica whose update `execute` is running. */
   #executing: ReplicaId | undefined;
 
-  constructor(node: NodeParts) {
+  constructor(node: GroupContext) {
     const { config, outputs } = node;
     const { app, dev, limits, asApp } = config;
     this.#node = node;
@@ -549,7 +549,7 @@ export class Group {
     this.#transactions?.heardOfLoans(news);
   }
 
-  /** Called with the transactions that `NodeOutputs.loadUnsettled` has found. */
+  /** Called with the transactions that `GroupOutputs.loadUnsettled` has found. */
   unsettledLoaded(leadership: string, words: readonly TransactionWord[]): void {
     this.#transactions?.loaded(leadership, words);
     if (this.#transactions?.isLoading === true) return;
@@ -750,7 +750,7 @@ export class Group {
     return undefined;
   }
 
-  /** Deletes a space or its history. The answer is `NodeOutputs.erased`. */
+  /** Deletes a space or its history. The answer is `GroupOutputs.erased`. */
   erase(space: SpaceId, what: Erased, tag: number): void {
     const at = Math.max(0, Math.trunc(this.#node.config.date?.() ?? this.#node.turn.now));
     this.#erasures.push({ erasure: { space, what, at }, tag, isUnderWay: false });

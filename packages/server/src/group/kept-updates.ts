@@ -15,7 +15,7 @@ import { isTooDeep } from '../clients/nesting.js';
 import type { SpaceActor } from '../space/actor.js';
 import { SPACE_DELETED } from '../space/erasure.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
-import type { NodeParts } from './parts/config.js';
+import type { GroupContext } from './parts/config.js';
 import type { Group } from './group.js';
 import { CertifiedClient } from './peers/certified-client.js';
 import { UPDATE_WAITS } from './predecessors.js';
@@ -59,11 +59,11 @@ const UPDATES_PER_TURN = 32;
 const NODE = 'keeping-node' as ReplicaId;
 
 export class KeptUpdates {
-  readonly #node: NodeParts;
+  readonly #node: GroupContext;
   readonly #group: Group;
   readonly #files = new Set<BroughtFile>();
 
-  constructor(node: NodeParts, group: Group) {
+  constructor(node: GroupContext, group: Group) {
     this.#node = node;
     this.#group = group;
   }
@@ -96,7 +96,7 @@ export class KeptUpdates {
 }
 
 interface FileParts {
-  readonly node: NodeParts;
+  readonly node: GroupContext;
   readonly group: Group;
   readonly certifier: Certifier;
 }

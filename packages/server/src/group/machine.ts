@@ -1,6 +1,6 @@
 /**
  * One member of a group as a state machine, without network, disk or clock. Each method is an
- * input, and all results go to `NodeOutputs`. The host passes in everything that has arrived
+ * input, and all results go to `GroupOutputs`. The host passes in everything that has arrived
  * together, and then calls `endTurn`. This writes what was executed to the replicated log, and
  * sends clients the commits that are on disk.
  *
@@ -14,7 +14,7 @@ import type { TransactionWord } from '../transactions/log-words.js';
 import type { TransactionMessage } from '../transactions/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { NodeBudgets } from './parts/budgets.js';
-import type { NodeConfig, NodeParts } from './parts/config.js';
+import type { GroupConfig, GroupContext } from './parts/config.js';
 import { emptied, Group } from './group.js';
 import type { LoanNews } from './group-transactions.js';
 import { KeptUpdates } from './kept-updates.js';
@@ -25,13 +25,13 @@ import type { Contact } from '../clients/connection.js';
 import { ConnectionTable } from '../clients/connection-table.js';
 import { STOPPING, type Refused } from '../clients/refused.js';
 import type { Claims, LinkId, Refusal } from '../clients/outputs.js';
-import type { NodeOutputs } from './parts/outputs.js';
+import type { GroupOutputs } from './parts/outputs.js';
 import { RevocationList } from './peers/revocation-list.js';
 import { Tally } from './parts/tally.js';
 import { TurnBudget } from '../clients/turn-budget.js';
 import { Turn } from '../clients/turn.js';
 
-export interface NodeGauges {
+export interface GroupGauges {
   readonly links: number;
   readonly spaces: number;
   /** The memory that the open spaces take, and its limit. */
@@ -66,7 +66,7 @@ const ASTRAY: Refused = {
 };
 
 export class GroupMachine {
-  readonly #node: NodeParts;
+  readonly #node: GroupContext;
   readonly #group: Group;
   readonly #kept: KeptUpdates;
   readonly #connections: ConnectionTable<ServedClient>;
@@ -81,7 +81,7 @@ export class GroupMachine {
   /** The connections with waiting updates. The one that has waited longest comes first. */
   readonly #waitingClients = new Set<ServedClient>();
 
-  constructor(config: NodeConfig, outputs: NodeOutputs) {
+  constructor(config: GroupConfig, outputs: GroupOutputs) {
     const { app, limits, certifier } = config;
     const [tally, turn] = [new Tally(), new Turn(limits)];
     this.#node = {
@@ -172,8 +172,8 @@ export class GroupMachine {
   }
 
   /**
-   * Called with the log's answer to `NodeOutputs.barrier`. `slot` is undefined if this server is no
-   * longer the leader.
+   * Called with the log's answer to `GroupOutputs.barrier`. `slot` is undefined if this server is
+   * no longer the leader.
    */
   barrierDone(tag: number, slot: number | undefined, now: number): void {
     this.#begin(now);
@@ -182,7 +182,7 @@ export class GroupMachine {
 
   // Inputs from other groups.
 
-  /** Called with a message of another group's leader (`NodeOutputs.sayToSpace`). */
+  /** Called with a message of another group's leader (`GroupOutputs.sayToSpace`). */
   heardOf(message: TransactionMessage, now: number): void {
     this.#begin(now);
     this.#group.heardOf(message);
@@ -218,14 +218,14 @@ export class GroupMachine {
     this.#group.spaces.loadFailed(space, error);
   }
 
-  /** Called with the answer to `NodeOutputs.loadUnsettled`. */
+  /** Called with the answer to `GroupOutputs.loadUnsettled`. */
   unsettledLoaded(leadership: string, words: readonly TransactionWord[], now: number): void {
     this.#begin(now);
     this.#group.unsettledLoaded(leadership, words);
   }
 
   /**
-   * Called with the answer to `NodeOutputs.readPast`. `found` is undefined if the database cannot
+   * Called with the answer to `GroupOutputs.readPast`. `found` is undefined if the database cannot
    * answer now.
    */
   pastRead(tag: number, found: PastFound | undefined, now: number): void {
@@ -291,7 +291,7 @@ export class GroupMachine {
 
   /**
    * Deletes a space or its history. The caller has checked that all servers can read such a log
-   * entry. The answer is `NodeOutputs.erased`.
+   * entry. The answer is `GroupOutputs.erased`.
    */
   erase(space: SpaceId, what: Erased, tag: number, now: number): void {
     this.#begin(now);
@@ -339,7 +339,7 @@ export class GroupMachine {
 
   /**
    * Accepts no more updates, and completes those that were accepted. The answer is
-   * `NodeOutputs.drained`.
+   * `GroupOutputs.drained`.
    */
   drain(now: number): void {
     this.#begin(now);
@@ -367,7 +367,7 @@ export class GroupMachine {
     return this.#group.stuck;
   }
 
-  gauges(): NodeGauges {
+  gauges(): GroupGauges {
     const { config, budgets, turn } = this.#node;
     const { spaces, gauges } = this.#group;
     return {

@@ -23,7 +23,7 @@ import type { Intake, SpaceActor } from '../space/actor.js';
 import type { Author } from '../space/author.js';
 import { transactionLimits } from '../transactions/limits.js';
 import type { OrderMessage } from '../transactions/message.js';
-import type { NodeParts } from './parts/config.js';
+import type { GroupContext } from './parts/config.js';
 import type { Wait } from './group-transactions.js';
 import { includesRead } from '../space/right.js';
 import type { SpaceDirectory } from './spaces/space-directory.js';
@@ -62,7 +62,7 @@ const WAIT_MS = 3_000;
 const KEPT_MAX = 16_384;
 
 export class Predecessors {
-  readonly #node: NodeParts;
+  readonly #node: GroupContext;
   readonly #spaces: SpaceDirectory;
   readonly #opener: SpaceOpener;
   readonly #rule: AccessRule | undefined;
@@ -71,7 +71,7 @@ export class Predecessors {
   /** Questions of other groups. */
   readonly #heard = new Map<string, Heard>();
 
-  constructor(node: NodeParts, spaces: SpaceDirectory, rule?: AccessRule) {
+  constructor(node: GroupContext, spaces: SpaceDirectory, rule?: AccessRule) {
     this.#rule = rule;
     this.#node = node;
     this.#spaces = spaces;

@@ -25,7 +25,7 @@ import type { PastFound } from '../space/state-store.js';
 import { AwaitedSpaces } from './awaited-spaces.js';
 import { ClientTasks } from './tasks/client-tasks.js';
 import { CertifiedClient } from './peers/certified-client.js';
-import type { NodeParts } from './parts/config.js';
+import type { GroupContext } from './parts/config.js';
 import type { Group } from './group.js';
 import type { PastReader } from './reads/past-reads.js';
 import { ClientPresence } from './presence.js';
@@ -36,7 +36,7 @@ import type { WaitingMessage } from './waiting-updates.js';
 
 /** What a client needs of the group's machine. */
 export interface ClientOwner {
-  readonly node: NodeParts;
+  readonly node: GroupContext;
   readonly group: Group;
   /** There is something to send. Call `pump` at the end of the turn. */
   pumpSoon(client: ServedClient): void;
@@ -54,7 +54,7 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly #version: number;
   #claims: Claims;
   readonly #connection: ClientConnection;
-  readonly #node: NodeParts;
+  readonly #node: GroupContext;
   readonly #group: Group;
   readonly #owner: ClientOwner;
   readonly #exchanges: LinkExchanges;

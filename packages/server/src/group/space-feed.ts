@@ -21,7 +21,7 @@ import type { StateSnapshot } from '../space/given-snapshot.js';
 import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/private-details.js';
 import { withoutWorkIds } from '../space/work-ids.js';
 import type { AwaitedSpaces } from './awaited-spaces.js';
-import type { NodeParts } from './parts/config.js';
+import type { GroupContext } from './parts/config.js';
 import type { Group } from './group.js';
 import { UPDATE_WAITS } from './predecessors.js';
 
@@ -68,7 +68,7 @@ export class SpaceFeed implements Holder {
   readonly keepsOrder = true;
   readonly #actor: SpaceActor;
   readonly #group: Group;
-  readonly #node: NodeParts;
+  readonly #node: GroupContext;
   readonly #history: string;
   readonly #client: FeedClient;
   readonly #addressee: Addressee;
@@ -92,7 +92,7 @@ export class SpaceFeed implements Holder {
   #leftOver: readonly Update[] = NONE;
   #isClientAhead = false;
 
-  constructor(actor: SpaceActor, group: Group, node: NodeParts, client: FeedClient) {
+  constructor(actor: SpaceActor, group: Group, node: GroupContext, client: FeedClient) {
     this.#actor = actor;
     this.#group = group;
     this.#node = node;

@@ -17,14 +17,14 @@ import type { Meter } from '../drivers/process/metrics.js';
 import type { Verifier } from '../drivers/tokens/auth.js';
 import type { Fences, GroupLog } from '../engine/engine.js';
 import type { CommitLogEvents } from '../log/commit-log.js';
-import type { NodeConfig } from '../group/parts/config.js';
+import type { GroupConfig } from '../group/parts/config.js';
 import { nodeLimits, type NodeLimits } from '../clients/limits.js';
 import type { LoanNews } from '../group/group-transactions.js';
 import { GroupMachine, type GroupRequest } from '../group/machine.js';
 import type { MapChange } from '../group/spaces/map-writer.js';
 import type { Claims } from '../clients/outputs.js';
 import { isMap } from '../clients/rights.js';
-import type { FenceOutputs, NodeOutputs } from '../group/parts/outputs.js';
+import type { FenceOutputs, GroupOutputs } from '../group/parts/outputs.js';
 import { ERASURE_FORMAT } from '../space/erasure.js';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type SpaceEntries, type StorePlace, type NamesAsk,
@@ -48,16 +48,16 @@ export interface GroupHostParts {
    */
   readonly dev: boolean;
   readonly limits?: NodeLimits;
-  /** See `NodeConfig.asApp`. */
-  readonly asApp?: NodeConfig['asApp'];
+  /** See `GroupConfig.asApp`. */
+  readonly asApp?: GroupConfig['asApp'];
   /** Default: that of Node's `Buffer`, which is faster than `TextEncoder`. */
-  readonly utf8?: NodeConfig['utf8'];
-  /** See `NodeConfig.olderApps`. */
-  readonly olderApps?: NodeConfig['olderApps'];
-  /** See `NodeConfig.certifier`. */
-  readonly certifier?: NodeConfig['certifier'];
-  /** See `NodeConfig.tickets`. */
-  readonly tickets?: NodeConfig['tickets'];
+  readonly utf8?: GroupConfig['utf8'];
+  /** See `GroupConfig.olderApps`. */
+  readonly olderApps?: GroupConfig['olderApps'];
+  /** See `GroupConfig.certifier`. */
+  readonly certifier?: GroupConfig['certifier'];
+  /** See `GroupConfig.tickets`. */
+  readonly tickets?: GroupConfig['tickets'];
   /** Called with all commits, in order. After a crash, it may get the last ones again. */
   readonly committed?: ((batches: readonly SpaceEntries[]) => void) | undefined;
   /**
@@ -70,18 +70,18 @@ export interface GroupHostParts {
    * false.
    */
   readonly hasOthers?: boolean;
-  /** See `NodeConfig.hasSpace`. */
-  readonly hasSpace?: NodeConfig['hasSpace'];
-  /** See `NodeConfig.share`. */
-  readonly share?: NodeConfig['share'];
-  /** See `NodeConfig.budgets`. */
-  readonly budgets?: NodeConfig['budgets'];
-  /** See `NodeOutputs.sayToSpace`. Set it if the cluster can have several groups. */
-  readonly sayToSpace?: NodeOutputs['sayToSpace'];
+  /** See `GroupConfig.hasSpace`. */
+  readonly hasSpace?: GroupConfig['hasSpace'];
+  /** See `GroupConfig.share`. */
+  readonly share?: GroupConfig['share'];
+  /** See `GroupConfig.budgets`. */
+  readonly budgets?: GroupConfig['budgets'];
+  /** See `GroupOutputs.sayToSpace`. Set it if the cluster can have several groups. */
+  readonly sayToSpace?: GroupOutputs['sayToSpace'];
   /** See `ConnectionOutputs.search`. */
-  readonly search?: NodeOutputs['search'];
+  readonly search?: GroupOutputs['search'];
   /** See `ConnectionOutputs.watchHeads`. */
-  readonly watchHeads?: NodeOutputs['watchHeads'];
+  readonly watchHeads?: GroupOutputs['watchHeads'];
   /** See `OtherGroups.fences`. */
   readonly fences?: Fences | undefined;
 }
@@ -225,7 +225,7 @@ export class GroupHost {
   }
 
   /**
-   * Call this with a message that another server has sent with `NodeOutputs.sayToSpace`, if this
+   * Call this with a message that another server has sent with `GroupOutputs.sayToSpace`, if this
    * one leads the group of the space. If it does not lead, nothing happens.
    */
   heardOf(message: TransactionMessage): void {
@@ -404,7 +404,7 @@ export class GroupHost {
     }
   }
 
-  #outputs(): NodeOutputs {
+  #outputs(): GroupOutputs {
     const { clock, log, meter, fences } = this.#parts;
     return {
       ...this.#sockets.outputs,

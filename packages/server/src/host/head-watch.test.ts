@@ -5,9 +5,9 @@ import {
 } from '@oxbow/sdk/protocol';
 import { expect, test } from 'vitest';
 import { partitionOf, shareWhere } from '../cluster/placement/space-hash.js';
-import type { NodeParts } from '../group/parts/config.js';
+import type { GroupContext } from '../group/parts/config.js';
 import { HeadChanges } from '../group/reads/head-changes.js';
-import type { NodeOutputs } from '../group/parts/outputs.js';
+import type { GroupOutputs } from '../group/parts/outputs.js';
 import { headsFound } from '../space/state-store.js';
 import { HeadWatches } from './head-watches.js';
 import type { Answered, Question } from './question-kinds.js';
@@ -28,7 +28,7 @@ function scene(names: readonly SpaceId[]) {
     tasks.add(timer);
     return () => void tasks.delete(timer);
   };
-  const readHeads: NodeOutputs['readHeads'] = ({ ranges, max }, done) => {
+  const readHeads: GroupOutputs['readHeads'] = ({ ranges, max }, done) => {
     const found = headsFound([...store]
       .filter(([space]) => ranges.some(({ from, to }) => from <= space && space < to))
       .map(([space, csn]) => ({ space, csn })), max);
@@ -42,7 +42,7 @@ function scene(names: readonly SpaceId[]) {
         history: 'h', hasSpace: (space: SpaceId) => ownerOf(space) === group,
         share: () => shareWhere(PARTITIONS, (partition) => owners[partition] === group),
       },
-    } as unknown as NodeParts,
+    } as unknown as GroupContext,
     term: () => `term ${group}`,
     heldSpaces: () => [...held].filter((space) => ownerOf(space) === group),
     barriers: { ask: (ask) => void ('then' in ask && after(1, ask.then)) },

@@ -11,7 +11,7 @@ import type { FoundFile, NameAndVersion, SpaceId, StoredFile } from '@oxbow/sdk/
 import type { Certifier } from '../clients/certifier.js';
 import type { ConnectionOutputs, Counter } from '../clients/outputs.js';
 import type { ChunkStore } from '../files/chunk-store.js';
-import type { NodeConfig } from '../group/parts/config.js';
+import type { GroupConfig } from '../group/parts/config.js';
 import type { Brought, BringOrder } from '../group/kept-updates.js';
 
 export interface Quorum {
@@ -85,7 +85,7 @@ export interface Surroundings {
   readonly limits: KeepLimits;
   readonly store: ChunkStore;
   readonly certifier: Certifier;
-  readonly utf8: NodeConfig['utf8'];
+  readonly utf8: GroupConfig['utf8'];
   readonly clock: { after(delayMs: number, task: () => void): () => void };
   /** As hex digits. */
   readonly sha256: (text: string) => string;

@@ -45,9 +45,9 @@ export interface DeciderConfig<N> {
   readonly app: AppDefinition;
   readonly guard?: Guard | undefined;
   readonly code: AppCode;
-  /** See `NodeConfig.date`. */
+  /** See `GroupConfig.date`. */
   readonly date?: (() => number) | undefined;
-  /** See `NodeConfig.uptime`. */
+  /** See `GroupConfig.uptime`. */
   readonly uptime?: Uptime | undefined;
   /** If this is undefined, updates can write to this space only. */
   readonly neighbours?: Neighbours<N>;

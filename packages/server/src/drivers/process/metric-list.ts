@@ -5,10 +5,10 @@
 import { whyStuck, type PartitionsStatus } from '../../cluster/status/partitions-status.js';
 import type { CopiesStatus } from '../../files/copies/message.js';
 import type { KeptFigures } from '../../keep/surroundings.js';
-import type { NodeGauges } from '../../group/machine.js';
+import type { GroupGauges } from '../../group/machine.js';
 import type { DiskUse } from './disk-use.js';
 
-export interface Gauges extends NodeGauges {
+export interface Gauges extends GroupGauges {
   /** Bytes of log entries that are proposed and not on disk yet. */
   readonly logBytesInFlight: number;
   /** The answer of `/readyz`. */

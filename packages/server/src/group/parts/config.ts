@@ -9,7 +9,7 @@ import type { Certifier } from '../../clients/certifier.js';
 import type { Share } from '../../cluster/placement/space-hash.js';
 import type { Introductions } from '../peers/introductions.js';
 import type { NodeLimits } from '../../clients/limits.js';
-import type { NodeOutputs } from './outputs.js';
+import type { GroupOutputs } from './outputs.js';
 import type { RevocationList } from '../peers/revocation-list.js';
 import type { Tally } from './tally.js';
 import type { Turn } from '../../clients/turn.js';
@@ -23,7 +23,7 @@ export interface Utf8 {
   decode(bytes: Uint8Array): string;
 }
 
-export interface NodeConfig {
+export interface GroupConfig {
   readonly app: AppDefinition;
   /**
    * The id of the cluster. Clients know it as the "history": commits are numbered separately in
@@ -78,9 +78,9 @@ export interface NodeConfig {
   readonly tickets?: { issue(grant: Grant, now: number): Ticket } | undefined;
 }
 
-export interface NodeParts {
-  readonly config: NodeConfig;
-  readonly outputs: NodeOutputs;
+export interface GroupContext {
+  readonly config: GroupConfig;
+  readonly outputs: GroupOutputs;
   readonly tally: Tally;
   readonly turn: Turn;
   readonly budgets: NodeBudgets;
@@ -89,4 +89,4 @@ export interface NodeParts {
 }
 
 /** The monotonic clock by which work is timed. It stands still if the host has none. */
-export const uptimeMs = ({ uptime }: NodeConfig): number => uptime?.()?.ms ?? 0;
+export const uptimeMs = ({ uptime }: GroupConfig): number => uptime?.()?.ms ?? 0;

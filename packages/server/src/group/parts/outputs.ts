@@ -27,7 +27,7 @@ export interface FenceOutputs {
   written(space: SpaceId, chars: number): void;
 }
 
-export interface NodeOutputs extends ConnectionOutputs {
+export interface GroupOutputs extends ConnectionOutputs {
   /**
    * Reads a space from the database, after everything that was passed to `apply` before. The answer
    * is `spaceLoaded`, `spaceTooLarge` if the rows take more memory than `bytesMax`, or

@@ -5,7 +5,7 @@
  */
 import type { Counter } from '../../clients/outputs.js';
 import type { TransactionMeter } from '../../transactions/surroundings.js';
-import type { NodeOutputs } from './outputs.js';
+import type { GroupOutputs } from './outputs.js';
 
 export class Tally {
   readonly #counts = new Map<Counter, number>();
@@ -14,7 +14,7 @@ export class Tally {
     this.#counts.set(counter, (this.#counts.get(counter) ?? 0) + by);
   }
 
-  transactionMeter(outputs: NodeOutputs): TransactionMeter {
+  transactionMeter(outputs: GroupOutputs): TransactionMeter {
     return {
       committed: (durationMs) => outputs.observe('two_phase_ms', durationMs),
       repeated: () => this.add('two_phase_repeats'),
@@ -22,7 +22,7 @@ export class Tally {
     };
   }
 
-  report(outputs: NodeOutputs): void {
+  report(outputs: GroupOutputs): void {
     for (const [counter, by] of this.#counts) {
       if (by === 0) continue;
       outputs.count(counter, by);

@@ -33,7 +33,7 @@ import type { Ask, Right } from '../../space/right.js';
 import type { Claims } from '../../clients/outputs.js';
 import { readSealed, withPayload } from './sealed-claims.js';
 
-/** What certified clients need of their group. See `NodeParts`. */
+/** What certified clients need of their group. See `GroupContext`. */
 interface PeerParts {
   readonly config: {
     readonly app: AppDefinition;

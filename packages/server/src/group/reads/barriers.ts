@@ -9,7 +9,7 @@
  * for it. Ongaro, "Consensus: Bridging Theory and Practice", 2014, §6.4.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
-import type { NodeOutputs } from '../parts/outputs.js';
+import type { GroupOutputs } from '../parts/outputs.js';
 import type { Guest } from '../spaces/space-directory.js';
 
 export interface BarrierReader {
@@ -41,7 +41,7 @@ interface Round {
 const NONE: readonly never[] = [];
 
 export class Barriers {
-  readonly #outputs: Pick<NodeOutputs, 'barrier'>;
+  readonly #outputs: Pick<GroupOutputs, 'barrier'>;
   readonly #roundsMax: number;
   /** The questions that clients have sent in this turn. */
   #gathered: BarrierAsk[] = [];
@@ -57,7 +57,7 @@ export class Barriers {
   #confirmed: Round[] = [];
   #nextTag = 1;
 
-  constructor(roundsMax: number, outputs: Pick<NodeOutputs, 'barrier'>) {
+  constructor(roundsMax: number, outputs: Pick<GroupOutputs, 'barrier'>) {
     this.#roundsMax = roundsMax;
     this.#outputs = outputs;
   }
@@ -80,8 +80,8 @@ export class Barriers {
   }
 
   /**
-   * Call this with the log's answer to `NodeOutputs.barrier`. `slot` is undefined if the log cannot
-   * answer. An answer that nobody waits for any more is ignored.
+   * Call this with the log's answer to `GroupOutputs.barrier`. `slot` is undefined if the log
+   * cannot answer. An answer that nobody waits for any more is ignored.
    */
   done(tag: number, slot: number | undefined): void {
     const asks = this.#asked.get(tag);

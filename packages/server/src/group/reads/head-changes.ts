@@ -15,7 +15,7 @@ import { onlyName } from '../../clients/listing.js';
 import { WHOLE_RING, type Share } from '../../cluster/placement/space-hash.js';
 import type { NameRange, NamesFound } from '../../space/state-store.js';
 import { isDate } from '../../time/timestamps.js';
-import type { NodeParts } from '../parts/config.js';
+import type { GroupContext } from '../parts/config.js';
 import type { PastReadsParts } from './past-reads.js';
 
 export interface HeadsCursor {
@@ -55,7 +55,7 @@ export interface HeadsFound {
 export type HeadsDone = (found: HeadsFound | undefined) => void;
 
 export interface HeadChangesParts extends Omit<PastReadsParts, 'outputs'> {
-  readonly node: NodeParts;
+  readonly node: GroupContext;
   /** Undefined: this node does not lead, or does not know yet which spaces are held. */
   readonly term: () => string | undefined;
   readonly heldSpaces: () => readonly SpaceId[];

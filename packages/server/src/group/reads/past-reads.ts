@@ -18,7 +18,7 @@ import { effectFor } from '../../space/private-details.js';
 import type { PastAsk, PastFound } from '../../space/state-store.js';
 import { isDate } from '../../time/timestamps.js';
 import type { Barriers } from './barriers.js';
-import type { NodeOutputs } from '../parts/outputs.js';
+import type { GroupOutputs } from '../parts/outputs.js';
 import type { Pipeline } from '../spaces/pipeline.js';
 import type { Guest } from '../spaces/space-directory.js';
 
@@ -40,7 +40,7 @@ export interface PastReader extends Guest {
 }
 
 export interface PastReadsParts {
-  readonly outputs: Pick<NodeOutputs, 'readPast'>;
+  readonly outputs: Pick<GroupOutputs, 'readPast'>;
   readonly barriers: Pick<Barriers, 'ask'>;
   readonly pipeline: Pick<Pipeline, 'added' | 'hasChosen'>;
   /** True if all later commits in all groups get a time after this one. */
@@ -114,7 +114,7 @@ export class PastReads {
     this.#parts.outputs.readPast(tag, { space, atUs, after, isSettled });
   }
 
-  /** The answer to `NodeOutputs.readPast`. Undefined: the database cannot answer now. */
+  /** The answer to `GroupOutputs.readPast`. Undefined: the database cannot answer now. */
   found(tag: number, found: PastFound | undefined): void {
     const ask = this.#asked.get(tag);
     if (ask === undefined) return;

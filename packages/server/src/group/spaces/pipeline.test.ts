@@ -5,7 +5,7 @@ import { hasParts } from '../../log/log-format.js';
 import type { SpaceEntries } from '../../space/state-store.js';
 import { checkSocketLimits, nodeLimits, resolveNodeLimits, socketLimits } from '../../clients/limits.js';
 import type { NodeLimits } from '../../clients/limits.js';
-import type { NodeOutputs } from '../parts/outputs.js';
+import type { GroupOutputs } from '../parts/outputs.js';
 import { Pipeline } from './pipeline.js';
 import { replicaOf, spaceOf } from '../testing/test-server.js';
 
@@ -18,7 +18,7 @@ function bench(limits: Partial<NodeLimits> = {}, appliedSlot = 0) {
   const proposed: { payload: Uint8Array; tag: number }[] = [];
   const applied: { slot: number; batches: readonly SpaceEntries[] }[] = [];
   const trimmed: number[] = [];
-  const outputs: NodeOutputs = {
+  const outputs: GroupOutputs = {
     send: () => undefined, closeLink: () => undefined, verify: () => undefined,
     loadSpace: () => undefined, loadUnsettled: () => undefined, readPast: () => undefined, wakeAt: () => undefined, endTurnSoon: () => undefined,
     readHeads: () => undefined,

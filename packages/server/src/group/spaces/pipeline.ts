@@ -20,7 +20,7 @@ import type { NodeBudgets } from '../parts/budgets.js';
 import type { Utf8 } from '../parts/config.js';
 import { BATCH_HEAD_CHARS } from '../../log/limits.js';
 import type { NodeLimits } from '../../clients/limits.js';
-import type { NodeOutputs } from '../parts/outputs.js';
+import type { GroupOutputs } from '../parts/outputs.js';
 
 /** The commits of one space that are executed and not proposed yet. */
 interface Waiting {
@@ -99,7 +99,7 @@ const LOADED_MS = 50;
 export class Pipeline {
   readonly #limits: NodeLimits;
   readonly #utf8: Utf8;
-  readonly #outputs: Pick<NodeOutputs, 'propose' | 'apply' | 'trim'>;
+  readonly #outputs: Pick<GroupOutputs, 'propose' | 'apply' | 'trim'>;
   /**
    * True if no bundle may outgrow a slot. It would be split space by space, and a commit could
    * overtake the one in another space that has given or ended a right.
@@ -135,7 +135,7 @@ export class Pipeline {
     { limits, utf8, appliedSlot, app }: {
       limits: NodeLimits; utf8: Utf8; appliedSlot: number; app?: Pick<AppDefinition, 'access'>;
     },
-    outputs: Pick<NodeOutputs, 'propose' | 'apply' | 'trim'>,
+    outputs: Pick<GroupOutputs, 'propose' | 'apply' | 'trim'>,
     ofNode: Pick<NodeBudgets, 'charsInFlight'> = { charsInFlight: 0 },
   ) {
     this.#ofNode = ofNode;

@@ -18,7 +18,7 @@ import type { ActorConfig } from '../../space/actor.js';
 import { SPACE_IMPORTING } from '../../space/import-mark.js';
 import type { StoredSpace } from '../../space/state-store.js';
 import { SPACE_MOVED } from '../../clients/refused.js';
-import type { NodeParts } from '../parts/config.js';
+import type { GroupContext } from '../parts/config.js';
 import { Shares } from '../../clients/shares.js';
 import type { Sharer } from '../../clients/shares.js';
 import { SpaceMemory } from './space-memory.js';
@@ -99,7 +99,7 @@ const WARNED_MAX = 1_000;
 export const FILLING = 0.8;
 
 export class SpaceDirectory {
-  readonly #node: NodeParts;
+  readonly #node: GroupContext;
   readonly #actorConfig: ActorConfig;
   readonly #owner: DirectoryOwner;
   readonly #spaces = new Map<SpaceId, Held>();
@@ -125,7 +125,7 @@ export class SpaceDirectory {
    */
   readonly #shares = new Shares<SpaceId>();
 
-  constructor(node: NodeParts, actorConfig: ActorConfig, owner: DirectoryOwner) {
+  constructor(node: GroupContext, actorConfig: ActorConfig, owner: DirectoryOwner) {
     this.#node = node;
     this.#actorConfig = actorConfig;
     this.#owner = owner;

@@ -4,13 +4,13 @@ import {
 } from '@oxbow/sdk/protocol';
 import type { ClientConnection } from '../../clients/connection.js';
 import type { Claims } from '../../clients/outputs.js';
-import type { NodeOutputs } from '../parts/outputs.js';
+import type { GroupOutputs } from '../parts/outputs.js';
 import { Task, type ReportTasks, type TaskAnswer } from './report-tasks.js';
 
 export class ClientTasks {
   readonly #connection: ClientConnection;
   readonly #tasks: ReportTasks;
-  readonly #outputs: Pick<NodeOutputs, 'log'>;
+  readonly #outputs: Pick<GroupOutputs, 'log'>;
   readonly #open = new Set<Task>();
 
   constructor(connection: ClientConnection, tasks: ReportTasks) {

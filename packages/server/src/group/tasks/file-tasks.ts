@@ -15,7 +15,7 @@ import {
 import { fileDeletion, fileEffect, withoutMark } from '../../space/space-files.js';
 import type { PastAsk, PastFound } from '../../space/state-store.js';
 import type { Barriers } from '../reads/barriers.js';
-import type { NodeConfig, NodeParts } from '../parts/config.js';
+import type { GroupConfig, GroupContext } from '../parts/config.js';
 import type { PastReads } from '../reads/past-reads.js';
 import type { Guest, SpaceDirectory } from '../spaces/space-directory.js';
 
@@ -35,7 +35,7 @@ type Steps<Answer = FileAnswer> = Generator<() => boolean, Answer, undefined>;
 export type TaskSteps<Answer> = (actor: SpaceActor, tools: TaskTools) => Steps<Answer>;
 
 export interface TaskTools {
-  readonly config: NodeConfig;
+  readonly config: GroupConfig;
   readonly code: AppCode;
   readonly now: () => number;
   readonly add: FileGroup['add'];
@@ -78,7 +78,7 @@ const DELETED: FileRefusal =
   { code: 'ticket-ended', message: 'The space was deleted after the ticket was made.' };
 
 export class FileTasks {
-  readonly #node: NodeParts;
+  readonly #node: GroupContext;
   readonly #group: FileGroup;
   readonly #tasks = new Set<Task>();
   /**
@@ -87,7 +87,7 @@ export class FileTasks {
    */
   #areFilesKnown = false;
 
-  constructor(node: NodeParts, group: FileGroup) {
+  constructor(node: GroupContext, group: FileGroup) {
     this.#node = node;
     this.#group = group;
   }

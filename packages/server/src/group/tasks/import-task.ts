@@ -17,7 +17,7 @@ import {
 import { effectOfPlain, type PlainRules } from '../../space/import/plain-rows.js';
 import { LIFTER } from '../../space/lift.js';
 import { coverageEffect } from '../../space/outcomes.js';
-import type { NodeConfig } from '../parts/config.js';
+import type { GroupConfig } from '../parts/config.js';
 import type { TaskSteps, TaskTools } from './file-tasks.js';
 
 /** A line of the file, with its number there. */
@@ -109,7 +109,7 @@ function carryOut(order: ImportOrder, actor: SpaceActor, tools: TaskTools): Impo
   return progress();
 }
 
-function mustSuit(order: ImportOrder, { space }: SpaceActor, config: NodeConfig): void {
+function mustSuit(order: ImportOrder, { space }: SpaceActor, config: GroupConfig): void {
   const { app, version = 1 } = order;
   const outdated = config.unreadableBy(IMPORT_FORMAT);
   if (outdated.length > 0) {

@@ -28,7 +28,7 @@ import { IndexedRows, tablesWithoutIndexes } from '../../space/indexed-rows.js';
 import { includesRead } from '../../space/right.js';
 import type { PastFound } from '../../space/state-store.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
-import { uptimeMs, type NodeParts } from '../parts/config.js';
+import { uptimeMs, type GroupContext } from '../parts/config.js';
 import type { PastReader, PastReads } from '../reads/past-reads.js';
 import { RightWatch, type RightWatches } from '../rights/right-watches.js';
 import type { SpaceDirectory } from '../spaces/space-directory.js';
@@ -47,7 +47,7 @@ export interface TaskCall {
 }
 
 export interface ReportTasksParts {
-  readonly node: NodeParts;
+  readonly node: GroupContext;
   readonly code: AppCode;
   readonly spaces: Pick<SpaceDirectory, 'want' | 'leave'>;
   readonly past: Pick<PastReads, 'ask'>;

@@ -23,7 +23,7 @@ import { nodeLimits } from '../../clients/limits.js';
 import type { NodeLimits } from '../../clients/limits.js';
 import { GroupMachine } from '../machine.js';
 import type { Claims, LinkId, Refusal } from '../../clients/outputs.js';
-import type { NodeOutputs } from '../parts/outputs.js';
+import type { GroupOutputs } from '../parts/outputs.js';
 import { testApp } from './test-app.js';
 import { TestStore } from './test-store.js';
 
@@ -79,7 +79,7 @@ export class TestServer {
   isUnbound = false;
   /** See `CommitLog.awaitsTime`. */
   awaitsTime = false;
-  /** How far `now` has jumped ahead of `NodeConfig.date`. */
+  /** How far `now` has jumped ahead of `GroupConfig.date`. */
   jumpedMs = 0;
   /** Spaces that belong to another group. */
   readonly foreign = new Set<string>();
@@ -252,7 +252,7 @@ export class TestServer {
     this.heard.get(link)?.push({ kind: 'commits', space, history, entries: plain });
   }
 
-  #outputs(): NodeOutputs {
+  #outputs(): GroupOutputs {
     return {
       send: (link, frame) => {
         if (this.closed.has(link)) throw new Error('sent on a closed link');
