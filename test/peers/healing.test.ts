@@ -159,7 +159,7 @@ describe('a server that falls silent', () => {
     expect(bob.total()).toBe(1);
     const said = ann.framesOf('members');
     silence(40);
-    expect([ann.machine.peers.size, ann.framesOf('members')]).toEqual([0, said]);
+    expect([ann.machine.syncLinks.size, ann.framesOf('members')]).toEqual([0, said]);
   });
 
   it('is replaced by the office within 5 s, although no link was ready', () => {
@@ -177,13 +177,13 @@ describe('a server that falls silent', () => {
 
   it('keeps its connection if it is only slow, and peers begin at most once', () => {
     const { world, ann, silence } = served();
-    const [links, said] = [[...ann.machine.peers.keys()], ann.framesOf('members')];
+    const [links, said] = [[...ann.machine.syncLinks.keys()], ann.framesOf('members')];
     for (let round = 0; round < 20; round++) {
       silence(7);
       for (const member of world.members) member.isServerSilent = false;
       world.settle();
     }
-    expect([[...ann.machine.peers.keys()], ann.framesOf('members') - said]).toEqual([links, 2]);
+    expect([[...ann.machine.syncLinks.keys()], ann.framesOf('members') - said]).toEqual([links, 2]);
   });
 
   it('gets no more pings than usual from a replica without peers', () => {

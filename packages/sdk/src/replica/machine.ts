@@ -198,8 +198,8 @@ implements SessionOwner, SyncLinkOwner {
   /** The open spaces, also those that the app has closed and that still have work. */
   readonly spaces = new Map<SpaceId, OpenSpace<A>>();
   /** The servers to which we are connected, or the tab that is connected to them. */
-  readonly peers = new Map<LinkId, SyncLink>();
-  readonly reads = new Reads(this.peers, (peer, { space }) => {
+  readonly syncLinks = new Map<LinkId, SyncLink>();
+  readonly reads = new Reads(this.syncLinks, (peer, { space }) => {
     const open = this.spaces.get(space);
     return open !== undefined && peer.replica === this.#wayId(open);
   });
@@ -269,11 +269,11 @@ implements SessionOwner, SyncLinkOwner {
       if (!open.takeNews()) continue;
       news.push(open.space);
       const way = this.#wayId(open);
-      for (const peer of this.#peersOf(way)) peer.changed(open.space);
+      for (const peer of this.#linksOf(way)) peer.changed(open.space);
       this.sessions.wanted(way, now);
     }
     this.joint?.order.offerAgain(news.length > 0);
-    for (const peer of this.peers.values()) peer.pump(now);
+    for (const peer of this.syncLinks.values()) peer.pump(now);
     for (const extension of this.extensions) extension.endTurn?.(news);
     this.reads.endTurn(now);
     this.#unasked.endTurn(now);
@@ -333,7 +333,7 @@ implements SessionOwner, SyncLinkOwner {
     const way = this.#wayId(open);
     const links = (this.#companion?.links ?? this.sessions.health(way)).map((link) =>
       (link.leaderless?.includes(space) === false ? { ...link, leaderless: undefined } : link));
-    const peers = this.#peersOf(way);
+    const peers = this.#linksOf(way);
     const behind = mostOf(peers.map((peer) => peer.aheadBy(space)));
     const { isOnline, saveError: saveStall } = this;
     const stalled = stallOf({
@@ -353,7 +353,7 @@ implements SessionOwner, SyncLinkOwner {
   /** Why no server accepts updates of this space. Undefined if at least one does. */
   spaceRefusal(space: SpaceId): Stall | undefined {
     const open = this.spaces.get(space);
-    const peers = open === undefined ? [] : this.#peersOf(this.#wayId(open));
+    const peers = open === undefined ? [] : this.#linksOf(this.#wayId(open));
     const refusals = peers.map((peer) => peer.refusalOf(space));
     return refusals.includes(undefined) ? undefined : refusals[0];
   }
@@ -496,7 +496,7 @@ implements SessionOwner, SyncLinkOwner {
       if (!session.onMessage(message, now)) return;
       if (isBarrier(message)) return this.#onBarrier(session, link, message);
       // reason: `session` has already handled all messages that are not about spaces.
-      this.toPeer(this.peers.get(link), message as SpaceMessage | Ack, text.length);
+      this.toLink(this.syncLinks.get(link), message as SpaceMessage | Ack, text.length);
       // Acks only say that our frames have arrived, so nothing is new. If more data waits to be
       // sent, the peer asks for an end of turn.
       return message.kind !== 'ack';
@@ -563,7 +563,7 @@ implements SessionOwner, SyncLinkOwner {
       this.sessions.tick(now);
       for (const extension of this.extensions) extension.tick?.();
       this.reads.endTurn(now);
-      for (const peer of [...this.peers.values()]) if (now >= peer.deadlineMs) peer.tick(now);
+      for (const peer of [...this.syncLinks.values()]) if (now >= peer.deadlineMs) peer.tick(now);
     });
   }
 
@@ -582,7 +582,7 @@ implements SessionOwner, SyncLinkOwner {
       session, now, send, owner: this, ...how,
       newTogether: this.joint?.newTogether, Commits: this.#companion?.Commits,
     });
-    this.peers.set(link, peer);
+    this.syncLinks.set(link, peer);
     const isOtherUser = this.identity.verified(welcome.user);
     for (const open of this.spaces.values()) {
       if (isOtherUser) open.replica.setUser(welcome.user);
@@ -594,16 +594,16 @@ implements SessionOwner, SyncLinkOwner {
   }
 
   onDown(link: LinkId): void {
-    this.peers.delete(link);
+    this.syncLinks.delete(link);
     this.reads.onDown(link);
   }
 
   isWaiting(link: LinkId): boolean {
-    return this.peers.get(link)?.isWaiting === true || this.reads.isWaiting(link);
+    return this.syncLinks.get(link)?.isWaiting === true || this.reads.isWaiting(link);
   }
 
   isFetching(link: LinkId): boolean | undefined {
-    return this.peers.get(link)?.isFetching;
+    return this.syncLinks.get(link)?.isFetching;
   }
 
   onReplicaRefused(session: Session): void {
@@ -688,7 +688,7 @@ implements SessionOwner, SyncLinkOwner {
    * Handles a message about a space. If too much already waits for the disk, ends the connection
    * for a while instead.
    */
-  toPeer(peer: SyncLink | undefined, message: SpaceMessage | Ack, chars: number): void {
+  toLink(peer: SyncLink | undefined, message: SpaceMessage | Ack, chars: number): void {
     const isToSave = message.kind === 'commits' || message.kind === 'updates';
     if (isToSave && !this.saving.mayTake(chars)) {
       peer?.session.rest('the disk has to catch up first', this.#nowMs);
@@ -701,7 +701,7 @@ implements SessionOwner, SyncLinkOwner {
     if (open.isDetached) return;
     const replica = this.#wayId(open);
     this.sessions.ensure(replica, this.#nowMs);
-    for (const peer of this.#peersOf(replica)) peer.join(open, this.#nowMs);
+    for (const peer of this.#linksOf(replica)) peer.join(open, this.#nowMs);
   }
 
   /** Takes the space off all links and out of memory. Nothing of it may be unsaved. */
@@ -717,13 +717,13 @@ implements SessionOwner, SyncLinkOwner {
   // ---- private methods
 
   #detach({ space }: OpenSpace<A>): void {
-    for (const peer of this.peers.values()) peer.leave(space);
+    for (const peer of this.syncLinks.values()) peer.leave(space);
     for (const { leaderless } of this.sessions.all) leaderless.delete(space);
     this.onHealth();
   }
 
-  #peersOf(replica: ReplicaId): SyncLink[] {
-    return [...this.peers.values()].filter((peer) => peer.replica === replica);
+  #linksOf(replica: ReplicaId): SyncLink[] {
+    return [...this.syncLinks.values()].filter((peer) => peer.replica === replica);
   }
 
   #mustBeOpen(space: SpaceId): OpenSpace<A> {
@@ -777,7 +777,7 @@ implements SessionOwner, SyncLinkOwner {
   #mayReissue(open: OpenSpace<A>): boolean {
     const { profile: replica, lost } = open.replica;
     if (open.isReissueForced || (!open.isWaiting && lost !== 'base-lost')) return true;
-    const peers = this.#peersOf(replica);
+    const peers = this.#linksOf(replica);
     if (!open.takeLinkDoubt()) return peers.some((peer) => peer.hasAll(open.space));
     for (const { session } of peers) session.cut('the replica id is in doubt', this.#nowMs);
     return false;
@@ -815,7 +815,7 @@ implements SessionOwner, SyncLinkOwner {
       this.#unasked.deadlineMs, this.joint?.order.deadlineMs ?? Infinity,
     );
     for (const { deadlineMs = next } of this.extensions) next = Math.min(next, deadlineMs);
-    for (const peer of this.peers.values()) next = Math.min(next, peer.deadlineMs);
+    for (const peer of this.syncLinks.values()) next = Math.min(next, peer.deadlineMs);
     if (next >= this.#armedMs) return;
     this.#armedMs = next;
     this.out.wakeAt(next);

@@ -7,7 +7,7 @@ import type { Session } from './links/session.js';
 import type { Extension, ReplicaMachine } from './machine.js';
 import type { LinkId } from './primitives/outputs.js';
 
-export type Machine = Pick<ReplicaMachine, 'extensions' | 'sessions' | 'peers' | 'out'>;
+export type Machine = Pick<ReplicaMachine, 'extensions' | 'sessions' | 'syncLinks' | 'out'>;
 
 /** Why there is no answer. */
 export interface Unanswered {
@@ -79,7 +79,7 @@ export class OpenQuestions<Answer> implements Extension {
 
   endTurn(): void {
     for (const [id, { link, answered }] of this.#open) {
-      if (this.#machine.peers.has(link)) continue;
+      if (this.#machine.syncLinks.has(link)) continue;
       this.close(id);
       answered(NOT_CONNECTED);
     }

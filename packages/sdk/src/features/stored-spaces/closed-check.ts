@@ -31,7 +31,7 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
   let isStopped = false;
 
   const canAsk = (): boolean =>
-    !isStopped && !host.isClosed && host.isLeaderTab && machine.peers.size > 0;
+    !isStopped && !host.isClosed && host.isLeaderTab && machine.syncLinks.size > 0;
 
   const ruleOf = (space: SpaceId): string | undefined => {
     try {
@@ -54,7 +54,7 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
 
   const look = (): void => {
     if (!canAsk()) return;
-    const isLinkNew = [...machine.peers.values()].some(({ sinceMs }) => sinceMs > checkedMs);
+    const isLinkNew = [...machine.syncLinks.values()].some(({ sinceMs }) => sinceMs > checkedMs);
     if (host.now >= checkedMs + (isLinkNew ? HOUR_MS : DAY_MS)) {
       checkedMs = host.now;
       cancelStart = clock.after(START_MS, () => {
@@ -94,7 +94,7 @@ export function checkClosedSpaces<A extends AppDefinition>(host: ReplicaHost<A>)
       const stop = machine.onHealthChange(() => {
         const { history, csn } = open.replica.head;
         let isDone = false;
-        for (const peer of machine.peers.values()) {
+        for (const peer of machine.syncLinks.values()) {
           const theirs = peer.toldOf(space)?.theirs;
           isAnswered ||= theirs !== undefined;
           isDone ||= peer.refusalOf(space) !== undefined

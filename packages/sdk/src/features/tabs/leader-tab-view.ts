@@ -81,9 +81,9 @@ export function leaderTabView(looked: Looked): LeaderTabView {
 }
 
 function linkOf({ host, wallNow }: Looked, session: Session): ConnectionView {
-  const { peers, spaces } = host.machine;
+  const { syncLinks, spaces } = host.machine;
   const { health, replica, roundTripMs, version, link } = session;
-  const peer = link === undefined ? undefined : peers.get(link);
+  const peer = link === undefined ? undefined : syncLinks.get(link);
   const spoken = peer === undefined ? [] : [...spaces.values()]
     .filter((open) => isSeatOf(open.replica.profile, peer.replica))
     .map(({ space }) => ({ space, behind: peer.aheadBy(space), refusal: peer.refusalOf(space) }));

@@ -29,8 +29,8 @@ export const stateOnServer = (
 ): FileRow['state'] | 'missing' => rowOnServer(replica, id)?.state ?? 'missing';
 
 /** True if the space has all commits that a connected server has announced. */
-export const isCurrent = ({ peers, spaces }: ReplicaMachine, space: SpaceId): boolean =>
-  [...peers.values()].some((peer) =>
+export const isCurrent = ({ syncLinks, spaces }: ReplicaMachine, space: SpaceId): boolean =>
+  [...syncLinks.values()].some((peer) =>
     (spaces.get(space)?.replica.csn ?? -1) >= (peer.toldOf(space)?.theirs.csn ?? Infinity));
 
 /** A signed address. `endsAt` is in ms since 1970, by the clock of this device. */

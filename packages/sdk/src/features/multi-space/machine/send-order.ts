@@ -225,13 +225,13 @@ export class SendOrder implements AuthorOrder {
   // ---- waiting
 
   offerAgain(isNews: boolean): void {
-    const { now, peers, spaces } = this.#machine;
+    const { now, syncLinks, spaces } = this.#machine;
     const isDue = now >= this.deadlineMs;
     if (!isNews && !isDue) return;
     if (isDue) this.deadlineMs = Infinity;
     for (const [home, { replica }] of spaces) {
       if (replica.insides.state.ground.log.size === 0) continue;
-      for (const peer of peers.values()) peer.changed(home);
+      for (const peer of syncLinks.values()) peer.changed(home);
     }
     if (isDue) this.#machine.onHealth();
   }
@@ -240,7 +240,7 @@ export class SendOrder implements AuthorOrder {
   #refusalOf(space: SpaceId): Stall | undefined {
     const open = this.#machine.spaces.get(space);
     if (open?.isDetached === true) return open.forbidden;
-    for (const peer of this.#machine.peers.values()) {
+    for (const peer of this.#machine.syncLinks.values()) {
       const refusal = peer.freshRefusalOf(space);
       if (refusal !== undefined) return refusal;
     }

@@ -149,7 +149,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
       },
       wallMs: () => this.#clock.wallMs + machine.now - this.#clock.atMs,
       check: (end, proof, then) => this.#check(end, proof, then),
-      pass: (end, message, chars) => machine.toPeer(end.peer, message, chars),
+      pass: (end, message, chars) => machine.toLink(end.peer, message, chars),
     };
     this.markers = new Markers({
       ...this.#talkParts, machine, random, spaces: this.#spaces, ends: this.#ends,
@@ -614,7 +614,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
     }
     if (message.kind === 'open') this.#talk(end, message.space)?.onOpen(message.summary);
     // reason: a guest keeps to itself what does not concern spaces.
-    this.#machine.toPeer(end.peer, message as SpaceMessage | Ack, text.length);
+    this.#machine.toLink(end.peer, message as SpaceMessage | Ack, text.length);
   }
 
   #onPeersMessage(end: PeerEnd, message: PeerMessage, chars: number): void {
@@ -658,7 +658,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Ext
         const talk = this.#memberTalk(end, space);
         if (talk === undefined) {
           // The space was closed here in the meantime. The frame must still be acknowledged.
-          return this.#machine.toPeer(end.peer, { kind: 'updates', space, updates: [] }, chars);
+          return this.#machine.toLink(end.peer, { kind: 'updates', space, updates: [] }, chars);
         }
         if (message.kind === 'signed-commits') return talk.onCommits(message, chars);
         return talk.onUpdates(message, chars);

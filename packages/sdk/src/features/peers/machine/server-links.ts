@@ -151,7 +151,7 @@ export class ServerLinks<A extends AppDefinition> {
         this.say(link, { kind: 'certify', key: out.publicKeyOf(id) ?? '', signature });
         server.toProve -= 1;
         if (server.toProve > 0) return;
-        for (const space of spaces.keys()) machine.peers.get(link)?.changed(space);
+        for (const space of spaces.keys()) machine.syncLinks.get(link)?.changed(space);
       });
     }
     return {
@@ -201,22 +201,22 @@ export class ServerLinks<A extends AppDefinition> {
   }
 
   tick(): void {
-    const { machine: { now, peers, sessions }, spaces } = this.#config;
+    const { machine: { now, syncLinks, sessions }, spaces } = this.#config;
     for (const { link, pulse } of this.#watched) {
       if (pulse.tick(now) === 'ping') sessions.byLink(link)?.send({ kind: 'ping' });
     }
     // Updates of others that had to wait may go to the servers now.
     for (const [space, { updates: { carryAtMs } }] of spaces) {
       if (carryAtMs <= this.#tickedMs || carryAtMs > now) continue;
-      for (const link of this.#servers.keys()) peers.get(link)?.changed(space);
+      for (const link of this.#servers.keys()) syncLinks.get(link)?.changed(space);
     }
     this.#tickedMs = now;
   }
 
   #forgetLost(): void {
-    const { machine: { now, peers }, meetings } = this.#config;
+    const { machine: { now, syncLinks }, meetings } = this.#config;
     for (const { link, pulse } of this.#servers.values()) {
-      if (peers.has(link)) continue;
+      if (syncLinks.has(link)) continue;
       this.#servers.delete(link);
       meetings.introducerGone(link);
       // Peers that have begun because of the silence must not pause now.

@@ -148,15 +148,15 @@ export class SpacePresence {
 
   /** Begins anew on each link on which the space was opened anew. */
   #subscribe(tabs: readonly TabValue[] | undefined, { seat }: OpenSpace): void {
-    const { peers, sessions, out, now } = this.#machine;
+    const { syncLinks, sessions, out, now } = this.#machine;
     for (const [link, { round, listed }] of this.#subscriptions) {
-      if (peers.get(link)?.servedRound(this.#space) === round) continue;
+      if (syncLinks.get(link)?.servedRound(this.#space) === round) continue;
       this.#subscriptions.delete(link);
       for (const [key, one] of listed) if (!one.isOurs) this.#fading.set(key, one);
       if (listed.size > 0) this.#fadedMs = now + graceMs;
       this.#isChanged = true;
     }
-    for (const [link, peer] of peers) {
+    for (const [link, peer] of syncLinks) {
       const round = peer.servedRound(this.#space);
       if (round === undefined || tabs === undefined || this.#subscriptions.has(link)) continue;
       if (sessions.byLink(link)?.has('presence') !== true) continue;

@@ -315,7 +315,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     if (message === undefined || !guest.onMessage(message, this.#machine.now)) return true;
     if (message.kind === 'barrier') this.#onBarrier(served, message);
     // reason: `guest` has already handled all messages that are not about spaces.
-    else this.#machine.toPeer(served.peer, message as SpaceMessage | Ack, text.length);
+    else this.#machine.toLink(served.peer, message as SpaceMessage | Ack, text.length);
     return true;
   }
 
@@ -518,7 +518,7 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
 
   get #upstream(): { readonly link: LinkId; readonly peer: SyncLink } | undefined {
     if (this.#isLeaderTab) return undefined;
-    for (const [link, peer] of this.#machine.peers) return { link, peer };
+    for (const [link, peer] of this.#machine.syncLinks) return { link, peer };
     return undefined;
   }
 
