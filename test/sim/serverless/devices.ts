@@ -1,8 +1,8 @@
 /**
  * Gives programs and tabs what `group()` gives a real replica: the tables of the members, the
- * transport to the primary, and a `GroupHost` that can run the server's code.
+ * transport to the primary, and a `DeviceGroupHost` that can run the server's code.
  */
-import { GroupHost } from '../../../packages/sdk/src/features/group/group-host.js';
+import { DeviceGroupHost } from '../../../packages/sdk/src/features/group/device-group-host.js';
 import { GroupTransport } from '../../../packages/sdk/src/features/group/group-transport.js';
 import { withRoster } from '../../../packages/sdk/src/features/group/roster.js';
 import { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/peer-machine.js';
@@ -25,7 +25,7 @@ export interface Page {
   /** The name of the program, or of the tab's browser profile. */
   readonly device: string;
   readonly process: Process;
-  readonly group: GroupHost;
+  readonly group: DeviceGroupHost;
 }
 
 const APP = withRoster(app);
@@ -45,7 +45,7 @@ export class Devices {
   /** The devices that had the group's key when they last ran. */
   readonly #withKey = new Set<string>();
   /** A tab that wakes takes itself for the leader tab until it hears of this one. */
-  readonly #newestLeaderTab = new Map<string, GroupHost>();
+  readonly #newestLeaderTab = new Map<string, DeviceGroupHost>();
   #isSound = false;
 
   constructor(setting: Setting, swarm: Serverless) {
@@ -77,7 +77,7 @@ export class Devices {
     const { clock, logger, limits } = nodePartsOf(this.#setting, process, 1, () => undefined);
     const code = primaryCode({ clock, logger, limits });
     let wasLeaderTab = false;
-    const group: GroupHost = new GroupHost({
+    const group: DeviceGroupHost = new DeviceGroupHost({
       host, peers, transport, storage: this.diskOf(device).storageFor(process),
       secret: () => secretFrom(this.#random),
       loadPrimary: (done) => clock.after(this.#random.exponential(LOAD_MS), () => done({ ok: true, value: code })),
@@ -96,7 +96,7 @@ export class Devices {
     group.start(() => undefined);
   }
 
-  #look(device: string, group: GroupHost, host: ReplicaHost): void {
+  #look(device: string, group: DeviceGroupHost, host: ReplicaHost): void {
     if (!group.isLeaderTab || this.#newestLeaderTab.get(device) !== group) return;
     this.views.look(device, group, host.machine);
     if (group.record?.groupSecret === undefined) this.#withKey.delete(device);

@@ -1,5 +1,5 @@
 /** Checks which views and histories the devices of a group follow. */
-import type { GroupHost } from '../../../packages/sdk/src/features/group/group-host.js';
+import type { DeviceGroupHost } from '../../../packages/sdk/src/features/group/device-group-host.js';
 import type { SignedView, View } from '../../../packages/sdk/src/features/group/machine/view.js';
 import { viewsOf } from '../../../packages/sdk/src/features/group/machine/views.js';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
@@ -11,7 +11,7 @@ import { ONE_PRIMARY } from './histories.js';
 export const FORGER = 'forger';
 const NOT_BACK = 'a device never goes back to an earlier view';
 
-export const viewOf = ({ record }: GroupHost): View | undefined => viewsOf(record?.views ?? [])?.own.view;
+export const viewOf = ({ record }: DeviceGroupHost): View | undefined => viewsOf(record?.views ?? [])?.own.view;
 
 export class ViewChecks {
   /** All views that any device has followed, by their ids. */
@@ -44,7 +44,7 @@ export class ViewChecks {
   }
 
   /** Call this for the tab that acts for the device, whenever something has changed. */
-  look(device: string, { record }: GroupHost, machine: ReplicaMachine): void {
+  look(device: string, { record }: DeviceGroupHost, machine: ReplicaMachine): void {
     if (record?.isMember === true) this.#members.add(device);
     // A newcomer whose invitation is refused is in no group again, and may join at any primary.
     if (record === undefined && !this.#members.has(device)) this.#followed.delete(device);

@@ -19,7 +19,7 @@ export class GroupTransport implements Transport {
   readonly #clock: Pick<Clock, 'soon'>;
   readonly #inner: Transport;
   /**
-   * `GroupHost` sets it. A replica gets its transports before it has a host.
+   * `DeviceGroupHost` sets it. A replica gets its transports before it has a host.
    * @internal
    */
   way: WayToPrimary | undefined;

@@ -1,6 +1,6 @@
 /**
- * What an app does with `group()`. The leader tab's `GroupHost` does the work: other tabs show its
- * state, and pass their commands to it. This file adds the links by hand to invitations.
+ * What an app does with `group()`. The leader tab's `DeviceGroupHost` does the work: other tabs
+ * show its state, and pass their commands to it. This file adds the links by hand to invitations.
  */
 import type { ConnectedPeers } from '../../api/connected-peers.js';
 import { mustBeOptions } from '../../api/arguments.js';
@@ -21,7 +21,7 @@ import { PeerMachine } from '../peers/machine/peer-machine.js';
 import { PeerTabs } from '../peers/peer-tabs.js';
 import type { OpenedPeers } from '../peers/peers.js';
 import type { InviteOptions } from './admission.js';
-import { GroupHost } from './group-host.js';
+import { DeviceGroupHost } from './device-group-host.js';
 import { NO_GROUP, type GroupState } from './group-state.js';
 import { GroupTransport } from './group-transport.js';
 import {
@@ -46,19 +46,19 @@ export interface GroupOptions {
 
 /** The commands that run in the leader tab. Arguments and results must survive JSON. */
 const COMMANDS = {
-  found: (host: GroupHost, user: string, done: Done<void>) => host.found(user, done),
-  invite: (host: GroupHost, to: InviteOptions, done: Done<Ticket>) => host.invite(to, done),
-  join: (host: GroupHost, ticket: Ticket, done: Done<void>) => host.join(ticket, done),
-  checkTicket: (host: GroupHost, id: string, done: Done<void>) => host.checkTicket(id, done),
-  awaitJoin: (host: GroupHost, id: string, done: Done<void>) => host.awaitJoin(id, done),
-  remove: (host: GroupHost, user: string, done: Done<void>) => host.remove(user, done),
-  nameDeputy: (host: GroupHost, user: string, done: Done<void>) =>
+  found: (host: DeviceGroupHost, user: string, done: Done<void>) => host.found(user, done),
+  invite: (host: DeviceGroupHost, to: InviteOptions, done: Done<Ticket>) => host.invite(to, done),
+  join: (host: DeviceGroupHost, ticket: Ticket, done: Done<void>) => host.join(ticket, done),
+  checkTicket: (host: DeviceGroupHost, id: string, done: Done<void>) => host.checkTicket(id, done),
+  awaitJoin: (host: DeviceGroupHost, id: string, done: Done<void>) => host.awaitJoin(id, done),
+  remove: (host: DeviceGroupHost, user: string, done: Done<void>) => host.remove(user, done),
+  nameDeputy: (host: DeviceGroupHost, user: string, done: Done<void>) =>
     host.succession.nameDeputy(user, done),
-  takeOver: (host: GroupHost, options: TakeOverOptions, done: Done<void>) =>
+  takeOver: (host: DeviceGroupHost, options: TakeOverOptions, done: Done<void>) =>
     host.succession.takeOver(options, done),
-  endSplit: (host: GroupHost, _: null, done: Done<void>) => host.succession.endSplit(done),
-  export: (host: GroupHost, _: null, done: Done<string>) => host.export(done),
-  resume: (host: GroupHost, _: null, done: Done<void>) => host.resume(done),
+  endSplit: (host: DeviceGroupHost, _: null, done: Done<void>) => host.succession.endSplit(done),
+  export: (host: DeviceGroupHost, _: null, done: Done<string>) => host.export(done),
+  resume: (host: DeviceGroupHost, _: null, done: Done<void>) => host.resume(done),
 };
 
 type Command = keyof typeof COMMANDS;
@@ -76,7 +76,7 @@ export class Group extends GroupTransport {
   /** What the leader tab has said last. */
   #told: GroupState | undefined;
   #open: {
-    readonly host: GroupHost;
+    readonly host: DeviceGroupHost;
     readonly tabs: PeerTabs<GroupState, Command> | undefined;
     readonly report: (error: OxbowError) => void;
   } | undefined;
@@ -244,7 +244,7 @@ export class Group extends GroupTransport {
       stop = page.ask((replica) => {
         const machine = replica.machine.extensions.find((one) => one instanceof PeerMachine);
         if (machine === undefined) return () => undefined;
-        const host = new GroupHost({
+        const host = new DeviceGroupHost({
           host: replica, peers: machine, transport: this, storage, secret: newSecret,
           loadPrimary: (done) => {
             loaded("the primary's code", (async () => this.#options.primary())()).then(
@@ -265,7 +265,7 @@ export class Group extends GroupTransport {
     };
   }
 
-  get #opened(): { readonly host: GroupHost; readonly peers: ConnectedPeers } {
+  get #opened(): { readonly host: DeviceGroupHost; readonly peers: ConnectedPeers } {
     // This throws the reason if peers cannot work here.
     const peers = this.#peers?.connected;
     if (this.#open === undefined || peers === undefined) throw replicaClosed();

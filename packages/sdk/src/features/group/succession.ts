@@ -26,7 +26,7 @@ import type { PrimaryRole, RunningPrimary } from './primary-role.js';
 import { GROUP_SPACE, memberWith, type Roster } from './roster.js';
 import { lacks, prepareTakeOver, type TakeOverOptions } from './take-over.js';
 
-/** What this file needs of `GroupHost`. */
+/** What this file needs of `DeviceGroupHost`. */
 export interface SuccessionOwner {
   readonly record: GroupRecord | undefined;
   readonly roster: Roster;

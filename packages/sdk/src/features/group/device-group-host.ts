@@ -32,7 +32,7 @@ import { PrimaryRole, type RunningPrimary } from './primary-role.js';
 import { GROUP_SPACE, memberWith, NOBODY, readRoster, type Roster } from './roster.js';
 import { Succession } from './succession.js';
 
-export interface GroupHostConfig {
+export interface DeviceGroupHostConfig {
   /** It has started, with `withRoster(app)` as its app and `transport` as its transport. */
   readonly host: ReplicaHost;
   readonly peers: PeerMachine;
@@ -51,7 +51,7 @@ const PATIENCE_MS = 30_000;
 const REREAD_MS = 2_000;
 const SAVE_AGAIN_MS = 2_000;
 
-export class GroupHost implements GroupLinkOwner, WayToPrimary {
+export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
   readonly role: PrimaryRole;
   readonly succession: Succession;
   /** The peer links to devices that use `group()`, also to those of other groups. */
@@ -60,7 +60,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   record: GroupRecord | undefined;
   /** Set while this device is the primary, and its replica has the server's rows of `.group`. */
   door: Admission | undefined;
-  readonly #config: GroupHostConfig;
+  readonly #config: DeviceGroupHostConfig;
   #space: SpaceReplica | undefined;
   #roster = { revision: -1, value: NOBODY };
   #isLeaderTab = false;
@@ -83,7 +83,7 @@ export class GroupHost implements GroupLinkOwner, WayToPrimary {
   readonly #stops: (() => void)[] = [];
   #stopRead: (() => void) | undefined;
 
-  constructor(config: GroupHostConfig) {
+  constructor(config: DeviceGroupHostConfig) {
     this.#config = config;
     const { host: { config: { app, dev, clock } }, storage, loadPrimary: load } = config;
     this.succession = new Succession({
