@@ -123,7 +123,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'trimmed-taken-for-empty',
     what: 'the server sends a client only the commits that it still has, although the client also lacks earlier ones',
-    file: `${server}/space/kept-log.ts`,
+    file: `${server}/space/recent-log.ts`,
     find: `if (csn + 1 < this.#first) return 'trimmed';`,
     put: '',
   },
@@ -151,7 +151,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'rival-taken-for-ours',
     what: 'a replica takes an update that a copy of it has written for its own, because both have the same sequence number',
-    file: `${sdk}/replica/log/kept-log.ts`,
+    file: `${sdk}/replica/log/recent-log.ts`,
     find: 'return lamport === update.lamport\n',
     put: 'return true || lamport === update.lamport\n',
   },

@@ -31,7 +31,7 @@ import { ANY_USER, isMadeBefore, SPACE_DELETED, type Deletion } from './erasure.
 import type { StateSnapshot } from './given-snapshot.js';
 import { IMPORT, importMarkOf } from './import-mark.js';
 import { IndexedRows, tablesWithoutIndexes } from './indexed-rows.js';
-import { KeptLog, type KeptLogBounds } from './kept-log.js';
+import { RecentLog, type RecentLogBounds } from './recent-log.js';
 import { Ledger, type Stamped } from './ledger.js';
 import { birthEffects, isAhead, isBehind, LIFT, LIFTER, pieces } from './lift.js';
 import { Outcomes, OUTCOMES } from './outcomes.js';
@@ -84,7 +84,7 @@ export interface Trial {
   commit(parts: Parts, timestampUs: number): Executed;
 }
 
-export interface ActorBounds extends AdmissionBounds, KeptLogBounds, SizeBounds {
+export interface ActorBounds extends AdmissionBounds, RecentLogBounds, SizeBounds {
   /**
    * A replica is one copy of the data at a client. For each user, only the replicas that wrote last
    * are active (ledger.ts).
@@ -136,7 +136,7 @@ export class SpaceActor {
   readonly #rows: IndexedRows;
   readonly #size: SpaceSize;
   readonly #ledger: Ledger;
-  readonly #kept: KeptLog;
+  readonly #recent: RecentLog;
   readonly #refusals: Refusals;
   readonly #reissued: Reissued;
   readonly #outcomes: Outcomes;
@@ -161,17 +161,17 @@ export class SpaceActor {
     if (stored !== undefined) fill(this.#tables, stored.rows);
     const mark = importMarkOf(this.#tables);
     this.#isImporting = mark !== undefined && mark.endCsn === undefined;
-    const { entries, entriesChars } = keptOf(stored, mark?.endCsn);
-    this.#kept = new KeptLog(config.limits, entries, this.#head.csn, entriesChars);
+    const { entries, entriesChars } = recentOf(stored, mark?.endCsn);
+    this.#recent = new RecentLog(config.limits, entries, this.#head.csn, entriesChars);
     this.#refusals = new Refusals({
       ledger: stored?.ledger ?? [],
-      older: () => this.#keptEntries(),
+      older: () => this.#recentEntries(),
       settledSeq: (replica) => this.#ledger.executedSeq(replica),
       isAnothers: (replica, user) => this.#ledger.isAnothers(replica, user),
     });
     this.#reissued = new Reissued({
       stored: entries,
-      present: () => [...this.#keptEntries(), ...this.#inFlight],
+      present: () => [...this.#recentEntries(), ...this.#inFlight],
       executedSeq: (replica) => this.#ledger.executedSeq(replica),
     });
     this.#size = new SpaceSize(config.app, config.limits, this.#tables, stored?.rows ?? []);
@@ -279,10 +279,10 @@ export class SpaceActor {
       invariant(entry.csn <= this.#head.csn, 'what is chosen was executed here');
       this.#chosenCsn = entry.csn;
       this.#ledger.choose(entry.id);
-      this.#kept.push(entry, encodeEntry(entry).length);
+      this.#recent.push(entry, encodeEntry(entry).length);
     }
     this.#inFlight.splice(0, entries.length);
-    this.snapshots.trimmed(this.#kept.firstCsn);
+    this.snapshots.trimmed(this.#recent.firstCsn);
   }
 
   /**
@@ -397,14 +397,14 @@ export class SpaceActor {
     if (undoes !== undefined) return { at: this.#commitOf(undoes)?.at ?? 0 };
     // An update that is sent again under a new id has a new context, and the time of the first.
     if (formerly !== undefined) return { at };
-    const seen = this.#kept.after(context.csn - 1, 1);
+    const seen = this.#recent.after(context.csn - 1, 1);
     return { csn: context.spaces?.[space], at, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
   }
 
   #commitOf(id: UpdateId): CommitEntry | undefined {
     const isIt = ({ id: { replica, seq } }: CommitEntry): boolean =>
       replica === id.replica && seq === id.seq;
-    return this.#inFlight.findLast(isIt) ?? this.#kept.find(id);
+    return this.#inFlight.findLast(isIt) ?? this.#recent.find(id);
   }
 
   // Commits that the server makes itself.
@@ -576,7 +576,7 @@ export class SpaceActor {
   }
 
   entriesAfter(csn: number, maxEntries: number): readonly CommitEntry[] | 'trimmed' {
-    return csn >= this.#chosenCsn ? [] : this.#kept.after(csn, maxEntries);
+    return csn >= this.#chosenCsn ? [] : this.#recent.after(csn, maxEntries);
   }
 
   /**
@@ -614,16 +614,16 @@ export class SpaceActor {
 
   /** The size of the newest commits, which are kept in memory. */
   get keptChars(): number {
-    return this.#kept.chars;
+    return this.#recent.chars;
   }
 
-  halveKeptLog(): void {
-    this.#kept.halve();
-    this.snapshots.trimmed(this.#kept.firstCsn);
+  halveRecentLog(): void {
+    this.#recent.halve();
+    this.snapshots.trimmed(this.#recent.firstCsn);
   }
 
-  #keptEntries(): readonly CommitEntry[] {
-    const entries = this.#kept.after(this.#kept.firstCsn - 1, Infinity);
+  #recentEntries(): readonly CommitEntry[] {
+    const entries = this.#recent.after(this.#recent.firstCsn - 1, Infinity);
     invariant(entries !== 'trimmed', 'what is kept reaches back to its first');
     return entries;
   }
@@ -732,7 +732,7 @@ const ahead = (space: SpaceId, version: number): OxbowError =>
   );
 
 /** The stored commits, without those before `firstCsn`. */
-function keptOf(stored: StoredSpace | undefined, firstCsn = 0) {
+function recentOf(stored: StoredSpace | undefined, firstCsn = 0) {
   const { entries: all = [], entriesChars } = stored ?? {};
   if ((all[0]?.csn ?? 0) >= firstCsn) return { entries: all, entriesChars };
   const entries = all.filter(({ csn }) => csn >= firstCsn);

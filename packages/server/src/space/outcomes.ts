@@ -20,7 +20,7 @@ import { checksum, encodeEntry, encodeRow, isOfKey } from '@oxbow/sdk/protocol';
 import type {
   CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
-import type { KeptLogBounds } from './kept-log.js';
+import type { RecentLogBounds } from './recent-log.js';
 import { LIFTER } from './lift.js';
 
 /**
@@ -54,7 +54,7 @@ interface Unseen {
   effect: ReturnType<typeof outcomeEffect> | undefined;
 }
 
-export interface OutcomesBounds extends KeptLogBounds {
+export interface OutcomesBounds extends RecentLogBounds {
   /** The approximate size of one commit that the server itself makes. */
   readonly liftCharsMax: number;
 }

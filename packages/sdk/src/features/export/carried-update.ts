@@ -9,7 +9,7 @@ import { isRival, updateKey } from '../../protocol/index.js';
 import type {
   CommitEntry, Mark, ReplicaId, Update, UpdateId, Value,
 } from '../../protocol/index.js';
-import { isEntryOf } from '../../replica/log/kept-log.js';
+import { isEntryOf } from '../../replica/log/recent-log.js';
 import type { LogEntry } from '../../replica/log/log.js';
 import type { FinalOutcome, Receipt as Held, Stage } from '../../replica/log/receipt.js';
 import type { SpaceReplica } from '../../replica/space/space.js';

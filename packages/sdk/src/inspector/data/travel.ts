@@ -8,7 +8,7 @@
  * reported as unknown.
  */
 import type { CommitEntry, Effect, KeyText, Row } from '../../protocol/index.js';
-import type { KeptEntry } from '../../replica/log/kept-log.js';
+import type { RecentEntry } from '../../replica/log/recent-log.js';
 import { keyWords } from './key-words.js';
 import type { InspectedState } from './inspected-state.js';
 import { fieldTurns, type FieldTurn } from './rows.js';
@@ -102,7 +102,7 @@ export interface RowsThenSearch {
 
 class Past {
   readonly #state: InspectedState;
-  readonly #kept: readonly KeptEntry[];
+  readonly #kept: readonly RecentEntry[];
 
   constructor(state: InspectedState) {
     this.#state = state;

@@ -5,7 +5,7 @@
 import type { Context, Effect, UpdateId, Value } from '../../protocol/index.js';
 import { updateKey } from '../../protocol/index.js';
 import type { ConflictRecord, FinalOutcome, Obstacle } from '../../replica/outcomes/conflict.js';
-import type { KeptEntry } from '../../replica/log/kept-log.js';
+import type { RecentEntry } from '../../replica/log/recent-log.js';
 import type { LogEntry } from '../../replica/log/log.js';
 import type { Stage } from '../../replica/log/receipt.js';
 import { readWords, type ReadWords } from './key-words.js';
@@ -92,7 +92,7 @@ function tentativeView(entry: LogEntry): UpdateView {
 }
 
 function settledView(
-  state: InspectedState, entry: KeptEntry['entry'], conflict: ConflictRecord | undefined,
+  state: InspectedState, entry: RecentEntry['entry'], conflict: ConflictRecord | undefined,
 ): UpdateView {
   const { csn, at: committedAt, id, lamport, user, outcome, effects, body } = entry;
   return {

@@ -11,7 +11,7 @@
 import type {
   BaseSnapshot, CommitEntry, LedgerLine, OxbowError, ReplicaId, Update, UpdateId, VersionVector,
 } from '../../protocol/index.js';
-import type { KeptPage } from './kept-page.js';
+import type { TextPage } from './text-page.js';
 import type { PageEnd } from './page-ends.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import type { UndoRecord } from '../outcomes/undo.js';
@@ -96,7 +96,7 @@ export interface ReplicaChanges {
 export interface StoredTable {
   readonly table: string;
   /** In key order. */
-  readonly pages: readonly KeptPage[];
+  readonly pages: readonly TextPage[];
 }
 
 /** What the disk has of a space. The rows are those after the commit `head.csn`. */

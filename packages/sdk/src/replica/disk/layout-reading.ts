@@ -14,7 +14,7 @@ import type { SpaceHead, StoredReplicaSpace } from './changes.js';
 import { readConflict, readUndo } from '../outcomes/conflict-text.js';
 import type { PersistOp } from '../primitives/outputs.js';
 import { EntryPacks } from './entry-packs.js';
-import { KeptPage } from './kept-page.js';
+import { TextPage } from './text-page.js';
 import {
   LAYOUT_VERSION, SpaceLayout, type LayoutBounds, type OwnedUpdate, type WrittenHead,
 } from './layout.js';
@@ -367,7 +367,7 @@ function contents(base: Base): Committed {
   const tables = [...base.map.slotsByTable].map(([table, slots]) => ({
     table,
     pages: slots.map((slot) =>
-      new KeptPage(slot.from, linesOf.get(slot) ?? '', laidOver.get(slot))),
+      new TextPage(slot.from, linesOf.get(slot) ?? '', laidOver.get(slot))),
   }));
   const ledger = tables.find(({ table }) => table === LEDGER_TABLE);
   return {

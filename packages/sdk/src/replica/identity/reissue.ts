@@ -10,7 +10,7 @@ import type {
 } from '../../protocol/index.js';
 import type { ReplicaChanges, SpaceHead } from '../disk/changes.js';
 import type { ChangeLog, Ground } from '../log/ground.js';
-import type { KeptLog } from '../log/kept-log.js';
+import type { RecentLog } from '../log/recent-log.js';
 import { LogEntry, type TentativeLog } from '../log/log.js';
 import type { Conflicts } from '../outcomes/conflict.js';
 import type { OwnIds } from './own-ids.js';
@@ -19,7 +19,7 @@ import type { OwnIds } from './own-ids.js';
 interface Issuer {
   readonly ids: OwnIds;
   readonly ground: Ground;
-  readonly kept: KeptLog;
+  readonly kept: RecentLog;
   readonly conflicts: Conflicts;
   readonly head: SpaceHead;
   readonly user: string | null;

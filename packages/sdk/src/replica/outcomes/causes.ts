@@ -8,19 +8,19 @@ import { OrderedMap } from '../../model/rows/ordered-map.js';
 import { updateKey } from '../../protocol/index.js';
 import { obstaclesMax } from '../../protocol/data/limits.js';
 import type { Effect, Row, UpdateId } from '../../protocol/index.js';
-import type { KeptLog } from '../log/kept-log.js';
+import type { RecentLog } from '../log/recent-log.js';
 import type { LogEntry } from '../log/log.js';
 import { placesIn } from '../log/place.js';
 import type { Obstacle } from './conflict.js';
 
 export class Causes {
   readonly #shapes: Shapes;
-  readonly #kept: KeptLog;
+  readonly #kept: RecentLog;
   #refused: Writes<UpdateId> | undefined;
   /** The commits after `from`, up to `to`. */
   #commits: { readonly writes: Writes<Obstacle>; readonly from: number; to: number } | undefined;
 
-  constructor(shapes: Shapes, kept: KeptLog) {
+  constructor(shapes: Shapes, kept: RecentLog) {
     this.#shapes = shapes;
     this.#kept = kept;
   }

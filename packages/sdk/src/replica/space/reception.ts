@@ -10,7 +10,7 @@ import type {
   CommitEntry, Mark, Reception, ReplicaId, Told, Update, UpdateId,
 } from '../../protocol/index.js';
 import type { OwnIds } from '../identity/own-ids.js';
-import { isEntryOf } from '../log/kept-log.js';
+import { isEntryOf } from '../log/recent-log.js';
 import type { LogEntry } from '../log/log.js';
 
 export const OK: Reception = { kind: 'ok' };

@@ -13,7 +13,7 @@ import { isRival } from '../../protocol/index.js';
 import type { LedgerLine, ReplicaId, UpdateId, VersionVector } from '../../protocol/index.js';
 import type { Conflicts } from '../outcomes/conflict.js';
 import type { OwnIds } from '../identity/own-ids.js';
-import type { KeptLog } from '../log/kept-log.js';
+import type { RecentLog } from '../log/recent-log.js';
 import type { Ledger } from '../log/ledger.js';
 import type { TentativeLog } from '../log/log.js';
 
@@ -111,7 +111,7 @@ export interface BaseSummary {
 interface SettledHere {
   readonly byBase: BaseSummary;
   readonly conflicts: Pick<Conflicts, 'get'>;
-  readonly kept: Pick<KeptLog, 'entries'>;
+  readonly kept: Pick<RecentLog, 'entries'>;
   readonly ids: OwnIds;
   settledSeq(replica: ReplicaId): number;
 }

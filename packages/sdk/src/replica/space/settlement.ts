@@ -20,7 +20,7 @@ import { reissued, voidWithout } from '../identity/reissue.js';
 import { Causes } from '../outcomes/causes.js';
 import { conflictRecord } from '../outcomes/conflict.js';
 import type { ConflictRecord, Settlement } from '../outcomes/conflict.js';
-import { isEntryOf, isErasure, type KeptEntry } from '../log/kept-log.js';
+import { isEntryOf, isErasure, type RecentEntry } from '../log/recent-log.js';
 import { Ledger } from '../log/ledger.js';
 import { isSameWish, LogEntry } from '../log/log.js';
 import { begin, replayAll } from '../log/rebase.js';
@@ -377,7 +377,7 @@ export class Settler<A extends AppDefinition> {
   }
 
   /** Stores how to undo an own update after its commit. */
-  #keepInverse(held: LogEntry, settled: KeptEntry): void {
+  #keepInverse(held: LogEntry, settled: RecentEntry): void {
     const { parsed, firstId, update: { id: heldAs, at, formerly, needs } } = held;
     const { runner, ground, kept, lifting } = this.#state;
     const { id, csn, outcome } = settled.entry;

@@ -16,7 +16,7 @@ import type {
 import type { PageEnd } from '../disk/page-ends.js';
 import { OwnIds } from '../identity/own-ids.js';
 import { Conflicts } from '../outcomes/conflict.js';
-import { KeptLog } from '../log/kept-log.js';
+import { RecentLog } from '../log/recent-log.js';
 import { Ledger } from '../log/ledger.js';
 import { Lifting } from '../log/lifting.js';
 import { TentativeLog } from '../log/log.js';
@@ -66,7 +66,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   readonly space: SpaceId;
   readonly runner: Runner<A>;
   readonly ground: Ground;
-  readonly kept = new KeptLog();
+  readonly kept = new RecentLog();
   /**
    * Own commits that outlast the dropped rows, because a restored server may have lost them. Only
    * the rows of that server tell which ones, so they stay until the user may read the space again.

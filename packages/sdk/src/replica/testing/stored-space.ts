@@ -11,7 +11,7 @@ import type {
   ReplicaChanges, SpaceHead, StoredReplicaSpace, StoredUpdate,
 } from '../disk/changes.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
-import { KeptPage } from '../disk/kept-page.js';
+import { TextPage } from '../disk/text-page.js';
 import type { UndoRecord } from '../outcomes/undo.js';
 
 export class StoredSpace implements ReplicaChanges {
@@ -118,7 +118,7 @@ export class StoredSpace implements ReplicaChanges {
       const isText = ([, row]: PageRow): boolean => !Object.values(row).some((of) => of instanceof Date);
       const lines = rowLines(rows.filter(isText).sort(([a], [b]) => (a < b ? -1 : 1)));
       const over = new Map(rows.filter((row) => !isText(row)));
-      return { table, pages: [new KeptPage('', lines, over)] };
+      return { table, pages: [new TextPage('', lines, over)] };
     });
   }
 

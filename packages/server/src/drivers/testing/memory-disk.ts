@@ -18,7 +18,7 @@ import { loadSpace } from '../../store/records/store-load.js';
 import {
   damaged, isSound, openRecord, type RecordView,
 } from '../../store/records/store-records.js';
-import { formerOf, numbersOf, writeRun, type KeptBounds } from '../../store/records/store-writes.js';
+import { formerOf, numbersOf, writeRun, type RecentBounds } from '../../store/records/store-writes.js';
 
 export interface MemoryDiskOptions {
   /** An id for the store as long as it belongs to no cluster. */
@@ -44,7 +44,7 @@ export class MemoryDisk {
   readonly aside: MemoryRecords[] = [];
   records = new MemoryRecords();
   readonly #firstHistory: string;
-  readonly #bounds: KeptBounds;
+  readonly #bounds: RecentBounds;
   readonly #former: FormerRows;
 
   constructor(options: MemoryDiskOptions) {

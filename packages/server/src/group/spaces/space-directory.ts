@@ -261,7 +261,7 @@ export class SpaceDirectory {
     if (budgets.keptChars <= charsMax) return;
     const longChars = charsMax / budgets.spaces / 2;
     for (const held of this.#spaces.values()) {
-      if (held.kind === 'open' && held.actor.keptChars > longChars) held.actor.halveKeptLog();
+      if (held.kind === 'open' && held.actor.keptChars > longChars) held.actor.halveRecentLog();
     }
   }
 

@@ -19,7 +19,7 @@ import {
 import type { CommitEntry, KeyText, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceHead, StoredSpace } from '../../space/state-store.js';
 import type { SpaceChanges } from '../../store/records/state-changes.js';
-import type { KeptBounds } from '../../store/records/store-writes.js';
+import type { RecentBounds } from '../../store/records/store-writes.js';
 import { utf8 } from './utf8.js';
 
 export const PAGE_FORMAT = 1;
@@ -83,7 +83,7 @@ export function writesOfImage({ space, head, rows, ledger, entries }: SpaceImage
  */
 export function writeChanges(
   { space, head, rows, ledger, entries }: SpaceChanges, sizes: readonly number[],
-  bounds: KeptBounds, writes: Write[],
+  bounds: RecentBounds, writes: Write[],
 ): readonly number[] {
   writes.push(headWrite(space, head));
   for (const [table, changed] of rows) {

@@ -6,12 +6,12 @@ import { commitLogLaws, type LogBench } from '../../log/testing/commit-log-laws.
 import type { GroupStore } from '../../space/state-store.js';
 import { groupStoreLaws } from '../../space/testing/state-store-laws.js';
 import { apply, close, entry, load, mustLoad, put, space } from '../../space/testing/store-calls.js';
-import type { KeptBounds } from '../../store/records/store-writes.js';
+import type { RecentBounds } from '../../store/records/store-writes.js';
 import { result } from '../testing/page-site.js';
 import { PageLog } from './page-log.js';
 import { PageStore, type SpaceImage } from './page-store.js';
 
-async function open(storage: Storage, bounds?: KeptBounds): Promise<PageStore> {
+async function open(storage: Storage, bounds?: RecentBounds): Promise<PageStore> {
   const store = await result<PageStore>((done) => PageStore.open(storage, done, bounds));
   if (store.history === undefined) await result<void>((done) => store.begin({ history: 'first' }, done));
   return store;

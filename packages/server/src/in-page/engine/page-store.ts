@@ -16,7 +16,7 @@ import {
   type StoredSpace, type StorePlace,
 } from '../../space/state-store.js';
 import { gatherChanges, type SpaceChanges } from '../../store/records/state-changes.js';
-import type { KeptBounds } from '../../store/records/store-writes.js';
+import type { RecentBounds } from '../../store/records/store-writes.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import {
   ALL_SPACES, damaged, endsAt, entriesOf, HEAD_PREFIX, NOTE_KEY, PAGE_FORMAT, PLACE_KEY, rangeOf,
@@ -54,7 +54,7 @@ export class PageStore implements GroupStore {
   /** Called once, when the browser has deleted the database or given it to another page. */
   onLost: ((error: OxbowError) => void) | undefined;
   readonly #disk: Disk;
-  readonly #bounds: KeptBounds;
+  readonly #bounds: RecentBounds;
   #place: Place = { format: PAGE_FORMAT, slot: 0 };
   #note: string | undefined;
   readonly #heads = new Map<SpaceId, SpaceHead>();
@@ -64,7 +64,7 @@ export class PageStore implements GroupStore {
   readonly #tasks: (() => void)[] = [];
   #broken: OxbowError | undefined;
 
-  private constructor(disk: Disk, bounds: KeptBounds) {
+  private constructor(disk: Disk, bounds: RecentBounds) {
     this.#disk = disk;
     this.#bounds = bounds;
     disk.onLost = (cause) => {
@@ -74,7 +74,7 @@ export class PageStore implements GroupStore {
   }
 
   /** Errors: those of `Storage.open`, and `primary-damaged`. */
-  static open(storage: Storage, done: Done<PageStore>, bounds: KeptBounds = nodeLimits): void {
+  static open(storage: Storage, done: Done<PageStore>, bounds: RecentBounds = nodeLimits): void {
     storage.open((opened) => {
       if (!opened.ok) return done(opened);
       const store = new PageStore(opened.value, bounds);

@@ -11,7 +11,7 @@ import type { SpaceEntries, StorePlace } from '../../space/state-store.js';
 import { FormerRows, type PastProgress, type TimedSlot } from '../records/former-rows.js';
 import { inSlices } from '../records/pace.js';
 import type { PutRecord } from '../records/store-records.js';
-import { numbersOf, writeRun, type KeptBounds } from '../records/store-writes.js';
+import { numbersOf, writeRun, type RecentBounds } from '../records/store-writes.js';
 import { putTimestamp, timestampOf, type EncodedSlot } from '../records/waiting-slots.js';
 import { formerIn, GroupPart } from './group-part.js';
 import {
@@ -32,7 +32,7 @@ export interface GroupCommits {
 
 export interface CommitTransaction {
   readonly groups: readonly GroupCommits[];
-  readonly bounds: KeptBounds;
+  readonly bounds: RecentBounds;
   /** True while the file is rewritten. The copy must then learn which records have changed. */
   readonly needsKeys: boolean;
 }
@@ -73,7 +73,7 @@ export async function writeTransaction(
 }
 
 function* recordsOf(
-  group: GroupCommits, part: GroupPart, bounds: KeptBounds, put: PutRecord,
+  group: GroupCommits, part: GroupPart, bounds: RecentBounds, put: PutRecord,
 ): Generator<undefined, GroupWritten> {
   const { spaceCount, unknown } = group;
   const before = placeIn(part);

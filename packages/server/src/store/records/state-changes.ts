@@ -16,12 +16,12 @@ export interface SpaceChanges {
   readonly rows: ReadonlyMap<string, ReadonlyMap<KeyText, AppliedRow>>;
   readonly ledger: ReadonlyMap<string, LedgerLine>;
   /** The commits, without gaps. The first one follows the last commit that the store has. */
-  readonly entries: readonly KeptEntry[];
+  readonly entries: readonly RecentEntry[];
   /** The last commit. Its Lamport counter may be lower than that of an earlier commit. */
   readonly head: SpaceHead;
 }
 
-export interface KeptEntry {
+export interface RecentEntry {
   readonly csn: number;
   readonly text: string;
 }
@@ -29,7 +29,7 @@ export interface KeptEntry {
 interface Growing extends SpaceChanges {
   readonly rows: Map<string, Map<KeyText, AppliedRow>>;
   readonly ledger: Map<string, LedgerLine>;
-  readonly entries: KeptEntry[];
+  readonly entries: RecentEntry[];
   head: SpaceHead;
 }
 

@@ -32,7 +32,7 @@ export interface Former {
   space(space: SpaceId): SpaceRecord | undefined;
 }
 
-export interface KeptBounds {
+export interface RecentBounds {
   readonly keptEntriesMax: number;
   readonly keptCharsMax: number;
 }
@@ -48,7 +48,7 @@ export interface Run {
  * order. Errors: `invariant`, `store-damaged`, `bad-message`.
  */
 export function* writeRun(
-  { batches, spaces }: Run, former: Former, bounds: KeptBounds, put: PutRecord,
+  { batches, spaces }: Run, former: Former, bounds: RecentBounds, put: PutRecord,
 ): Generator<undefined, SpaceId[]> {
   const created: SpaceId[] = [];
   writeUnsettled(batches, viewOf(former), put);
@@ -147,7 +147,7 @@ function* erasePast(number: number, former: Former, put: PutRecord): Generator<u
   }
 }
 
-const ONE_ENTRY: KeptBounds = { keptEntriesMax: 1, keptCharsMax: Infinity };
+const ONE_ENTRY: RecentBounds = { keptEntriesMax: 1, keptCharsMax: Infinity };
 /** How many records are erased before other work gets its turn. */
 const ERASED_AT_ONCE = 256;
 
@@ -232,7 +232,7 @@ class SpaceWrite {
     this.#sum = before?.sum ?? 0;
   }
 
-  write(change: SpaceChanges, bounds: KeptBounds): void {
+  write(change: SpaceChanges, bounds: RecentBounds): void {
     for (const [table, rows] of change.rows) {
       for (const [key, row] of rows) this.#counted(rowKey(this.#number, table, key), row.text);
     }
@@ -265,7 +265,7 @@ class SpaceWrite {
 
   /** Stores the new commits. Then deletes the oldest ones until the rest is within its limits. */
   #entries(
-    { entries, head }: SpaceChanges, { keptEntriesMax, keptCharsMax }: KeptBounds,
+    { entries, head }: SpaceChanges, { keptEntriesMax, keptCharsMax }: RecentBounds,
   ): { first: number; chars: number } {
     const firstNew = entries[0]?.csn ?? head.csn;
     let chars = entries.reduce((sum, { text }) => sum + text.length, this.#before?.chars ?? 0);

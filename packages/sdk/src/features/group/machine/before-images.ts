@@ -10,7 +10,7 @@ import { decodeEffects, encodeEffects } from '../../../protocol/wire/record-code
 import {
   beforeKey, beforePrefix, sealed, unsealed, type Records,
 } from '../../../replica/disk/store-keys.js';
-import type { KeptEntry } from '../../../replica/log/kept-log.js';
+import type { RecentEntry } from '../../../replica/log/recent-log.js';
 import type { Extension, ReplicaMachine } from '../../../replica/machine.js';
 import type { PersistOp } from '../../../replica/primitives/outputs.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
@@ -98,7 +98,7 @@ export function imagesIn(
 
 /** One for each effect of the commit. Undefined: the commit came before the page was loaded. */
 const imagesOf = (
-  replica: SpaceReplica, { entry, before }: KeptEntry,
+  replica: SpaceReplica, { entry, before }: RecentEntry,
 ): readonly Effect[] | undefined => before && entry.effects.map(({ table, key }, at) => {
   const row = before[at];
   return { table, key, row: row === undefined ? null : replica.given(row) };

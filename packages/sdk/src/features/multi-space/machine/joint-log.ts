@@ -13,7 +13,7 @@ import type { AppDefinition } from '../../../model/index.js';
 import { invariant } from '../../../protocol/index.js';
 import type { SpaceId } from '../../../protocol/index.js';
 import type { Ground, Rebased } from '../../../replica/log/ground.js';
-import type { KeptEntry } from '../../../replica/log/kept-log.js';
+import type { RecentEntry } from '../../../replica/log/recent-log.js';
 import { LogEntry, merged, TentativeLog } from '../../../replica/log/log.js';
 import type { RowChange } from '../../../replica/log/overlay.js';
 
@@ -39,7 +39,7 @@ export interface Neighbour {
   /** True if the server has said that the user may not read that space. */
   readonly isForbidden: boolean;
   /** The commit with this number, if it is still kept. */
-  committed(csn: number): KeptEntry | undefined;
+  committed(csn: number): RecentEntry | undefined;
   /**
    * Must be called when an update with this Lamport counter was put into the log of that space. New
    * updates there get higher ones.

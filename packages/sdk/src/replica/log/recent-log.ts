@@ -7,7 +7,7 @@ import type { CommitEntry, Row, UpdateId } from '../../protocol/index.js';
 import { invariant } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 
-export interface KeptEntry {
+export interface RecentEntry {
   /** The commit, together with the update itself. */
   readonly entry: CommitEntry;
   /**
@@ -17,9 +17,9 @@ export interface KeptEntry {
   readonly before: readonly (Row | undefined)[] | undefined;
 }
 
-export class KeptLog {
+export class RecentLog {
   /** In the order of the commits, without gaps. The last one is the newest commit of the space. */
-  #kept: KeptEntry[] = [];
+  #kept: RecentEntry[] = [];
 
   /**
    * The entries that follow the commit `csn`, or `trimmed` if one of them is no longer kept.
@@ -33,11 +33,11 @@ export class KeptLog {
   }
 
   /** The entries after `csn` that are still kept. */
-  since(csn: number): readonly KeptEntry[] {
+  since(csn: number): readonly RecentEntry[] {
     return this.#kept.slice(Math.max(0, this.#indexOf(csn + 1)));
   }
 
-  find({ replica, seq }: UpdateId): KeptEntry | undefined {
+  find({ replica, seq }: UpdateId): RecentEntry | undefined {
     return this.#kept.findLast(({ entry: { id } }) => id.seq === seq && id.replica === replica);
   }
 
@@ -45,7 +45,7 @@ export class KeptLog {
     return this.#kept.map(({ entry }) => entry);
   }
 
-  add(kept: KeptEntry): void {
+  add(kept: RecentEntry): void {
     const last = this.#kept.at(-1);
     invariant(last === undefined || last.entry.csn + 1 === kept.entry.csn, 'the kept log is dense');
     this.#kept.push(kept);

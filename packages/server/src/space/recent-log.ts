@@ -5,7 +5,7 @@
 import { decodeEntry, encodeEntry } from '@oxbow/sdk/protocol';
 import type { CommitEntry, UpdateId } from '@oxbow/sdk/protocol';
 
-export interface KeptLogBounds {
+export interface RecentLogBounds {
   readonly keptEntriesMax: number;
   readonly keptCharsMax: number;
 }
@@ -22,8 +22,8 @@ const WARM = 8;
  */
 const COMPACT_AT = 1_024;
 
-export class KeptLog {
-  readonly #bounds: KeptLogBounds;
+export class RecentLog {
+  readonly #bounds: RecentLogBounds;
   readonly #entries: (CommitEntry | string)[];
   readonly #chars: number[];
   #start = 0;
@@ -39,7 +39,7 @@ export class KeptLog {
    * all of them.
    */
   constructor(
-    bounds: KeptLogBounds, stored: readonly CommitEntry[], csn: number, storedChars = 0,
+    bounds: RecentLogBounds, stored: readonly CommitEntry[], csn: number, storedChars = 0,
   ) {
     this.#bounds = bounds;
     this.#entries = stored.slice(-bounds.keptEntriesMax);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommitEntry, ReplicaId } from '@oxbow/sdk/protocol';
-import { KeptLog } from './kept-log.js';
+import { RecentLog } from './recent-log.js';
 
 const entryAt = (csn: number): CommitEntry => ({
   // reason: any text can be an id in a test.
@@ -18,7 +18,7 @@ describe('the newest commits of a space, which the server keeps in memory', () =
           const bounds = { keptEntriesMax: 10, keptCharsMax: 100 };
           const entries = Array.from({ length: stored }, (_, i) => entryAt(before + i + 1));
           let csn = before + stored;
-          const kept = new KeptLog(bounds, entries, csn);
+          const kept = new RecentLog(bounds, entries, csn);
           const naive = entries.map((entry) => ({ entry, chars: 0 }));
           for (const chars of sizes) {
             csn += 1;
@@ -39,7 +39,7 @@ describe('the newest commits of a space, which the server keeps in memory', () =
   });
 
   it('take no more and more memory over a long time', () => {
-    const kept = new KeptLog({ keptEntriesMax: 2, keptCharsMax: 1_000 }, [], 0);
+    const kept = new RecentLog({ keptEntriesMax: 2, keptCharsMax: 1_000 }, [], 0);
     for (let csn = 1; csn <= 10_000; csn++) kept.push(entryAt(csn), 1);
     expect(kept.firstCsn).toBe(9_999);
     expect(kept.after(9_998, 9)).toMatchObject([{ csn: 9_999 }, { csn: 10_000 }]);
@@ -47,7 +47,7 @@ describe('the newest commits of a space, which the server keeps in memory', () =
 
   it('are reduced to the newer half when memory is needed, but the newest commit always stays', () => {
     const stored = Array.from({ length: 10 }, (_, i) => entryAt(i + 1));
-    const kept = new KeptLog({ keptEntriesMax: 100, keptCharsMax: 1_000 }, stored, 10, 100);
+    const kept = new RecentLog({ keptEntriesMax: 100, keptCharsMax: 1_000 }, stored, 10, 100);
     kept.push(entryAt(11), 100);
     expect(kept.chars).toBe(200);
     kept.halve();
@@ -57,7 +57,7 @@ describe('the newest commits of a space, which the server keeps in memory', () =
   });
 
   it('are freed at once when they are deleted', () => {
-    const kept = new KeptLog({ keptEntriesMax: 1, keptCharsMax: 1_000 }, [], 0);
+    const kept = new RecentLog({ keptEntriesMax: 1, keptCharsMax: 1_000 }, [], 0);
     const dropped = {
       ...entryAt(1),
       get effects(): never {

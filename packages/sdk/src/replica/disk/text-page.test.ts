@@ -8,7 +8,7 @@ import { runs } from '../../../../../test/chance.js';
 import { defineApp, keyText, table, Tables } from '../../model/index.js';
 import type { PageRow, Row } from '../../protocol/index.js';
 import { rowLines } from '../../protocol/wire/record-codec.js';
-import { KeptPage } from './kept-page.js';
+import { TextPage } from './text-page.js';
 
 const odd = fc.oneof(
   fc.string(),
@@ -35,7 +35,7 @@ describe('a page of rows that is still kept as text', () => {
     fc.assert(fc.property(pairs, pairs, fc.array(fc.nat(19)), (under, over, gone) => {
       const deleted = gone.flatMap((at) => under[at]?.[0] ?? []);
       const laid = new Map<string, Row | null>([...over, ...deleted.map((key) => [key, null] as const)]);
-      const page = new KeptPage('', rowLines(sorted(under)), laid);
+      const page = new TextPage('', rowLines(sorted(under)), laid);
       const all = new Map<string, Row | null>([...under, ...laid]);
       const left = [...all].flatMap(([key, row]): PageRow[] => (row === null ? [] : [[key, row]]));
       expect(page.pairs()).toEqual(sorted(left));
@@ -58,13 +58,13 @@ describe('a table with pages that are still kept as text', () => {
    * version, which replaces the one in the text.
    */
   function asleep(list: readonly PageRow[]): Tables {
-    const pages: KeptPage[] = [];
+    const pages: TextPage[] = [];
     for (let i = 0; i < list.length; i += 3) {
       const part = list.slice(i, i + 3);
       const [first] = part;
       if (first === undefined) break;
       const lines = rowLines(part.map(([key, row], at): PageRow => (at === 1 ? [key, { start: 'aa' }] : [key, row])));
-      pages.push(new KeptPage(first[0], lines, new Map(part.slice(1, 2))));
+      pages.push(new TextPage(first[0], lines, new Map(part.slice(1, 2))));
     }
     const tables = new Tables(app);
     tables.loadAsleep('item', pages);
@@ -112,7 +112,7 @@ describe('a table with pages that are still kept as text', () => {
 
   test('creates each row once, so that all readers get the same object', () => {
     const tables = new Tables(app);
-    tables.loadAsleep('item', [new KeptPage('a', rowLines([['a', { start: 'x' }], ['b', { start: 'y' }]]))]);
+    tables.loadAsleep('item', [new TextPage('a', rowLines([['a', { start: 'x' }], ['b', { start: 'y' }]]))]);
     const clone = tables.clone();
     const range = { from: keyText('ya'.slice(0, 1)), to: keyText('ya') };
     const [hit] = tables.scan('item', 'byStart', range, false);
@@ -128,7 +128,7 @@ describe('a table with pages that are still kept as text', () => {
     const tables = new Tables(app);
     const keyOf = (n: number): string => `k${String(n).padStart(4, '0')}`;
     const some = Array.from({ length: 800 }, (_, i): PageRow => [keyOf(i * 2), { n: i * 2 }]);
-    tables.loadAsleep('item', [new KeptPage(keyOf(0), rowLines(some))]);
+    tables.loadAsleep('item', [new TextPage(keyOf(0), rowLines(some))]);
     for (let n = 1; n < 1600; n += 2) tables.apply([{ table: 'item', key: keyOf(n), row: { n } }]);
     expect([...tables.rows('item')].map(([, { n }]) => n)).toEqual(Array.from({ length: 1600 }, (_, n) => n));
     for (let n = 0; n < 1600; n++) tables.apply([{ table: 'item', key: keyOf(n), row: null }]);

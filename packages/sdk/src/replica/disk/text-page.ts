@@ -10,7 +10,7 @@ import type { KeyText, PageRow, Row } from '../../protocol/index.js';
 import { ofLines } from '../../protocol/wire/record-codec.js';
 import { decodeValue } from '../../protocol/data/value.js';
 
-export class KeptPage implements Sleeper<Row> {
+export class TextPage implements Sleeper<Row> {
   readonly from: KeyText;
   /** One line for each row, in key order. */
   readonly #lines: string;
