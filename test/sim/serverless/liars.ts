@@ -1,5 +1,5 @@
 /** The lies that only a group without a server knows. Those of all peers are in clients/liar.ts. */
-import type { Ticket } from '../../../packages/sdk/src/features/group/machine/invitation.js';
+import type { Permit } from '../../../packages/sdk/src/features/group/machine/invitation.js';
 import { signView, type SignedView } from '../../../packages/sdk/src/features/group/machine/view.js';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import { keyNamed } from '../../../packages/server/src/group/testing/test-certifier.js';
@@ -48,9 +48,9 @@ export class Liars {
   }
 
   /** Somebody has seen an invitation, and tries it on a new device at this primary. */
-  reuse(ticket: Ticket, primary: Page): void {
+  reuse(permit: Permit, primary: Page): void {
     const { world, swarm } = this.#setting;
-    const process = new Process(world, `${ticket.user}+guest${++this.#guests}`, 0);
+    const process = new Process(world, `${permit.user}+guest${++this.#guests}`, 0);
     const random = this.#random.fork(process.name);
     process.start();
     const host = new ReplicaHost({
@@ -67,7 +67,7 @@ export class Liars {
     host.start(process.bound(() => this.#devices.started(process, host)));
     world.after(GUEST_MS / 5, () => {
       this.#devices.leaderTabs.find((page) => page.process === process)?.group
-        .join(ticket, () => this.#nearby.link(process.name, primary.process.name));
+        .join(permit, () => this.#nearby.link(process.name, primary.process.name));
     });
     world.after(GUEST_MS, () => {
       process.crash();

@@ -5,7 +5,7 @@
  * are over, everybody meets at one primary.
  */
 import type { Done } from '../../../packages/sdk/src/drivers/storage/storage.js';
-import type { Ticket } from '../../../packages/sdk/src/features/group/machine/invitation.js';
+import type { Permit } from '../../../packages/sdk/src/features/group/machine/invitation.js';
 import { Violation } from '../checks/checkers.js';
 import type { Service } from '../checks/service.js';
 import type { Nearby } from '../clients/nearby.js';
@@ -56,7 +56,7 @@ export class People implements Part {
   readonly #random: Random;
   readonly #turmoil: Turmoil;
   readonly #liars: Liars;
-  readonly #tickets: Ticket[] = [];
+  readonly #permits: Permit[] = [];
   /** When each device was last invited. */
   readonly #invitedMs = new Map<string, number>();
   /** The commands that each page has not answered yet. */
@@ -111,7 +111,7 @@ export class People implements Part {
     every(swarm.wallJumpEveryMs, primaries, ({ process }) => process.jumpWall(random.int(-5_000, 5_000)));
     every(swarm.falseViewEveryMs, all, (page) => this.#liars.sendFalseView(page));
     every(swarm.reuseEveryMs, primaries, (primary) => {
-      if (this.#tickets.length > 0) this.#liars.reuse(random.pick(this.#tickets.slice(-2)), primary);
+      if (this.#permits.length > 0) this.#liars.reuse(random.pick(this.#permits.slice(-2)), primary);
     });
   }
 
@@ -154,10 +154,10 @@ export class People implements Part {
     if ([...this.#invitedMs.values()].some((untilMs) => world.now < untilMs - 0.8 * INVITED_MS)) return;
     this.#invitedMs.set(page.device, world.now + INVITED_MS);
     const options = { user: userOf(page.process), spaces: { '*': 'rw' } } as const;
-    this.#ask<Ticket>(primary, 'invite', (done) => primary.group.invite(options, done), (ticket) => {
-      this.#tickets.push(ticket);
+    this.#ask<Permit>(primary, 'invite', (done) => primary.group.invite(options, done), (permit) => {
+      this.#permits.push(permit);
       world.after(this.#random.exponential(50), page.process.bound(() =>
-        this.#ask(page, 'join', (done) => page.group.join(ticket, done), link)));
+        this.#ask(page, 'join', (done) => page.group.join(permit, done), link)));
     });
   }
 

@@ -11,7 +11,7 @@ import { OxbowError, type SpaceId, type Value } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { Enter } from './machine/frames.js';
 import type { Door, TunnelEnd } from './machine/group-link.js';
-import { idOf, isUser, type Ticket } from './machine/invitation.js';
+import { idOf, isUser, type Permit } from './machine/invitation.js';
 import type { GroupRecord } from './machine/record.js';
 import { deviceOf } from './machine/secrets.js';
 import type { PrimaryServer, SpaceRights } from './primary-code.js';
@@ -84,17 +84,17 @@ export class Admission implements Door {
       end(joined.ok ? undefined : joined.error));
   }
 
-  /** Why no device can join with this ticket. */
-  refusalOf(ticket: string): OxbowError | undefined {
-    const invitation = this.#parts.roster().invitations.find(({ id }) => id === ticket);
+  /** Why no device can join with this permit. */
+  refusalOf(permit: string): OxbowError | undefined {
+    const invitation = this.#parts.roster().invitations.find(({ id }) => id === permit);
     const isFormer = invitation?.history !== this.history;
     const code = whyUnusable(invitation, isFormer ? Infinity : this.#parts.clock.now());
     return code === undefined ? undefined : rosterError(code);
   }
 
-  /** The device that has joined with this ticket. */
-  usedBy(ticket: string): string | undefined {
-    return this.#parts.roster().invitations.find(({ id }) => id === ticket)?.usedBy ?? undefined;
+  /** The device that has joined with this permit. */
+  usedBy(permit: string): string | undefined {
+    return this.#parts.roster().invitations.find(({ id }) => id === permit)?.usedBy ?? undefined;
   }
 
   /** Makes this device a member, unless it is one. */
@@ -106,15 +106,15 @@ export class Admission implements Door {
   }
 
   /** `secret`: 32 hex digits. Errors: `bad-argument`, and those of `remove`. */
-  invite(options: InviteOptions, secret: string, done: Done<Ticket>): void {
+  invite(options: InviteOptions, secret: string, done: Done<Permit>): void {
     const { user, spaces, validMs = VALID_MS } = options;
     if (!isUser(user) || !areRights(spaces) || !(Number.isSafeInteger(validMs) && validMs > 0)) {
       return done(failed(new OxbowError('bad-argument', `Write invite({ user: 'bob', spaces: { '*': 'rw' } }), with at most ${PATTERNS_MAX} rights, and a whole number above 0 as validMs. The right 'all' must not include '${GROUP_SPACE}'.`)));
     }
-    const ticket = { key: this.#parts.record.key, user, secret };
+    const permit = { key: this.#parts.record.key, user, secret };
     const { history } = this;
-    this.#commit('oxbowInvite', { id: idOf(ticket), user, spaces, validMs, history }, (invited) =>
-      done(invited.ok ? succeeded(ticket) : invited));
+    this.#commit('oxbowInvite', { id: idOf(permit), user, spaces, validMs, history }, (invited) =>
+      done(invited.ok ? succeeded(permit) : invited));
   }
 
   /** Errors: `bad-argument`, `group-not-primary`, `primary-full`. */

@@ -21,7 +21,7 @@ import type { GroupTransport, WayToPrimary } from './group-transport.js';
 import { BeforeImages } from './machine/before-images.js';
 import { isGroupFrame } from './machine/frames.js';
 import { GroupLink, type GroupLinkOwner, type TunnelEnd } from './machine/group-link.js';
-import { isUser, type Ticket } from './machine/invitation.js';
+import { isUser, type Permit } from './machine/invitation.js';
 import {
   isExported, readRecord, RECORD_KEY, recordText, selfOf, withViews, type GroupRecord,
 } from './machine/record.js';
@@ -242,19 +242,19 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
   }
 
   /** See `Group.invite`. */
-  invite(options: InviteOptions, done: Done<Ticket>): void {
+  invite(options: InviteOptions, done: Done<Permit>): void {
     this.asPrimary(done, (door) => door.invite(options, this.#config.secret().slice(0, 32), done));
   }
 
-  /** Saves the ticket. It is shown to the primary as soon as there is a link. */
-  join({ key, user, secret: invitation }: Ticket, done: Done<void>): void {
+  /** Saves the permit. It is shown to the primary as soon as there is a link. */
+  join({ key, user, secret: invitation }: Permit, done: Done<void>): void {
     const refusal = this.#whyNot(user, key);
     if (refusal !== undefined) return done(failed(refusal));
     this.#takeKey();
     this.change((record) => (record?.key === key
       ? { ...record, user, invitation }
       : { key, user, invitation, secret: this.#config.secret(), isMember: false }), (saved) => {
-      // Without the ticket on disk the primary is not asked again, so its refusal still holds.
+      // Without the permit on disk the primary is not asked again, so its refusal still holds.
       if (saved.ok) this.#error = undefined;
       this.#config.changed();
       done(saved);
@@ -272,15 +272,15 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
     machine.turn(now, () => machine.onReplicaRefused(session));
   }
 
-  /** Fails unless a device can join with the ticket that has this id. */
-  checkTicket(id: string, done: Done<void>): void {
+  /** Fails unless a device can join with the permit that has this id. */
+  checkPermit(id: string, done: Done<void>): void {
     this.asPrimary(done, (door) => {
       const refusal = door.refusalOf(id);
       done(refusal === undefined ? succeeded(undefined) : failed(refusal));
     });
   }
 
-  /** Waits until a device has joined with the ticket that has this id. */
+  /** Waits until a device has joined with the permit that has this id. */
   awaitJoin(id: string, done: Done<void>): void {
     const late = (): OxbowError => this.door?.refusalOf(id)
       ?? new OxbowError('peer-failed', 'The other device is connected, but has not joined. Make a new invitation.');

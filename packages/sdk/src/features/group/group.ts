@@ -25,7 +25,7 @@ import { DeviceGroupHost } from './device-group-host.js';
 import { NO_GROUP, type GroupState } from './group-state.js';
 import { GroupTransport } from './group-transport.js';
 import {
-  answerText, invitationText, readAnswer, readInvitation, type Ticket,
+  answerText, invitationText, readAnswer, readInvitation, type Permit,
 } from './machine/invitation.js';
 import type { PrimaryCode } from './primary-code.js';
 import { withRoster } from './roster.js';
@@ -47,9 +47,9 @@ export interface GroupOptions {
 /** The commands that run in the leader tab. Arguments and results must survive JSON. */
 const COMMANDS = {
   found: (host: DeviceGroupHost, user: string, done: Done<void>) => host.found(user, done),
-  invite: (host: DeviceGroupHost, to: InviteOptions, done: Done<Ticket>) => host.invite(to, done),
-  join: (host: DeviceGroupHost, ticket: Ticket, done: Done<void>) => host.join(ticket, done),
-  checkTicket: (host: DeviceGroupHost, id: string, done: Done<void>) => host.checkTicket(id, done),
+  invite: (host: DeviceGroupHost, to: InviteOptions, done: Done<Permit>) => host.invite(to, done),
+  join: (host: DeviceGroupHost, permit: Permit, done: Done<void>) => host.join(permit, done),
+  checkTicket: (host: DeviceGroupHost, id: string, done: Done<void>) => host.checkPermit(id, done),
   awaitJoin: (host: DeviceGroupHost, id: string, done: Done<void>) => host.awaitJoin(id, done),
   remove: (host: DeviceGroupHost, user: string, done: Done<void>) => host.remove(user, done),
   nameDeputy: (host: DeviceGroupHost, user: string, done: Done<void>) =>
@@ -115,8 +115,8 @@ export class Group extends GroupTransport {
    */
   async invite(options: InviteOptions): Promise<string> {
     mustBeOptions(options, "invite({ user: 'bob', spaces: { '*': 'rw' } })");
-    const ticket = await this.#do('invite', options);
-    return invitationText(ticket, await this.#opened.peers.invite());
+    const permit = await this.#do('invite', options);
+    return invitationText(permit, await this.#opened.peers.invite());
   }
 
   /**
@@ -125,11 +125,11 @@ export class Group extends GroupTransport {
    * `store-other-user`, and those of `peers.answer`.
    */
   async join(invitation: string): Promise<string> {
-    const { ticket, offer } = readInvitation(invitation);
+    const { permit, offer } = readInvitation(invitation);
     // Nothing is saved for a text that was cut off.
     descriptionOf(offer, 'offer');
-    await this.#do('join', ticket);
-    return answerText(ticket, await this.#opened.peers.answer(offer));
+    await this.#do('join', permit);
+    return answerText(permit, await this.#opened.peers.answer(offer));
   }
 
   /**

@@ -78,7 +78,7 @@ const rosterApp = defineApp({
       tx.oxbowMember.put(admitted(tx.oxbowMember.all(), user, spaces, now));
       tx.oxbowDevice.put({ id: device, user });
     }),
-    /** The link of an invitation ends with the next one, and so does its ticket. */
+    /** The link of an invitation ends with the next one, and so does its permit. */
     oxbowInvite: change<Omit<InvitationRow, 'endsAt' | 'usedBy'> & { validMs: number }>(
       (tx, { validMs, ...invitation }, { serverNow }) => {
         for (const former of tx.oxbowInvitation.all()) {

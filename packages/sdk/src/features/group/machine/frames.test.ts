@@ -5,7 +5,7 @@ import { seededRandom } from '../../../replica/primitives/backoff.js';
 import { decodeGroupMessage, encodeGroupMessage, type GroupMessage } from './frames.js';
 import { answerText, idOf, invitationText, readAnswer, readInvitation } from './invitation.js';
 
-const ticket = { key: 'k'.repeat(43), user: 'Zoë von Ærø 100%', secret: 'ab'.repeat(16) };
+const permit = { key: 'k'.repeat(43), user: 'Zoë von Ærø 100%', secret: 'ab'.repeat(16) };
 
 const messages: readonly GroupMessage[] = [
   { kind: 'greet', tag: 'tag' },
@@ -21,8 +21,8 @@ const messages: readonly GroupMessage[] = [
 describe('the texts of a group', () => {
   it('are read as they were written', () => {
     expect(messages.map((one) => decodeGroupMessage(encodeGroupMessage(one)))).toEqual(messages);
-    expect(readInvitation(` ${invitationText(ticket, 'o x y')}\n`)).toEqual({ ticket, offer: 'o x y' });
-    expect(readAnswer(answerText(ticket, 'a x'))).toEqual({ id: idOf(ticket), answer: 'a x' });
+    expect(readInvitation(` ${invitationText(permit, 'o x y')}\n`)).toEqual({ permit, offer: 'o x y' });
+    expect(readAnswer(answerText(permit, 'a x'))).toEqual({ id: idOf(permit), answer: 'a x' });
   });
 
   it('may have messages of a newer version, which are ignored', () => {
@@ -35,7 +35,7 @@ describe('the texts of a group', () => {
     const below = (count: number): number => Math.floor(random() * count);
     const cases: (readonly [text: string, read: (text: string) => unknown])[] = [
       ...messages.map((one) => [encodeGroupMessage(one), decodeGroupMessage] as const),
-      [invitationText(ticket, 'o x'), readInvitation], [answerText(ticket, 'a x'), readAnswer],
+      [invitationText(permit, 'o x'), readInvitation], [answerText(permit, 'a x'), readAnswer],
     ];
     const codes = new Set<unknown>();
     for (const [text, read] of cases) {

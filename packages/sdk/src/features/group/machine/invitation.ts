@@ -1,36 +1,36 @@
 /**
- * An invitation to a group is a ticket, and the text of a link by hand
+ * An invitation to a group is a permit, and the text of a link by hand
  * (peers/machine/invitation.ts). So one QR code both connects the two devices and admits one.
  *
  *   invitation:  g <the group's key> <secret> <user> <offer>
- *   answer:      j <the id of the ticket> <answer>
+ *   answer:      j <the id of the permit> <answer>
  */
 import { OxbowError } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
 import { hashOf } from './secrets.js';
 
 /** Admits one device of one user, once. */
-export interface Ticket {
+export interface Permit {
   /** The public key of the group. The new device accepts only a primary that proves it. */
   readonly key: string;
   readonly user: string;
   readonly secret: string;
 }
 
-/** Covers all fields, so the primary does not know a ticket in which anything was changed. */
-export const idOf = ({ key, user, secret }: Ticket): string => hashOf('ticket', key, user, secret);
+/** Covers all fields, so the primary does not know a permit in which anything was changed. */
+export const idOf = ({ key, user, secret }: Permit): string => hashOf('ticket', key, user, secret);
 
-export const invitationText = ({ key, secret, user }: Ticket, offer: string): string =>
+export const invitationText = ({ key, secret, user }: Permit, offer: string): string =>
   `g ${key} ${secret} ${encodeURIComponent(user)} ${offer}`;
 
-export const answerText = (ticket: Ticket, answer: string): string => `j ${idOf(ticket)} ${answer}`;
+export const answerText = (permit: Permit, answer: string): string => `j ${idOf(permit)} ${answer}`;
 
 /** Errors: `invitation-invalid`. */
-export function readInvitation(text: unknown): { ticket: Ticket; offer: string } {
+export function readInvitation(text: unknown): { permit: Permit; offer: string } {
   const [kind, key = '', secret = '', name = '', ...offer] = wordsOf(text);
   const user = decoded(name);
   if (kind === 'g' && /^[\w-]{43}$/.test(key) && ID.test(secret) && isUser(user)) {
-    return { ticket: { key, user, secret }, offer: offer.join(' ') };
+    return { permit: { key, user, secret }, offer: offer.join(' ') };
   }
   throw new OxbowError('invitation-invalid', 'This text is no invitation to a group. Scan or paste the text that the primary shows.');
 }
