@@ -193,7 +193,7 @@ function answerSpace(
   if (!isSpaceId(space)) {
     json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' cannot name a space.` });
   } else if ((kind === undefined) === (method === 'POST')) {
-    json(response, 405, { code: 'method-not-allowed', message: 'Orders are given with POST, all else is read with GET.' });
+    json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST, and read everything else with GET.' });
   } else if (kind !== undefined) {
     options.order({ kind, name: space }, (result) => json(response, result.code === 'done' ? 200 : 409, result));
   } else {
@@ -216,7 +216,7 @@ async function answerFiles(
   const word = pathname.slice(pathname.lastIndexOf('/') + 1);
   const { name: space, id, place = '', piece: name = '' } = Object.fromEntries(searchParams);
   if ((word === 'piece') === (method === 'POST')) {
-    return json(response, 405, { code: 'method-not-allowed', message: 'Orders are given with POST, all else is read with GET.' });
+    return json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST, and read everything else with GET.' });
   }
   if (word === 'adopt') {
     const result = await files.adopt();
@@ -263,7 +263,7 @@ function answerOrder(
   request: IncomingMessage, response: ServerResponse, order: Order, options: AdminOptions,
 ): void {
   if (request.method !== 'POST') {
-    json(response, 405, { code: 'method-not-allowed', message: 'Use POST to give orders.' });
+    json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST.' });
   } else if (!isNodeName(order.name)) {
     const message = `'${order.name}' is not a valid node name: use 1 to 32 characters of a-z, 0-9 and inner hyphens.`;
     json(response, 400, { code: 'config-invalid', message });
@@ -277,7 +277,7 @@ function answerReauthorize(
   options: AdminOptions,
 ): void {
   if (method !== 'POST') {
-    return json(response, 405, { code: 'method-not-allowed', message: 'Use POST to give orders.' });
+    return json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST.' });
   }
   const message = `All connections${user === undefined ? '' : ` of '${user}'`} were checked again.`;
   (user === undefined ? options.reauthorizeAll() : options.reauthorize(user)).then(
@@ -295,7 +295,7 @@ function answerPreview(
   const kind = ORDERS[`${ADMIN_PATH}/${searchParams.get('order') ?? ''}`];
   const name = nodeOf(kind, searchParams);
   if (kind === undefined || !isNodeName(name)) {
-    json(response, 400, { code: 'config-invalid', message: 'Name an order and a node: ?order=drain&name=d.' });
+    json(response, 400, { code: 'config-invalid', message: 'Name a command and a node: ?order=drain&name=d.' });
   } else {
     const result = options.preview({ kind, name });
     json(response, result.code === 'done' ? 200 : 409, result);

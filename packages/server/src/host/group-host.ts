@@ -549,18 +549,18 @@ export class GroupHost {
 
 const notLeading: OrderResult = {
   code: 'not-leader',
-  message: 'This node does not lead, or ceased to. If the order was under way, it may have taken effect: look, and give it again.',
+  message: 'This node does not lead, or ceased to. If the command was under way, it may have taken effect: look, and run it again.',
 };
 
 const movedAway: OrderResult = {
   code: 'not-leader',
-  message: 'Nothing was erased: the space has just moved to another node. Give the order again.',
+  message: 'Nothing was erased: the space has just moved to another node. Run the command again.',
 };
 
 const nodesOutdated = (names: readonly string[]): OrderResult => ({
   code: 'nodes-outdated',
   message: `Nothing was erased: ${names.join(', ')} cannot read the order, or have not said that they can since this node started. ` +
-    'Update these nodes, start them, and give the order again.',
+    'Update these nodes, start them, and run the command again.',
 });
 
 function encodeUtf8(text: string): Uint8Array {

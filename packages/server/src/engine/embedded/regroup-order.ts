@@ -27,7 +27,7 @@ export function withoutEffect(
   return {
     code: 'nodes-outdated',
     message: `Nothing was changed: ${older.join(', ')} cannot run groups with several partitions, or have not said that they can ` +
-      'since this node started. Update these nodes and start them, or remove them. Then give the order again.',
+      'since this node started. Update these nodes and start them, or remove them. Then run the command again.',
   };
 }
 

@@ -27,7 +27,7 @@ const ORDER_MS = 20_000;
 
 const unanswered = (node: string): OrderResult => ({
   code: 'not-leader',
-  message: `The node '${node}' owns the space, and does not answer. The order may have taken effect: look, and give it again.`,
+  message: `The node '${node}' owns the space, and does not answer. The command may have taken effect: look, and run it again.`,
 });
 
 export class Peers {

@@ -314,7 +314,7 @@ export class ClusterHost {
     this.#isOver = true;
     this.#cancelTick();
     this.#parts.time?.stop();
-    this.#orders.answerAll({ code: 'server-stopping', message: 'This node stops. It is not known whether the order took effect.' });
+    this.#orders.answerAll({ code: 'server-stopping', message: 'This node stops. It is not known whether the command took effect.' });
     if (this.#parts.links === undefined) done();
     else this.#parts.links.stop(done);
   }
@@ -626,7 +626,7 @@ function logGone(cluster: string): OxbowError {
 }
 
 function unanswered(leader: string): OrderResult {
-  const message = `'${leader}' leads, and did not answer. It is not known whether the order took effect: look at ` +
+  const message = `'${leader}' leads, and did not answer. It is not known whether the command took effect: look at ` +
     '`oxbow cluster status`. A leader of an older version takes orders only by its own port: name that one.';
   return { code: 'node-unreachable', message };
 }
