@@ -1174,7 +1174,7 @@ export const errors: readonly CodeGroup[] = [
       ],
       'nodes-outdated': [
         'A node cannot read deleted or imported spaces, updates over several spaces, files, groups with many partitions or lists of over 14 nodes, or has not said so since the leader started. Nothing was changed.',
-        'Update the nodes that the message names, and start them. Then give the command again. Updates are sent again by themselves.',
+        'Update the nodes that the message names, and start them. Then run the command again. Updates are sent again by themselves.',
       ],
       'backup-exists': [
         'There is already a file of this name.',

@@ -1,7 +1,7 @@
 /**
  * Decides how long a backup waits for leaders. While nodes are missing, there may never be one, and
  * a backup is needed most. So it is soon given with a warning. While all nodes are up, the leaders
- * will come, but hundreds of elections or the check of a large state take their time.
+ * will come, but elections or the check of a large state take their time.
  */
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';
 

@@ -37,7 +37,7 @@ export function sleepWatch(
 }
 
 /**
- * `sleepWatch` reports a sleep only once. But a node of a partitioned cluster has hundreds of
+ * `sleepWatch` reports a sleep only once. But a node of a partitioned cluster has several
  * groups, and each must hear of the sleep. Otherwise it would answer reads by an old lease. Returns
  * a function that makes such a watch for one more group.
  */

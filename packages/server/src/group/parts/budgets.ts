@@ -1,5 +1,5 @@
 /**
- * Limits that the groups of a node share. A node of a partitioned cluster has hundreds of groups,
+ * Limits that the groups of a node share. A node of a partitioned cluster has several groups,
  * and any other node has one. Memory and the users' quotas belong to the node as a whole.
  */
 import { presenceLimits } from '@oxbow/sdk/protocol';

@@ -1,6 +1,6 @@
 /**
  * Shares the write-ahead log of a node among its groups. In a partitioned cluster, a node belongs
- * to hundreds of groups. Each group gets a view that it uses like a log of its own. The commits of
+ * to several groups. Each group gets a view that it uses like a log of its own. The commits of
  * all groups then wait for the same syncs (Chang et al., "Bigtable", OSDI'06 §6).
  *
  * The log deletes its oldest files first, and they contain records of all groups. So a record stays

@@ -1,6 +1,6 @@
 /**
  * Carries the messages between the members of each group. All groups of a node share its links to
- * the other nodes. Hundreds of groups send heartbeats, so all messages of one turn to the same node
+ * the other nodes. Each group sends heartbeats, so all messages of one turn to the same node
  * are sent in one frame.
  *
  * A node may have a different member id in each group. So when two nodes are linked, each one tells

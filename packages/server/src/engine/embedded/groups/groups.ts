@@ -4,12 +4,14 @@
  *
  * Each group has its own replicated log and state. All groups share one write-ahead log, and the
  * links between the nodes (group-ports.ts). A group that is idle quiesces: its members stop their
- * heartbeats, because those of hundreds of groups would cost much.
+ * heartbeats, because those of many groups would cost much.
  */
 import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { GroupView } from '../../../cluster/status/partitions-status.js';
 import { QuietTimes } from '../../../backup/quiet-times.js';
-import { READS, RemoteReads, type ReadQuestion, type ReadSource } from '../../../backup/remote-reads.js';
+import {
+  READS, RemoteReads, type ReadQuestion, type ReadSource,
+} from '../../../backup/remote-reads.js';
 import { controlFrame, type StuckSpaceOfGroup } from '../../../cluster/cluster-message.js';
 import { groupHead, groupOfBulk } from '../../../cluster/group-frame.js';
 import type { NodeChannel, NodeLinks } from '../../../cluster/node-links.js';

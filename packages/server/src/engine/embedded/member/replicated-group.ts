@@ -70,7 +70,7 @@ export interface GroupPlace extends Omit<OpenGroup, 'log' | 'store'> {
   /** The member that a linked node has in this group. */
   readonly memberAt: (node: string) => MemberId | undefined;
   readonly paxos: PaxosLimits;
-  /** The timer and the logger of the Paxos log. Hundreds of groups share theirs. */
+  /** The timer and the logger of the Paxos log. The groups of a node share theirs. */
   readonly after: LogClock['after'];
   readonly paxosLogger: Logger;
 }
