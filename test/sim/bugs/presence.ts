@@ -11,7 +11,7 @@ export const PRESENCE_BUGS: readonly PlantedBug[] = [
     what: 'a client does not send its presence again to a new leader',
     faults: { ...soundClients({}), servers: only({}) },
     file: `${machine}/space-presence.ts`,
-    find: 'if (peers.get(link)?.servedRound(this.#space) === round) continue;',
+    find: 'if (syncLinks.get(link)?.servedRound(this.#space) === round) continue;',
     put: 'if (peers.has(link)) continue;',
     without: {
       file: `${machine}/subscription.ts`,

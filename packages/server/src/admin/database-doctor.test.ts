@@ -34,7 +34,7 @@ function troublesOf({ b, database, status, settings }: Changes): string[] {
 
 const untimed = { lineage: { origin: 'o' } };
 const session = { pid: 7, user: 'analyst', application: 'psql', seconds: 3, age: 5 };
-const activity = (more: Partial<NonNullable<DatabaseCheckup['activity']>>) =>
+const activity = (more: Partial<NonNullable<NonNullable<DatabaseCheckup['settings']>['activity']>>) =>
   ({ activity: { blockers: [], oldest: session, standbys: 1, awaitsStandby: false, ...more } });
 
 test.each<[string, Changes, string[]]>([

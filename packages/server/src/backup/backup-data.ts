@@ -71,7 +71,8 @@ export async function backupData(
   const lock = await lockAll(data);
   const { past } = options;
   const save: Save = (snapshot, caution) => saveBackup(
-    backupBytes(snapshot, { takenAt, caution, atUs: past?.atUs }), to, backupName(takenAt), options);
+    backupBytes(snapshot, { takenAt, caution, atUs: past?.atUs }), to, backupName(takenAt),
+    options);
   try {
     return { ...await backupWhole(data, save, past), lost: [] };
   } catch (error) {

@@ -10,6 +10,7 @@ import { HeadChanges } from '../group/reads/head-changes.js';
 import type { GroupOutputs } from '../group/parts/outputs.js';
 import { headsFound } from '../space/state-store.js';
 import { HeadWatches } from './head-watches.js';
+import type { NodeQuestions } from './node-questions.js';
 import type { Answered, Question } from './question-kinds.js';
 
 const PARTITIONS = 4;
@@ -55,8 +56,8 @@ function scene(names: readonly SpaceId[]) {
     engine: { servingGroups, leaderOf: () => 'a' },
     spaces: { keepReadable: (_claims, all, done) => done(new Set(all)) },
     questions: {
-      ask: (_node: string, { group, ask }: Question<'heads'>, done: Answered<'heads'>) =>
-        leaders[group]?.ask(ask, (found) => void after(0, () => done(found))),
+      ask: ((_node: string, { group, ask }: Question<'heads'>, done: Answered<'heads'>) =>
+        leaders[group]?.ask(ask, (found) => void after(0, () => done(found)))) as NodeQuestions['ask'],
     },
   });
   const pass = (ms: number): void => {

@@ -4,6 +4,8 @@ import { Listing } from '../clients/listing.js';
 import type { Claims } from '../clients/outputs.js';
 import { partitionOf } from '../cluster/placement/space-hash.js';
 import { namesFound } from '../space/state-store.js';
+import type { NodeQuestions } from './node-questions.js';
+import type { Answered, Question } from './question-kinds.js';
 import { SpaceSearch } from './space-search.js';
 
 const GROUPS = [0, 1, 2, 3, 4, 5, 6, 7];
@@ -26,7 +28,7 @@ function scene(isMember: (space: string) => boolean) {
       },
     },
     questions: {
-      ask: (_node, question, done) => {
+      ask: ((_node: string, question: Question<'names'> | Question<'readable'>, done: Answered<'names'>) => {
         if (question.what === 'readable') {
           work.rules += question.groups.flatMap(([, spaces]) => spaces).length;
           done(question.groups.map(([, spaces]) => ({ names: spaces.filter(isMember) })));
@@ -38,7 +40,7 @@ function scene(isMember: (space: string) => boolean) {
           work.names += found.flatMap(({ names }) => names).length;
           done(found);
         }
-      },
+      }) as NodeQuestions['ask'],
     },
   });
   const pause = (): void => timers.splice(0).forEach((task) => task());

@@ -147,7 +147,9 @@ function read(
     case 'head': {
       const [snapshot, slot] = [reader.text(), reader.number()];
       const base = readLong(reader);
-      return { kind, fetch, snapshot, slot, base, bytes: reader.number(), isResumed: reader.flag() };
+      return {
+        kind, fetch, snapshot, slot, base, bytes: reader.number(), isResumed: reader.flag(),
+      };
     }
     case 'chunk': {
       const [number, checksum] = [reader.number(), reader.u32()];

@@ -301,7 +301,7 @@ describe('a space that a server has open', () => {
           return entry;
         });
         expect(entries[1]).toEqual(entries[0]);
-        const snapshot = sleeper.snapshot();
+        const snapshot = sleeper.snapshots.for();
         if (snapshot === undefined) throw new Error('nothing is in flight');
         const { head, ledger, tables } = snapshot;
         const rows = tables.names().flatMap((table) =>

@@ -133,7 +133,7 @@ describe('a space whose rows were written by an older version of the app', () =>
       if (next === undefined) break;
       store.lay([next]);
     }
-    const { head, tables, outcomesSince } = wake(store, 2, limits).snapshot() ?? {};
+    const { head, tables, outcomesSince } = wake(store, 2, limits).snapshots.for() ?? {};
     expect(head?.csn).toBeGreaterThan(before + limits.keptEntriesMax);
     expect(outcomesSince).toBe(0);
     expect(tables && outcomeIn(tables, { replica: ANN.replica, seq: 13 })?.outcome)

@@ -12,6 +12,7 @@ import type { ChunkStore } from '../../files/chunk-store.js';
 import { testApp } from '../../group/testing/test-app.js';
 import { spaceOf, TestServer } from '../../group/testing/test-server.js';
 import { NodeFiles, ticketsOf } from '../../host/node-files.js';
+import type { NodeQuestions } from '../../host/node-questions.js';
 import type { Answered, Question } from '../../host/question-kinds.js';
 import type { FileAnswer } from '../../space/file-orders.js';
 import { systemClock } from '../process/host-clock.js';
@@ -48,13 +49,13 @@ async function serve(
     app, logger, name: 'a', limits: leader.limits, clock: systemClock,
     engine: { groupOf: () => 0, leaderOf: () => 'a', nodes: ['a'] },
     questions: {
-      ask(_: string, question: Question<'files'> | Question<'sweep'>, done: Answered<'files'>) {
+      ask: ((_: string, question: Question<'files'> | Question<'sweep'>, done: Answered<'files'>) => {
         if (question.what !== 'files') return done();
         const { space, order } = question;
         leader.machine.request<FileAnswer>(
           ({ group }, answer) => group.files.begin(space, order, answer), (answer) => setImmediate(done, answer), leader.now);
         leader.settle();
-      },
+      }) as NodeQuestions['ask'],
     },
   }, drivers, tickets);
   if (routes === undefined || tickets === undefined) throw new Error('the app has files');

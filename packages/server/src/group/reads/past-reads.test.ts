@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { PastAsk } from '../../space/state-store.js';
-import { readerOf, type BarrierAsk } from './barriers.js';
+import type { BarrierAsk } from './barriers.js';
 import { PastReads, type ClientPastAsk, type PastReader } from './past-reads.js';
 
 // reason: any text can be the name of a space in a test.
@@ -39,14 +39,14 @@ class Bench {
   /** The log confirms that this server leads. */
   confirm(): void {
     for (const ask of this.#barriers.splice(0)) {
-      if ('guest' in ask) readerOf(ask).barrierReached(ask.space, ask.id, 0);
+      if ('guest' in ask) ask.reader.barrierReached(ask.space, ask.id, 0);
     }
     this.past.told();
   }
 
   refuse(): void {
     for (const ask of this.#barriers.splice(0)) {
-      if ('guest' in ask) readerOf(ask).barrierFailed(ask.space, ask.id, 'not-leader');
+      if ('guest' in ask) ask.reader.barrierFailed(ask.space, ask.id, 'not-leader');
     }
   }
 }

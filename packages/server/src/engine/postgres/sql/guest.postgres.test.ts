@@ -44,7 +44,7 @@ test('a batch names the space whose row is locked, and the one whose trigger wai
   expect(await ask<Written>((done) => node.write(guard, { ...EMPTY, rows }, done)))
     .toEqual({ kind: 'locked', spaces: [SPACE, 'hooked'] });
   await lock.end();
-  expect(await ask((done) => node.locked(rows, done))).toEqual([]);
+  expect(await ask<readonly string[]>((done) => node.locked(rows, done))).toEqual([]);
   expect(await query(server.url, `select space from ${s}.row union all select space from ${s}_outbox`)).toEqual([{ space: SPACE }]);
 });
 

@@ -180,7 +180,8 @@ export class SignedSpace {
     for (const { id, at } of [...this.#dropped.values()]) {
       const held = this.state.held(id);
       // A peer has sent it again, or the user has imported it from a file.
-      if (this.state.isLeaderTab && (held?.isAwaited === true || this.updates.of(id) !== undefined)) {
+      const isWanted = held?.isAwaited === true || this.updates.of(id) !== undefined;
+      if (this.state.isLeaderTab && isWanted) {
         this.#dropped.delete(id.replica);
         this.hasNewNotes = true;
       } else if (held?.update.at === at && !held.isAwaited) this.#drop([id]);
