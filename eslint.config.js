@@ -63,7 +63,7 @@ const plainScripts = [
 ];
 
 export default tseslint.config(
-  { ignores: ['**/dist/**', '**/dist-app/**', '**/node_modules/**', '**/.tmp/**', 'test/released/*/**', ...plainScripts] },
+  { ignores: ['**/dist/**', '**/dist-app/**', '**/node_modules/**', '**/.tmp/**', 'site/.vitepress/{cache,.temp}/**', 'test/released/*/**', ...plainScripts] },
   ...tseslint.configs.recommended,
   {
     files: ['**/*.{ts,tsx,mts,js,mjs,cjs}'],

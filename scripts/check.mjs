@@ -11,7 +11,9 @@ const isSourceOnly = process.argv.includes('--source');
 const OF_TESTS = true;
 /** The steps of a stage need those of the earlier stages, and run two at a time. */
 const stages = [[
-  ['lint', ['node_modules/eslint/bin/eslint.js', 'packages', 'test', 'scripts', '--max-warnings', '0']],
+  ['lint of the packages', ['node_modules/eslint/bin/eslint.js', 'packages', '--max-warnings', '0']],
+  ['lint of tests and tools', ['node_modules/eslint/bin/eslint.js', 'test', 'scripts', 'site/.vitepress', '--max-warnings', '0']],
+], [
   ['types of the packages (pure folders without timers, DOM and Node types)', ['node_modules/typescript/bin/tsc', '-b']],
   ['import boundaries', ['node_modules/dependency-cruiser/bin/dependency-cruise.mjs', 'packages', '--config', '.dependency-cruiser.cjs', '--output-type', 'err']],
   ['types of create-oxbow', ['node_modules/typescript/bin/tsc', '-p', 'packages/create-oxbow']],

@@ -33,8 +33,13 @@ export const ROTATING_FILES: readonly string[] = [
   // These spend minutes in the tools of others. test/install/creating.long.test.ts and
   // test/phones/sqlite.test.ts cover the usual cases in each run.
   'test/install/installing.long.test.ts', 'test/phones/hermes.long.test.ts', 'test/phones/libraries.long.test.ts',
+  // So do these: buildah, Next.js and SeaweedFS. The other tests of test/deploy, of the recipes'
+  // parts and of S3 run each time.
+  'test/deploy/servers.containers.long.test.ts', 'test/e2e/recipes.long.test.ts', 'test/ways/ways.s3.long.test.ts',
   // test/released/accounts.long.test.ts updates released clusters node by node in each run.
   'test/cluster/released.long.test.ts',
+  // test/docs/pages.test.ts follows the links of the Markdown files in each run.
+  'test/e2e/site.long.test.ts',
   ...[
     'board', 'demo', 'drag', 'installed', 'import', 'invitations', 'month', 'office', 'presence',
     'restored', 'series', 'rights', 'undo',

@@ -1,5 +1,5 @@
 /** The reference in docs/api, which TypeDoc makes from the types and the doc comments. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Application, TSConfigReader, type TypeDocOptions } from 'typedoc';
@@ -31,6 +31,7 @@ const TOPICS: Readonly<Record<string, string>> = {
 };
 
 const LAYOUT: Partial<PluginOptions> = {
+  pageTitleTemplates: { member: '{name}' }, indexFormat: 'table',
   hidePageHeader: true, hideBreadcrumbs: true, useCodeBlocks: true,
   parametersFormat: 'table', interfacePropertiesFormat: 'table', classPropertiesFormat: 'table',
   typeAliasPropertiesFormat: 'table', propertyMembersFormat: 'table', typeDeclarationFormat: 'table',
@@ -43,12 +44,16 @@ const REPEATED = /^#+ Get Signature\n\n|^#+ Returns\n\n.+\n\n(?=#|\*\*\*)/gm;
 
 const pageOf = (entry: string): string => entry.replace('@oxbow/', '').replace('/', '-');
 
-/** Replaces the folder. */
+export const pagesIn = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.md')).sort();
+
+/** Replaces the folder. Each export gets a page. */
 export async function writeApiPages(out: string): Promise<void> {
   const entries = ['sdk', 'server'].flatMap(entriesOf).filter(({ name }) => !FOR_THE_SERVER.includes(name));
   const options: TypeDocOptions = {
     entryPoints: entries.map(({ file }) => file), tsconfig: here('tsconfig.api.json'),
-    plugin: ['typedoc-plugin-markdown'], router: 'module', out, readme: 'none',
+    plugin: ['typedoc-plugin-markdown'], router: 'member', out, readme: 'none',
+    sort: ['alphabetical-ignoring-documents'], groupOrder: ['Functions', 'Variables', 'Classes', '*'],
     skipErrorChecking: true, disableSources: true, excludeInternal: true, excludeExternals: true,
     excludeReferences: true, validation: { notExported: false }, logLevel: 'Warn', ...LAYOUT,
   };
@@ -65,9 +70,10 @@ export async function writeApiPages(out: string): Promise<void> {
   }
   rmSync(out, { recursive: true, force: true });
   await typedoc.generateOutputs(project);
-  for (const { name } of entries) {
-    const page = join(out, `${pageOf(name)}.md`);
-    writeFileSync(page, readFileSync(page, 'utf8').replace(/^# .*/, `# \`${name}\``).replace(REPEATED, ''));
+  for (const file of pagesIn(out)) {
+    const { name } = entries.find((entry) => file === join(pageOf(entry.name), 'README.md')) ?? {};
+    const text = readFileSync(join(out, file), 'utf8').replace(REPEATED, '');
+    writeFileSync(join(out, file), name === undefined ? text : text.replace(/^# .*/, `# \`${name}\``));
   }
   writeFileSync(join(out, 'README.md'), overview(entries.map(({ name }) => name)));
 }
@@ -84,14 +90,17 @@ function entriesOf(folder: string): { name: string; file: string }[] {
 function overview(entries: readonly string[]): string {
   const unknown = entries.find((name) => !(name in TOPICS));
   if (unknown !== undefined) throw new Error(`Say in test/docs/api-pages.ts what ${unknown} is for.`);
-  const rows = Object.entries(TOPICS).map(([name, topic]) => [`[\`${name}\`](${pageOf(name)}.md)`, topic]);
+  const rows = Object.entries(TOPICS).map(([name, topic]) => [`[\`${name}\`](${pageOf(name)}/README.md)`, topic]);
   return `# API
+
+Begin with [\`openReplica\`](sdk/functions/openReplica.md). It takes what [\`defineApp\`](sdk/functions/defineApp.md)
+returns, and gives a [\`Replica\`](sdk/interfaces/Replica.md), whose \`open\` gives a [\`Space\`](sdk/interfaces/Space.md).
 
 ${tableOf(['import', 'for'], rows)}
 
 The command has [its flags](../flags.md), and each error [its code](../errors.md).
 
-${wrapped(`${FOR_THE_SERVER.map((name) => `\`${name}\``).join(', ')} are what the server imports of the SDK. Apps do not need them.`)}
+${wrapped(`${FOR_THE_SERVER.map((name) => `\`${name}\``).join(', ')} are what the server imports of the SDK. Apps do not need them, and \`@oxbow/sdk/internal\` carries no promise.`)}
 
 <!-- \`npm run docs\` writes this folder with TypeDoc. Change the doc comments in packages/*/src. -->
 `;

@@ -53,7 +53,7 @@ let here: Awaited<ReturnType<typeof opened>>;
 beforeAll(() => {
   mkdirSync(join(root, '.tmp'), { recursive: true });
   folder = mkdtempSync(join(root, '.tmp/frameworks-'));
-  const docs = ['docs/frameworks.md', 'docs/app.md', 'docs/replica.md', 'README.md']
+  const docs = ['docs/frameworks.md', 'docs/app.md', 'docs/rights.md', 'docs/several-spaces.md', 'docs/replica.md', 'docs/quick-start.md']
     .map((page) => readFileSync(join(root, page), 'utf8')).join('\n');
   for (const [, code = ''] of docs.matchAll(/```tsx?\n([\s\S]*?)```/g)) {
     const name = /^\/\/ (\w+\.tsx?)/.exec(code)?.[1];
@@ -65,11 +65,12 @@ beforeEach(async () => { here = await opened(); });
 afterEach(() => here.replica.close());
 
 /** Bundles the code of the page with its library, as for a web page, and loads the bundle. */
-async function loaded<T>(binding: string, library: string): Promise<T> {
-  const outfile = join(folder, `${binding}.bundle.js`);
+async function loaded<T>(binding: string, library: string, installedAs = library): Promise<T> {
+  const outfile = join(folder, `${installedAs.replace('/', '-')}.bundle.js`);
   await build({
     stdin: { contents: `export * from './${binding}.ts'; export * from '${library}';`, resolveDir: folder },
     bundle: true, format: 'esm', platform: 'browser', conditions: ['browser', 'development'],
+    alias: installedAs === library ? {} : { [library]: installedAs },
     define: { 'process.env.NODE_ENV': '"development"' }, outfile, logLevel: 'error',
   });
   // reason: the caller says what the bundle exports.
@@ -128,21 +129,22 @@ test('the Svelte store opens its live query with the first subscriber and closes
   expect(here.stillOpen()).toEqual([false]);
 });
 
-test('the Solid binding shows the rows, follows its signals, and closes the live query with its owner', async () => {
+test.each(['solid-js', 'solid-js-2'])('with %s, the binding shows the rows, follows its signals, and closes the live query with its owner', async (name) => {
   type Binding = typeof Solid & { createLive: <T>(open: () => LiveQuery<T>) => Solid.Accessor<T | undefined> };
-  const { createLive, createRenderEffect, createRoot, createSignal } = await loaded<Binding>('solid', 'solid-js');
+  const { createLive, createMemo, createRoot, createSignal } = await loaded<Binding>('solid', 'solid-js', name);
   await here.book('z', 'red');
   const seen: unknown[] = [];
   const [room, setRoom] = createSignal('blue');
   const dispose = createRoot((dispose) => {
     const bookings = createLive(() => here.inRoom(room));
-    createRenderEffect(() => seen.push(bookings()));
+    createMemo(() => seen.push(bookings()));
     return dispose;
   });
   await here.book('x', 'blue');
-  expect(seen).toEqual([[], ['x']]);
+  // Solid 2 applies changes in a microtask.
+  await expect.poll(() => seen).toEqual([[], ['x']]);
   setRoom('red');
-  expect(seen.at(-1)).toEqual(['z']);
+  await expect.poll(() => seen.at(-1)).toEqual(['z']);
   expect(here.stillOpen()).toEqual([false, true]);
   dispose();
   expect(here.stillOpen()).toEqual([false, false]);

@@ -1,13 +1,12 @@
 /** The files that are made from the source, each with the function that makes it. */
 import { dashboardJson } from '../monitoring/dashboard.js';
-import { errorsPage } from './errors-page.js';
 import { flagsPage } from './flags-page.js';
 import { llmsPage } from './llms-page.js';
 import { logEventsPage } from './log-events-page.js';
 import { metricsPage } from './metrics-page.js';
 
 export const generatedPages: readonly (readonly [page: string, text: () => string])[] = [
-  ['llms.txt', llmsPage], ['docs/errors.md', errorsPage], ['docs/flags.md', flagsPage],
+  ['llms.txt', llmsPage], ['docs/flags.md', flagsPage],
   ['docs/metrics.md', metricsPage], ['deploy/monitoring/dashboard.json', dashboardJson],
   ['docs/log-events.md', logEventsPage],
 ];

@@ -1,5 +1,6 @@
-/** Returns the text of llms.txt: the README's first paragraphs and its list of pages. */
+/** Returns the text of llms.txt: the README's first paragraphs and the contents of the manual. */
 import { readFileSync } from 'node:fs';
+import { posix } from 'node:path';
 
 const RULES = `- An app is one module, which the page and the server both load: \`defineApp({ name, version, tables, mutations })\`.
 - Write only through \`space.mutate.<name>(args)\`. It takes effect at once, and returns a receipt.
@@ -14,12 +15,11 @@ export function llmsPage(): string {
   const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
   const [, ...intro] = readme.slice(0, readme.indexOf('<picture>')).trim().split('\n\n');
   const [summary, ...more] = intro.map((paragraph) => paragraph.replaceAll('\n', ' '));
-  const rows = readme.slice(readme.indexOf('## Documentation')).split('\n').filter((line) => /^\| [[*]/.test(line));
-  const lines = rows.flatMap((row) => {
-    const [, pages = '', topic = ''] = row.split('|').map((cell) => cell.trim());
-    if (pages.startsWith('**')) return ['', `## ${pages.replaceAll('*', '')}`, ''];
-    return (pages.match(/\[.*?\]\(.*?\)/g) ?? []).map((link) => `- ${link}: ${topic}`);
+  const contents = readFileSync(new URL('../../docs/README.md', import.meta.url), 'utf8');
+  const lines = contents.split('\n').flatMap((line) => {
+    if (line.startsWith('## ')) return ['', line, ''];
+    const [, title, page, topic] = /^\| \[(.*?)\]\((.*?)\) \| (.*) \|$/.exec(line) ?? [];
+    return page === undefined ? [] : [`- [${title}](${posix.join('docs', page)}): ${topic}`];
   });
-  return `# Oxbow\n\n> ${[summary, ...more, RULES].join('\n\n')}\n
-## Begin\n\n- [README](README.md): a new app with one command; a first app with one rule\n${lines.join('\n')}\n`;
+  return `# Oxbow\n\n> ${[summary, ...more, RULES].join('\n\n')}\n${lines.join('\n')}\n`;
 }

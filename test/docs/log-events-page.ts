@@ -1,11 +1,11 @@
 /**
  * Returns the text of docs/log-events.md. The events and their levels come from the source of the
- * server, and their meanings from log-events.ts or error-codes.ts.
+ * server, and their meanings from log-events.ts or docs/errors.md.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { errors } from './error-codes.js';
+import { errorCodes } from './error-codes.js';
 import { logEvents } from './log-events.js';
 import { ANY_CODE, loggedIn, type Logged } from './logged-events.js';
 import { tableOf } from './table.js';
@@ -49,7 +49,7 @@ export function eventRows(
 }
 
 function meaningOfCode(event: string): string | undefined {
-  const [meaning] = errors.find(({ codes }) => event in codes)?.codes[event] ?? [];
+  const [, meaning] = errorCodes.find(([code]) => code === event) ?? [];
   return meaning && `${meaning} [Cure](errors.md)`;
 }
 

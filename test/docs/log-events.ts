@@ -1,6 +1,6 @@
 /**
  * What each event of the server's log means. `npm run docs` writes docs/log-events.md from this
- * table. An event that is named like an error code takes its meaning from error-codes.ts, unless it
+ * table. An event that is named like an error code takes its meaning from docs/errors.md, unless it
  * is here. Markdown, with links relative to docs/.
  */
 export const logEvents: Readonly<Record<string, string>> = {

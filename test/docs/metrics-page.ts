@@ -7,7 +7,7 @@ import { tableOf } from './table.js';
 export const metricsPage = (): string => `# Metrics
 
 A server has these metrics at \`/metrics\`. Their names and meanings stay the same in later versions.
-[Watching a server](monitoring.md) has a dashboard and alerts for them.
+[Monitoring](monitoring.md) has a dashboard and alerts for them.
 
 Each process counts for itself, over all its partitions. With \`--processes\`, each value also has the
 label \`process\`. Besides these, there are the usual metrics of Node, such as

@@ -3,10 +3,10 @@
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join, normalize } from 'node:path';
+import { basename, dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { errors, outcomes, rejections } from './error-codes.js';
+import { errorCodes } from './error-codes.js';
 import { generatedPages } from './generated-pages.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -58,6 +58,12 @@ test('every link in the docs to a section leads to a heading', () => {
   expect(broken).toEqual([]);
 });
 
+test('the contents of the manual list each of its pages', () => {
+  const unlisted = pages.filter((page) => /^docs\/(internals\/|decisions\/)?[a-z-]+\.md$/.test(page) && page !== 'docs/index.md')
+    .filter((page) => !read(`${dirname(page)}/README.md`).includes(`](${basename(page)})`));
+  expect(unlisted).toEqual([]);
+});
+
 test('every page and section of the docs that a message or comment names exists', () => {
   const named = sources.flatMap((file) =>
     [...read(file).matchAll(/(docs\/[\w/-]+\.md)(?:, "([^"]+)")?/g)]
@@ -105,8 +111,8 @@ test.each(generatedPages)('%s is what `npm run docs` would write', (page, text) 
 
 test('every documented error code is used in the source', () => {
   const code = sources.map(read).join('\n');
-  const groups = [...errors, outcomes, rejections];
-  const unused = groups.flatMap(({ codes }) => Object.keys(codes))
+  expect(errorCodes.length).toBeGreaterThan(200);
+  const unused = errorCodes.map(([name]) => name)
     .filter((name) => !new RegExp(`['"\`]${name}['"\`:]`).test(code));
   expect(unused).toEqual([]);
 });

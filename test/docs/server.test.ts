@@ -27,7 +27,7 @@ beforeAll(() => {
   // The secret ends with a newline, as in the output of `openssl rand -base64 48`.
   writeFileSync(join(folder, 'jwt-secret'), `${Buffer.alloc(48, 7).toString('base64')}\n`);
   writeFileSync(join(folder, 'sessions.js'), "export const sessions = new Map([['s1', 'ann']]);");
-  for (const page of ['app', 'server']) {
+  for (const page of ['app', 'rights', 'several-spaces', 'server', 'tokens']) {
     const guide = readFileSync(join(root, `docs/${page}.md`), 'utf8');
     for (const [, code = ''] of guide.matchAll(/```ts\n([\s\S]*?)```/g)) {
       const name = /^\/\/ (\w+)\.ts/.exec(code)?.[1] ?? '';
@@ -43,7 +43,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const imported = (name: string): Promise<unknown> =>
   import(/* @vite-ignore */ pathToFileURL(join(folder, `${name}.js`)).href);
 
-test('a token made as docs/server.md says gives the rights that it names', async () => {
+test('a token made as docs/tokens.md says gives the rights that it names', async () => {
   const { stdout } = await run(process.execPath, ['token.js'], { cwd: folder });
   const server = await startServer(join(folder, 'data'), ['--jwt-secret-file', join(folder, 'jwt-secret')]);
   const replica = await opened(testApp, server.url, stdout.trim());

@@ -36,7 +36,7 @@ async function project(name: string, recipes: string[], more: Record<string, str
   const all = filesOf('docs/recipes.md');
   const files = {
     ...Object.fromEntries(['token-route.ts', 'open.ts', ...recipes].map((file) => [file, all[file]])),
-    'app.ts': filesOf('README.md')['app.ts'], 'package.json': '{"type":"module"}', ...more,
+    'app.ts': filesOf('docs/quick-start.md')['app.ts'], 'package.json': '{"type":"module"}', ...more,
   };
   for (const [file, code] of Object.entries(files)) {
     mkdirSync(dirname(join(cwd, file)), { recursive: true });

@@ -9,6 +9,7 @@ import { expect, onTestFinished, test } from 'vitest';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const NEW_FILES = [
   'packages/sdk/src/host/new.ts', 'packages/examples/calendar/new.mjs', 'test/new.test.ts', 'scripts/new.mjs', 'scripts/new.ts',
+  'packages/server/src/new.ts', 'site/.vitepress/new.mjs',
 ];
 
 test.runIf(process.platform !== 'win32')('a lint error in a new file makes .ci/run fail before it builds or tests anything', () => {
@@ -26,7 +27,7 @@ test.runIf(process.platform !== 'win32')('a lint error in a new file makes .ci/r
   const { status, stdout } = spawnSync(join(copy, '.ci/run'), { encoding: 'utf8' });
   expect(status).toBe(1);
   for (const file of NEW_FILES) expect(stdout).toContain(file);
-  expect(stdout).toContain(`${NEW_FILES.length} problems`);
-  expect(stdout.match(/^(ok {2}|FAIL) \w+/gm)).toEqual(['FAIL lint']);
+  expect(stdout.match(/ error /g)).toHaveLength(NEW_FILES.length);
+  expect(stdout.match(/^(ok {2}|FAIL) \w+/gm)).toEqual(['FAIL lint', 'FAIL lint']);
   expect(stdout.trimEnd().split('\n').at(-1)).toBe('0 passed, 1 failed');
 });

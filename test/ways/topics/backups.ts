@@ -125,7 +125,7 @@ export function backups(site: Site): void {
     await put(ann, team, '6 with the nodes that are left');
   }, 300_000);
 
-  /** The steps of docs/cluster.md, "Restore a cluster", or those for a database. */
+  /** The steps of docs/backup.md, "Restore a cluster", or those for a database. */
   async function restoreAll(file: string): Promise<void> {
     const { nodes, engine } = site;
     if (engine !== undefined) {

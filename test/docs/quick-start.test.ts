@@ -1,0 +1,101 @@
+/** Follows the quick start's first app as it is printed there, in a folder outside the clone. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { expect, onTestFinished, test } from 'vitest';
+import { findNode24 } from '../../scripts/node-24.mjs';
+
+const root = fileURLToPath(new URL('../../', import.meta.url));
+const page = readFileSync(join(root, 'docs/quick-start.md'), 'utf8');
+const run = promisify(execFile);
+
+/** Returns the examples in the quick start that are the file `name`. */
+const versionsOf = (name: string): string[] => [...page.matchAll(/```ts\n([\s\S]*?)```/g)]
+  .map(([, code = '']) => code).filter((code) => code.startsWith(`// ${name}\n`));
+
+/** The arguments that the quick start gives to a program. */
+function argsOf(program: string): string[] {
+  const [, args] = new RegExp(`^node_modules/.bin/${program} (.*?) *(#.*)?$`, 'm').exec(page) ?? [];
+  if (args === undefined) throw new Error(`The quick start does not run ${program}.`);
+  return args.split(' ');
+}
+
+/** Makes the folder, with links to the built packages, and starts the server with the first app. */
+async function firstApp(node: string) {
+  const cwd = mkdtempSync(join(tmpdir(), 'oxbow-quick-start-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+  const save = (name: string, code = ''): void => writeFileSync(join(cwd, name), code);
+  mkdirSync(join(cwd, 'node_modules/@oxbow'), { recursive: true });
+  symlinkSync(join(root, 'packages/sdk'), join(cwd, 'node_modules/@oxbow/sdk'));
+  save('package.json', '{"type":"module"}');
+  save('app.ts', versionsOf('app.ts')[0]);
+
+  const oxbow = [join(root, 'packages/server/bin/oxbow.js'), ...argsOf('oxbow'), '--port', '0'];
+  const server = spawn(node, oxbow, { cwd });
+  const ended = once(server, 'close');
+  onTestFinished(async () => {
+    server.kill();
+    await ended;
+  });
+  let printed = '';
+  for (const stream of [server.stdout, server.stderr]) stream.on('data', (text) => (printed += text));
+  await expect.poll(() => printed).toContain('clients connect to');
+  const [, port] = /127\.0\.0\.1:(\d+)/.exec(printed) ?? [];
+
+  /** Saves `main.ts` with a change, and returns the arguments that run it. */
+  function main(from = '', to = ''): string[] {
+    const [code = ''] = versionsOf('main.ts');
+    for (const text of [from, ':8787/']) expect(code).toContain(text);
+    save('main.ts', code.replace(':8787/', `:${port}/`).replace(from, to));
+    return [join(root, 'node_modules/tsx/dist/cli.mjs'), ...argsOf('tsx')];
+  }
+  async function outputOf(args: string[]): Promise<string> {
+    const { stdout, stderr } = await run(node, args, { cwd, env: { ...process.env, FORCE_COLOR: '0' } });
+    expect(stderr + printed, 'Node warns of nothing').not.toMatch(/\(node:\d+\)/);
+    return stdout;
+  }
+  return { cwd, save, main, outputOf };
+}
+
+const BOOKED = "booked: [ 'blue' ]\n{ kind: 'applied' }\n";
+
+test('the first app in the quick start books a room, and a saved rule moves the next booking without a restart', async () => {
+  const { cwd, save, main, outputOf } = await firstApp(process.execPath);
+  expect(await outputOf(main())).toBe(BOOKED);
+
+  save('app.ts', versionsOf('app.ts')[1]);
+  expect(await outputOf(main()))
+    .toContain("{ kind: 'rejected', code: 'room-taken', detail: { room: 'blue' } }");
+  const moved = await outputOf(main("title: 'Planning'", "title: 'Planning', orElse: ['red']"));
+  expect(moved).toContain("'red'");
+  expect(page).toContain(`\`\`\`\n${moved}\`\`\``);
+
+  // With a wrong token the program waits for ever, and must say why.
+  const child = spawn(process.execPath, main("'dev:ann'", "'ann'"), { cwd });
+  const ended = once(child, 'close');
+  const [warning] = await once(child.stderr, 'data');
+  child.kill();
+  await ended;
+  expect(String(warning)).toContain('oxbow: token-invalid: ');
+});
+
+test('the README and the first page of the site show the rule of the quick start', () => {
+  const [, withRule = ''] = versionsOf('app.ts');
+  expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain(withRule);
+  const [, shown = ''] = /```js\n([\s\S]*?)```/.exec(readFileSync(join(root, 'docs/index.md'), 'utf8')) ?? [];
+  const bare = (code: string): string => code.replace(/\/\/.*|\s/g, '');
+  expect(shown).toContain('check:');
+  for (const field of shown.split(/^ {2}(?=\S)/m).slice(1)) expect(bare(withRule)).toContain(bare(field).replace(/\}\),$/, ''));
+});
+
+const node24 = findNode24();
+
+// `npm test` says if this test is left out, and fails then in CI.
+test.runIf(node24 !== undefined)('under Node 24, the commands of the quick start serve its first app, and book a room', async () => {
+  const { main, outputOf } = await firstApp(node24 ?? '');
+  expect(await outputOf(main())).toBe(BOOKED);
+});
