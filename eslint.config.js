@@ -87,12 +87,12 @@ export default tseslint.config(
       'max-len': ['error', { code: 100, comments: 100, ignoreUrls: true, ignoreStrings: true, ignoreTemplateLiterals: true }],
     },
   },
-  {
-    files: withSwitch,
+  ...withSwitch.map((file) => ({
+    files: [file],
     ignores: tests,
     languageOptions: { parserOptions: { project: 'tsconfig.lint.json', tsconfigRootDir: import.meta.dirname } },
     rules: { '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }] },
-  },
+  })),
   {
     files: pureFolders,
     ignores: tests,
