@@ -19,7 +19,7 @@ export function runaway(site: Site): void {
     return { ann, bob, own, others, space: await ann.open(own) };
   }
 
-  it.each(['loop', 'allocation', 'regexp'])('stops an endless %s, rejects its update, and serves the others', async (title) => {
+  it.each(isAtLength ? ['loop', 'allocation', 'regexp'] : ['loop'])('stops an endless %s, rejects its update, and serves the others', async (title) => {
     const { bob, own, others, space } = await users();
     const receipts = [space.mutate.misbehave({ id: 'bad', title }), space.mutate.put({ id: 'later', title: 'later' })];
     await Promise.all(others.map(({ mutate }) =>

@@ -32,6 +32,11 @@ export interface ThreadData {
 
 const LOOK_MS = 40;
 /**
+ * Code may also block without using the processor, as in `Atomics.wait`. A look at it counts only
+ * for so much, because honest code also sleeps for moments, while V8's other threads work.
+ */
+const ASLEEP_MS = LOOK_MS / 4;
+/**
  * After this much more processor time, the call is in one function of V8 that cannot be stopped.
  */
 const HOPELESS_MS = 2_500;
@@ -40,13 +45,15 @@ const ENDS = "The app's code cannot be stopped, so the process ends. Start it ag
 
 export const WATCHDOG_THREAD = `
 const { parentPort, workerData } = require('node:worker_threads');
-const { appendFileSync, writeSync } = require('node:fs');
+const { appendFileSync, readFileSync, writeSync } = require('node:fs');
 const { runInThisContext } = require('node:vm');
 const { cells, text, seq, growthBytesMax, takesSignal } = workerData;
 const CELL = ${JSON.stringify(CELL)};
 const usedMs = () => { const { user, system } = process.cpuUsage(); return (user + system) / 1000; };
 // A full disk or a closed pipe must not keep the thread from stopping the call.
 const tried = (write) => { try { write(); } catch (error) { return error.code; } };
+// Only Linux tells whether the main thread sleeps, or only waits for a processor or a disk.
+const isAsleep = () => { try { return /\\) S [^)]*$/.test(readFileSync('/proc/self/stat', 'latin1')); } catch { return false; } };
 
 globalThis.watch = () => {
   let [seen, spentMs, lastMs, lastUsedMs, firstBytes, dueMs, unnoted] = [0, 0, 0, 0, 0, Infinity];
@@ -58,7 +65,10 @@ globalThis.watch = () => {
     const [nowMs, nowUsedMs, bytes] = [performance.now(), usedMs(), process.memoryUsage.rss()];
     if (call !== seen) [seen, spentMs, firstBytes, dueMs] = [call, 0, bytes, Infinity];
     // Other threads add to the processor time, and other programs to the wall time.
-    else spentMs += Math.min(nowMs - lastMs, nowUsedMs - lastUsedMs);
+    else {
+      const asleepMs = cells[CELL.isBySignal] === 1 && isAsleep() ? ${ASLEEP_MS} : 0;
+      spentMs += Math.min(nowMs - lastMs, nowUsedMs - lastUsedMs + asleepMs);
+    }
     [lastMs, lastUsedMs] = [nowMs, nowUsedMs];
     const [file, ...fields] = String.fromCharCode(...text.subarray(0, cells[CELL.chars])).split('\\n');
     if (fields[2]) fields[2] += '/' + seq[0];

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isAtLength } from '../../../../../test/chance.js';
 
 const scratch = join(import.meta.dirname, '../../../../../.tmp');
 let folder = '';
@@ -60,6 +61,9 @@ describe.each([['its signal', ''], ['timers, beside a listener for SIGINT', "pro
     expect(await ended.finally(() => clearInterval(waking))).toMatchObject({ lines: ['done'], end: 0 });
   });
 
+  // It burns seconds.
+  if (before !== '' && !isAtLength) return;
+
   test('a call that cannot be stopped ends the process, and the next process refuses it', async () => {
     const code = 'run(() => Array.prototype.includes.call({ length: 2 ** 53 - 1 }, 1));';
     const first = start(before, code);
@@ -67,6 +71,12 @@ describe.each([['its signal', ''], ['timers, beside a listener for SIGINT', "pro
     expect([end, JSON.parse(err)]).toMatchObject(['SIGKILL', { event: 'app-code-ends-process', space: 'home', user: 'a\nb' }]);
     expect(await start(before, code, first.data).ended).toMatchObject({ lines: ['ended'], end: 0 });
   });
+});
+
+test.runIf(process.platform === 'linux')('code that sleeps is stopped, although it takes no processor time', async () => {
+  // It would take the watchdog's own looks minutes to use up this limit.
+  const { ended } = start('', 'run(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20_000), 400);');
+  expect(await ended).toMatchObject({ lines: ['time'], end: 0 });
 });
 
 test('code that only takes memory is stopped long before its time is over', async () => {
