@@ -84,7 +84,7 @@ const LINE_BYTES_MAX = 4_096;
 const FRAME_HEAD_BYTES = 8;
 
 /**
- * Yields the bytes of a backup file. `snapshot` is a snapshot of the state, and is closed at the
+ * Yields the bytes of a backup file. The snapshot of the state is closed at the
  * end. Errors: `store-damaged`.
  */
 export async function* backupBytes(

@@ -47,7 +47,7 @@ interface MergeOptions {
 }
 
 /**
- * `snapshots`: snapshots of the states, that of group 0 first. The merged state has the slot and
+ * `snapshots`: one of each state, that of group 0 first. The merged state has the slot and
  * the cluster of group 0. The snapshots are closed when the result is closed, or after an error.
  * Errors: `store-damaged`, and those of `statesAt`.
  */

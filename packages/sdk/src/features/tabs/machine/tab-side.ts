@@ -1,5 +1,5 @@
 /**
- * The steps by which a space changes between the leader tab (`leader tab`) and a follower, and by
+ * The steps by which a space changes between the leader tab and a follower, and by
  * which all tabs follow when the profile gets a new replica id. None of them loses an update.
  */
 import type { AppDefinition } from '../../../model/index.js';
