@@ -33,9 +33,10 @@ export const ROTATING_FILES: readonly string[] = [
   // These spend minutes in the tools of others. test/install/creating.long.test.ts and
   // test/phones/sqlite.test.ts cover the usual cases in each run.
   'test/install/installing.long.test.ts', 'test/phones/hermes.long.test.ts', 'test/phones/libraries.long.test.ts',
-  // So do these: buildah, Next.js and SeaweedFS. The other tests of test/deploy, of the recipes'
-  // parts and of S3 run each time.
-  'test/deploy/servers.containers.long.test.ts', 'test/e2e/recipes.long.test.ts', 'test/ways/ways.s3.long.test.ts',
+  // So do these, in buildah and Next.js. The other tests of test/deploy run each time.
+  'test/deploy/servers.containers.long.test.ts', 'test/e2e/recipes.long.test.ts',
+  // The calendar on further kinds of links and servers. test/peers and test/ways cover those.
+  'test/e2e/by-hand.long.test.ts', 'test/e2e/partitions.long.test.ts', 'test/e2e/cluster.postgres.long.test.ts',
   // test/released/accounts.long.test.ts updates released clusters node by node in each run.
   'test/cluster/released.long.test.ts',
   // test/docs/pages.test.ts follows the links of the Markdown files in each run.

@@ -6,6 +6,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import { isLeftOut } from '../../scripts/programs.mjs';
 import { isAtLength } from '../chance.js';
+import { partOfThisRun } from '../rotation.js';
 import { Site } from './site.js';
 import { access } from './topics/access.js';
 import { backups } from './topics/backups.js';
@@ -29,7 +30,7 @@ import { rewind } from './topics/rewind.js';
 import { rules } from './topics/rules.js';
 import { runaway } from './topics/runaway.js';
 import { transactions } from './topics/transactions.js';
-import type { Way } from './ways.js';
+import { ways, type Way } from './ways.js';
 
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
@@ -37,7 +38,16 @@ const topics = {
   damage, backups,
 };
 /** These restart their nodes so often that they take as long as all others together. */
-const ONLY_AT_LENGTH: readonly unknown[] = [erasure, damage, backups];
+const SLOW: readonly unknown[] = [erasure, damage, backups];
+/** A brief run has these. The other features have short tests in their own folders. */
+const BRIEF: readonly unknown[] = [metrics, order, transactions, rules, quotas, access, reauthorize, filesInRows, runaway];
+
+/** In CI, a single server has the slow topics in each run, and the other ways in every second. */
+function hasSlowTopics(way: Way): boolean {
+  const { index, count } = partOfThisRun();
+  const place = ways.findIndex(({ name }) => name === way.name);
+  return count === 1 || way.isQuick === true || (place + index) % 2 === 0;
+}
 
 export function suite(way: Way): void {
   describe.skipIf(way.database === 'through PgBouncer' && isLeftOut('pgbouncer'))(`on ${way.name}`, () => {
@@ -50,7 +60,8 @@ export function suite(way: Way): void {
     afterEach(() => site.endTest());
     afterAll(() => site.remove());
     for (const [name, topic] of Object.entries(topics)) {
-      if (isAtLength || !ONLY_AT_LENGTH.includes(topic)) describe(name, () => topic(site));
+      const isInRun = isAtLength ? hasSlowTopics(way) || !SLOW.includes(topic) : BRIEF.includes(topic);
+      if (isInRun) describe(name, () => topic(site));
     }
   });
 }
