@@ -43,6 +43,8 @@ export function runaway(site: Site): void {
       const receipts = [space.mutate.misbehave({ id: 'bad', title: 'builtin' }), space.mutate.put({ id: 'later', title: 'later' })];
       expect(await endsOf(receipts)).toEqual(['limit-exceeded', 'applied']);
       await endsOf(others.map(({ mutate }) => mutate.put({ id: 'other', title: 'other' })));
+      // A node that has taken the space over may still hang, and end only after the rejection.
+      await site.nodes.ready();
     } finally {
       clearInterval(supervisor);
     }
