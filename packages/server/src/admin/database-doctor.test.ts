@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { DatabaseFacts, DatabaseNode, DatabaseStatus } from '../cluster/status/database-status.js';
-import type { DatabaseCheckup } from '../engine/prepared-engine.js';
+import type { DatabaseActivity, DatabaseCheckup } from '../engine/prepared-engine.js';
 import { diagnose } from './cluster-doctor.js';
 
 const spread = { count: 9, p50: 1, p99: 3, max: 4 };
@@ -34,7 +34,7 @@ function troublesOf({ b, database, status, settings }: Changes): string[] {
 
 const untimed = { lineage: { origin: 'o' } };
 const session = { pid: 7, user: 'analyst', application: 'psql', seconds: 3, age: 5 };
-const activity = (more: Partial<NonNullable<NonNullable<DatabaseCheckup['settings']>['activity']>>) =>
+const activity = (more: Partial<DatabaseActivity>) =>
   ({ activity: { blockers: [], oldest: session, standbys: 1, awaitsStandby: false, ...more } });
 
 test.each<[string, Changes, string[]]>([
