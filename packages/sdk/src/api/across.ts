@@ -5,7 +5,7 @@
  */
 import { freezeValue, Tables } from '../model/index.js';
 import type {
-  AcrossTx, AppDefinition, KeyOf, Observed, TableName,
+  AcrossTx, AppDefinition, KeyOf, Observed, Reader, TableName,
 } from '../model/index.js';
 import { OxbowError, type Value } from '../protocol/index.js';
 import type { Waiting } from '../host/closing.js';
@@ -18,6 +18,7 @@ import { mustBeFunction, mustBeList } from './arguments.js';
 import type { ConflictOf } from './conflict.js';
 import { queryEmpty } from './empty-query.js';
 import type { CallParts } from './features.js';
+import { INSIDES } from './insides.js';
 import type { PendingUpdate, Space } from './space.js';
 
 /** A list of names that can change, such as a live query. */
@@ -49,10 +50,18 @@ export interface ListedSpaces<A extends AppDefinition> {
   readonly pending: readonly PendingUpdate[];
   readonly conflicts: readonly ConflictOf<A>[];
   observe<R>(fn: (tx: AcrossTx<A>) => R, view: View | undefined): Observed<R>;
+  /** The present rows of each open space, in the order of the list. */
+  rows(view: View | undefined): ReadonlyMap<string, Reader>;
   stalled(name: string): Stall | undefined;
   space(name: string): Space<A> | undefined;
   spaceOf(table: string, key: Value, view: View | undefined): Space<A> | undefined;
   close(): void;
+}
+
+export interface AcrossInsides<A extends AppDefinition> {
+  readonly parts: AcrossParts<A>;
+  readonly spaces: ListedSpaces<A> | undefined;
+  readonly error: OxbowError | undefined;
 }
 
 /** `replica.open`. */
@@ -112,6 +121,11 @@ export class Across<A extends AppDefinition> {
       lives.notify(report);
       listeners.call(report);
     });
+  }
+
+  /** Only for other entries of this package. It may change at any time. @hidden */
+  get [INSIDES](): AcrossInsides<A> {
+    return { parts: this.#parts, spaces: this.#spaces, error: this.#error };
   }
 
   /** The present list, without repetitions. The same array as long as it is equal. */

@@ -22,7 +22,7 @@ import { INSPECTION, type Inspection } from './inspection.js';
 import { promised } from '../host/promised.js';
 import type { Page } from '../host/page.js';
 import { refusalWatch } from './refusal-watch.js';
-import { Space } from './space.js';
+import { Space, type WriteListener } from './space.js';
 
 export interface ReplicaParts<A extends AppDefinition> {
   readonly app: A;
@@ -60,6 +60,7 @@ export class Replica<A extends AppDefinition> {
    */
   readonly #used = new Map<SpaceId, Seen | undefined>();
   readonly #source: HealthSource;
+  readonly #writeListeners = new Set<WriteListener<A>>();
   #closed: Promise<void> | undefined;
   /** The state of the disk and the connections. */
   readonly health: ReplicaHealth;
@@ -78,8 +79,8 @@ export class Replica<A extends AppDefinition> {
   }
 
   /** Only for other entries of this package. It may change at any time. @hidden */
-  get [INSIDES](): CallParts<A> {
-    return this.#callParts();
+  get [INSIDES](): CallParts<A> & { readonly writeListeners: Set<WriteListener<A>> } {
+    return { ...this.#callParts(), writeListeners: this.#writeListeners };
   }
 
   /** Only for `@oxbow/sdk/inspector`. It may change at any time. */
@@ -298,6 +299,7 @@ export class Replica<A extends AppDefinition> {
    */
   async exportUnsynced(): Promise<Uint8Array<ArrayBuffer>> {
     this.#closing.check();
+    this.#closing.writeDrafts();
     const spaces = await new Promise<readonly SpaceId[]>((resolve) => {
       this.#parts.page.present.spacesWithUpdates(resolve);
     });
@@ -355,6 +357,7 @@ export class Replica<A extends AppDefinition> {
   }
 
   #close(): Promise<void> {
+    this.#closing.writeDrafts();
     this.#closing.begin();
     this.#parts.onClose();
     return promised<void>((done) => this.#parts.page.close((closed) => {
@@ -404,7 +407,7 @@ export class Replica<A extends AppDefinition> {
     const held = this.#spaces.get(space.id);
     // An object that was closed must not undo the `open` of a later one.
     if (held?.space !== space || --held.opens > 0) return false;
-    this.#parts.page.present.machine.space(space.id)?.closeQueries();
+    this.#parts.page.present.machine.space(space.id)?.lives.closeAll();
     this.#spaces.delete(space.id);
     held.release();
     return true;
@@ -437,7 +440,8 @@ export class Replica<A extends AppDefinition> {
     });
     const space: Space<A> = new Space({
       id, app, features, health, closing: this.#closing, clock, whenCurrent, onRefused, report,
-      page, isOpen: () => this.#spaces.get(id)?.space === space,
+      page, writeListeners: this.#writeListeners,
+      isOpen: () => this.#spaces.get(id)?.space === space,
       close: () => this.#closeSpace(space),
       get replica() {
         return mustReplica();

@@ -36,6 +36,10 @@ export interface PendingUpdate extends Omit<HeldUpdate, 'receipt'> {
   readonly receipt: Receipt | undefined;
 }
 
+/** Is told of each new update of the app. `undoes`: set if `undo` has written it. */
+export type WriteListener<A extends AppDefinition> =
+  (space: Space<A>, receipt: Receipt, undoes: UpdateId | undefined) => void;
+
 export interface SpaceParts<A extends AppDefinition> {
   readonly id: SpaceId;
   readonly app: A;
@@ -57,6 +61,8 @@ export interface SpaceParts<A extends AppDefinition> {
   readonly whenCurrent: (ready: () => void) => () => void;
   readonly onRefused: OnRefused;
   readonly page: Pick<Page<A>, 'present' | 'ask'>;
+  /** All spaces of a replica share this set. */
+  readonly writeListeners: Set<WriteListener<A>>;
   /** False after the last `close` of this object. */
   readonly isOpen: () => boolean;
   /** Undoes one `open`. Returns true if that was the last one. */
@@ -115,7 +121,7 @@ export class Space<A extends AppDefinition> {
     this.health = parts.health;
     this.#ofReceipts = {
       closing: parts.closing,
-      undo: (id) => this.#write((now) => parts.replica.undo(id, now)),
+      undo: (id) => this.#write((now) => parts.replica.undo(id, now), id),
       health: parts.health,
       onRefused: parts.onRefused,
     };
@@ -316,13 +322,16 @@ export class Space<A extends AppDefinition> {
    * kept up to date. Its data stays on the device.
    */
   close(): void {
+    this.#parts.closing.writeDrafts();
     if (this.#parts.close()) for (const end of this.#ends) end();
   }
 
-  #write(write: (now: number) => HeldReceipt): Receipt {
-    const { closing, clock } = this.#parts;
+  #write(write: (now: number) => HeldReceipt, undoes?: UpdateId): Receipt {
+    const { closing, clock, writeListeners } = this.#parts;
     closing.check();
-    return this.#receiptOf(write(clock.now()));
+    const receipt = this.#receiptOf(write(clock.now()));
+    for (const listener of writeListeners) listener(this, receipt, undoes);
+    return receipt;
   }
 
   /** Calls `end` when the space is closed, or when the returned function is called. */

@@ -41,6 +41,13 @@ interface Race<T> extends Waiting {
 export class Closing {
   readonly #ends = new Set<() => void>();
   #phase: 'open' | 'closing' | 'ended' = 'open';
+  /** Each function writes input that a feature has collected, such as the last keystrokes. */
+  readonly drafts = new Set<() => void>();
+
+  /** Call this before a space or the replica is closed. */
+  writeDrafts(): void {
+    for (const write of this.drafts) write();
+  }
 
   /**
    * Returns a promise that is settled by `begin`, by the end of the replica or by the signal,
@@ -73,9 +80,13 @@ export class Closing {
     });
   }
 
+  get isOpen(): boolean {
+    return this.#phase === 'open';
+  }
+
   /** Throws `replica-closed` once closing has begun. */
   check(): void {
-    if (this.#phase !== 'open') throw replicaClosed();
+    if (!this.isOpen) throw replicaClosed();
   }
 
   /** Closing has begun: `check` throws from now on. */

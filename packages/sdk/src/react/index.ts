@@ -11,6 +11,8 @@ export { useFile } from './use-file.js';
 export type { ShownFile } from './use-file.js';
 export { usePresence } from './use-presence.js';
 export type { PresenceState } from './use-presence.js';
+export { useUndo } from './use-undo.js';
+export type { UndoState } from './use-undo.js';
 export { useRight } from './use-right.js';
 export { useHealth } from './use-health.js';
 export type { HealthState, Watched } from './use-health.js';

@@ -1,6 +1,7 @@
 /** `useFile`. */
 import { useEffect, useMemo, useState } from 'react';
-import type { FileState, Files, FileUrl } from '../files.js';
+import { FINAL, followUrl } from '../features/files/follow-url.js';
+import type { FileState, Files } from '../files.js';
 import type { AppDefinition } from '../model/index.js';
 import { NEVER, NOTHING, storeOf, unlessClosed, type Store } from './store.js';
 import { useStore } from './use-store.js';
@@ -16,12 +17,6 @@ export interface ShownFile {
    */
   readonly error: unknown;
 }
-
-/** The space is closed, or the id is none: any writer can put any text into a row. */
-const FINAL = /^(space-not-open|replica-closed|bad-argument)$/;
-const RETRY_MS = 1_000;
-/** One long timer would stand still while the device sleeps. */
-const WATCH_MS = 250;
 
 /**
  * Gives the address of a file as soon as it can be had, and releases it with the component. An
@@ -44,31 +39,12 @@ export function useFile<A extends AppDefinition>(
   const [found, setFound] = useState<{ of: object; url: string | undefined; error?: unknown }>();
   useEffect(() => {
     if (!files || !id) return undefined;
-    const abort = new AbortController();
-    const { signal } = abort;
-    let given: FileUrl | undefined;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    let code: unknown;
-    const watch = (endsAt: number): void => {
-      timer = setTimeout(() => (Date.now() < endsAt ? watch(endsAt) : ask()), WATCH_MS);
-    };
-    const ask = (): void => void files.url(id, { type, name, signal }).then((value) => {
-      [given, code] = [value, undefined];
-      if (signal.aborted) return value.release();
-      setFound({ of: wanted, url: value.url });
-      if (value.endsAt !== undefined) watch(value.endsAt);
-    }, (error: { readonly code?: unknown }) => {
-      if (signal.aborted) return;
-      // An address that has ended stays, because a video can still play what it has loaded.
-      if (error.code !== code) setFound({ of: wanted, url: given?.url, error });
-      ({ code } = error);
-      if (!FINAL.test(String(code))) timer = setTimeout(ask, RETRY_MS);
-    });
-    ask();
+    const stop = followUrl(
+      (signal) => files.url(id, { type, name, signal }),
+      (url, error) => setFound({ of: wanted, url, error }),
+    );
     return () => {
-      abort.abort();
-      clearTimeout(timer);
-      given?.release();
+      stop();
       setFound(undefined);
     };
   }, [wanted]);

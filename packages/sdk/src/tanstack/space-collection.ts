@@ -1,5 +1,6 @@
 /**
- * A TanStack DB collection that shows a live query of a space, or of many (`replica.across`).
+ * A TanStack DB collection that shows a table or a live query of a space, or of many
+ * (`replica.across`).
  *
  * Both sides are optimistic. TanStack shows its guess until its handler ends; the tentative view of
  * the space shows the mutation's real result at once. So the handler runs the mutation, gives the
@@ -8,15 +9,19 @@
  * TanStack holds back all other changes.
  */
 import type { CollectionConfig } from '@tanstack/db';
-import type { AcrossTx, AppDefinition, ReadTx } from '../model/index.js';
+import type {
+  AcrossTx, App, AppDefinition, KeyOf, ReadTx, RowOf, TableName, TableOf,
+} from '../model/index.js';
 import { OxbowError } from '../protocol/index.js';
 import type { Across } from '../api/across.js';
 import type { SpaceHealth } from '../api/health.js';
+import { INSIDES } from '../api/insides.js';
 import type { Receipt } from '../api/receipt.js';
 import type { Mutate, Space } from '../api/space.js';
 import type { View } from '../replica/space/live.js';
 import type { Stage } from '../replica/log/receipt.js';
-import { ShownRows } from './shown-rows.js';
+import { watch } from '../features/watch/watch.js';
+import { rowsOfQuery, rowsOfTable, type RowSource } from './shown-rows.js';
 
 /** The receipts of the mutations that were called for a change of a row. */
 export type Called = Receipt | readonly Receipt[];
@@ -25,7 +30,7 @@ export interface SpaceCollectionOptions<
   A extends AppDefinition, R extends object, K extends string | number,
 > {
   readonly space: Space<A>;
-  /** For a whole table: `(tx) => tx.booking.all()`. */
+  /** Each change of its result costs as much as that is long. For a large table, use `table`. */
   readonly query: (tx: ReadTx<A>) => readonly R[];
   readonly getKey: (row: R) => K;
   /** TanStack chooses one by default. */
@@ -61,8 +66,22 @@ export interface AcrossCollectionOptions<
   readonly spaceOf?: (row: R) => Space<A> | string;
 }
 
+/** Options of a collection that shows a whole table. A change costs the same in any size of it. */
+export interface TableCollectionOptions<
+  A extends AppDefinition, N extends string, R extends object, K extends string | number,
+> extends Omit<AcrossCollectionOptions<A, R, K>, 'space' | 'query' | 'getKey'> {
+  readonly space: Space<A> | Across<A>;
+  readonly table: N;
+  /** Default: the key of the table. */
+  readonly getKey?: (row: R) => K;
+}
+
 type Options<A extends AppDefinition, R extends object, K extends string | number> =
-  SpaceCollectionOptions<A, R, K> | AcrossCollectionOptions<A, R, K>;
+  Omit<TableCollectionOptions<A, string, R, K>, 'table' | 'getKey'> & {
+    readonly getKey: (row: R) => K;
+    readonly table?: string;
+    readonly query?: (tx: AcrossTx<A>) => readonly R[];
+  };
 
 /** Available as `collection.utils`. */
 export type SpaceUtils = {
@@ -95,12 +114,18 @@ export const receiptsOf = (transaction: object): readonly Receipt[] =>
  * @example
  * const bookings = createCollection(spaceCollection({
  *   space: team,
- *   query: (tx) => tx.booking.all(),
- *   getKey: (row) => row.id,
+ *   table: 'booking',
  *   insert: (mutate, row) => mutate.book({ ...row, orElse: [] }),
  * }));
  * bookings.insert({ id: 'b1', room: 'blue', hour: 9, title: 'Planning' });
  */
+export function spaceCollection<
+  A extends AppDefinition, N extends TableName<A>,
+  K extends string | number = KeyOf<A, N> & (string | number),
+>(
+  options: TableCollectionOptions<A, N, RowOf<A, N> & object, K>,
+): SpaceCollectionConfig<RowOf<A, N> & object, K>;
+/** The same for the result of a query. */
 export function spaceCollection<
   A extends AppDefinition, R extends object, K extends string | number,
 >(options: SpaceCollectionOptions<A, R, K>): SpaceCollectionConfig<R, K>;
@@ -110,9 +135,11 @@ export function spaceCollection<
 >(options: AcrossCollectionOptions<A, R, K>): SpaceCollectionConfig<R, K>;
 export function spaceCollection<
   A extends AppDefinition, R extends object, K extends string | number,
->(options: Options<A, R, K>): SpaceCollectionConfig<R, K> {
-  const { id, getKey, insert, update, delete: remove } = options;
-  const shown = new ShownSpace(options);
+>(
+  options: Omit<Options<A, R, K>, 'getKey'> & { readonly getKey?: (row: R) => K },
+): SpaceCollectionConfig<R, K> {
+  const { id, getKey = keyOfTable<A, R, K>(options), insert, update, delete: remove } = options;
+  const shown = new ShownSpace({ ...options, getKey });
   return {
     ...(id === undefined ? {} : { id }),
     getKey,
@@ -134,6 +161,16 @@ export function spaceCollection<
   };
 }
 
+/** Errors: `bad-argument`. */
+function keyOfTable<A extends AppDefinition, R, K>(
+  { space, table = '' }: { readonly space: Space<A> | Across<A>; readonly table?: string },
+): (row: R) => K {
+  const { app } = isAcross(space) ? space[INSIDES].parts.runner : space[INSIDES].parts;
+  const field = app.shapes.get(table)?.key;
+  if (field !== undefined) return (row) => Object(row)[field];
+  throw new OxbowError('bad-argument', 'Give the name of a `table` of the app, or `query` and `getKey`.');
+}
+
 type SyncRun<R extends object, K extends string | number> =
   Parameters<SpaceCollectionConfig<R, K>['sync']['sync']>[0];
 
@@ -149,13 +186,13 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
 
   /** The mutations of the space that has the row. Errors: `bad-argument`, `space-not-open`. */
   mutateOf(row: R): Mutate<A> {
-    const options = this.#options;
-    if (!isAcross(options)) return options.space.mutate;
-    const space = options.spaceOf?.(row);
+    const { space: all, spaceOf } = this.#options;
+    if (!isAcross(all)) return all.mutate;
+    const space = spaceOf?.(row);
     if (space === undefined) {
       throw new OxbowError('bad-argument', 'To write to one of many spaces, pass `spaceOf`.');
     }
-    return (typeof space === 'string' ? options.space.space(space) : space).mutate;
+    return (typeof space === 'string' ? all.space(space) : space).mutate;
   }
 
   takeOver(): void {
@@ -167,14 +204,10 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
    * that stops this.
    */
   showIn({ begin, write, commit, markReady }: SyncRun<R, K>): () => void {
-    const options = this.#options;
-    const { view, getKey } = options;
-    const rows = new ShownRows(getKey);
-    const live = isAcross(options)
-      ? options.space.live(options.query, { view })
-      : options.space.live(options.query, { view });
+    const { space } = this.#options;
+    const live = this.#source();
     const takeOver = (): void => {
-      const changes = rows.show(live.get());
+      const changes = live.take();
       if (changes.length === 0) return;
       begin();
       for (const change of changes) write(change);
@@ -188,7 +221,7 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
     }
     const stop = live.subscribe(takeOver);
     this.#takeOver = takeOver;
-    const stopWaiting = whenLoaded(isAcross(options) ? options.space : options.space.health, () => {
+    const stopWaiting = whenLoaded(isAcross(space) ? space : space.health, () => {
       takeOver();
       markReady();
     });
@@ -198,6 +231,18 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
       stop();
       live.close();
     };
+  }
+
+  #source(): RowSource<R, K> {
+    const { space, table, query, view, getKey } = this.#options;
+    // reason: the overloads of `spaceCollection` fit the query and the table to the space.
+    const typed = space as unknown as Across<App<Record<string, TableOf<R, R, string, object>>>>;
+    // reason: as above.
+    if (query !== undefined) return rowsOfQuery(typed.live(query as () => R[], { view }), getKey);
+    const name = String(table);
+    const present = (key: unknown): R | undefined =>
+      typed.query((tx) => Object(tx)[name].get(key), { view });
+    return rowsOfTable<R, K>(watch(typed, name, { view }), getKey, isAcross(space) ? present : undefined);
   }
 
   /**
@@ -240,9 +285,8 @@ function whenLoaded(
   return stop;
 }
 
-const isAcross = <A extends AppDefinition, R extends object, K extends string | number>(
-  options: Options<A, R, K>,
-): options is AcrossCollectionOptions<A, R, K> => 'missing' in options.space;
+const isAcross = <A extends AppDefinition>(space: Space<A> | Across<A>): space is Across<A> =>
+  'missing' in space;
 
 const asList = (called: Called): readonly Receipt[] => ('until' in called ? [called] : called);
 

@@ -72,12 +72,16 @@ class Members<A extends AppDefinition> implements ListedSpaces<A> {
   }
 
   observe<R>(fn: (tx: AcrossTx<A>) => R, view: View | undefined): Observed<R> {
+    return observeAcross(this.#parts.runner, this.rows(view), fn);
+  }
+
+  rows(view: View | undefined): ReadonlyMap<string, Reader> {
     const rows = new Map<string, Reader>();
     for (const member of this.#members.values()) {
       const replica = this.#replicaOf(member);
       if (replica !== undefined) rows.set(member.name, replica.rows(view));
     }
-    return observeAcross(this.#parts.runner, rows, fn);
+    return rows;
   }
 
   stalled(name: string): Stall | undefined {
@@ -159,10 +163,10 @@ class Members<A extends AppDefinition> implements ListedSpaces<A> {
     const hadFailed = member.error !== undefined;
     member.space = space;
     delete member.error;
-    const stopRows = this.#replicaOf(member)?.passChangesTo(this.#parts.lives);
+    const followers = this.#replicaOf(member)?.lives.followers.add(this.#parts.lives);
     const stopUpdates = space.subscribe(() => this.#tellSoon());
     member.leave = () => {
-      stopRows?.();
+      followers?.delete(this.#parts.lives);
       stopUpdates();
       space.close();
     };

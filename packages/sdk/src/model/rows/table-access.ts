@@ -22,6 +22,10 @@ export class TableAccess {
     this.#part = new TablePart(transaction, shape);
   }
 
+  static shapeOf(table: TableAccess): TableShape {
+    return table.#part.shape;
+  }
+
   get(key: Value): Row | undefined {
     return this.#part.row(keyText(key));
   }

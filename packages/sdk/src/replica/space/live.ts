@@ -64,9 +64,19 @@ interface Watched {
   notifyPromptly(report: Report): void;
 }
 
+/** Learns of each change of rows at once, with the name of the space (features/watch). */
+export interface RowListener {
+  onWrite(change: RowChange, space: string): void;
+  onRebase(rebased: Rebased, space: string): void;
+  onReplaced(): void;
+}
+
 export class LiveQueries {
   /** The runner of the replica whose rows are shown at present. */
   readonly #runner: () => Runner;
+  /** Empty for queries over several spaces. */
+  readonly #space: string;
+  readonly #rowListeners = new Set<RowListener>();
   readonly #watched: Readonly<Record<View, Set<Watched>>> = {
     tentative: new Set(),
     committed: new Set(),
@@ -78,8 +88,9 @@ export class LiveQueries {
   /** Grows with every change of rows, in either view. */
   revision = 0;
 
-  constructor(runner: () => Runner) {
+  constructor(runner: () => Runner, space = '') {
     this.#runner = runner;
+    this.#space = space;
   }
 
   /** True if some queries must run again. */
@@ -88,8 +99,11 @@ export class LiveQueries {
     return this.#marked.size > 0;
   }
 
-  /** Opens a live query. `run` reads the present rows of that view. Errors: `too-many-queries`. */
-  open<R>(run: () => Observed<R>, view: View): LiveQuery<R> {
+  /**
+   * Opens a live query. `run` reads the present rows of that view. `listener` is told of all
+   * changes until the query is closed. Errors: `too-many-queries`.
+   */
+  open<R>(run: () => Observed<R>, view: View, listener?: RowListener): LiveQuery<R> {
     const watched = this.#watched[view];
     if (watched.size >= limits.liveQueriesMax) {
       throw new OxbowError(
@@ -97,8 +111,12 @@ export class LiveQueries {
         `Cannot open more than ${limits.liveQueriesMax} live queries. Close those no longer shown.`,
       );
     }
-    const live: Live<R> = new Live(run, this.#runner, () => { watched.delete(live); });
+    const live: Live<R> = new Live(run, this.#runner, () => {
+      watched.delete(live);
+      if (listener) this.#rowListeners.delete(listener);
+    });
     watched.add(live);
+    if (listener) this.#rowListeners.add(listener);
     return live;
   }
 
@@ -106,8 +124,9 @@ export class LiveQueries {
     for (const live of [...this.#watched.tentative, ...this.#watched.committed]) live.close();
   }
 
-  onWrite(change: RowChange): void {
-    for (const follower of this.followers) follower.onWrite(change);
+  onWrite(change: RowChange, space = this.#space): void {
+    for (const follower of this.followers) follower.onWrite(change, space);
+    for (const listener of this.#rowListeners) listener.onWrite(change, space);
     this.revision += 1;
     const { app } = this.#runner();
     for (const live of this.#watched.tentative) {
@@ -115,8 +134,9 @@ export class LiveQueries {
     }
   }
 
-  onRebase(rebased: Rebased): void {
-    for (const follower of this.followers) follower.onRebase(rebased);
+  onRebase(rebased: Rebased, space = this.#space): void {
+    for (const follower of this.followers) follower.onRebase(rebased, space);
+    for (const listener of this.#rowListeners) listener.onRebase(rebased, space);
     const { above, beneath } = rebased;
     if (!above.isEmpty || !beneath.isEmpty) this.revision += 1;
     for (const live of this.#watched.tentative) {
@@ -131,6 +151,7 @@ export class LiveQueries {
 
   onReplaced(): void {
     for (const follower of this.followers) follower.onReplaced();
+    for (const listener of this.#rowListeners) listener.onReplaced();
     this.revision += 1;
     for (const live of [...this.#watched.tentative, ...this.#watched.committed]) {
       if (!live.isStale) this.#mark(live);

@@ -111,7 +111,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
       state: this.#state, changed: (entry) => this.#onChanged(entry),
     });
     const viewed = this.#viewed;
-    this.#lives = new LiveQueries(() => viewed.by.#state.runner);
+    this.#lives = new LiveQueries(() => viewed.by.#state.runner, this.#state.space);
     this.#settler = new Settler(this.#state, {
       changes: owner.changes,
       changed: (entry) => this.#onChanged(entry),
@@ -201,16 +201,9 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     return view === 'committed' ? ground.base : ground.overlay.top;
   }
 
-  /** Tells these queries of every change of rows, until the returned function is called. */
-  passChangesTo(lives: LiveQueries): () => void {
-    const { followers } = this.#lives;
-    followers.add(lives);
-    return () => void followers.delete(lives);
-  }
-
-  /** Ends all live queries, because the app has closed the space. */
-  closeQueries(): void {
-    this.#lives.closeAll();
+  /** The app's live queries of this space. */
+  get lives(): LiveQueries {
+    return this.#lives;
   }
 
   /**

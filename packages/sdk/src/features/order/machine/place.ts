@@ -1,0 +1,196 @@
+/**
+ * Lists that users reorder. If the page computed a rank, two people who insert at one place would
+ * get equal ranks, and their rows would be shuffled. Here the mutation gets the neighbours, and
+ * computes the rank each time that it runs. So no waiting update contains a rank, and a mutation
+ * may give new ranks to other rows.
+ */
+import { generateNKeysBetween } from 'fractional-indexing';
+import { keyText, prefixText } from '../../../model/index.js';
+import type { Key, TableReadTx, TableTx } from '../../../model/index.js';
+import { TableAccess } from '../../../model/rows/table-access.js';
+import { OxbowError } from '../../../protocol/index.js';
+import type { Row, Value } from '../../../protocol/index.js';
+import { isRank } from './rank.js';
+
+/** The keys of the rows between which a row stands. Null: the list ends there. */
+export interface Neighbours<K = Key> {
+  readonly after: K | null;
+  readonly before: K | null;
+}
+
+/** Where the row `id` should go. */
+export interface Placement {
+  readonly id: Key;
+  /** The row that it should follow. Null: it comes first. */
+  readonly after?: Key | undefined;
+  /** The row that should follow it. It decides if `after` is missing, or has left the list. */
+  readonly before?: Key | undefined;
+}
+
+const RANK_CHARS_MAX = 32;
+/** The ranks of a wide window may be this long. */
+const RANK_CHARS_MIN = 8;
+
+/**
+ * Returns the rank for a row in a list. Call it in a mutation, and write the rank into the row. The
+ * last field of `index` holds the rank, and `list` has the values of the fields before it. If both
+ * neighbours have left the list, the row goes to its end. Where ranks have become long or equal,
+ * some other rows get new ones. Errors: `bad-query`.
+ *
+ * @example
+ * const rank = place(tx.card, 'byColumn', [column], { id, after, before });
+ * tx.card.update(id, { column, rank });
+ */
+export function place<R, In, K, I>(
+  table: TableTx<R, In, K, I>, index: keyof I & string, list: readonly Key[], at: Placement,
+): string;
+export function place(
+  table: unknown, index: string, values: readonly Key[], { id, after, before }: Placement,
+): string {
+  const list = new RankedList(table, index, values);
+  const own = after === id || before === id ? list.get(id) : undefined;
+  const [previous, next] = [list.get(after), list.get(before)];
+  if (own !== undefined) return list.rankAt(own, id);
+  if (after === null) return list.rankAt('start', id);
+  if (previous !== undefined) return list.rankAt(list.behind(previous) ?? 'end', id);
+  return list.rankAt(next ?? 'end', id);
+}
+
+/**
+ * The present neighbours of a row, such as an `inverse` needs to move it back. Undefined if there
+ * is no such row. Errors: `bad-query`.
+ */
+export function neighboursOf<R, K extends keyof R, I>(
+  table: TableReadTx<R, K, I>, index: keyof I & string, id: R[K],
+): Neighbours<R[K]> | undefined;
+export function neighboursOf(
+  table: unknown, index: string, id: Value,
+): Neighbours<Value> | undefined {
+  const { access, fields, key } = indexOf(table, index);
+  const row = access.get(id);
+  if (row === undefined) return undefined;
+  const list = new RankedList(table, index, fields.map((field) => row[field]));
+  const [previous] = list.rows(row, true);
+  return { after: previous?.[key] ?? null, before: list.behind(row)?.[key] ?? null };
+}
+
+interface RankIndex {
+  readonly access: TableAccess;
+  readonly key: string;
+  /** The fields that name a list. */
+  readonly fields: readonly string[];
+  readonly rank: string;
+}
+
+function indexOf(table: unknown, name: string): RankIndex {
+  const shape = table instanceof TableAccess ? TableAccess.shapeOf(table) : undefined;
+  const index = shape?.indexes.find((one) => one.name === name && one.list === undefined);
+  const rank = index?.fields.at(-1);
+  if (!(table instanceof TableAccess) || !shape || !index || rank === undefined) {
+    throw new OxbowError(
+      'bad-query', `'${name}' is no index that ends with a rank. Write: place(tx.card, 'byRank', [], …).`,
+    );
+  }
+  return { access: table, key: shape.key, fields: index.fields.slice(0, -1), rank };
+}
+
+/** The place just before this row, or an end of the list. */
+type Gap = Row | 'start' | 'end';
+
+class RankedList {
+  readonly #index: RankIndex;
+  readonly #name: string;
+  readonly #values: readonly Value[];
+
+  constructor(table: unknown, name: string, values: readonly Value[]) {
+    this.#index = indexOf(table, name);
+    this.#name = name;
+    this.#values = values;
+    const { fields } = this.#index;
+    if (Array.isArray(values) && values.length === fields.length) return;
+    throw new OxbowError('bad-query', `A list of '${name}' is named by [${fields.join(', ')}].`);
+  }
+
+  /** Undefined if the row is not in this list. */
+  get(id: Value): Row | undefined {
+    const { access, fields } = this.#index;
+    const row = id === undefined || id === null ? undefined : access.get(id);
+    const list = row && prefixText(fields.map((field) => row[field]));
+    return list === prefixText(this.#values) ? row : undefined;
+  }
+
+  behind(row: Row): Row | undefined {
+    const [, next] = this.rows(row, false);
+    return next;
+  }
+
+  /** The rows on one side of the gap, the nearest first. */
+  rows(gap: Gap, isBackwards: boolean): Iterable<Row> {
+    const { access, rank, key } = this.#index;
+    const all = access.index(this.#name).get(...this.#values);
+    if (gap === (isBackwards ? 'start' : 'end')) return [];
+    if (typeof gap === 'string') return isBackwards ? all.reverse() : all;
+    const bound = [...this.#values, gap[rank], gap[key]];
+    return isBackwards ? all.before(bound).reverse() : all.from(bound);
+  }
+
+  /**
+   * A rank in the gap. If there is no short one, a window of rows around the gap gets new ranks.
+   * The window doubles until they are short enough, and a wider one must reach shorter ranks. So
+   * many inserts fit in before the same rows are written again (Bender et al., "Two simplified
+   * algorithms for maintaining order in a list", 2002).
+   */
+  rankAt(gap: Gap, id: Key): string {
+    const { access, key, rank } = this.#index;
+    const sideOf = (isBackwards: boolean): Side =>
+      new Side(this.rows(gap, isBackwards), (row) => keyText(row[key]) !== keyText(id));
+    const [left, right] = [sideOf(true), sideOf(false)];
+    for (let level = 0; ; level++) {
+      const width = 2 ** level >> 1;
+      const [low, high] = [left.at(width), right.at(width)].map((row) => row && { of: row[rank] });
+      const moved = [...left.first(width).reverse(), undefined, ...right.first(width)];
+      const ranks = ranksBetween(low, high, moved.length);
+      const charsMax = Math.max(RANK_CHARS_MAX - 2 * level, RANK_CHARS_MIN);
+      if (ranks === undefined || ranks.some(({ length }) => length > charsMax)) continue;
+      moved.forEach((row, at) => row && access.update(row[key], { [rank]: ranks[at] }));
+      return String(ranks[moved.indexOf(undefined)]);
+    }
+  }
+}
+
+/** The rank beside a window. Undefined: the list ends there. */
+type Bound = { readonly of: Value } | undefined;
+
+/** Undefined if a bound is no rank, or if they are equal. */
+function ranksBetween(low: Bound, high: Bound, count: number): string[] | undefined {
+  const [from, to] = [low, high].map((bound) =>
+    (bound === undefined ? null : isRank(bound.of) ? bound.of : undefined));
+  if (from === undefined || to === undefined || (from !== null && from === to)) return undefined;
+  return generateNKeysBetween(from, to, count);
+}
+
+/** Reads no more rows than are asked for, so that the update depends on few. */
+class Side {
+  readonly #rest: Iterator<Row>;
+  readonly #isWanted: (row: Row) => boolean;
+  readonly #read: Row[] = [];
+
+  constructor(rows: Iterable<Row>, isWanted: (row: Row) => boolean) {
+    this.#rest = rows[Symbol.iterator]();
+    this.#isWanted = isWanted;
+  }
+
+  at(index: number): Row | undefined {
+    while (this.#read.length <= index) {
+      const next = this.#rest.next();
+      if (next.done === true) break;
+      if (this.#isWanted(next.value)) this.#read.push(next.value);
+    }
+    return this.#read[index];
+  }
+
+  /** Call `at(count)` before. */
+  first(count: number): Row[] {
+    return this.#read.slice(0, count);
+  }
+}

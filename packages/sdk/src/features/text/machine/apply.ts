@@ -1,0 +1,174 @@
+/**
+ * What an operation does to the rows of a text. The mutation runs this on its table. An editor runs
+ * the same code on its own copy of the rows, to show a keystroke before it calls the mutation.
+ */
+import { reject, sameValue, type Rejection } from '../../../model/index.js';
+import { isInsert, type Insert, type MarksChange, type Operation } from './edit.js';
+import {
+  bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, joined, offsetOf, partsBetween, ROW_CHARS_MAX,
+  shownIn, sizeOf, withLineFeeds,
+} from './rows.js';
+import type { Attrs, CharId, Marks, Part, Piece, TextRow } from './rows.js';
+
+/** The rows of one text. */
+export interface TextRows {
+  readonly prefix: string;
+  get(id: CharId): TextRow | undefined;
+  /** The last row of the id's bunch that begins at or before the id. It may end before the id. */
+  last(id: CharId): TextRow | undefined;
+  /** A new row is put directly after the row whose `next` names it. */
+  put(row: TextRow): void;
+}
+
+/** What a text has before its first edit. */
+export type InitialText = string | readonly Piece[];
+
+/** The bunches of the initial text are numbered, so that all devices give it the same ids. */
+export const isInitial = (bunch: string): boolean => bunch.length < 4;
+const ROWS_PER_INITIAL_BUNCH = 512;
+
+/** The head, and the rows of the initial text. */
+export function firstRows(prefix: string, initial: InitialText): TextRow[] {
+  const pieces = [initial].flat().flatMap((piece): Piece[] =>
+    (typeof piece === 'string' ? chunksOf(withLineFeeds(piece), ROW_CHARS_MAX) : [piece]));
+  let offset = 0;
+  const ids = pieces.map((piece, at) => {
+    if (at % ROWS_PER_INITIAL_BUNCH === 0) offset = 0;
+    offset += sizeOf(piece);
+    return idAt(String(Math.floor(at / ROWS_PER_INITIAL_BUNCH)), offset - sizeOf(piece));
+  });
+  return [
+    { id: prefix, parts: [], next: ids[0] ?? null },
+    ...pieces.map((one, at) => ({ id: prefix + ids[at], parts: [one], next: ids[at + 1] ?? null })),
+  ];
+}
+
+/** False if the author has typed behind a character that is deleted now, or has never arrived. */
+export function fits(rows: TextRows, ops: readonly Operation[]): boolean {
+  /** Where the characters of this edit begin in each bunch. */
+  const added = new Map<string, number>();
+  for (const op of ops) {
+    if (!isInsert(op)) continue;
+    const seen = op.seen ?? op.after;
+    const isOwn = seen === null || offsetOf(seen) >= (added.get(bunchOf(seen)) ?? Infinity);
+    if (!isOwn && !isVisible(rows, seen)) return false;
+    if (!added.has(bunchOf(op.id))) added.set(bunchOf(op.id), offsetOf(op.id));
+  }
+  return true;
+}
+
+function isVisible(rows: TextRows, id: CharId): boolean {
+  const row = rows.last(id);
+  if (row === undefined) return isInitial(bunchOf(id)) && rows.get(HEAD) === undefined;
+  const [part = 1] = partsBetween(row, offsetOf(id), offsetOf(id) + 1);
+  return typeof part !== 'number';
+}
+
+/** The text must have its head. Ids that the text lacks are skipped: their edit was refused. */
+export function applyOperation(rows: TextRows, op: Operation): Rejection | undefined {
+  if (isInsert(op)) return insert(rows, op);
+  if ('drop' in op) {
+    eachRow(rows, op.id, op.drop, (row, from, to) => {
+      const [before, after] = [partsBetween(row, 0, from), partsBetween(row, to, Infinity)];
+      rows.put({ ...row, parts: joined([...before, to - from, ...after]) });
+    });
+  } else if ('set' in op) {
+    eachRow(rows, op.id, 1, (row) => {
+      if (typeof row.parts[0] !== 'object') return;
+      rows.put(rowOf(row.id, [op.set], row.next, isMarker(op.set) ? undefined : row.marks));
+    });
+  } else {
+    eachRow(rows, op.id, op.count, (row, from, to) => {
+      const marks = changed(row.marks, op.marks);
+      if (isMarker(row.parts[0]) || sameValue(marks, row.marks)) return;
+      const [left] = split(rows, row, to);
+      const [, middle = left] = split(rows, left, from);
+      rows.put(rowOf(middle.id, middle.parts, middle.next, marks));
+    });
+  }
+  return undefined;
+}
+
+function insert(rows: TextRows, op: Insert): Rejection | undefined {
+  const { id, add, after } = op;
+  const [bunch, start] = [bunchOf(id), offsetOf(id)];
+  const last = rows.last(idAt(bunch, start + sizeOf(add) - 1));
+  if (last !== undefined && endOf(last) > start) return reject('text-id-taken', { id });
+  const isNext = last !== undefined && endOf(last) === start && after === idAt(bunch, start - 1);
+  const left = isNext ? last : rowBehind(rows, op);
+  if (left === undefined) return reject('text-deleted');
+  const marks = isMarker(add) ? undefined : changed(left.marks, op.marks);
+
+  // Typing fills up the row on the left, and then begins new ones.
+  const isFilled = isNext && typeof add === 'string' && typeof left.parts[0] !== 'object'
+    && sameValue(marks, left.marks);
+  const [first = '', ...pieces]: Piece[] = typeof add === 'string'
+    ? chunksOf(add, ROW_CHARS_MAX, isFilled ? ROW_CHARS_MAX - shownIn(left) : 0) : ['', add];
+  let offset = start + sizeOf(first);
+  const nextAt = (at: number): CharId | null => (at < pieces.length ? idAt(bunch, offset) : left.next);
+  const parts = first === '' ? left.parts : joined([...left.parts, first]);
+  rows.put({ ...left, parts, next: nextAt(0) });
+  pieces.forEach((piece, at) => {
+    const key = rows.prefix + idAt(bunch, offset);
+    offset += sizeOf(piece);
+    rows.put(rowOf(key, [piece], nextAt(at + 1), marks));
+  });
+  return undefined;
+}
+
+/**
+ * The row behind which the insert goes. If `after` has never arrived, that is the row with the
+ * nearest earlier character of its bunch. Otherwise `or` decides, and at last the start.
+ */
+function rowBehind(rows: TextRows, { after, or }: Insert): TextRow | undefined {
+  for (const id of after === null ? [] : [after, or ?? after]) {
+    const row = rows.last(id);
+    if (row !== undefined) return split(rows, row, offsetOf(id) + 1)[0];
+  }
+  return rows.get(HEAD);
+}
+
+/** Calls `change` for each row that has some of the characters, from the last one to the first. */
+function eachRow(
+  rows: TextRows, id: CharId, count: number,
+  change: (row: TextRow, from: number, to: number) => void,
+): void {
+  const [bunch, first] = [bunchOf(id), offsetOf(id)];
+  for (let end = first + count; end > first;) {
+    const row = rows.last(idAt(bunch, end - 1));
+    if (row === undefined) return;
+    const [from, to] = [Math.max(first, offsetOf(row.id)), Math.min(end, endOf(row))];
+    if (from < to) change(row, from, to);
+    end = offsetOf(row.id);
+  }
+}
+
+/** Lets a new row begin at this offset, if that lies within the row. */
+function split(rows: TextRows, row: TextRow, offset: number): [left: TextRow, right?: TextRow] {
+  if (offset <= offsetOf(row.id) || offset >= endOf(row)) return [row];
+  const next = idAt(bunchOf(row.id.slice(rows.prefix.length)), offset);
+  const left = { ...row, parts: partsBetween(row, 0, offset), next };
+  const right = { ...row, id: rows.prefix + next, parts: partsBetween(row, offset, Infinity) };
+  rows.put(left);
+  rows.put(right);
+  return [left, right];
+}
+
+const rowOf = (
+  id: string, parts: readonly Part[], next: CharId | null, marks: Marks | undefined,
+): TextRow => (marks === undefined ? { id, parts, next } : { id, parts, next, marks });
+
+/** Undefined if no mark is left. */
+function changed(marks: Marks | undefined, change: MarksChange | undefined): Marks | undefined {
+  if (change === undefined) return marks;
+  const left = Object.entries({ ...marks, ...change })
+    .filter((mark): mark is [string, Attrs] => mark[1] !== null);
+  return left.length === 0 ? undefined : Object.fromEntries(left);
+}
+
+/** The change that turns one set of marks into the other. Undefined if they are equal. */
+export function marksChange(from: Marks = {}, to: Marks = {}): MarksChange | undefined {
+  const names = Object.keys({ ...from, ...to }).filter((name) => !sameValue(from[name], to[name]));
+  if (names.length === 0) return undefined;
+  return Object.fromEntries(names.map((name) => [name, to[name] ?? null]));
+}

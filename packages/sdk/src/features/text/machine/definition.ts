@@ -1,0 +1,145 @@
+/** What an app puts into its definition for shared text, and how its rules read a text. */
+import { reject, Rejection } from '../../../model/index.js';
+import type {
+  CheckTx, MutationContext, MutationDefinition, MutationOf, MutationOptions, NoIndexes, ReadTx,
+  TableOf, TableReadTx, TableTx, Tx,
+} from '../../../model/index.js';
+import { table } from '../../../model/define/table.js';
+import type { ServerRulesOf } from '../../../model/define/inference.js';
+import { OxbowError } from '../../../protocol/index.js';
+import { applyOperation, firstRows, fits, type InitialText, type TextRows } from './apply.js';
+import { editSchema, type EditSchema, type TextEdit } from './edit.js';
+import { bunchOf, HEAD, isMarker, plainOf, prefixOf } from './rows.js';
+import type { Piece, TextRow } from './rows.js';
+
+export type TextTable = TableOf<TextRow, TextRow, 'id', NoIndexes>;
+type Reading = TableReadTx<TextRow, 'id', NoIndexes>;
+type Writing = TableTx<TextRow, TextRow, 'id', NoIndexes>;
+
+/** A table for any number of texts. Only `textMutation` and `deleteText` may write its rows. */
+export const textTable = (): TextTable => table<TextRow>()({ key: 'id' });
+
+/** `T` is the type of the app's tables. */
+export interface TextOptions<T> {
+  /** The name of a `textTable`. */
+  readonly table: { [N in keyof T]: T[N] extends TextTable ? N : never }[keyof T] & string;
+  /** Whether the text with this id takes edits. `false` rejects them with `forbidden`. */
+  readonly allow: (tx: CheckTx<T>, id: string, context: MutationContext) => boolean | Rejection;
+  /**
+   * The content before the first edit, such as a field that the app has used so far. It must not
+   * change any more.
+   */
+  readonly initial?: (tx: ReadTx<T>, id: string) => InitialText | undefined;
+  /** There is no `check`, because an edit that fails a check is merged. */
+  readonly server?: Omit<ServerRulesOf<T, EditSchema>, 'check'>;
+}
+
+/** A mutation that `textMutation` has made. An editor needs its options. */
+export interface TextDefinition extends MutationDefinition {
+  readonly text?: {
+    readonly table: string;
+    readonly initial?: (tx: unknown, id: string) => InitialText | undefined;
+  };
+}
+
+/**
+ * The mutation that edits the texts of a table. Call it through `openText`. If the author has typed
+ * into a passage that somebody else has deleted, the words stay, and the outcome is `merged`.
+ *
+ * @example
+ * const tables = { note: table({ schema: Note, key: 'id' }), body: textTable() };
+ * const write = textMutation<typeof tables>()({
+ *   table: 'body',
+ *   allow: (tx, id) => tx.note.get(id)?.isSigned === false || reject('signed'),
+ * });
+ */
+export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, EditSchema> {
+  return (text) => {
+    const { table: name, allow, initial, server } = text;
+    if (typeof name !== 'string' || typeof allow !== 'function' || 'check' in (server ?? {})) {
+      throw new OxbowError('bad-app', 'textMutation takes `table` and `allow`, and no `server.check`.');
+    }
+    const refusal = (tx: CheckTx<T>, id: string, context: MutationContext): Rejection | undefined => {
+      const verdict = allow(tx, id, context);
+      if (verdict === true) return undefined;
+      return verdict instanceof Rejection ? verdict : reject('forbidden');
+    };
+    const apply = (tx: Tx<T>, { text: id, ops }: TextEdit): Rejection | undefined => {
+      const rows = rowsIn(Object(tx)[name], id);
+      const head = rows.get(HEAD);
+      if (head?.isDeleted === true) return reject('text-deleted');
+      if (head === undefined) {
+        // reason: a transaction that writes can also read.
+        firstRows(rows.prefix, initial?.(tx as ReadTx<T>, id) ?? '').forEach(rows.put);
+      }
+      for (const op of ops) {
+        const rejection = applyOperation(rows, op);
+        if (rejection !== undefined) return rejection;
+      }
+      return undefined;
+    };
+    const fitsText = (tx: unknown, { text: id, ops }: TextEdit): boolean =>
+      fits(rowsIn(Object(tx)[name], id), ops);
+    const options = {
+      text, server, args: editSchema(), apply,
+      check: (tx: CheckTx<T>, edit: TextEdit, context: MutationContext) =>
+        refusal(tx, edit.text, context) ?? fitsText(tx, edit),
+      // If the edit fits, a `check` of `withServerRules` has refused it.
+      merge: (tx: Tx<T> & CheckTx<T>, edit: TextEdit, context: MutationContext) =>
+        refusal(tx, edit.text, context) ?? (fitsText(tx, edit) ? reject('check-failed') : apply(tx, edit)),
+    };
+    // reason: `Tx<T>` is the `tx` of these tables, which the compiler cannot see while `T` is open.
+    return () => options as unknown as MutationOptions<T, EditSchema>;
+  };
+}
+
+function rowsIn(rows: Writing, text: string): TextRows {
+  const prefix = prefixOf(text);
+  return {
+    prefix,
+    get: (id) => rows.get(prefix + id),
+    last: (id) => rows.scan().between([`${prefix}${bunchOf(id)}/`], [`${prefix}${id}!`]).reverse().first(),
+    put: (row) => rows.put(row),
+  };
+}
+
+/**
+ * The plain content of a text, in a query or a mutation. It reads all rows of the text. In a rich
+ * text, each block is a line. Undefined if the text was never edited, or is deleted.
+ */
+export function textOf(rows: Reading, id: string): string | undefined {
+  const prefix = prefixOf(id);
+  const byKey = new Map(rows.scan().startsWith(prefix).all().map((row) => [row.id, row]));
+  let row = byKey.get(prefix);
+  if (row === undefined || row.isDeleted === true) return undefined;
+  let text: string | undefined;
+  // Each row is used once, so that damaged rows cause no endless loop.
+  for (; row !== undefined && byKey.delete(row.id); row = byKey.get(`${prefix}${row.next}`)) {
+    for (const part of row.parts) {
+      if (typeof part === 'string') text = (text ?? '') + part;
+      else if (isMarker(part)) text = text === undefined ? '' : text + plainOf(part);
+      else if (typeof part === 'object') text = (text ?? '') + (/break/i.test(part.inline.type) ? '\n' : ' ');
+    }
+  }
+  return text ?? '';
+}
+
+/** Half of what one update may write. */
+const DELETED_ROWS_MAX = 5_000;
+
+/**
+ * Deletes a text in a mutation. Returns false if rows are left, because one update can write only
+ * so many. Then the text shows as empty and takes no edits. Call it again in further updates.
+ */
+export function deleteText(rows: Writing, id: string): boolean {
+  const prefix = prefixOf(id);
+  const found = rows.scan().startsWith(prefix).limit(DELETED_ROWS_MAX + 1).all();
+  for (const row of found) rows.delete(row.id);
+  if (found.length <= DELETED_ROWS_MAX) return true;
+  rows.put({ id: prefix, parts: [], next: null, isDeleted: true });
+  return false;
+}
+
+/** Turns each line into a paragraph of a rich text, for `initial`. */
+export const paragraphsOf = (text: string): Piece[] =>
+  text.split(/\r\n?|\n/).flatMap((line) => [{ block: [{ type: 'paragraph' }], keep: 0 }, line]);

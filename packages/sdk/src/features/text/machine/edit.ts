@@ -1,0 +1,129 @@
+/**
+ * The arguments of a text's mutation, and their schema. An operation names characters by their ids
+ * and never by positions. So it means the same after other edits, and is never transformed.
+ */
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { isRecord } from '../../../protocol/data/any-realm.js';
+import { BUNCH_CHARS_MAX, offsetOf } from './rows.js';
+import type { Atom, Attrs, CharId, Piece } from './rows.js';
+
+/** Null removes a mark. */
+export type MarksChange = Readonly<Record<string, Attrs | null>>;
+
+/** Adds characters whose ids begin with `id`. They get the marks of their left neighbour. */
+export interface Insert {
+  readonly id: CharId;
+  readonly add: Piece;
+  /** Null: at the start of the text. */
+  readonly after: CharId | null;
+  /** The visible character that the author typed behind, if `after` is a deleted one. */
+  readonly seen?: CharId;
+  /** The nearest character that the author saw committed, in case `after` never arrives. */
+  readonly or?: CharId;
+  readonly marks?: MarksChange;
+}
+
+/** Deletes `drop` characters of one bunch. */
+export interface Drop {
+  readonly id: CharId;
+  readonly drop: number;
+}
+
+/** Changes the marks of `count` characters of one bunch. */
+export interface Format {
+  readonly id: CharId;
+  readonly count: number;
+  readonly marks: MarksChange;
+}
+
+/** Replaces a marker or an inline node, as when a paragraph becomes a heading. */
+export interface Replace {
+  readonly id: CharId;
+  readonly set: Atom;
+}
+
+export type Operation = Insert | Drop | Format | Replace;
+
+/** The arguments of a `textMutation`. `openText` makes them. */
+export interface TextEdit {
+  /** The id of the text. */
+  readonly text: string;
+  readonly ops: readonly Operation[];
+}
+
+export const TEXT_ID_CHARS_MAX = 100;
+const BLOCK_DEPTH_MAX = 200;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && isRecord(value);
+
+export const isCharId = (value: unknown): value is CharId =>
+  typeof value === 'string' && /^[\w-]{1,24}\/[\da-z]{3}$/.test(value);
+
+export const isTextId = (value: unknown): value is string =>
+  typeof value === 'string' && value !== '' && value.length <= TEXT_ID_CHARS_MAX;
+
+const isWhole = (value: unknown, least: number, most: number): boolean =>
+  typeof value === 'number' && Number.isInteger(value) && least <= value && value <= most;
+
+const isNode = (value: unknown): boolean => isFields(value) && typeof value['type'] === 'string'
+  && (value['attrs'] === undefined || isFields(value['attrs']));
+
+function isAtom(value: unknown): boolean {
+  if (!isFields(value)) return false;
+  if (!('block' in value)) return isNode(value['inline']);
+  const { block, keep } = value;
+  return Array.isArray(block) && block.length <= BLOCK_DEPTH_MAX && block.every(isNode)
+    && isWhole(keep, 0, block.length - 1);
+}
+
+const isMarksChange = (value: unknown): boolean =>
+  isFields(value) && Object.values(value).every((attrs) => attrs === null || isFields(attrs));
+
+/** The name of the first wrong field. */
+function mistakeIn(op: unknown): string | undefined {
+  if (!isFields(op) || !isCharId(op['id'])) return 'id';
+  const { id, add, after, seen, or, drop, count, marks, set } = op;
+  const room = BUNCH_CHARS_MAX - offsetOf(id);
+  if ('drop' in op) return isWhole(drop, 1, room) ? undefined : 'drop';
+  if ('set' in op) return isAtom(set) ? undefined : 'set';
+  if ((marks !== undefined || 'count' in op) && !isMarksChange(marks)) return 'marks';
+  if ('count' in op) return isWhole(count, 1, room) ? undefined : 'count';
+  if (typeof add === 'string' ? !isWhole(add.length, 1, room) || add.includes('\r') : !isAtom(add)) {
+    return 'add';
+  }
+  if (after !== null && !isCharId(after)) return 'after';
+  return [seen, or].every((one) => one === undefined || isCharId(one)) ? undefined : 'seen';
+}
+
+/** The path to the first wrong value. Empty if the value is an edit. */
+export function mistakeInEdit(value: unknown): (string | number)[] {
+  if (!isFields(value) || !isTextId(value['text'])) return ['text'];
+  const { ops } = value;
+  if (!Array.isArray(ops)) return ['ops'];
+  for (const [at, op] of ops.entries()) {
+    const field = mistakeIn(op);
+    if (field !== undefined) return ['ops', at, field];
+  }
+  return [];
+}
+
+export const isEdit = (value: unknown): value is TextEdit => mistakeInEdit(value).length === 0;
+
+export type EditSchema = StandardSchemaV1<TextEdit, TextEdit>;
+
+export const editSchema = (): EditSchema => ({
+  '~standard': {
+    version: 1,
+    vendor: 'oxbow',
+    validate: (value) => (isEdit(value) ? { value } : {
+      issues: [{ path: mistakeInEdit(value), message: 'not valid in an edit of a text' }],
+    }),
+  },
+});
+
+/** An operation with several of these fields is of the first kind, as in `mistakeIn`. */
+export const isInsert = (op: Operation): op is Insert =>
+  !('drop' in op || 'set' in op || 'count' in op);

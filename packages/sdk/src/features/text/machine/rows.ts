@@ -1,0 +1,146 @@
+/**
+ * How a text is stored. Each character has an id: a *bunch* and an offset, such as `k3f9a2c10/01c`.
+ * A bunch is a random name for characters that one editor has typed in a row. A row holds
+ * characters with consecutive ids, and names the row that follows it in the text:
+ *
+ *     { id: 'note-7/', parts: [], next: 'k3f9a2c10/000' }                       the head
+ *     { id: 'note-7/k3f9a2c10/000', parts: ['Hello', 2, ' world'], next: null }
+ *
+ * A number among the parts counts deleted characters. Their ids stay, because an edit that was made
+ * offline may name them. The row of an id is the last one at or before its key.
+ */
+import type { Value } from '../../../protocol/index.js';
+
+/** The empty text is the id of the head. */
+export type CharId = string;
+
+export type Attrs = Readonly<Record<string, Value>>;
+
+/** The attributes of each mark, such as `{ strong: {}, link: { href } }`. */
+export type Marks = Readonly<Record<string, Attrs>>;
+
+/** A node of a rich text. Attributes that have their default are left out. */
+export interface NodeSpec {
+  readonly type: string;
+  readonly attrs?: Attrs | undefined;
+}
+
+/**
+ * Begins a paragraph, or another innermost block. `block` lists its ancestors and then itself. It
+ * shares the first `keep` of them with the block before it.
+ */
+export interface BlockMarker {
+  readonly block: readonly NodeSpec[];
+  readonly keep: number;
+}
+
+/** An image, a line break or a mention. */
+export interface InlineNode {
+  readonly inline: NodeSpec & { readonly content?: Value };
+}
+
+/** Counts as one character, and has a row of its own. */
+export type Atom = BlockMarker | InlineNode;
+
+/** Visible content of a text. */
+export type Piece = string | Atom;
+
+export type Part = Piece | number;
+
+/** A row of a `textTable`. */
+export interface TextRow {
+  readonly id: string;
+  readonly parts: readonly Part[];
+  readonly next: CharId | null;
+  readonly marks?: Marks;
+  /** Only in the head, while `deleteText` has left rows. */
+  readonly isDeleted?: true;
+}
+
+export const HEAD: CharId = '';
+/** How many visible characters a row has at most. Each keystroke sends its row to all readers. */
+export const ROW_CHARS_MAX = 64;
+/** An offset has three digits of base 36, so that keys sort like offsets. */
+export const BUNCH_CHARS_MAX = 36 ** 3;
+
+/** The start of all keys of a text. No such start begins with another one. */
+export const prefixOf = (text: string): string => `${text.replace(/[%/]/g, encodeURIComponent)}/`;
+
+export const idAt = (bunch: string, offset: number): CharId =>
+  `${bunch}/${offset.toString(36).padStart(3, '0')}`;
+
+export const bunchOf = (id: CharId): string => id.slice(0, -4);
+
+/** Also takes the key of a row. */
+export const offsetOf = (id: CharId): number => parseInt(id.slice(-3), 36);
+
+export const sizeOf = (part: Part): number =>
+  (typeof part === 'number' ? part : typeof part === 'string' ? part.length : 1);
+
+export const isMarker = (part: Part | undefined): part is BlockMarker =>
+  typeof part === 'object' && 'block' in part;
+
+/** How many characters of the row are visible. */
+export function shownIn({ parts }: TextRow): number {
+  let shown = 0;
+  for (const part of parts) if (typeof part !== 'number') shown += sizeOf(part);
+  return shown;
+}
+
+/** The offset after the row's last character. */
+export function endOf({ id, parts }: TextRow): number {
+  let end = offsetOf(id);
+  for (const part of parts) end += sizeOf(part);
+  return end;
+}
+
+/** The part as plain text with one char for each position. */
+export function plainOf(part: Part): string {
+  if (typeof part === 'object') return isMarker(part) ? '\n' : '\ufffc';
+  return typeof part === 'string' ? part : '';
+}
+
+/** The parts of a row between two offsets of its bunch. */
+export function partsBetween({ id, parts }: TextRow, from: number, to: number): Part[] {
+  const found: Part[] = [];
+  let at = offsetOf(id);
+  for (const part of parts) {
+    const [start, end] = [Math.max(from - at, 0), Math.min(to - at, sizeOf(part))];
+    at += sizeOf(part);
+    if (start >= end) continue;
+    if (typeof part === 'number') found.push(end - start);
+    else found.push(typeof part === 'string' ? part.slice(start, end) : part);
+  }
+  return found;
+}
+
+/** Joins neighbouring texts, and neighbouring counts. */
+export function joined(parts: readonly Part[]): Part[] {
+  const all: Part[] = [];
+  for (const part of parts) {
+    const last = all.at(-1);
+    if (typeof part === 'string' && typeof last === 'string') all[all.length - 1] = last + part;
+    else if (typeof part === 'number' && typeof last === 'number') all[all.length - 1] = last + part;
+    else all.push(part);
+  }
+  return all;
+}
+
+export const isHighSurrogate = (char: unknown): boolean =>
+  typeof char === 'string' && (char.charCodeAt(0) & 0xfc00) === 0xd800;
+
+/**
+ * Cuts the text into chunks of at most `max` chars, and never within a surrogate pair. The first
+ * chunk has at most `room` chars, and may be empty.
+ */
+export function chunksOf(text: string, max: number, room = max): string[] {
+  const chunks: string[] = [];
+  for (let at = 0, end = room; at < text.length; at = end, end += max) {
+    if (end < text.length && isHighSurrogate(text[end - 1])) end -= 1;
+    chunks.push(text.slice(at, end));
+  }
+  return chunks;
+}
+
+/** Editors turn `\r\n` into one position, so a text has only `\n`. */
+export const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\n');

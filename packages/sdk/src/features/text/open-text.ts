@@ -1,0 +1,109 @@
+/** `openText`: connects a text editor to a space. */
+import { INSIDES } from '../../api/insides.js';
+import type { Receipt } from '../../api/receipt.js';
+import type { Space } from '../../api/space.js';
+import type { AppDefinition, ArgsOf, MutationName, PresenceOf } from '../../model/index.js';
+import { OxbowError } from '../../protocol/index.js';
+import { ChangedRows } from '../watch/machine/changed-rows.js';
+import type { CursorOptions, CursorParts } from './cursors.js';
+import type { TextDefinition } from './machine/definition.js';
+import { isTextId, TEXT_ID_CHARS_MAX, type TextEdit } from './machine/edit.js';
+import { prefixOf } from './machine/rows.js';
+import { TextEditor } from './machine/text-editor.js';
+import { SharedText } from './shared-text.js';
+
+/** The names of the app's mutations that `textMutation` has made. */
+export type TextMutationName<A> = string extends MutationName<A> ? string
+  : { [N in MutationName<A>]: ArgsOf<A, N> extends TextEdit ? N : never }[MutationName<A>];
+
+export interface OpenTextOptions<A> {
+  /** Shows the cursors of others, and this user's to them. The app must declare `presence`. */
+  readonly cursors?: boolean | CursorOptions<PresenceOf<A>> | undefined;
+  /**
+   * Called after this user's edits are written: three seconds after the last one, or earlier on
+   * blur, on `close` and when the page ends. Call a mutation here that reads the whole text.
+   */
+  readonly onRest?: (() => void) | undefined;
+}
+
+/** The characters of a bunch's name. Eight of them have 48 random bits. */
+const DIGITS = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
+
+/**
+ * Opens the text with this id. `mutation` is the name of a `textMutation`. A text needs no
+ * creation: it is empty, or has its `initial` content. Close it when its editor goes. Errors:
+ * `bad-argument`, `presence-missing`, `too-many-queries`, `space-not-open`.
+ *
+ * @example
+ * const body = openText(space, 'write', noteId);
+ * bindTextarea(body, document.querySelector('textarea'));
+ */
+export function openText<A extends AppDefinition>(
+  space: Space<A>, mutation: TextMutationName<A>, id: string, options: OpenTextOptions<A> = {},
+): SharedText {
+  const name = String(mutation);
+  const definition: TextDefinition | undefined = Object(space)[INSIDES]?.parts.app.definitions.get(name);
+  if (definition?.text === undefined || !isTextId(id)) {
+    throw new OxbowError(
+      'bad-argument',
+      `openText takes a space, the name of a textMutation, and an id of 1 to ${TEXT_ID_CHARS_MAX} chars.`,
+    );
+  }
+  const { table, initial } = definition.text;
+  const { parts, untilClosed } = space[INSIDES];
+  const { clock, closing, report } = parts;
+  const cursors = options.cursors ? cursorsOf(space, `${name} ${id}`, options.cursors) : undefined;
+  const prefix = prefixOf(id);
+  const rows = (view: 'tentative' | 'committed') => parts.replica.rows(view);
+
+  // The editor reads the rows itself, and needs only the keys of those that have changed.
+  const changed = new ChangedRows({
+    lives: parts.replica.lives, readers: () => new Map(), table, startsWith: prefix,
+    view: 'tentative', dev: false,
+  });
+  const first = initial && space.live((tx) => (Object(tx)[table].has(prefix) ? undefined : initial(tx, id)));
+  const release = (): void => {
+    changed.close();
+    first?.close();
+  };
+  let editor: TextEditor<Receipt>;
+  try {
+    editor = new TextEditor({
+      text: id, table, changed, rows, initial: () => first?.get(),
+      session: Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => DIGITS[byte & 63]).join(''),
+      mutate: Object(space.mutate)[name],
+    });
+  } catch (error) {
+    release();
+    throw error;
+  }
+
+  const text = new SharedText({
+    id, editor, clock, report, cursors, onRest: options.onRest,
+    isOnline: () => space.health.online,
+    isWritable: () => closing.isOpen && parts.isOpen(),
+    release: () => {
+      release();
+      closing.drafts.delete(text.rest);
+      forget();
+    },
+  });
+  const forget = untilClosed(() => text.close());
+  closing.drafts.add(text.rest);
+  for (const source of [changed, first]) source?.subscribe(() => text.pull());
+  return text;
+}
+
+function cursorsOf<A extends AppDefinition>(
+  space: Space<A>, text: string, given: true | CursorOptions<PresenceOf<A>>,
+): CursorParts {
+  const { presence } = space;
+  // reason: the values that `read` and `look` get are those of this app's presence.
+  const options = (given === true ? {} : given) as CursorOptions<unknown>;
+  return {
+    text, others: () => presence.others, subscribe: (fn) => presence.subscribe(fn),
+    show: options.show ?? ((cursor) => presence.set(Object(cursor === undefined ? {} : { cursor }))),
+    read: options.read ?? ((value) => Object(value).cursor),
+    look: options.look ?? (() => ({})),
+  };
+}

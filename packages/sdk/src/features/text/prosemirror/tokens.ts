@@ -1,0 +1,167 @@
+/**
+ * A ProseMirror document as the flat sequence that a shared text stores. Each character and each
+ * inline node is one token. Each innermost block begins with a marker, which lists its ancestors.
+ * So Enter inserts one token, "make a heading" changes one, and all characters keep their ids.
+ */
+import type { Mark, Node } from 'prosemirror-model';
+import { sameValue } from '../../../model/index.js';
+import { isMarker, type Marks, type NodeSpec, type Piece } from '../machine/rows.js';
+import type { Span } from '../machine/shown-text.js';
+
+export interface Token {
+  /** One code unit, a marker, or an inline node. */
+  readonly piece: Piece;
+  readonly marks: Marks | undefined;
+  /** Its position in the document. -1 for a token of the shared text. */
+  readonly pos: number;
+}
+
+/** Where a child stands in a document. */
+export interface Place {
+  readonly pos: number;
+  readonly path: readonly NodeSpec[];
+  /** How many nodes of `path` contain an earlier block. */
+  readonly keep: number;
+}
+
+export const TOP: Place = { pos: 0, path: [], keep: 0 };
+
+const isInnermost = (node: Node): boolean => node.inlineContent || node.childCount === 0;
+
+/** The tokens of the children from `from` up to `to`. `place` is that of the first of them. */
+export function tokensOf(parent: Node, place = TOP, from = 0, to = parent.childCount): Token[] {
+  const tokens: Token[] = [];
+  const walk = (node: Node, { pos: start, path, keep }: Place, first: number, end: number): void => {
+    for (let at = first, pos = start; at < end; pos += node.child(at++).nodeSize) {
+      const child = node.child(at);
+      if (child.isInline) {
+        addInline(tokens, child, pos);
+        continue;
+      }
+      const inner = { pos: pos + 1, path: [...path, specOf(child)], keep: at === first ? keep : path.length };
+      if (isInnermost(child)) {
+        tokens.push({ piece: { block: inner.path, keep: inner.keep }, marks: undefined, pos });
+      }
+      walk(child, inner, 0, child.childCount);
+    }
+  };
+  walk(parent, place, from, to);
+  return tokens;
+}
+
+function addInline(tokens: Token[], node: Node, pos: number): void {
+  const marks = marksOf(node.marks);
+  if (node.text === undefined) {
+    const content = node.childCount > 0 && { content: node.content.toJSON() };
+    tokens.push({ piece: { inline: { ...specOf(node), ...content } }, marks, pos });
+  }
+  const text = node.text?.replaceAll('\r', '\n') ?? '';
+  for (let at = 0; at < text.length; at++) tokens.push({ piece: text.charAt(at), marks, pos: pos + at });
+}
+
+export function tokensOfSpans(spans: readonly Span[]): Token[] {
+  const tokens: Token[] = [];
+  for (const { piece, marks } of spans) {
+    if (typeof piece !== 'string') tokens.push({ piece, marks, pos: -1 });
+    else for (let at = 0; at < piece.length; at++) tokens.push({ piece: piece.charAt(at), marks, pos: -1 });
+  }
+  return tokens;
+}
+
+/** Without the defaults, so that an editor with an older schema can show the node. */
+export function specOf({ type, attrs }: Node | Mark): NodeSpec {
+  const own = Object.entries(attrs).filter(([name, value]) =>
+    value !== undefined && !sameValue(value, type.spec.attrs?.[name]?.default));
+  return own.length === 0 ? { type: type.name } : { type: type.name, attrs: Object.fromEntries(own) };
+}
+
+/** A mark that may overlap with its own kind, such as a comment, has its attributes in its name. */
+function marksOf(marks: readonly Mark[]): Marks | undefined {
+  if (marks.length === 0) return undefined;
+  return Object.fromEntries(marks.map((mark) => {
+    const { type, attrs = {} } = specOf(mark);
+    return [mark.type.excludes(mark.type) ? type : `${type} ${JSON.stringify(attrs)}`, attrs];
+  }));
+}
+
+/** True if one can become the other and keep its id. */
+export function areAlike(a: Token | undefined, b: Token | undefined): boolean {
+  if (a === undefined || b === undefined) return false;
+  if (typeof a.piece === 'string' || typeof b.piece === 'string') return a.piece === b.piece;
+  return isMarker(a.piece) === isMarker(b.piece);
+}
+
+/** For each token of one list, the index of the same token in another list, or -1. It rises. */
+export type Pairing = readonly number[];
+
+/** Tokens of the old list from `from` up to `to` were replaced by those from `start` up to `end`. */
+export interface Gap {
+  readonly from: number;
+  readonly to: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The gap before each pair, and the one at the end. Most are empty. */
+export function eachGap(pairing: Pairing, newLength: number, use: (gap: Gap) => void): void {
+  let [from, start] = [0, 0];
+  for (let to = 0; to <= pairing.length; to++) {
+    const end = pairing[to] ?? newLength;
+    if (end < 0) continue;
+    use({ from, to, start, end });
+    [from, start] = [to + 1, end + 1];
+  }
+}
+
+/** Pairs each token of `some` with the next one of `all` that is alike. Undefined if one is left. */
+export function pairWithin(some: readonly Token[], all: readonly Token[]): Pairing | undefined {
+  const pairing: number[] = [];
+  all.forEach((token, at) => areAlike(some[pairing.length], token) && pairing.push(at));
+  return pairing.length === some.length ? pairing : undefined;
+}
+
+const sizes = new WeakMap<Node, number>();
+
+/** How many tokens the node has. */
+export function countOf(node: Node): number {
+  if (node.isInline) return node.text?.length ?? 1;
+  let count = sizes.get(node);
+  if (count === undefined) sizes.set(node, count = Number(isInnermost(node)) + countBefore(node, node.childCount));
+  return count;
+}
+
+/** How many tokens the children before this index have. */
+export function countBefore(parent: Node, index: number): number {
+  let count = 0;
+  for (let at = 0; at < index; at++) count += countOf(parent.child(at));
+  return count;
+}
+
+/** How many tokens stand before a position of the document. */
+export function indexAt(doc: Node, pos: number): number {
+  const $pos = doc.resolve(pos);
+  let count = 0;
+  for (let depth = 0; depth <= $pos.depth; depth++) {
+    const node = $pos.node(depth);
+    count += countBefore(node, $pos.index(depth));
+    if (!node.inlineContent) continue;
+    return count + Number(depth > 0) + (depth === $pos.depth ? $pos.textOffset : 0);
+  }
+  return count;
+}
+
+/** The position of the document behind so many tokens. */
+export function posAt(doc: Node, index: number): number {
+  let [node, pos, left] = [doc, 0, index];
+  for (let at = 0; left > 0 && at < node.childCount;) {
+    const child = node.child(at++);
+    if (left > countOf(child) || (child.isLeaf && !child.isText) || (child.isInline && !child.isText)) {
+      [pos, left] = [pos + child.nodeSize, left - countOf(child)];
+    } else if (child.isText) {
+      return pos + left;
+    } else {
+      [node, pos, left, at] = [child, pos + 1, left - Number(isInnermost(child)), 0];
+    }
+  }
+  return pos;
+}

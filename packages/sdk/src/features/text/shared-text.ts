@@ -1,0 +1,284 @@
+/**
+ * A text, as an editor or a backend uses it. This file decides when things happen: keystrokes are
+ * collected and written as one update, and changes of others wait for that update.
+ */
+import { mustBeFunction } from '../../api/arguments.js';
+import type { Receipt } from '../../api/receipt.js';
+import type { Clock } from '../../drivers/clock.js';
+import { errorMessage, OxbowError } from '../../protocol/index.js';
+import type { Report } from '../../replica/primitives/listeners.js';
+import { Cursors, type CursorParts, type TextCursor } from './cursors.js';
+import type { TextChange, TextRange, TextUpdate } from './machine/changes.js';
+import { isCharId } from './machine/edit.js';
+import { BEFORE, type Passage } from './machine/passages.js';
+import { BUNCH_CHARS_MAX, bunchOf, idAt, withLineFeeds } from './machine/rows.js';
+import { INHERITED, type TextEditor } from './machine/text-editor.js';
+
+/** The least time between two updates of one text. Offline, fewer updates make the return quick. */
+const ONLINE_PAUSE_MS = 250;
+const OFFLINE_PAUSE_MS = 1_000;
+/** After this time without an edit, the text is at rest. */
+const REST_MS = 3_000;
+/** How often changes of others ask whether an input method has finished. */
+const HELD_MS = 50;
+const PAGE_EVENTS = ['beforeunload', 'pagehide', 'visibilitychange'];
+
+export interface SharedTextParts {
+  readonly id: string;
+  readonly editor: TextEditor<Receipt>;
+  readonly clock: Clock;
+  readonly report: Report;
+  readonly cursors: CursorParts | undefined;
+  readonly onRest: (() => void) | undefined;
+  isOnline(): boolean;
+  /** False when the space or the replica is closed. */
+  isWritable(): boolean;
+  release(): void;
+}
+
+/** An editor that shows the text. */
+export interface Binding {
+  /** Its own edits are not told. `isLatest`: false if the text has changed again already. */
+  changed(update: TextUpdate, isLatest: boolean): void;
+  /** The cursors of others have moved, or the text was closed. */
+  refresh?(): void;
+  /** Changes of others would break off the composition of an input method. */
+  isComposing?(): boolean;
+}
+
+/** What `openText` returns. Positions count UTF-16 code units, as in JavaScript strings. */
+export class SharedText {
+  readonly id: string;
+  /** @internal */
+  readonly editor: TextEditor<Receipt>;
+  readonly #parts: SharedTextParts;
+  readonly #cursors: Cursors;
+  readonly #bindings = new Set<Binding>();
+  /** Updates that not all bindings have got yet. A binding may edit while it is told of one. */
+  readonly #untold: (readonly [TextUpdate, Binding | undefined])[] = [];
+  #writtenAt = -Infinity;
+  #cancelTimer: (() => void) | undefined;
+  /** Set from an edit until the text is at rest. */
+  #cancelRest: (() => void) | undefined;
+  #isClosed = false;
+
+  /** @internal */
+  constructor(parts: SharedTextParts) {
+    this.id = parts.id;
+    this.editor = parts.editor;
+    this.#parts = parts;
+    this.#cursors = new Cursors(this, parts.cursors, () => this.#refresh());
+  }
+
+  get length(): number {
+    return this.editor.shown.length;
+  }
+
+  /** False after `close`, also that of the space or the replica. */
+  get isOpen(): boolean {
+    return !this.#isClosed && this.#parts.isWritable();
+  }
+
+  /** Where the others are in this text. Empty without the option `cursors`. */
+  get cursors(): readonly TextCursor[] {
+    return this.#cursors.others();
+  }
+
+  /** In a rich text, a block begins with `\n`, and an inline node is U+FFFC. */
+  toString(): string {
+    return this.slice(0, this.length);
+  }
+
+  slice(from: number, to: number): string {
+    return this.editor.shown.slice(Math.max(from, 0), to);
+  }
+
+  /**
+   * Replaces `count` characters at a position by `text`. This object shows that at once, and the
+   * space within 250 ms, or a second if it is offline. `\r\n` becomes `\n`. Errors: `bad-argument`,
+   * `live-closed`.
+   */
+  splice(at: number, count: number, text = ''): void {
+    const isWithin = Number.isInteger(at) && Number.isInteger(count)
+      && at >= 0 && count >= 0 && at + count <= this.length;
+    if (!isWithin || typeof text !== 'string') {
+      throw new OxbowError(
+        'bad-argument', `Cannot splice ${count} at ${at}: give a text, and a range within 0 to ${this.length}.`,
+      );
+    }
+    this.replace([{ from: at, to: at + count, insert: withLineFeeds(text) }]);
+  }
+
+  /**
+   * Writes the collected edits now. Returns the receipt of their update, or undefined if there were
+   * none. A very long paste has made further updates before. Errors: those of `mutate`.
+   */
+  flush(): Receipt | undefined {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    if (this.editor.hasDraft) this.#writtenAt = this.#parts.clock.now();
+    try {
+      return this.editor.write();
+    } finally {
+      this.pull();
+      this.#cursors.show();
+    }
+  }
+
+  /** Calls `fn` after each change, also after `splice`. The returned function ends that. */
+  subscribe(fn: (changes: readonly TextChange[]) => void): () => void {
+    mustBeFunction(fn, 'text.subscribe((changes) => …)');
+    return this.bind({ changed: ({ changes }) => changes.length > 0 && fn(changes) });
+  }
+
+  /**
+   * A short text that names a position on all devices, whatever is edited later. It sticks to the
+   * character on its left, or with `side` to the one on its right. Put it into a row for a comment.
+   */
+  anchorAt(position: number, side: 'left' | 'right' = 'left'): string {
+    const at = Math.min(position, this.length);
+    const isRight = side === 'right' && at < this.length;
+    const [span] = isRight ? this.editor.shown.spans(at, at + 1) : this.editor.shown.spans(at - 1, at);
+    return span === undefined ? '' : (isRight ? BEFORE : '') + idAt(bunchOf(span.node.id), span.offset);
+  }
+
+  /** Where the anchor is now. Undefined if its character has not arrived here. */
+  positionOf(anchor: string): number | undefined {
+    if (anchor === '') return 0;
+    const id = String(anchor).replace(BEFORE, '');
+    return isCharId(id) ? this.editor.shown.positionOf(id, id === anchor ? 1 : 0) : undefined;
+  }
+
+  /** Where a displaced passage is now, with all that its author has typed on from there. */
+  rangeOf({ kind, anchor }: Pick<Passage, 'kind' | 'anchor'>): TextRange | undefined {
+    if (kind !== 'displaced' || anchor === undefined) return undefined;
+    const from = this.positionOf(anchor);
+    const to = this.positionOf(idAt(bunchOf(anchor.slice(1)), BUNCH_CHARS_MAX - 1));
+    return from === undefined || to === undefined ? undefined : { from, to: Math.max(from, to) };
+  }
+
+  /** Shows this user's selection to the others, or none. The bindings call it themselves. */
+  select(selection: { readonly anchor: number; readonly head: number } | undefined): void {
+    this.#cursors.select(selection);
+    if (!this.editor.hasDraft) this.#cursors.show();
+  }
+
+  /** Writes the collected edits, and ends all subscriptions. Closing the space does that, too. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.rest();
+    this.#cancelTimer?.();
+    this.#cursors.close();
+    this.#isClosed = true;
+    this.#parts.release();
+    this.#refresh();
+    this.#bindings.clear();
+  }
+
+  /** @internal */
+  bind(binding: Binding): () => void {
+    this.#bindings.add(binding);
+    return () => void this.#bindings.delete(binding);
+  }
+
+  /** Edits plain text. @internal */
+  replace(changes: readonly TextChange[], by?: Binding): void {
+    this.edit(() => {
+      let shift = 0;
+      for (const { from, to, insert } of changes) {
+        this.editor.delete(from + shift, to + shift);
+        this.editor.insert(from + shift, insert.replaceAll('\r', '\n'), INHERITED);
+        shift += insert.length - (to - from);
+      }
+      return { changes, touched: changes };
+    }, by);
+  }
+
+  /** `change` uses `editor`, and returns what it has done. @internal */
+  edit(change: () => TextUpdate, by: Binding | undefined): void {
+    if (!this.isOpen) throw new OxbowError('live-closed', 'This text was closed. Open it again.');
+    const update = change();
+    if (this.#cancelTimer === undefined) {
+      const pauseMs = this.#parts.isOnline() ? ONLINE_PAUSE_MS : OFFLINE_PAUSE_MS;
+      // The clock may have been set back.
+      this.#flushAfter(Math.min(this.#writtenAt + pauseMs - this.#parts.clock.now(), pauseMs));
+    }
+    if (this.#cancelRest === undefined) {
+      this.#listenToPage(globalThis.addEventListener);
+      this.#restAfter(REST_MS);
+    }
+    this.#tell(update, by);
+  }
+
+  /** Takes over the changes of the replica, unless they must wait. @internal */
+  pull(): void {
+    if (!this.isOpen || this.editor.hasDraft) return;
+    for (const binding of this.#bindings) {
+      if (binding.isComposing?.() !== true) continue;
+      return this.#cancelTimer ? undefined : this.#flushAfter(HELD_MS);
+    }
+    const update = this.editor.pull();
+    if (update !== undefined) this.#tell(update, undefined);
+  }
+
+  /** The user has stopped editing, or the page may end. @internal */
+  readonly rest = (): void => {
+    if (this.#cancelRest === undefined) return;
+    this.#cancelRest();
+    this.#cancelRest = undefined;
+    this.#listenToPage(globalThis.removeEventListener);
+    this.#reporting(() => this.flush());
+    this.#reporting(() => this.#parts.onRest?.());
+  };
+
+  /** @internal */
+  report(cause: unknown): void {
+    this.#parts.report(cause instanceof OxbowError ? cause
+      : new OxbowError('listener-failed', `A subscriber threw: ${errorMessage(cause)}.`, { cause }));
+  }
+
+  #flushAfter(delayMs: number): void {
+    this.#cancelTimer = this.#parts.clock.after(delayMs, () => this.#reporting(() => this.flush()));
+  }
+
+  #restAfter(delayMs: number): void {
+    const { clock } = this.#parts;
+    this.#cancelRest = clock.after(delayMs, () => {
+      const leftMs = this.editor.hasDraft ? REST_MS : this.#writtenAt + REST_MS - clock.now();
+      if (leftMs > 0 && leftMs <= REST_MS) this.#restAfter(leftMs);
+      else this.rest();
+    });
+  }
+
+  /**
+   * A page listens only after an edit, because `beforeunload` may keep it out of the back/forward
+   * cache. Capturing listeners run before those of the replica.
+   */
+  #listenToPage(change: typeof addEventListener | undefined): void {
+    if (typeof document === 'undefined') return;
+    for (const name of PAGE_EVENTS) change?.call(globalThis, name, this.rest, true);
+  }
+
+  #tell(update: TextUpdate, by: Binding | undefined): void {
+    const untold = this.#untold;
+    if (untold.push([update, by]) > 1) return;
+    for (let next = untold[0]; next !== undefined; untold.shift(), next = untold[0]) {
+      const [told, author] = next;
+      for (const binding of [...this.#bindings]) {
+        if (binding !== author) this.#reporting(() => binding.changed(told, untold.length === 1));
+      }
+    }
+  }
+
+  #refresh(): void {
+    for (const binding of this.#bindings) this.#reporting(() => binding.refresh?.());
+  }
+
+  #reporting(task: () => unknown): void {
+    try {
+      task();
+    } catch (error) {
+      this.report(error);
+    }
+  }
+}

@@ -1,0 +1,110 @@
+// @vitest-environment happy-dom
+import { expect, it, onTestFinished } from 'vitest';
+import { systemClock } from '../../drivers/system-clock.js';
+import { TestServer } from '../../host/testing/test-server.js';
+import { defineApp, memory, memoryTransport, mutation, openReplica, table, unchecked } from '../../index.js';
+import { useUndo } from '../../react/index.js';
+import { newPage, probe, settled } from '../../react/testing/page.js';
+import { undoStack } from '../../undo.js';
+
+const app = defineApp({
+  name: 'names', version: 1,
+  tables: { name: table<{ id: string }>()({ key: 'id' }) },
+  mutations: {
+    add: mutation({
+      args: unchecked<string>(), check: (tx, id) => !tx.name.has(id), apply: (tx, id) => tx.name.put({ id }),
+      inverse: (id) => ({ name: 'remove', args: id }),
+    }),
+    remove: mutation({
+      args: unchecked<string>(), apply: (tx, id) => tx.name.delete(id),
+      inverse: (id, { before }) => (before.name.has(id) ? { name: 'add', args: id } : undefined),
+    }),
+    note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.name.put({ id }) }),
+  },
+});
+
+async function device(server = new TestServer(app)) {
+  const replica = await openReplica({ app, storage: memory(), offline: true, sync: [memoryTransport({ clock: systemClock, accept: server.accept })] });
+  onTestFinished(() => replica.close());
+  const space = await replica.open('a');
+  return { replica, space, ...space.mutate, names: (of = space) => of.query((tx) => tx.name.all().map(({ id }) => id).join('')) };
+}
+
+it('undoes and redoes updates and groups in their order, and a new step ends redo', async () => {
+  const { space, add, note, names } = await device();
+  const history = undoStack(space);
+  add('a');
+  history.group('two', () => [add('b'), history.group('inner', () => add('c'))]);
+  note('!');
+  const turn = (way: 'undo' | 'redo'): string => `${history[way]()?.label} ${names()}`;
+  expect((['undo', 'undo', 'undo', 'redo', 'redo', 'undo'] as const).map(turn))
+    .toEqual(['two !a', 'undefined !', 'undefined !', 'undefined !a', 'two !abc', 'two !a']);
+  note('?');
+  expect(history.nextRedo?.label).toBe('two');
+  add('d');
+  expect([history.canRedo, history.canUndo]).toEqual([false, true]);
+});
+
+it('skips a step that the server has rejected, and one that the app has undone itself', async () => {
+  const server = new TestServer(app);
+  const [ann, bob] = [await device(server), await device(server)];
+  const history = undoStack(ann.space);
+  ann.add('a');
+  ann.add('b').undo();
+  const late = ann.add('c');
+  let calls = 0;
+  history.subscribe(() => calls++);
+  bob.replica.goOnline();
+  await bob.add('c').until('committed');
+  ann.replica.goOnline();
+  await late.until('committed');
+  expect([calls, history.undo()?.receipts.map(({ args }) => args), ann.names(), history.canUndo]).toEqual([1, ['a'], 'c', false]);
+});
+
+it('says which updates of a step stay, and takes another way to undo them', async () => {
+  const { space, add, remove, names } = await device();
+  const history = undoStack<typeof app, number>(space, { record: 'groups' });
+  add('z');
+  const end = history.begin(7);
+  add('a');
+  await Promise.resolve();
+  remove('missing');
+  end();
+  expect(history.undo()).toMatchObject({ label: 7, left: [{ error: { code: 'undo-unknown' } }] });
+  expect([names(), history.canUndo]).toEqual(['z', false]);
+
+  const own = undoStack(space, { undo: ({ args }) => add(`not ${args}`) });
+  add('b');
+  own.undo();
+  expect([names(), own.canRedo]).toEqual(['bnot bz', true]);
+});
+
+it('spans the spaces of a replica, keeps `limit` steps, and forgets those of a closed space', async () => {
+  const { replica, space, add, names } = await device();
+  const [all, one] = [undoStack(replica, { limit: 3 }), undoStack(space)];
+  const other = await replica.open('b');
+  for (const id of 'ab') add(id);
+  for (const id of 'cd') other.mutate.add(id);
+  expect(one.nextUndo?.receipts[0]?.args).toBe('b');
+  all.undo();
+  expect(names(other)).toBe('c');
+  other.close();
+  while (all.undo());
+  expect([names(), one.nextUndo?.receipts[0]?.args]).toEqual(['a', 'a']);
+  all.close();
+  add('e');
+  expect(all.canUndo).toBe(false);
+});
+
+it('`useUndo` follows the stack', async () => {
+  const { space, add, names } = await device();
+  const history = undoStack(space);
+  const { element, seen } = probe(() => useUndo(history));
+  const page = newPage();
+  await page.show(element({}));
+  await settled(() => history.group('Add a', () => add('a')));
+  expect(page.text()).toBe('{"canUndo":true,"canRedo":false,"undoLabel":"Add a"}');
+  await settled((seen.at(-1) as ReturnType<typeof useUndo>).undo);
+  expect([page.text(), names()]).toEqual(['{"canUndo":false,"canRedo":true,"redoLabel":"Add a"}', '']);
+  await page.unmount();
+});

@@ -1,0 +1,261 @@
+/**
+ * The history behind Ctrl+Z and Ctrl+Y. An undo is an update that can be undone itself, so redo is
+ * the same operation as undo: it takes a step from one stack, and puts its undos on the other one.
+ */
+import { INSIDES } from '../../api/insides.js';
+import type { Receipt } from '../../api/receipt.js';
+import type { Replica } from '../../api/replica.js';
+import type { Space, WriteListener } from '../../api/space.js';
+import type { AppDefinition } from '../../model/index.js';
+import { OxbowError, updateKey, type UpdateId } from '../../protocol/index.js';
+import { newListeners, type Report } from '../../replica/primitives/listeners.js';
+
+/** `L` is the type of the labels that `group` takes. */
+export interface UndoOptions<L = string> {
+  /** How many steps are kept. Default: 100. */
+  readonly limit?: number | undefined;
+  /** `all` (default): each update outside a group is a step. `groups`: only groups are steps. */
+  readonly record?: 'all' | 'groups' | undefined;
+  /** Undoes one update of a step, for undo and for redo. Default: `receipt.undo()`. */
+  readonly undo?: ((receipt: Receipt, label: L | undefined) => Receipt) | undefined;
+}
+
+/** What one `undo` or `redo` takes back. */
+export interface UndoStep<L = string> {
+  /** Undefined for an update outside a group. */
+  readonly label: L | undefined;
+  readonly receipts: readonly Receipt[];
+}
+
+/** What `undo` or `redo` has done. `receipts` are the new updates, which may yet be rejected. */
+export interface UndoneStep<L = string> extends UndoStep<L> {
+  /** The updates of the step that stay, each with the error of `receipt.undo()`. */
+  readonly left: readonly { readonly receipt: Receipt; readonly error: OxbowError }[];
+}
+
+interface Step<L> {
+  readonly label: L | undefined;
+  /** The name of each update's space, in the order in which the updates were made. */
+  readonly updates: Map<Receipt, string>;
+}
+
+/** After these errors, a second attempt would fail, too. */
+const LASTING = /^(undo-rejected|undo-unknown|app-outdated|mutation-unknown)$/;
+
+/**
+ * Records from now on each update of this tab whose mutation has an `inverse`: in one space, or in
+ * all spaces of a replica. Steps are kept in memory, and leave with their space when it is closed.
+ * Errors: `bad-argument`.
+ *
+ * @example
+ * const history = undoStack(team);
+ * history.group('Move both', () => ids.forEach((id) => team.mutate.move({ id, room: 'red' })));
+ * history.undo();
+ * history.redo();
+ */
+export function undoStack<A extends AppDefinition, L = string>(
+  of: Space<A> | Replica<A>, options: UndoOptions<L> = {},
+): UndoStack<L> {
+  const { limit = 100 } = options;
+  if (Object(of)[INSIDES] === undefined || 'missing' in of || !(limit >= 1)) {
+    throw new OxbowError('bad-argument', 'Write: undoStack(spaceOrReplica, { limit: 100 }).');
+  }
+  const { app, writeListeners, report } = 'mutate' in of ? of[INSIDES].parts : of[INSIDES];
+  /** The functions that end the wait for the closing of each space. */
+  const spaces = new Map<Space<A>, () => void>();
+  const listener: WriteListener<A> = (space, receipt, undoes) => {
+    if ('mutate' in of && space.id !== of.id) return;
+    if (!spaces.has(space)) {
+      spaces.set(space, space[INSIDES].untilClosed(() => {
+        spaces.delete(space);
+        stack.closed(space.id);
+      }));
+    }
+    const hasInverse = app.definitions.get(receipt.name)?.inverse !== undefined;
+    stack.wrote(space.id, receipt, undoes, hasInverse);
+  };
+  const stack = new UndoStack({ ...options, limit }, report, () => {
+    writeListeners.delete(listener);
+    for (const stop of spaces.values()) stop();
+  });
+  writeListeners.add(listener);
+  return stack;
+}
+
+/** What `undoStack` returns. */
+export class UndoStack<L = string> {
+  readonly #options: UndoOptions<L> & { readonly limit: number };
+  readonly #report: Report;
+  readonly #stop: () => void;
+  readonly #listeners = newListeners();
+  #done: Step<L>[] = [];
+  #undone: Step<L>[] = [];
+  /** The group that takes new updates. */
+  #open: Step<L> | undefined;
+  /** The step that takes the undos of another one. */
+  #turning: Step<L> | undefined;
+
+  /** @internal */
+  constructor(options: UndoOptions<L> & { limit: number }, report: Report, stop: () => void) {
+    this.#options = options;
+    this.#report = report;
+    this.#stop = stop;
+  }
+
+  /** The step that `undo` would take back. Steps whose updates are all rejected are skipped. */
+  get nextUndo(): UndoStep<L> | undefined {
+    return shown(this.#done.findLast(stands));
+  }
+
+  /** The step that `redo` would do again. */
+  get nextRedo(): UndoStep<L> | undefined {
+    return shown(this.#undone.findLast(stands));
+  }
+
+  get canUndo(): boolean {
+    return this.#done.some(stands);
+  }
+
+  get canRedo(): boolean {
+    return this.#undone.some(stands);
+  }
+
+  /** Records everything that `act` writes as one step. A group within a group is part of it. */
+  group<R>(label: L, act: () => R): R {
+    const end = this.#open === undefined ? this.begin(label) : undefined;
+    try {
+      return act();
+    } finally {
+      end?.();
+    }
+  }
+
+  /**
+   * Like `group`, for a step that takes a while, such as a drag or an import. It ends with a call
+   * of the returned function, and with the next `begin`, `undo` or `redo`.
+   */
+  begin(label: L): () => void {
+    const step: Step<L> = { label, updates: new Map() };
+    this.#open = step;
+    return () => {
+      if (this.#open === step) this.#open = undefined;
+    };
+  }
+
+  /**
+   * Undoes the last step. Undefined if there is none. Errors: those of `mutate`; the step then
+   * stays, and no update is undone twice by a second call.
+   */
+  undo(): UndoneStep<L> | undefined {
+    return this.#turn(this.#done, this.#undone);
+  }
+
+  /** Does the step again that was undone last. A new step ends that possibility. */
+  redo(): UndoneStep<L> | undefined {
+    return this.#turn(this.#undone, this.#done);
+  }
+
+  /** Calls `fn` when the next steps may have changed. The returned function ends that. */
+  subscribe(fn: () => void): () => void {
+    return this.#listeners.add(fn);
+  }
+
+  /** Forgets all steps. */
+  clear(): void {
+    this.#open = undefined;
+    this.#drop(() => true);
+  }
+
+  /** Forgets all steps, and records no more. */
+  close(): void {
+    this.#stop();
+    this.clear();
+  }
+
+  /** @internal */
+  wrote(space: string, receipt: Receipt, undoes: UpdateId | undefined, hasInverse: boolean): void {
+    if (this.#turning !== undefined) {
+      if (hasInverse) this.#add(this.#turning, receipt, space);
+      return;
+    }
+    if (undoes !== undefined) {
+      // The app has called `receipt.undo()` itself, as for the button of a toast.
+      return this.#drop(({ id }, its) => its === space && updateKey(id) === updateKey(undoes));
+    }
+    if (!hasInverse || (this.#open === undefined && this.#options.record === 'groups')) return;
+    const step = this.#open ?? { label: undefined, updates: new Map<Receipt, string>() };
+    if (this.#done.at(-1) !== step) this.#done.push(step);
+    if (this.#done.length > this.#options.limit) this.#done.shift();
+    this.#undone.length = 0;
+    this.#add(step, receipt, space);
+    this.#changed();
+  }
+
+  /** @internal */
+  closed(space: string): void {
+    this.#drop((_, its) => its === space);
+  }
+
+  #turn(from: Step<L>[], to: Step<L>[]): UndoneStep<L> | undefined {
+    const step = from.findLast(stands);
+    if (step === undefined) return undefined;
+    const { label } = step;
+    const { undo = (receipt) => receipt.undo() } = this.#options;
+    const turned: Step<L> = { label, updates: new Map() };
+    const receipts: Receipt[] = [];
+    const left: { receipt: Receipt; error: OxbowError }[] = [];
+    [this.#open, this.#turning] = [undefined, turned];
+    try {
+      for (const receipt of [...step.updates.keys()].reverse()) {
+        try {
+          receipts.push(undo(receipt, label));
+        } catch (error) {
+          if (!(error instanceof OxbowError) || !LASTING.test(error.code)) throw error;
+          left.push({ receipt, error });
+        }
+      }
+    } finally {
+      this.#turning = undefined;
+    }
+    from.length = from.indexOf(step);
+    if (turned.updates.size > 0) to.push(turned);
+    this.#changed();
+    return { label, receipts, left };
+  }
+
+  #add(step: Step<L>, receipt: Receipt, space: string): void {
+    step.updates.set(receipt, space);
+    if (receipt.stage === 'committed') return;
+    let wasRejected = isRejected(receipt);
+    const stop = receipt.subscribe(() => {
+      if (receipt.stage === 'committed') stop();
+      if (wasRejected === isRejected(receipt)) return;
+      wasRejected = !wasRejected;
+      this.#changed();
+    });
+  }
+
+  #drop(isDropped: (receipt: Receipt, space: string) => boolean): void {
+    for (const { updates } of [...this.#done, ...this.#undone]) {
+      for (const [one, space] of updates) if (isDropped(one, space)) updates.delete(one);
+    }
+    this.#done = this.#done.filter(({ updates }) => updates.size > 0);
+    this.#undone = this.#undone.filter(({ updates }) => updates.size > 0);
+    this.#changed();
+  }
+
+  #changed(): void {
+    this.#listeners.call(this.#report);
+  }
+}
+
+const isRejected = ({ outcome: { kind } }: Receipt): boolean =>
+  kind === 'rejected' || kind === 'rolled-back';
+
+function stands<L>({ updates }: Step<L>): boolean {
+  for (const receipt of updates.keys()) if (!isRejected(receipt)) return true;
+  return false;
+}
+
+const shown = <L>(step: Step<L> | undefined): UndoStep<L> | undefined =>
+  step && { label: step.label, receipts: [...step.updates.keys()] };

@@ -1,0 +1,107 @@
+// The editors need `globalThis.document`, so this file has a process of its own.
+import './dom.js';
+import { history, undo } from '@codemirror/commands';
+import { EditorView } from '@codemirror/view';
+import { bindTextarea } from '@oxbow/sdk/text';
+import { codeMirrorText } from '@oxbow/sdk/text/codemirror';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { expectAll, part, settle, storedOf, type, useServer, type Person } from './world.js';
+
+const newTeam = useServer();
+
+async function pair(text: string): Promise<[Person, Person]> {
+  const person = newTeam({ cursors: true });
+  const [ann, bob] = [await person('ann'), await person('bob')];
+  ann.text.splice(0, 0, text);
+  await settle(ann, bob);
+  return [ann, bob];
+}
+
+describe('a textarea', () => {
+  function bound({ text }: Person) {
+    const element = document.createElement('textarea');
+    onTestFinished(bindTextarea(text, element));
+    const fire = (name: string): boolean => element.dispatchEvent(new window.Event(name));
+    /** `|` is the cursor. */
+    const input = (value: string): void => {
+      element.value = value.replace('|', '');
+      element.setSelectionRange(value.indexOf('|'), value.indexOf('|'));
+      fire('input');
+    };
+    return { element, fire, input };
+  }
+
+  it('knows which of equal letters was typed, and keeps its selection', async () => {
+    const [ann, bob] = await pair('aaa bb');
+    const { element, input } = bound(bob);
+    part(ann, bob);
+    type(ann, 2, '-');
+    input('aa|aa bb');
+    element.setSelectionRange(5, 7, 'backward');
+    type(ann, 7, '!');
+    await settle(ann, bob);
+    expectAll([ann, bob], 'aaa-a bb!');
+    expect([element.value, element.selectionStart, element.selectionEnd, element.selectionDirection]).toEqual(['aaa-a bb!', 6, 8, 'backward']);
+  });
+
+  it('replaces both halves of an emoji', async () => {
+    const [, bob] = await pair('😀🐀');
+    const { input } = bound(bob);
+    const inserts: string[] = [];
+    bob.text.subscribe((changes) => inserts.push(...changes.map(({ insert }) => insert)));
+    input('😁|🐀');
+    input('😁🀀|');
+    expect(inserts).toEqual(['😁', '🀀']);
+  });
+
+  it('lets changes of others wait while an input method composes, and writes on blur', async () => {
+    const [ann, bob] = await pair('.');
+    const { element, fire, input } = bound(bob);
+    fire('compositionstart');
+    input('.に|');
+    type(ann, 0, 'A');
+    await settle(ann, bob);
+    expect([element.value, storedOf(bob)]).toEqual(['.に', 'A.に']);
+    input('.日本|');
+    fire('compositionend');
+    fire('blur');
+    expect([element.value, storedOf(bob)]).toEqual(['A.日本', 'A.日本']);
+    bob.space.close();
+    expect(element.readOnly).toBe(true);
+  });
+});
+
+describe('CodeMirror', () => {
+  async function bound({ text }: Person): Promise<EditorView> {
+    const view = new EditorView({ parent: document.body, extensions: [history(), codeMirrorText(text)] });
+    onTestFinished(() => view.destroy());
+    await Promise.resolve();
+    return view;
+  }
+
+  it('writes several changes at once, keeps its cursor, and undoes only its own edits', async () => {
+    const [ann, bob] = await pair('one\ntwo\nthree');
+    const view = await bound(bob);
+    part(ann, bob);
+    view.dispatch({ changes: [{ from: 0, to: 3, insert: '1' }, { from: 7, insert: '\r\nand a half' }], selection: { anchor: 16 } });
+    ann.text.splice(4, 0, 'or ');
+    ann.text.splice(16, 0, '!');
+    await settle(ann, bob);
+    expectAll([ann, bob], '1\nor two\nand a half\nthree!');
+    expect(view.state.sliceDoc(0, view.state.selection.main.head)).toBe('1\nor two\nand a half');
+    undo(view);
+    await settle(bob, ann);
+    expectAll([ann, bob], 'one\nor two\nthree!');
+    expect(view.state.doc.toString()).toBe('one\nor two\nthree!');
+  });
+
+  it('draws the selection of another user, and takes no edit when the text is closed', async () => {
+    const [ann, bob] = await pair('one two');
+    const view = await bound(bob);
+    ann.text.select({ anchor: 4, head: 7 });
+    await expect.poll(() => ['selection', 'cursor'].map((name) => view.dom.querySelector(`.oxbow-${name}`)?.textContent)).toEqual(['two', 'ann']);
+    bob.text.close();
+    view.dispatch({ changes: { from: 0, insert: 'x' } });
+    expect([view.state.doc.toString(), view.dom.querySelector('.oxbow-cursor')]).toEqual(['one two', null]);
+  });
+});

@@ -1,0 +1,83 @@
+/** People who edit one text through a real server. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { memory, openReplica, server, type OpenOptions, type OxbowError, type Replica, type Space } from '@oxbow/sdk/node';
+import { openText, textOf, type OpenTextOptions, type SharedText } from '@oxbow/sdk/text';
+import { createServer, silentLogger } from '@oxbow/server';
+import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
+import { notes } from './notes-app.js';
+
+type Notes = typeof notes;
+
+export interface Person {
+  readonly replica: Replica<Notes>;
+  readonly space: Space<Notes>;
+  readonly text: SharedText;
+  readonly reports: OxbowError[];
+}
+
+export type PersonOptions = OpenTextOptions<Notes> & Partial<Pick<OpenOptions<Notes>, 'storage' | 'sync'>>;
+
+/** Starts a server for the tests of a file. Each call of the result gives people in a new space. */
+export function useServer() {
+  let [url, spaces] = ['', 0];
+  let stop = (): Promise<void> => Promise.resolve();
+  beforeAll(async () => {
+    const data = mkdtempSync(join(tmpdir(), 'oxbow-text-'));
+    const node = createServer({ app: notes, data, port: 0, auth: { devAuth: true }, logger: silentLogger });
+    ({ url } = await node.listen());
+    stop = () => node.close().then(() => rmSync(data, { recursive: true }));
+  });
+  afterAll(() => stop());
+  return (options: PersonOptions = {}) => {
+    const name = `team-${++spaces}`;
+    return async (user: string, own: PersonOptions = {}): Promise<Person> => {
+      const { storage = memory(), sync = [], ...rest } = { ...options, ...own };
+      const reports: OxbowError[] = [];
+      const replica = await openReplica({
+        app: notes, user, storage, dev: true, onReport: (error) => reports.push(error),
+        sync: [server(url, { token: `dev:${user}` }), ...sync],
+      });
+      onTestFinished(() => replica.close());
+      const space = await replica.open(name);
+      await space.read(() => undefined, { timeoutMs: 60_000 });
+      return { replica, space, text: openText(space, 'write', 'n', rest), reports };
+    };
+  };
+}
+
+/** The people go online one after the other, so their edits are committed in this order. */
+export async function settle(...people: readonly Person[]): Promise<void> {
+  for (const { replica, space, text } of people) {
+    text.flush();
+    replica.goOnline();
+    await space.pending().findLast(({ own }) => own)?.receipt?.until('committed');
+  }
+  for (const { space, text } of people) {
+    await space.read(() => undefined, { timeoutMs: 60_000 });
+    text.flush();
+  }
+}
+
+export function part(...people: readonly Person[]): void {
+  for (const { replica } of people) replica.goOffline();
+}
+
+/** Types each character by itself, and makes an update of each. */
+export function type({ text }: Pick<Person, 'text'>, at: number, chars: string): void {
+  let position = at;
+  for (const char of chars) {
+    text.splice(position, 0, char);
+    text.flush();
+    position += char.length;
+  }
+}
+
+export const storedOf = ({ space }: Pick<Person, 'space'>, id = 'n'): string | undefined =>
+  space.query((tx) => textOf(tx.body, id));
+
+export function expectAll(people: readonly Person[], text: string): void {
+  expect(people.flatMap((one) => [one.text.toString(), storedOf(one)])).toEqual(people.flatMap(() => [text, text]));
+  expect(people.flatMap(({ reports }) => reports)).toEqual([]);
+}
