@@ -26,6 +26,7 @@
  * --backends 1: backends play their roles (backends/). The seed draws the engine, unless
  * --regrouping 1 is given, too. --role locks|jobs|feed|reports: they play only this one.
  * --uploads 1: devices upload and read files (files/). The seed also draws the servers.
+ * --text 1 (--world text): clients edit a shared text, and watch tables (clients/typist.ts).
  * --world keep: the nodes keep updates while the majority is lost (keep/).
  * --serverless 1: a device is the primary, and deputies take over (serverless/).
  * --outage node|link|direction|majority|proxy|damage|none: the lasting fault (outage.ts).
@@ -56,14 +57,14 @@ import { WORLDS } from './worlds.js';
 const USAGE = 'usage: npm run sim -- --seed N | --seeds A..B | --for 20m | --bugs [--part I/N] | --bug NAME ' +
   '[--postgres N] [--servers N] [--partitions N] [--programs N] [--browsers N] [--tabs N] [--clocks N] [--history N] [--peers N] [--snapshots N] ' +
   '[--sharing N] [--rights N] [--erasure N] [--files N] [--closing N] [--members N] [--combined N] [--regrouping N] ' +
-  '[--backends N] [--presence N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
+  '[--backends N] [--presence N] [--text N] [--role NAME] [--uploads N] [--serverless N] [--outage NAME] [--world NAME] [--trace]';
 /** The flags that fix a scene, with the least and the largest number. */
 const COUNTS = [
   ['postgres', 0, 1], ['servers', 1, 64], ['partitions', 0, 1_024], ['programs', 0, 20], ['browsers', 0, 5], ['tabs', 1, 5],
   ['clocks', 0, 2], ['history', 0, 1], ['peers', 0, 1], ['snapshots', 0, 1],
   ['sharing', 0, 1], ['rights', 0, 2], ['erasure', 0, 1], ['files', 0, 1], ['closing', 0, 1],
   ['members', 0, 1], ['combined', 0, 1], ['regrouping', 0, 1], ['backends', 0, 1], ['presence', 0, 1], ['uploads', 0, 1],
-  ['serverless', 0, 1],
+  ['serverless', 0, 1], ['text', 0, 1],
 ] as const;
 
 function misused(problem: string): never {
@@ -97,6 +98,7 @@ function parsed() {
         regrouping: { type: 'string' },
         backends: { type: 'string' },
         presence: { type: 'string' },
+        text: { type: 'string' },
         snapshots: { type: 'string' },
         uploads: { type: 'string' },
         serverless: { type: 'string' },

@@ -27,6 +27,7 @@ import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { Parts } from './checks/parts.js';
 import { ServiceCheck } from './checks/service.js';
+import { checkText } from './checks/text.js';
 import { TimestampChecks } from './checks/timestamps.js';
 import { EventCounter } from '../checkers/history.js';
 import { Browsers } from './clients/browsers.js';
@@ -318,6 +319,7 @@ class Run {
     const rows = rowsAfter(truth.entries);
     checkNoDoubleBooking(rows, `the order of ${space}`);
     checkCounters(truth, rows);
+    checkText(truth, space);
     checkLifts(rows, this.#servers.isUpgraded);
     const hasBrowsers = swarm.browsers.count > 0;
     if (!hasBrowsers) checkNeeds(truth);

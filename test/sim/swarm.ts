@@ -65,6 +65,8 @@ export interface Scene extends SharingScene {
   readonly role?: RoleName;
   /** 1: programs and tabs use presence (clients/presences.ts), in a world that the seed picks. */
   readonly presence?: number;
+  /** 1: clients edit a text and watch tables (clients/typist.ts), in a world that the seed picks. */
+  readonly text?: number;
   /**
    * 1: programs sync with each other and take snapshots (checks/snapshot.ts). There are no tabs.
    */
@@ -148,6 +150,7 @@ export interface Swarm {
   /** Missing: the run has no backends. */
   readonly backends?: BackendSwarm;
   readonly presence?: true;
+  readonly text?: true;
   /** Missing: the app has no files. */
   readonly uploads?: FileSwarm;
   readonly keep?: KeepSwarm;
@@ -437,7 +440,26 @@ function drawWithPresence(random: Random, scene: Scene): Swarm {
   return { ...all, presence: true, programs: { ...all.programs, isCopied: false, runs: NO_RUNS } };
 }
 
+/** Text meets copies, tabs, peers, rights, restores, erasures, migrations and a group. */
+const TEXT_SCENES: readonly Scene[] = [
+  { servers: 1, programs: 3, browsers: 0 },
+  { servers: 1, programs: 1, browsers: 2 },
+  { servers: 1, programs: 3, browsers: 1, peers: 1 },
+  { servers: 1, programs: 3, browsers: 0, members: 1 },
+  { servers: 1, combined: 1, features: ['restore', 'migration', 'closed spaces'] },
+  { servers: 1, combined: 1, features: ['erasure', 'several spaces', 'rights from rows'] },
+  { serverless: 1 },
+];
+
+function drawWithText(random: Random, scene: Scene): Swarm {
+  const isGiven = scene.servers !== undefined || scene.postgres !== undefined;
+  const around = isGiven ? {} : random.fork('around text').pick(TEXT_SCENES);
+  const all = drawSwarm(random, { ...around, outage: 'none', ...scene, text: 0 });
+  return { ...all, text: true, burst: Math.min(all.burst, 3), segmentBytes: Math.max(all.segmentBytes, 64 * 1_024) };
+}
+
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
+  if (scene.text === 1) return drawWithText(random, scene);
   if (scene.presence === 1) return drawWithPresence(random, scene);
   if (scene.snapshots === 1) {
     const faults = { ...scene.faults, mesh: { ...scene.faults?.mesh, snapshotEveryMs: 400 } };
@@ -1148,14 +1170,16 @@ export const showsGone = (swarm: Swarm): boolean =>
  * of a run need many entries. But all commits of one update must fit into one entry.
  */
 export function payloadBytesMaxOf(
-  { titleChars, spaces, money: { gifts }, servers: { partitions }, uploads, backends, features }: Swarm,
+  { titleChars, spaces, money: { gifts }, servers: { partitions }, uploads, backends, features, text }: Swarm,
 ): number {
   const parts = gifts > 0 ? spaces.length - 1 : 0;
   // The whole map of the partitions is one commit, and so are the marks of all files.
   const filesBytes = 1_024 * (uploads?.contents ?? 0);
   // A commit of a lock may write a row for each ticket.
   const ticketsBytes = backends && features ? 12 * 1_024 : 0;
-  return 3 * 1_024 * (2 + parts + (partitions?.count ?? 0)) + 8 * titleChars + filesBytes + ticketsBytes;
+  // An edit may write a row for each character that it deletes.
+  const textBytes = text ? 16 * 1_024 : 0;
+  return 3 * 1_024 * (2 + parts + (partitions?.count ?? 0)) + 8 * titleChars + filesBytes + ticketsBytes + textBytes;
 }
 
 /**

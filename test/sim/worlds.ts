@@ -22,6 +22,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },
   presence: { presence: 1 },
+  text: { text: 1 },
   snapshots: { snapshots: 1 },
   files: { uploads: 1 },
   keep: { keep: 1 },

@@ -29,6 +29,7 @@ import { SERVERLESS_BUGS } from './serverless.js';
 import { SERVICE_BUGS } from './service.js';
 import { SEVERAL_SPACES_BUGS } from './several-spaces.js';
 import { TAB_BUGS } from './tabs.js';
+import { TEXT_BUGS } from './text.js';
 import { TIME_BUGS } from './time.js';
 import { TRANSACTION_BUGS } from './transactions.js';
 
@@ -37,7 +38,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...PARTITION_BUGS, ...TIME_BUGS, ...TRANSACTION_BUGS, ...NEARBY_BUGS, ...SNAPSHOT_BUGS, ...AUTHOR_ORDER_BUGS, ...CLOSING_BUGS,
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS,
-  ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS,
+  ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
 ];
 
 /**

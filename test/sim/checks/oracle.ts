@@ -28,6 +28,7 @@ function rowsOf(tx: SimTx): RowsByTable {
     list: tx.list.all().map((row) => [row.id, row] as const),
     found: tx.found.all().map((row) => [row.id, row] as const),
     member: tx.member.all().map((row) => [row.id, row] as const),
+    body: tx.body.all().map((row) => [row.id, row] as const),
   };
 }
 
@@ -85,16 +86,9 @@ export function checkViews(
     if (execution.outcome.kind === 'rejected') refused.add(updateKey(id));
     mustAgree(`${client.name} ${updateKey(id)}`, outcome, execution.outcome);
   }
-  const replayed = {
-    booking: [...tables.rows('booking')].map(([key, row]) => [key, row] as const),
-    counter: [...tables.rows('counter')].map(([key, row]) => [key, row] as const),
-    pin: [...tables.rows('pin')].map(([key, row]) => [key, row] as const),
-    purse: [...tables.rows('purse')].map(([key, row]) => [key, row] as const),
-    list: [...tables.rows('list')].map(([key, row]) => [key, row] as const),
-    found: [...tables.rows('found')].map(([key, row]) => [key, row] as const),
-    member: [...tables.rows('member')].map(([key, row]) => [key, row] as const),
-  };
-  checkEqualRows(tentativeRows(space), replayed, `the tentative view of ${client.name} is a replay of its log`);
+  const rows = tentativeRows(space);
+  const replayed = Object.fromEntries(Object.keys(rows).map((table) => [table, [...tables.rows(table)]]));
+  checkEqualRows(rows, replayed, `the tentative view of ${client.name} is a replay of its log`);
 }
 
 /**

@@ -7,6 +7,7 @@
  */
 import type { ReadTx } from '@oxbow/sdk/model';
 import type { OxbowError } from '@oxbow/sdk/protocol';
+import { watch } from '@oxbow/sdk/watch';
 import { Across } from '../../../packages/sdk/src/api/across.js';
 import type { CallParts } from '../../../packages/sdk/src/api/features.js';
 import type { Space } from '../../../packages/sdk/src/api/space.js';
@@ -15,6 +16,7 @@ import type { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js
 import type { LiveQuery, View } from '../../../packages/sdk/src/replica/space/live.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { canonical, Violation } from '../checks/checkers.js';
+import { WatchedCopy } from '../checks/watched.js';
 import type { app, Booking } from './app.js';
 
 type App = typeof app;
@@ -54,6 +56,7 @@ const thenable = <T>(then: (resolve: (value: T) => void) => void): Promise<T> =>
 export class AcrossView {
   readonly #client: string;
   readonly #lives: readonly (readonly [Query, LiveQuery<readonly Booking[]>])[];
+  readonly #copy: WatchedCopy<Booking>;
   readonly #open = new Map<string, SpaceReplica<App>>();
   readonly #opening = new Map<string, (space: Space<App>) => void>();
   #names: readonly string[] = [];
@@ -81,6 +84,7 @@ export class AcrossView {
       load: () => thenable((resolve) => resolve((parts) => listedSpaces(call, open, parts))),
     });
     this.#lives = QUERIES.map((query) => [query, across.live(query.run, { view: query.view })]);
+    this.#copy = new WatchedCopy(`${client} (across)`, watch(across, 'booking'));
     for (const [, live] of this.#lives) live.subscribe(() => undefined);
   }
 
@@ -110,6 +114,7 @@ export class AcrossView {
   }
 
   check(): void {
+    this.#copy.check([...this.#open].map(([name, replica]) => [name, replica.query((tx: ReadTx<App>) => tx.booking.all())]));
     for (const [{ name, view, plainly }, live] of this.#lives) {
       const union = [...this.#open.values()]
         .flatMap((replica) => replica.query((tx: ReadTx<App>) => tx.booking.all(), { view }))

@@ -11,9 +11,11 @@
  * - `append` appends a value to lists in several spaces, and notes what it has read there.
  * - `post` writes a pin to other spaces, if a booking is there. `answer` depends on such a pin.
  * - `shift` moves a booking to another space. `invite` sets the right of a user to a site.
+ * - `write` edits a shared text, which takes no edit while the counter `x` has certain totals.
  * - Version 2 marks each counter once, and renames the argument `by` of `add` to `amount`.
  */
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked, type TableOf } from '@oxbow/sdk/model';
+import { textMutation, textTable, type TextTable } from '@oxbow/sdk/text';
 import { withBackends, type BackendApp } from '../backends/app.js';
 import { CHUNK_BYTES } from '../files/draw.js';
 import { append, spacesOf, type AppendArgs, type Found, type List } from '../../checkers/list-workload.js';
@@ -125,6 +127,15 @@ const access = {
   },
 };
 
+export const TEXT = 'note/1';
+export const FIRST_TEXT = 'Once upon a time';
+
+const write = textMutation<{ body: TextTable; counter: TableOf<Counter, Counter, 'id', object> }>()({
+  table: 'body',
+  allow: (tx) => (tx.counter.get('x')?.total ?? 0) % 5 !== 4 || reject('signed'),
+  initial: () => FIRST_TEXT,
+});
+
 function makeApp(version: 1 | 2, hasAccess = false) {
   const fresh = version === 1 ? {} : { lifts: 1 };
   /**
@@ -148,6 +159,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
       list: table<List>()({ key: 'id' }),
       found: table<Found>()({ key: 'id' }),
       member: table<Member>()({ key: 'id' }),
+      body: textTable(),
     },
     mutations: {
       book: mutation({
@@ -253,6 +265,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
         apply: (tx, { id, right, site }, { space }) =>
           (site === space ? tx : tx.in(site)).member.put({ id, right }),
       }),
+      write,
       brittle: mutation({
         args: unchecked<{ id: string }>(),
         apply: (tx, a) => {

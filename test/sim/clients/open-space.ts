@@ -13,6 +13,7 @@ import { checkViews, committedRows } from '../checks/oracle.js';
 import { truthOf, type Setting } from '../setting.js';
 import { keepsFrames } from '../swarm.js';
 import type { app, Version } from './app.js';
+import { Typist } from './typist.js';
 
 /** The client that has the space open. */
 export interface Viewer {
@@ -34,6 +35,8 @@ export class OpenSpace {
   /** Checks the reads of this client. It is replaced when the server was restored from a backup. */
   session: SessionChecker;
   truth: Truth;
+  /** Only in a run with text. */
+  readonly typist: Typist | undefined;
   readonly #setting: Setting;
   readonly #viewer: Viewer;
   /** The csn (commit number) up to which the commits of the client have been compared. */
@@ -49,6 +52,8 @@ export class OpenSpace {
     this.#openedCsn = replica.head.csn;
     this.truth = this.#truth;
     this.session = new SessionChecker(parts.viewer.name, this.truth);
+    const { setting: { swarm, seeds, world }, viewer } = parts;
+    this.typist = swarm.text && new Typist(viewer.name, this, seeds.fork(`typist ${viewer.name} ${name} ${world.events}`));
   }
 
   /** Checks all commits that the client has received since the last call. */
@@ -69,6 +74,7 @@ export class OpenSpace {
       this.#checkedCsn = csn;
       if (entries !== 'trimmed') for (const entry of entries) this.#learned(entry);
     }
+    this.typist?.look();
     this.session.read(csn, new Set(replica.pending().map(({ id }) => updateKey(id))));
   }
 

@@ -368,7 +368,8 @@ export class SimProgram implements Viewer, Customer {
     const { random, setting: { swarm } } = this.#parts;
     const open = this.#spaces.get(space)?.open;
     if (open === undefined) throw new Error(`${this.name} has not opened ${space}`);
-    const { name, args } = isPlain ? drawPlain(random, open.replica) : drawMutation(random, open.replica, swarm);
+    const { name, args } = isPlain ? drawPlain(random, open.replica)
+      : open.typist?.draw() ?? drawMutation(random, open.replica, swarm);
     this.mutations++;
     const receipt = open.replica.mutate(name, args, this.process.clock.now());
     this.#wrote(open, receipt);

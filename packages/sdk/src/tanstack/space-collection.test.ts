@@ -1,9 +1,11 @@
 import { createCollection, createLiveQueryCollection, createTransaction, eq } from '@tanstack/db';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
 import { memory } from '../drivers/storage/storage-memory.js';
 import { systemClock } from '../drivers/system-clock.js';
 import { memoryTransport } from '../drivers/transport/transport-memory.js';
+import type { ReadTx } from '../model/index.js';
 import { openReplica } from '../open-replica.js';
+import { INSIDES } from '../api/insides.js';
 import type { Replica } from '../api/replica.js';
 import type { Space } from '../api/space.js';
 import { TestServer } from '../host/testing/test-server.js';
@@ -36,11 +38,20 @@ afterEach(() => Promise.all(replicas.map((replica) => replica.close())));
 const item = (id: string, shelf = 'a', rank = 1): Item => ({ id, shelf, rank });
 const place = (row: Item, orElse: string[] = []) => ({ ...row, orElse, insist: false });
 
+const KINDS = ['query', 'table'] as const;
+let kind: typeof KINDS[number];
+/** The tests of a group run for both kinds of collection. */
+const describeBoth = (name: string, tests: () => void): void => describe.each(KINDS)(`${name}, by %s`, (its) => {
+  beforeEach(() => void (kind = its));
+  tests();
+});
+const source = () => (kind === 'table' ? { table: 'item' } : { query: (tx: ReadTx<Shelves>) => tx.item.all(), getKey: ({ id }: Item) => id }) as
+  Pick<SpaceCollectionOptions<Shelves, Item, string>, 'query' | 'getKey'>;
+
 function items(options: Partial<SpaceCollectionOptions<Shelves, Item, string>> = {}) {
   return createCollection(spaceCollection<Shelves, Item, string>({
     space,
-    query: (tx) => tx.item.all(),
-    getKey: ({ id }) => id,
+    ...source(),
     insert: (mutate, row) => mutate.place(place(row, ['spare'])),
     update: (mutate, row) => mutate.move({ id: row.id, shelf: row.shelf }),
     delete: (mutate, { id }) => mutate.remove({ id }),
@@ -64,7 +75,7 @@ const code = async (promise: Promise<unknown>): Promise<unknown> => {
   }
 };
 
-describe('a collection over a space', () => {
+describeBoth('a collection over a space', () => {
   it('shows the rows of the space, and follows writes of the app and of others', async () => {
     space.mutate.put(item('x'));
     const collection = items();
@@ -96,11 +107,7 @@ describe('a collection over a space', () => {
   });
 
   it('has the new view before its handler ends, whenever the space calls its listeners', async () => {
-    const { live } = space;
-    vi.spyOn(space, 'live').mockImplementation((fn, options) => {
-      const query = live.call(space, fn, options);
-      return { get: () => query.get(), close: () => query.close(), subscribe: () => () => undefined } as typeof query;
-    });
+    vi.spyOn(space[INSIDES].parts.replica.lives, 'notify').mockImplementation(() => undefined);
     const collection = items();
     const { seen, rows, stop } = watched(collection);
     await collection.insert(item('x')).isPersisted.promise;
@@ -201,17 +208,17 @@ describe('a collection over a space', () => {
   });
 
   it('closes its live query when TanStack cleans it up', async () => {
-    const live = vi.spyOn(space, 'live');
+    const live = vi.spyOn(space[INSIDES].parts.replica.lives, 'open');
     const collection = items();
     collection.startSyncImmediate();
     const [opening] = live.mock.results;
-    expect(opening?.value.get()).toEqual([]);
+    expect(opening?.value.get()).toBeDefined();
     await collection.cleanup();
     expect(() => opening?.value.get()).toThrow('closed');
   });
 });
 
-describe('a collection on a device that has no rows of the space yet', () => {
+describeBoth('a collection on a device that has no rows of the space yet', () => {
   const newDevice = async () => {
     const replica = await opened({ offline: false });
     space = await replica.open('room');
@@ -269,7 +276,7 @@ describe('a collection on a device that has no rows of the space yet', () => {
   });
 });
 
-describe('a live query of TanStack over collections of a space', () => {
+describeBoth('a live query of TanStack over collections of a space', () => {
   it('joins and filters the collections, and stays current', async () => {
     for (const [id, shelf] of [['x', 'a'], ['y', 'b'], ['z', 'a']] as const) space.mutate.put(item(id, shelf));
     const counters = createCollection(spaceCollection<Shelves, Counter, string>({
@@ -294,7 +301,7 @@ describe('a live query of TanStack over collections of a space', () => {
   });
 });
 
-describe('a collection over many spaces', () => {
+describeBoth('a collection over many spaces', () => {
   it('is ready when all spaces are here, and writes each row to its own space', async () => {
     const other = await opened({ offline: false });
     await (await other.open('a')).mutate.put(item('x', 'a')).until('committed');
@@ -308,8 +315,7 @@ describe('a collection over many spaces', () => {
     const across = replica.across(['a', 'b', 'c']);
     const collection = createCollection(spaceCollection({
       space: across,
-      query: (tx) => tx.item.all(),
-      getKey: ({ id }) => id,
+      ...source(),
       spaceOf: ({ id, shelf }) => (id === 'x' ? across.spaceOf('item', id) : shelf),
       insert: (mutate, row) => mutate.put(row),
       update: (mutate, row) => mutate.move({ id: row.id, shelf: row.shelf }),
@@ -336,4 +342,21 @@ describe('a collection over many spaces', () => {
     await collection.preload();
     expect(await code(collection.insert(item('x')).isPersisted.promise)).toBe('bad-argument');
   });
+});
+
+it('a table keeps a row that moves between spaces, whichever write comes first', async () => {
+  const across = (await opened()).across(['a', 'b']);
+  const collection = createCollection(spaceCollection({ space: across, table: 'item' }));
+  await collection.preload();
+  expectTypeOf(collection.get('x')?.shelf).toEqualTypeOf<string | undefined>();
+  const [a, b] = [across.space('a').mutate, across.space('b').mutate];
+  const shelfAfter = (...writes: unknown[]): string | undefined => {
+    if (writes.length > 0) collection.utils.takeOver();
+    return collection.get('x')?.shelf;
+  };
+  expect(shelfAfter(a.put(item('x', 'a')))).toBe('a');
+  expect(shelfAfter(b.put(item('x', 'b')), a.remove({ id: 'x' }))).toBe('b');
+  shelfAfter(a.put(item('x', 'a')));
+  expect([shelfAfter(b.remove({ id: 'x' })), shelfAfter(a.remove({ id: 'x' }))]).toEqual(['a', undefined]);
+  expect(() => spaceCollection({ space, table: 'missing' as 'item' })).toThrow(/table/);
 });

@@ -96,7 +96,7 @@ export class Reads {
     this.#retryAtMs = undefined;
     for (const [space, reads] of this.#newBySpace()) {
       this.ask(space, (answer, history, answeredMs = 0) => {
-        if (answer?.kind === 'barrier-at' && history !== undefined) {
+        if (answer?.kind === 'barrier-at' && history !== undefined && (history || !answer.csn)) {
           this.#goals.push({ history, csn: answer.csn, isUnbound: answer.isUnbound, reads });
         } else {
           this.#new.push(...reads);
@@ -189,7 +189,7 @@ function hasCome({ space: { replica } }: Read, { history, csn }: Goal): boolean 
   const ours = replica.summary();
   // `history` names the sequence of commits, which begins anew when a server is restored. If
   // nothing was ever committed, we do not know that name yet.
-  const isThere = ours.history === history || (csn === 0 && ours.history === '');
+  const isThere = ours.history === history || (csn === 0 && (ours.history === '' || history === ''));
   return isThere && ours.csn >= csn;
 }
 

@@ -313,10 +313,14 @@ export class SyncLink {
     return false;
   }
 
-  /** The name of the peer's sequence of commits. Undefined until the peer has opened the space. */
+  /**
+   * The name of the peer's sequence of commits. Undefined until the peer has opened the space.
+   * Empty for a leader tab that has no commit.
+   */
   historyOf(space: SpaceId): string | undefined {
     const talk = this.#talks.get(space);
-    return talk?.refusal === undefined || talk.isDeaf ? talk?.history : undefined;
+    if (talk === undefined || (talk.refusal !== undefined && !talk.isDeaf)) return undefined;
+    return talk.history ?? talk.theirs?.history;
   }
 
   /** How many commits the peer has that are missing here. Undefined until it has told. */

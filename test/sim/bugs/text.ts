@@ -1,0 +1,51 @@
+/** Planted bugs in shared text and in `watch` (../clients/typist.ts). */
+import { inScene, type PlantedBug } from './planted-bug.js';
+
+const text = 'packages/sdk/src/features/text/machine';
+const watch = 'packages/sdk/src/features/watch/machine/changed-rows.ts';
+
+export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, programs: 3, browsers: 0 }, [
+  {
+    name: 'insert-behind-the-row',
+    what: 'an insert in the middle of a row lands behind the row',
+    file: `${text}/apply.ts`,
+    find: 'return split(rows, row, offsetOf(id) + 1)[0];',
+    put: 'return row;',
+  },
+  {
+    name: 'insert-cuts-the-chain',
+    what: 'new rows of a text do not name the row behind them',
+    file: `${text}/apply.ts`,
+    find: 'idAt(bunch, offset) : left.next',
+    put: 'idAt(bunch, offset) : pieces.length > 1 ? null : left.next',
+  },
+  {
+    name: 'displaced-in-silence',
+    what: 'an author is not told that the passage in which they typed was deleted',
+    file: `${text}/apply.ts`,
+    find: "return typeof part !== 'number';",
+    put: 'return part !== undefined;',
+  },
+  {
+    name: 'editor-keeps-refused-words',
+    what: 'an editor goes on showing an edit that its replica has rejected',
+    file: `${text}/shown-text.ts`,
+    find: 'for (const id of [...ids, ...this.#written]) {',
+    put: 'for (const id of ids) {',
+  },
+  {
+    name: 'watch-misses-a-transfer',
+    what: 'a watch does not give all rows after they were replaced',
+    faults: { keptEntries: 2 },
+    file: watch,
+    find: 'this.#revision += 1;\n    this.#changed = undefined;',
+    put: 'this.#revision += 1;',
+  },
+  {
+    name: 'watch-mixes-the-views',
+    what: 'a watch of the committed view shows own tentative writes',
+    file: watch,
+    find: "this.#of.view === 'tentative' && this.#isWatched(change)",
+    put: 'this.#isWatched(change)',
+  },
+]);

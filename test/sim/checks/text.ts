@@ -1,0 +1,77 @@
+/**
+ * Checks the rows of the shared text. The edits are also applied to a plain list with one entry for
+ * each character. That list shares no code with the product, and must give the same text.
+ */
+import type { TextEdit, TextRow } from '@oxbow/sdk/text';
+import { FIRST_TEXT } from '../clients/app.js';
+import { canonical, rowsAfter, Violation, type RowsByTable, type Truth } from './checkers.js';
+
+interface Char {
+  readonly id: string;
+  /** Empty if it is deleted. */
+  text: string;
+}
+
+const idsFrom = (id: string, count: number): string[] => Array.from({ length: count }, (_, at) =>
+  id.slice(0, -3) + (parseInt(id.slice(-3), 36) + at).toString(36).padStart(3, '0'));
+
+const charsFrom = (id: string, texts: readonly string[]): Char[] =>
+  idsFrom(id, texts.length).map((one, at) => ({ id: one, text: texts[at] ?? '' }));
+
+/** Checks that the chain reaches each row once, and that no id occurs twice. */
+export function charsIn({ body = [] }: RowsByTable, where: string): Char[] | undefined {
+  const left = new Map(body as [string, TextRow][]);
+  const [prefix] = left.keys();
+  if (prefix === undefined) return undefined;
+  const chars: Char[] = [];
+  for (let next: string | null = ''; next !== null;) {
+    const row: TextRow | undefined = left.get(prefix + next);
+    if (row === undefined) throw new Violation('the chain of a text reaches each row once', `${where}: ${next} is missing`);
+    left.delete(row.id);
+    chars.push(...charsFrom(next, row.parts.flatMap((part) => (typeof part === 'number' ? Array<string>(part).fill('') : [...part as string]))));
+    next = row.next;
+  }
+  if (left.size > 0) throw new Violation('the chain of a text reaches each row once', `${where}: not ${[...left.keys()].join()}`);
+  if (new Set(chars.map(({ id }) => id)).size < chars.length) throw new Violation('no id of a character occurs twice', where);
+  return chars;
+}
+
+export function checkText(truth: Truth, space: string): void {
+  let chars: Char[] | undefined;
+  for (const { csn, body, effects, outcome } of truth.present) {
+    if (!effects.some(({ table }) => table === 'body')) continue;
+    if (body?.name !== 'write') {
+      // An import has written the rows of another history.
+      chars = charsIn(rowsAfter(truth.entries.slice(0, csn)), space);
+      continue;
+    }
+    const isDisplaced = applyEdit(chars ??= charsFrom('0/000', [...FIRST_TEXT]), body.args as unknown as TextEdit);
+    if (isDisplaced !== (outcome.kind === 'merged')) {
+      throw new Violation('an author is told exactly if the place of an insert is gone', `${space} at ${csn}: ${outcome.kind}`);
+    }
+  }
+  const [meant, stored] = [canonical(chars), canonical(charsIn(rowsAfter(truth.entries), space))];
+  if (meant === stored) return;
+  throw new Violation('a character is visible in its place unless an applied edit has deleted it', `${space}: ${stored} / ${meant}`);
+}
+
+/** Returns true if the author has typed behind a character that was not visible before the edit. */
+function applyEdit(chars: Char[], { ops }: TextEdit): boolean {
+  const visible = new Set(chars.flatMap(({ id, text }) => (text === '' ? [] : id)));
+  const nearest = (id: string | null | undefined): Char | undefined => chars
+    .filter((char) => typeof id === 'string' && char.id.slice(0, -3) === id.slice(0, -3) && char.id <= id)
+    .sort((a, b) => (a.id < b.id ? 1 : -1))[0];
+  let isDisplaced = false;
+  for (const op of ops) {
+    if ('drop' in op) {
+      const ids = idsFrom(op.id, op.drop);
+      for (const char of chars) if (ids.includes(char.id)) char.text = '';
+    } else if ('add' in op) {
+      const [added, seen] = [charsFrom(op.id, [...op.add as string]), op.seen ?? op.after];
+      isDisplaced ||= seen !== null && !visible.has(seen);
+      chars.splice(chars.indexOf(nearest(op.after) ?? nearest(op.or) as Char) + 1, 0, ...added);
+      for (const { id } of added) visible.add(id);
+    }
+  }
+  return isDisplaced;
+}

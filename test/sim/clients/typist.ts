@@ -1,0 +1,90 @@
+/**
+ * A user who edits the shared text of a space with the real editor, and a page that watches its
+ * tables. The editor often does not take over the changes of others, as while its user types.
+ */
+import type { ReadTx } from '@oxbow/sdk/model';
+import { textOf, type TextEdit } from '@oxbow/sdk/text';
+import type { Watch } from '@oxbow/sdk/watch';
+import { prefixOf } from '../../../packages/sdk/src/features/text/machine/rows.js';
+import { INHERITED, TextEditor } from '../../../packages/sdk/src/features/text/machine/text-editor.js';
+import { ChangedRows } from '../../../packages/sdk/src/features/watch/machine/changed-rows.js';
+import type { View } from '../../../packages/sdk/src/replica/space/live.js';
+import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
+import { Violation } from '../checks/checkers.js';
+import { tentativeRows } from '../checks/oracle.js';
+import { charsIn } from '../checks/text.js';
+import { WatchedCopy } from '../checks/watched.js';
+import type { Random } from '../world/random.js';
+import { FIRST_TEXT, TEXT, type app } from './app.js';
+import type { Drawn } from './workload.js';
+
+const WATCHED = (['booking', 'counter', 'purse', 'body'] as const)
+  .flatMap((table) => (['tentative', 'committed'] as const).map((view) => ({ table, view })));
+
+interface Shown {
+  readonly name: string;
+  /** Another one when the page has come back from the back/forward cache. */
+  readonly replica: SpaceReplica<typeof app>;
+}
+
+export class Typist {
+  readonly #client: string;
+  readonly #space: Shown;
+  readonly #random: Random;
+  readonly #editor: TextEditor<TextEdit>;
+  readonly #copies: readonly WatchedCopy<{ readonly id: string }>[];
+  /** What the user sees. It changes only by keystrokes, and by what the editor is told. */
+  #screen: string;
+  #cursor = 0;
+
+  constructor(client: string, space: Shown, random: Random) {
+    this.#client = client;
+    this.#space = space;
+    this.#random = random;
+    const watch = (table: string, view: View, startsWith?: string): ChangedRows => new ChangedRows({
+      lives: space.replica.lives, readers: () => new Map([[space.name, space.replica.rows(view)]]), table, view, startsWith, dev: true,
+    });
+    this.#copies = WATCHED.map(({ table, view }) =>
+      new WatchedCopy(`${client} (${table}, ${view})`, watch(table, view) as unknown as Watch<{ id: string }, string>));
+    this.#editor = new TextEditor({
+      text: TEXT, table: 'body', changed: watch('body', 'tentative', prefixOf(TEXT)), rows: (view) => space.replica.rows(view),
+      initial: () => FIRST_TEXT, session: random.uuid().slice(0, 8), mutate: (edit) => edit,
+    });
+    this.#screen = this.#editor.shown.slice(0, Infinity);
+  }
+
+  /** Some keystrokes as one call, which the client must make at once. Undefined: do another one. */
+  draw(): Drawn | undefined {
+    const [random, editor] = [this.#random, this.#editor];
+    if (random.chance(0.4)) return undefined;
+    for (let keys = random.int(1, 4); keys > 0; keys--) {
+      const { length } = this.#screen;
+      const at = random.chance(0.3) ? random.int(0, length + 1) : Math.min(this.#cursor, length);
+      const from = Math.max(0, at - random.pick([0, 0, 0, 1, 8]));
+      const text = from < at && random.chance(0.7) ? '' : random.uint32().toString(36).slice(-1).repeat(random.pick([1, 1, 2, 5, 66]));
+      editor.delete(from, at);
+      editor.insert(from, text, INHERITED);
+      this.#screen = this.#screen.slice(0, from) + text + this.#screen.slice(at);
+      this.#cursor = from + text.length;
+    }
+    const edit = editor.write();
+    return edit && { name: 'write', args: { ...edit, wish: random.uint32() } };
+  }
+
+  look(): void {
+    const { name, replica } = this.#space;
+    WATCHED.forEach(({ table, view }, at) => {
+      // Changes must also add up rightly.
+      if (this.#random.chance(0.5)) return;
+      this.#copies[at]?.check([[name, replica.query((tx: ReadTx<typeof app>) => tx[table].all(), { view })]]);
+    });
+    if (this.#random.chance(0.4)) return;
+    for (const { from, to, insert } of this.#editor.pull()?.changes.toReversed() ?? []) {
+      this.#screen = this.#screen.slice(0, from) + insert + this.#screen.slice(to);
+    }
+    if (this.#random.chance(0.1)) charsIn(tentativeRows(replica), `${name} at ${this.#client}`);
+    const stored = replica.query((tx: ReadTx<typeof app>) => textOf(tx.body, TEXT)) ?? FIRST_TEXT;
+    if (this.#screen === stored && this.#editor.shown.slice(0, Infinity) === stored) return;
+    throw new Violation('an editor shows the text of its replica', `${name} at ${this.#client}: ${this.#screen} / ${stored}`);
+  }
+}
