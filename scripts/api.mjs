@@ -37,13 +37,13 @@ function snapshot(folder) {
 }
 
 /**
- * Compiles the type declarations of all modules, except for the inspector, which only works in a
- * web page.
+ * Compiles the type declarations of all modules, except for the inspector and the editors, which
+ * only work in a web page.
  */
 function mustCompileInNode(folder) {
   const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const files = Object.entries(exports)
-    .filter(([path, target]) => typeof target === 'object' && path !== './inspector')
+    .filter(([path, target]) => typeof target === 'object' && !/inspector|(code|prose)mirror/.test(path))
     .map(([, target]) => join(folder, target.types.default));
   const program = ts.createProgram(files, {
     module: ts.ModuleKind.NodeNext, moduleResolution: ts.ModuleResolutionKind.NodeNext,

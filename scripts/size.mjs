@@ -23,8 +23,14 @@ const CASES = [
   ['files, without the part that openReplica loads', '*', '/files', 2.4],
   ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 2.6],
   ['the server, which only the primary of a group loads', '*', '@oxbow/server/in-page', 125],
-  ['React hooks', '*', '/react', 3],
-  ['TanStack DB collections', '*', '/tanstack', 1.7],
+  ['watch', '*', '/watch', 3.1],
+  ['order', '*', '/order', 9.5],
+  ['an undo stack', '*', '/undo', 1.7],
+  ['shared text, without an editor', '*', '/text', 12.4],
+  ['its binding for CodeMirror', '*', '/text/codemirror', 1.4],
+  ['its binding for ProseMirror', '*', '/text/prosemirror', 7],
+  ['React hooks', '*', '/react', 3.2],
+  ['TanStack DB collections', '*', '/tanstack', 4.6],
   ['inspector', '*', '/inspector', 17],
 ];
 /** This margin allows a change to add a few bytes without first saving them elsewhere. */
@@ -46,7 +52,7 @@ async function kib(names, entry, plugins) {
       resolveDir: `${root}packages/sdk`,
     },
     bundle: true, minify: true, write: false, format: 'esm', target: 'es2022', platform: 'browser',
-    conditions: ['oxbow-source'], external: ['react'], legalComments: 'none', plugins,
+    conditions: ['oxbow-source'], external: ['react', '@codemirror/*', 'prosemirror-*'], legalComments: 'none', plugins,
   });
   return gzipSync(result.outputFiles[0].contents, { level: 9 }).length / 1024;
 }

@@ -13,10 +13,12 @@ import { measureEngines } from './engines.js';
 import { measureFanOut } from './fan-out.js';
 import { measureFiles } from './files.js';
 import { measureGrowth } from './growth.js';
+import { measureLists } from './lists.js';
 import { measureNeighbours } from './neighbours.js';
 import { measureGroup, measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
 import { documented } from './server-docs.js';
+import { measureText } from './text.js';
 import { measureTransactions } from './transactions.js';
 import { measureTransfers } from './transfers.js';
 import { measureVisits } from './visits.js';
@@ -24,6 +26,7 @@ import { measureVisits } from './visits.js';
 interface Flags extends ClientFlags {
   readonly before?: string | undefined;
   readonly quick?: boolean | undefined;
+  readonly trace?: string | undefined;
 }
 
 type Bench = (flags: Flags) => Promise<Record<string, number>>;
@@ -54,6 +57,8 @@ const benches: Readonly<Record<string, Bench>> = {
   transactions: documented('transactions', measureTransactions),
   transfers: measureTransfers,
   visits: measureVisits,
+  lists: documented('lists', measureLists),
+  text: (flags) => documented('text', (options) => measureText({ ...options, trace: flags.trace }))(flags),
   checkouts: measureCheckouts,
   client: measureClient,
   peers: measurePeers,
@@ -68,6 +73,7 @@ const { values, positionals } = parseArgs({
     metrics: { type: 'string' },
     before: { type: 'string' },
     runs: { type: 'string' },
+    trace: { type: 'string' },
     quiet: { type: 'string' },
     quick: { type: 'boolean' },
     'write-docs': { type: 'boolean' },
@@ -81,8 +87,10 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, neighbours and group take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, neighbours, group, lists and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
+text also takes:
+  --trace FILE     recorded typing, in the format of josephg/editing-traces
 client and peers also take:
   --runs 3
 checkouts also takes:

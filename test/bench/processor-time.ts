@@ -26,3 +26,15 @@ export function startClock(pid: number): () => ProcessorTime {
     return { mainUs: mainUs - before.mainUs, allUs: allUs - before.allUs };
   };
 }
+
+/** The processor time of this process, with all its threads. */
+export function ownMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000;
+}
+
+/** The bytes of this process's heap that are in use. */
+export function heapBytes(): number {
+  for (let round = 0; round < 2; round++) globalThis.gc?.();
+  return process.memoryUsage().heapUsed;
+}

@@ -39,7 +39,46 @@ const ofGroup = (title: string, figure: string): [string, ...Cell[]] =>
 const meanwhile = (title: string, work: string): [string, ...Cell[]] =>
   [title, `${work}.p99_ms`, `${work}.p99_to_idle`, `${work}.max_ms`];
 
+const ofList = (title: string, way: string): [string, ...Cell[]] =>
+  [title, ...['first_ms', 'shown_ms', 'enters_ms', 'other_ms', 'mib'].map((figure) => `${way}.${figure}`)];
+
+const ofText = (title: string, oxbow: string, yjs = ''): [string, ...Cell[]] =>
+  [title, `oxbow.${oxbow}`, `yjs.${yjs}`, [`oxbow.${oxbow}`, `yjs.${yjs}`]];
+
 export const TABLES = {
+  lists: [[
+    ['processor time, ms', 'first result', 'a shown row changes', 'a row enters', 'another row changes', 'more memory, MiB'],
+    ['Oxbow, only the write', '', 'write.shown_ms', '', '', ''],
+    ofList('Oxbow, an index fits', 'index'),
+    ofList('Oxbow, an index for the order, and 1 % pass the filter', 'filter'),
+    ofList('Oxbow, no index', 'scan'),
+    ofList('TanStack DB alone', 'tanstack'),
+    ofList('TanStack DB on `spaceCollection` with `table`', 'table'),
+    ofList('TanStack DB on `spaceCollection` with `query`', 'query'),
+  ], [
+    ['a count by project over all rows', 'a live query', 'TanStack DB alone', 'with `table`', 'with `query`'],
+    ['one change, ms', ...['scan', 'tanstack', 'table', 'query'].map((way) => `${way}_count.shown_ms`)],
+  ]],
+  text: [[
+    ['', 'Oxbow', 'Yjs', 'ratio'],
+    ofText('a keystroke in the call, five in an update, µs', 'collected_us', 'key_us'),
+    ofText('the same with an update for each', 'key_us', 'key_us'),
+    ofText('that with saving in memory, sending and the commit: device, µs', 'device_us'),
+    ofText('the same: server, µs', 'server_us'),
+    ofText('bytes of a keystroke to the server', 'up_1_bytes', 'key_bytes'),
+    ofText('bytes of a keystroke to each reader', 'down_1_bytes', 'key_bytes'),
+    ofText('the same with two in an update', 'down_2_bytes', 'key_bytes'),
+    ofText('the final text, kB', 'text_kb', 'text_kb'),
+    ofText('open it, ms (Oxbow from its store)', 'open_ms', 'open_ms'),
+    ofText('5,000 offline keystrokes meet 5,000 others, five in an update: ms', 'meet_5_ms', 'meet_ms'),
+    ofText('the longest pause of that', 'meet_5_pause_ms', 'meet_ms'),
+    ofText('its traffic, MB', 'meet_5_mb', 'meet_mb'),
+    ofText('the same with an update for each keystroke: ms', 'meet_1_ms', 'meet_ms'),
+  ], [
+    ['a keystroke with an update, offline', 'in 10,000 characters', 'in 100,000', 'ratio'],
+    ['time in the call, µs', 'at_10000.us', 'at_100000.us', ['at_100000.us', 'at_10000.us']],
+    ['memory until its commit, bytes', 'at_10000.bytes', 'at_100000.bytes', ['at_100000.bytes', 'at_10000.bytes']],
+  ]],
   cluster: [[
     ['three nodes', 'Oxbow', 'etcd', 'ratio'],
     ...WRITERS.map((count) => beside('etcd', `${writers(count)}: commits per second`, `commits_per_s_${count}`)),
@@ -184,7 +223,12 @@ export function documented(
   name: Documented, measure: (options: { readonly isQuick: boolean }) => Promise<Figures>,
 ) {
   return async (flags: Partial<Record<'write-docs' | 'quick', boolean | undefined>>): Promise<Figures> => {
-    if (flags['write-docs'] !== true) return measure({ isQuick: flags.quick === true });
+    if (flags['write-docs'] !== true) {
+      const figures = await measure({ isQuick: flags.quick === true });
+      const tables: readonly Table[] = TABLES[name];
+      for (const table of tables) console.log(`${tableText(table, figures)}\n`);
+      return figures;
+    }
     // Look before the run, because PostgreSQL's processes would count as other programs.
     const load = new MachineLoad();
     await sleep(WATCH_MS);

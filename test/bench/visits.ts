@@ -3,18 +3,14 @@
  * space, watches its rows, writes one more, and closes the space. The store is a file, so that the
  * rows on disk do not count.
  */
-import { fork } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { file, memory, openReplica, server, tabs, type Replica } from '@oxbow/sdk/node';
 import { INSPECTION, type Inspection } from '../../packages/sdk/src/api/inspection.js';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { app } from './bench-app.js';
+import { withServer, type OwnServer } from './own-server.js';
 
-const scratch = fileURLToPath(new URL('../../.tmp/bench', import.meta.url));
 const SPACES = 1_000;
 /** These visits come before the first measurement, and let the engine compile the code. */
 const WARM_UP = 50;
@@ -26,51 +22,43 @@ const GROWTH_MB_MAX = 5;
 
 type Visitor = Replica<typeof app>;
 
-export async function measureVisits(): Promise<Record<string, number>> {
-  mkdirSync(scratch, { recursive: true });
-  const folder = mkdtempSync(join(scratch, 'visits-'));
-  const child = fork(new URL('visits-server.ts', import.meta.url), [join(folder, 'server')]);
-  const exited = once(child, 'exit');
-  try {
-    const url = String((await Promise.race([once(child, 'message'), exited]))[0]);
-    const link = () => server(url, { token: 'dev:ann' });
-    const author = await openReplica({ app, storage: memory(), sync: [link()], dev: false });
-    await eachSpace(0, WARM_UP + SPACES, (name) => fill(author, name));
-    await author.close();
+export const measureVisits = (): Promise<Record<string, number>> =>
+  withServer(new URL('bench-app.ts', import.meta.url), measure);
 
-    const metrics: Record<string, number> = {};
-    for (const way of ['closed', 'forgotten', 'second_tab'] as const) {
-      const alone = file(join(folder, way), { durability: 'relaxed' });
-      // Only the first tab opens the store, so a file can stand in for IndexedDB.
-      const open = alone.open.bind(alone);
-      const storage = { open, share: open, sharedName: way };
-      const browser = new MemoryTabs();
-      const tab = () => openReplica({
-        app, storage, dev: false,
-        sync: way === 'second_tab' ? [link(), tabs({ driver: browser.tab(setImmediate) })] : [link()],
-      });
-      const first = await tab();
-      const visitor = way === 'second_tab' ? await tab() : first;
-      const replicas = [...new Set([visitor, first])];
-      const visitAll = (from: number, count: number) => eachSpace(from, count, async (name) => {
-        await visit(visitor, name, way);
-        if (way === 'forgotten') await visitor.forget(name);
-      });
-      await visitAll(0, WARM_UP);
-      const before = await settledMb(replicas);
-      await visitAll(WARM_UP, SPACES);
-      metrics[`${way}.growth_mb`] = await settledMb(replicas) - before;
-      for (const replica of replicas) await replica.close();
-    }
-    if (Math.max(...Object.values(metrics)) > GROWTH_MB_MAX) {
-      throw new Error(`a replica grew by more than ${GROWTH_MB_MAX} MB: ${JSON.stringify(metrics)}`);
-    }
-    return metrics;
-  } finally {
-    if (child.connected) child.disconnect();
-    await exited;
-    rmSync(folder, { recursive: true, force: true });
+async function measure({ url, folder }: OwnServer): Promise<Record<string, number>> {
+  const link = () => server(url, { token: 'dev:ann' });
+  const author = await openReplica({ app, storage: memory(), sync: [link()], dev: false });
+  await eachSpace(0, WARM_UP + SPACES, (name) => fill(author, name));
+  await author.close();
+
+  const metrics: Record<string, number> = {};
+  for (const way of ['closed', 'forgotten', 'second_tab'] as const) {
+    const alone = file(join(folder, way), { durability: 'relaxed' });
+    // Only the first tab opens the store, so a file can stand in for IndexedDB.
+    const open = alone.open.bind(alone);
+    const storage = { open, share: open, sharedName: way };
+    const browser = new MemoryTabs();
+    const tab = () => openReplica({
+      app, storage, dev: false,
+      sync: way === 'second_tab' ? [link(), tabs({ driver: browser.tab(setImmediate) })] : [link()],
+    });
+    const first = await tab();
+    const visitor = way === 'second_tab' ? await tab() : first;
+    const replicas = [...new Set([visitor, first])];
+    const visitAll = (from: number, count: number) => eachSpace(from, count, async (name) => {
+      await visit(visitor, name, way);
+      if (way === 'forgotten') await visitor.forget(name);
+    });
+    await visitAll(0, WARM_UP);
+    const before = await settledMb(replicas);
+    await visitAll(WARM_UP, SPACES);
+    metrics[`${way}.growth_mb`] = await settledMb(replicas) - before;
+    for (const replica of replicas) await replica.close();
   }
+  if (Math.max(...Object.values(metrics)) > GROWTH_MB_MAX) {
+    throw new Error(`a replica grew by more than ${GROWTH_MB_MAX} MB: ${JSON.stringify(metrics)}`);
+  }
+  return metrics;
 }
 
 async function eachSpace(

@@ -22,6 +22,12 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/group': 'devices that share spaces without any server',
   '@oxbow/sdk/backend': 'locks, jobs, the change feed and reports',
   '@oxbow/sdk/files': 'photos, PDFs and videos in rows',
+  '@oxbow/sdk/watch': 'the rows that have changed',
+  '@oxbow/sdk/order': 'lists that users reorder',
+  '@oxbow/sdk/undo': 'an undo stack with redo',
+  '@oxbow/sdk/text': 'text that several people edit',
+  '@oxbow/sdk/text/codemirror': 'such a text in CodeMirror',
+  '@oxbow/sdk/text/prosemirror': 'such a text in ProseMirror and Tiptap',
   '@oxbow/sdk/react': 'hooks',
   '@oxbow/sdk/tanstack': 'collections for TanStack DB',
   '@oxbow/sdk/inspector': 'what a replica holds and does',
@@ -42,7 +48,7 @@ const LAYOUT: Partial<PluginOptions> = {
 /** A heading and a section that only repeat the signature. */
 const REPEATED = /^#+ Get Signature\n\n|^#+ Returns\n\n.+\n\n(?=#|\*\*\*)/gm;
 
-const pageOf = (entry: string): string => entry.replace('@oxbow/', '').replace('/', '-');
+const pageOf = (entry: string): string => entry.replace('@oxbow/', '').replaceAll('/', '-');
 
 export const pagesIn = (folder: string): string[] =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.md')).sort();

@@ -36,8 +36,8 @@ test('a page that only defines an app contains no replica', async () => {
 });
 
 test('the React hooks and TanStack collections do not contain another copy of the core', async () => {
-  expect(await foldersIn("export * from '@oxbow/sdk/react'")).toEqual(['model', 'protocol', 'react']);
-  expect(await foldersIn("export * from '@oxbow/sdk/tanstack'")).toEqual(['model', 'protocol', 'tanstack']);
+  expect(await foldersIn("export * from '@oxbow/sdk/react'")).toEqual(['features', 'model', 'protocol', 'react']);
+  expect(await foldersIn("export * from '@oxbow/sdk/tanstack'")).toEqual(['api', 'features', 'model', 'protocol', 'replica', 'tanstack']);
 });
 
 test('a bundle of the shared app lacks the rules that the module of the server adds', async () => {

@@ -65,7 +65,9 @@ export interface Scene extends SharingScene {
   readonly role?: RoleName;
   /** 1: programs and tabs use presence (clients/presences.ts), in a world that the seed picks. */
   readonly presence?: number;
-  /** 1: clients edit a text and watch tables (clients/typist.ts), in a world that the seed picks. */
+  /**
+   * 1: clients edit a text and watch tables (clients/typist.ts), in a world that the seed picks.
+   */
   readonly text?: number;
   /**
    * 1: programs sync with each other and take snapshots (checks/snapshot.ts). There are no tabs.

@@ -1,4 +1,6 @@
-/** Simulates shared text and watches. `npm run sim -- --world text --seeds A..B` runs more seeds. */
+/**
+ * Simulates shared text and watches. `npm run sim -- --world text --seeds A..B` runs more seeds.
+ */
 import { test } from 'vitest';
 import { mustHold } from './sweep.js';
 

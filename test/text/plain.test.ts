@@ -1,10 +1,11 @@
 import { memory, tabs } from '@oxbow/sdk';
-import { openText, passagesOf, type TextChange, type TextEdit } from '@oxbow/sdk/text';
-import { describe, expect, expectTypeOf, it, vi } from 'vitest';
+import { openText, passagesOf, type SharedText, type TextChange, type TextEdit } from '@oxbow/sdk/text';
+import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { randomFor, runs, seeds } from '../chance.js';
+import { World } from '../groups/world.js';
 import { Random } from '../sim/world/random.js';
-import type { notes } from './notes-app.js';
+import { notes } from './notes-app.js';
 import { expectAll, part, settle, storedOf, type, useServer, type Person } from './world.js';
 
 const newTeam = useServer();
@@ -119,6 +120,52 @@ describe('edits that are refused', () => {
     ann.text.splice(0, 4, 'Bad');
     expect(ann.text.flush()?.outcome).toMatchObject({ code: 'signed' });
     expect(told).toEqual([{ from: 0, to: 4, insert: 'Bad' }, { from: 0, to: 3, insert: 'Fine' }]);
+  });
+});
+
+describe('a text meets', () => {
+  it('a right that ends: the words come back as a passage, which can be sent again', async () => {
+    const person = newTeam();
+    const [ann, eve] = [await person('ann'), await person('eve')];
+    type(eve, 0, 'Mine');
+    await settle(eve);
+    part(eve);
+    type(eve, 4, ', all mine');
+    await newTeam.setRight('eve', 'r');
+    await settle(eve, ann);
+    expect([eve.text.toString(), passages(eve)]).toMatchObject(['Mine', [{ code: 'forbidden', text: ', all mine' }]]);
+    await newTeam.setRight('eve', 'rw');
+    part(eve);
+    passagesOf(eve.space.conflicts)[0]?.conflicts.forEach((conflict) => conflict.retry());
+    await settle(eve, ann);
+    expect([ann.text.toString(), eve.text.toString(), eve.space.conflicts]).toEqual(['Mine, all mine', 'Mine, all mine', []]);
+  });
+
+  it('an erasure: open editors become empty, and can be used again', async () => {
+    const [ann, bob] = await pair('A secret');
+    ann.replica.goOnline();
+    type(bob, 8, ' more');
+    await vi.waitFor(() => expect(Date.now()).toBeGreaterThan(bob.space.pending().at(-1)?.at ?? 0));
+    await newTeam.deleteSpace(ann.space.id);
+    await expect.poll(() => ann.text.toString()).toBe('');
+    await settle(bob);
+    expect([bob.text.toString(), passages(bob)]).toMatchObject(['', [{ code: 'space-deleted', text: ' more' }]]);
+    type(bob, 0, 'New');
+    await settle(bob, ann);
+    expect(ann.text.toString()).toBe('New');
+  });
+
+  it('a group without a server, with cursors', async () => {
+    const world = new World({ app: notes as never });
+    onTestFinished(() => world.end());
+    const devices = await world.groupOf('ann', 'bob');
+    const [ann, bob] = devices.map(({ team }) => openText(team as never as Person['space'], 'write', 'n', { cursors: true })) as [SharedText, SharedText];
+    type({ text: ann }, 0, 'one');
+    type({ text: bob }, 0, 'two');
+    ann.select({ anchor: 0, head: ann.length });
+    await expect.poll(() => devices.flatMap(({ team }) => team.pending())).toEqual([]);
+    await expect.poll(() => [bob.toString() === ann.toString(), bob.length, bob.cursors.map(({ name }) => name)]).toEqual([true, 6, ['ann']]);
+    expect(['onetwo', 'twoone']).toContain(bob.toString());
   });
 });
 

@@ -4,11 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { memory, openReplica, server, type OpenOptions, type OxbowError, type Replica, type Space } from '@oxbow/sdk/node';
 import { openText, textOf, type OpenTextOptions, type SharedText } from '@oxbow/sdk/text';
-import { createServer, silentLogger } from '@oxbow/server';
+import { createServer, silentLogger, type OxbowServer } from '@oxbow/server';
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
 import { notes } from './notes-app.js';
 
 type Notes = typeof notes;
+
+const ADMIN_TOKEN = 'a-token-for-the-operator-of-this-test';
 
 export interface Person {
   readonly replica: Replica<Notes>;
@@ -22,22 +24,25 @@ export type PersonOptions = OpenTextOptions<Notes> & Partial<Pick<OpenOptions<No
 /** Starts a server for the tests of a file. Each call of the result gives people in a new space. */
 export function useServer() {
   let [url, spaces] = ['', 0];
+  let node: OxbowServer;
+  const rights = new Map<string, 'r' | 'rw'>();
   let stop = (): Promise<void> => Promise.resolve();
   beforeAll(async () => {
     const data = mkdtempSync(join(tmpdir(), 'oxbow-text-'));
-    const node = createServer({ app: notes, data, port: 0, auth: { devAuth: true }, logger: silentLogger });
+    const authorize = (user = '') => ({ user, spaces: { '*': rights.get(user) ?? 'rw' } });
+    node = createServer({ app: notes, data, port: 0, auth: { authorize }, adminToken: ADMIN_TOKEN, logger: silentLogger });
     ({ url } = await node.listen());
     stop = () => node.close().then(() => rmSync(data, { recursive: true }));
   });
   afterAll(() => stop());
-  return (options: PersonOptions = {}) => {
+  const newTeam = (options: PersonOptions = {}) => {
     const name = `team-${++spaces}`;
     return async (user: string, own: PersonOptions = {}): Promise<Person> => {
       const { storage = memory(), sync = [], ...rest } = { ...options, ...own };
       const reports: OxbowError[] = [];
       const replica = await openReplica({
         app: notes, user, storage, dev: true, onReport: (error) => reports.push(error),
-        sync: [server(url, { token: `dev:${user}` }), ...sync],
+        sync: [server(url, { token: user }), ...sync],
       });
       onTestFinished(() => replica.close());
       const space = await replica.open(name);
@@ -45,6 +50,17 @@ export function useServer() {
       return { replica, space, text: openText(space, 'write', 'n', rest), reports };
     };
   };
+  return Object.assign(newTeam, {
+    setRight(user: string, right: 'r' | 'rw'): Promise<void> {
+      rights.set(user, right);
+      return node.reauthorize(user);
+    },
+    async deleteSpace(name: string): Promise<void> {
+      const address = `${url.replace('ws', 'http').replace('/sync', '')}/cluster/space/delete?name=${name}`;
+      const answer = await fetch(address, { method: 'POST', headers: { authorization: `Bearer ${ADMIN_TOKEN}` } });
+      expect(answer.ok, await answer.text()).toBe(true);
+    },
+  });
 }
 
 /** The people go online one after the other, so their edits are committed in this order. */

@@ -53,6 +53,10 @@ class ChromiumTab extends Tab {
     return this.#page.close();
   }
 
+  async type(keys: string, withControl = false): Promise<void> {
+    for (const key of keys) await this.#page.keyboard.press((withControl ? 'Control+' : '') + (key === '\b' ? 'Backspace' : key));
+  }
+
   override async crash(): Promise<void> {
     const devtools = await this.#page.context().newCDPSession(this.#page);
     const crashed = this.#page.waitForEvent('crash');

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import { OwnProcess } from './own-process.js';
-import { Tab, type Profile } from './tab.js';
+import { keyActions, Tab, type Profile } from './tab.js';
 
 export async function launchFirefox(
   program: string, folder: string, preferences: Readonly<Record<string, unknown>> = {},
@@ -78,6 +78,10 @@ class FirefoxTab extends Tab {
 
   async close(): Promise<void> {
     await this.#command('browsingContext.close', {});
+  }
+
+  async type(keys: string, withControl?: boolean): Promise<void> {
+    await this.#command('input.performActions', { actions: keyActions(keys, withControl) });
   }
 
   protected async run(source: string): Promise<string> {

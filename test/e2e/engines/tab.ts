@@ -39,6 +39,8 @@ export abstract class Tab {
   abstract goto(url: string): Promise<void>;
   abstract reload(): Promise<void>;
   abstract close(): Promise<void>;
+  /** Presses real keys. `\n` is Enter, `\b` Backspace, and with `withControl` that key is held. */
+  abstract type(keys: string, withControl?: boolean): Promise<void>;
   /** Runs code in the page. `source` is the text of an async function that returns a text. */
   protected abstract run(source: string): Promise<string>;
 
@@ -98,6 +100,18 @@ export abstract class Tab {
       }
     }, () => `The tab stayed at ${from}. ${String(last ?? '')}`);
   }
+}
+
+/** The keys of `type` as the actions of WebDriver. */
+export function keyActions(keys: string, withControl = false): object[] {
+  const held = withControl ? ['\ue009'] : [];
+  const pressed = [...keys.replaceAll('\n', '\ue006').replaceAll('\b', '\ue003')];
+  const actions = [
+    ...held.map((value) => ({ type: 'keyDown', value })),
+    ...pressed.flatMap((value) => [{ type: 'keyDown', value }, { type: 'keyUp', value }]),
+    ...held.map((value) => ({ type: 'keyUp', value })),
+  ];
+  return [{ type: 'key', id: 'keyboard', actions }];
 }
 
 /** The source text that calls this function. */

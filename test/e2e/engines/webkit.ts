@@ -6,7 +6,7 @@ import { mkdirSync } from 'node:fs';
 import type { Browsers } from '../../../scripts/browsers.mjs';
 import { freePort } from '../processes.js';
 import { OwnProcess } from './own-process.js';
-import { poll, Tab, type Profile } from './tab.js';
+import { keyActions, poll, Tab, type Profile } from './tab.js';
 
 type Programs = NonNullable<Browsers['WebKit']>;
 
@@ -84,6 +84,10 @@ class WebKitTab extends Tab {
 
   async close(): Promise<void> {
     await this.#command('DELETE', '/window');
+  }
+
+  async type(keys: string, withControl?: boolean): Promise<void> {
+    await this.#command('POST', '/actions', { actions: keyActions(keys, withControl) });
   }
 
   override async begin(run: () => void): Promise<void> {

@@ -242,7 +242,8 @@ class ShownSpace<A extends AppDefinition, R extends object, K extends string | n
     const name = String(table);
     const present = (key: unknown): R | undefined =>
       typed.query((tx) => Object(tx)[name].get(key), { view });
-    return rowsOfTable<R, K>(watch(typed, name, { view }), getKey, isAcross(space) ? present : undefined);
+    const changed = watch(typed, name, { view });
+    return rowsOfTable<R, K>(changed, getKey, isAcross(space) ? present : undefined);
   }
 
   /**

@@ -16,10 +16,7 @@ import type { Inspection } from '../../api/inspection.js';
 type Looked = Pick<Inspection, 'host' | 'wallNow'>;
 
 export interface ConnectionView extends LinkHealth {
-  /**
-   * True if the link belongs to the leader tab (the tab with the links to servers), and this tab
-   * uses it only through the leader tab.
-   */
+  /** True if the link belongs to the leader tab, and this tab uses it only through that one. */
   readonly isOfKeeper: boolean;
   /** The replica id under which this side sends its own updates on this link. */
   readonly replica: ReplicaId | undefined;

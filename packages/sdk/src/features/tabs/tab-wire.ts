@@ -15,7 +15,7 @@ import type { TabWord } from './machine/tab-word.js';
 const WIRE_VERSION = 1;
 
 type Message =
-  /** Asks which tab is the leader tab (the tab that has the disk and the network). */
+  /** Asks which tab is the leader tab. */
   | { readonly kind: 'seek' }
   /** The sender is the leader tab. */
   | { readonly kind: 'lead'; readonly profile: Profile }

@@ -13,8 +13,9 @@ import type { TextChange, TextUpdate } from './machine/changes.js';
 import type { Binding, SharedText } from './shared-text.js';
 
 /**
- * An extension that shows the text in the editor, and writes what the user types there. The editor's
- * own `history()` undoes only this user's edits. Give the editor no `doc`, or `text.toString()`.
+ * An extension that shows the text in the editor, and writes what the user types there. The
+ * editor's own `history()` undoes only this user's edits. Give the editor no `doc`, or
+ * `text.toString()`.
  *
  * @example
  * new EditorView({ parent, extensions: [history(), codeMirrorText(body)] });
@@ -45,7 +46,8 @@ export function codeMirrorText(text: SharedText): Extension {
       });
     }
 
-    update({ transactions, view, state, selectionSet, focusChanged, docChanged }: ViewUpdate): void {
+    update(update: ViewUpdate): void {
+      const { transactions, view, state, selectionSet, focusChanged, docChanged } = update;
       if (this.#unbind === undefined || !text.isOpen) return;
       for (const transaction of transactions) {
         if (!transaction.docChanged || transaction.annotation(shared)) continue;
@@ -85,7 +87,9 @@ export function codeMirrorText(text: SharedText): Extension {
       this.#view.dispatch({
         changes, filter: false,
         effects: hasCursors ? setCursors.of(decorationsOf(text.cursors)) : [],
-        annotations: [shared.of(true), Transaction.remote.of(true), Transaction.addToHistory.of(false)],
+        annotations: [
+          shared.of(true), Transaction.remote.of(true), Transaction.addToHistory.of(false),
+        ],
       });
     }
   }
@@ -115,7 +119,8 @@ const decorationsOf = (cursors: readonly TextCursor[]): DecorationSet => Decorat
     const { anchor, head } = cursor;
     const caret = Decoration.widget({ widget: new Caret(cursor), side: 1 }).range(head);
     const mark = Decoration.mark({ attributes: selectionAttributes(cursor) });
-    return anchor === head ? [caret] : [caret, mark.range(Math.min(anchor, head), Math.max(anchor, head))];
+    if (anchor === head) return [caret];
+    return [caret, mark.range(Math.min(anchor, head), Math.max(anchor, head))];
   }),
   true,
 );

@@ -45,7 +45,9 @@ export class Cursors {
   readonly #stop: (() => void) | undefined;
   #own: string | undefined;
   #shown: string | undefined;
-  /** Presence may be faster than the edit whose character it names. Then the former cursor stays. */
+  /**
+   * Presence may be faster than the edit whose character it names. Then the former cursor stays.
+   */
   #known = new Map<string, Anchors>();
 
   constructor(text: Anchored, parts: CursorParts | undefined, moved: () => void) {

@@ -42,7 +42,8 @@ export function openText<A extends AppDefinition>(
   space: Space<A>, mutation: TextMutationName<A>, id: string, options: OpenTextOptions<A> = {},
 ): SharedText {
   const name = String(mutation);
-  const definition: TextDefinition | undefined = Object(space)[INSIDES]?.parts.app.definitions.get(name);
+  const definition: TextDefinition | undefined =
+    Object(space)[INSIDES]?.parts.app.definitions.get(name);
   if (definition?.text === undefined || !isTextId(id)) {
     throw new OxbowError(
       'bad-argument',
@@ -61,7 +62,8 @@ export function openText<A extends AppDefinition>(
     lives: parts.replica.lives, readers: () => new Map(), table, startsWith: prefix,
     view: 'tentative', dev: false,
   });
-  const first = initial && space.live((tx) => (Object(tx)[table].has(prefix) ? undefined : initial(tx, id)));
+  const first = initial
+    && space.live((tx) => (Object(tx)[table].has(prefix) ? undefined : initial(tx, id)));
   const release = (): void => {
     changed.close();
     first?.close();
@@ -102,7 +104,7 @@ function cursorsOf<A extends AppDefinition>(
   const options = (given === true ? {} : given) as CursorOptions<unknown>;
   return {
     text, others: () => presence.others, subscribe: (fn) => presence.subscribe(fn),
-    show: options.show ?? ((cursor) => presence.set(Object(cursor === undefined ? {} : { cursor }))),
+    show: options.show ?? ((cursor) => presence.set(Object(cursor && { cursor }))),
     read: options.read ?? ((value) => Object(value).cursor),
     look: options.look ?? (() => ({})),
   };

@@ -57,7 +57,8 @@ export class SharedText {
   /** Updates that not all bindings have got yet. A binding may edit while it is told of one. */
   readonly #untold: (readonly [TextUpdate, Binding | undefined])[] = [];
   #writtenAt = -Infinity;
-  #cancelTimer: (() => void) | undefined;
+  #cancelFlush: (() => void) | undefined;
+  #cancelPull: (() => void) | undefined;
   /** Set from an edit until the text is at rest. */
   #cancelRest: (() => void) | undefined;
   #isClosed = false;
@@ -114,8 +115,8 @@ export class SharedText {
    * none. A very long paste has made further updates before. Errors: those of `mutate`.
    */
   flush(): Receipt | undefined {
-    this.#cancelTimer?.();
-    this.#cancelTimer = undefined;
+    this.#cancelFlush?.();
+    this.#cancelFlush = undefined;
     if (this.editor.hasDraft) this.#writtenAt = this.#parts.clock.now();
     try {
       return this.editor.write();
@@ -138,7 +139,8 @@ export class SharedText {
   anchorAt(position: number, side: 'left' | 'right' = 'left'): string {
     const at = Math.min(position, this.length);
     const isRight = side === 'right' && at < this.length;
-    const [span] = isRight ? this.editor.shown.spans(at, at + 1) : this.editor.shown.spans(at - 1, at);
+    const from = isRight ? at : at - 1;
+    const [span] = this.editor.shown.spans(from, from + 1);
     return span === undefined ? '' : (isRight ? BEFORE : '') + idAt(bunchOf(span.node.id), span.offset);
   }
 
@@ -167,7 +169,7 @@ export class SharedText {
   close(): void {
     if (this.#isClosed) return;
     this.rest();
-    this.#cancelTimer?.();
+    this.#cancelPull?.();
     this.#cursors.close();
     this.#isClosed = true;
     this.#parts.release();
@@ -198,10 +200,12 @@ export class SharedText {
   edit(change: () => TextUpdate, by: Binding | undefined): void {
     if (!this.isOpen) throw new OxbowError('live-closed', 'This text was closed. Open it again.');
     const update = change();
-    if (this.#cancelTimer === undefined) {
-      const pauseMs = this.#parts.isOnline() ? ONLINE_PAUSE_MS : OFFLINE_PAUSE_MS;
+    if (this.#cancelFlush === undefined) {
+      const { clock, isOnline } = this.#parts;
+      const pauseMs = isOnline() ? ONLINE_PAUSE_MS : OFFLINE_PAUSE_MS;
       // The clock may have been set back.
-      this.#flushAfter(Math.min(this.#writtenAt + pauseMs - this.#parts.clock.now(), pauseMs));
+      const delayMs = Math.min(this.#writtenAt + pauseMs - clock.now(), pauseMs);
+      this.#cancelFlush = clock.after(delayMs, () => this.#reporting(() => this.flush()));
     }
     if (this.#cancelRest === undefined) {
       this.#listenToPage(globalThis.addEventListener);
@@ -215,7 +219,11 @@ export class SharedText {
     if (!this.isOpen || this.editor.hasDraft) return;
     for (const binding of this.#bindings) {
       if (binding.isComposing?.() !== true) continue;
-      return this.#cancelTimer ? undefined : this.#flushAfter(HELD_MS);
+      this.#cancelPull ??= this.#parts.clock.after(HELD_MS, () => {
+        this.#cancelPull = undefined;
+        this.#reporting(() => this.pull());
+      });
+      return;
     }
     const update = this.editor.pull();
     if (update !== undefined) this.#tell(update, undefined);
@@ -235,10 +243,6 @@ export class SharedText {
   report(cause: unknown): void {
     this.#parts.report(cause instanceof OxbowError ? cause
       : new OxbowError('listener-failed', `A subscriber threw: ${errorMessage(cause)}.`, { cause }));
-  }
-
-  #flushAfter(delayMs: number): void {
-    this.#cancelTimer = this.#parts.clock.after(delayMs, () => this.#reporting(() => this.flush()));
   }
 
   #restAfter(delayMs: number): void {

@@ -51,7 +51,10 @@ export function bindTextarea(text: SharedText, element: TextField): () => void {
     input: () => {
       const [before, { value, selectionEnd }] = [shown, element];
       if (!text.isOpen) element.value = shown;
-      else if (value !== before) text.replace([changeOf(before, shown = value, selectionEnd)], binding);
+      else if (value !== before) {
+        shown = value;
+        text.replace([changeOf(before, value, selectionEnd)], binding);
+      }
       select();
     },
     focus: () => {

@@ -251,12 +251,9 @@ export const healthyMs = 10_000;
  * A tab that was silent for this time counts as closed. Hidden tabs send a message once a minute.
  */
 export const guestSilentMs = 150_000;
-/** How often a tab checks whether another tab has the disk and the network (the leader tab). */
+/** How often a tab checks whether there is a leader tab. */
 export const tabTickMs = 1_000;
-/**
- * If the tab with the disk and the network (the leader tab) leaves questions unanswered for this
- * many checks, another tab takes its place.
- */
+/** If the leader tab leaves questions unanswered for this many checks, another takes its place. */
 export const tabSilentTicks = 6;
 /**
  * After how many ticks (`tabTickMs`) a tab tries again to open a store that it could not open. The

@@ -81,7 +81,7 @@ export interface StorageStatus {
 }
 
 export type TabWord =
-  // Messages from the leader tab, the tab that has the disk.
+  // Messages from the leader tab.
   /** The first message about a space: the profile's id in it. */
   | {
       readonly kind: 'seat'; readonly space: SpaceId; readonly profile: ReplicaId;

@@ -105,7 +105,8 @@ function insert(rows: TextRows, op: Insert): Rejection | undefined {
   const [first = '', ...pieces]: Piece[] = typeof add === 'string'
     ? chunksOf(add, ROW_CHARS_MAX, isFilled ? ROW_CHARS_MAX - shownIn(left) : 0) : ['', add];
   let offset = start + sizeOf(first);
-  const nextAt = (at: number): CharId | null => (at < pieces.length ? idAt(bunch, offset) : left.next);
+  const nextAt = (at: number): CharId | null =>
+    (at < pieces.length ? idAt(bunch, offset) : left.next);
   const parts = first === '' ? left.parts : joined([...left.parts, first]);
   rows.put({ ...left, parts, next: nextAt(0) });
   pieces.forEach((piece, at) => {

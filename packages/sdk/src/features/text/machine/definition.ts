@@ -59,7 +59,9 @@ export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, Ed
     if (typeof name !== 'string' || typeof allow !== 'function' || 'check' in (server ?? {})) {
       throw new OxbowError('bad-app', 'textMutation takes `table` and `allow`, and no `server.check`.');
     }
-    const refusal = (tx: CheckTx<T>, id: string, context: MutationContext): Rejection | undefined => {
+    const refusal = (
+      tx: CheckTx<T>, id: string, context: MutationContext,
+    ): Rejection | undefined => {
       const verdict = allow(tx, id, context);
       if (verdict === true) return undefined;
       return verdict instanceof Rejection ? verdict : reject('forbidden');

@@ -53,7 +53,8 @@ interface Typed<C> {
 }
 
 /**
- * Joins the conflicts of edits to passages, oldest first. Conflicts of other mutations are left out.
+ * Joins the conflicts of edits to passages, oldest first. Conflicts of other mutations are left
+ * out.
  *
  * @example
  * for (const { kind, text, accept } of passagesOf(space.conflicts)) showNotice(kind, text, accept);
@@ -77,9 +78,8 @@ export function passagesOf<C extends EditConflict>(conflicts: readonly C[]): Pas
       return typed;
     };
     for (const op of args.ops) {
-      const typed = isInsert(op)
-        ? group.get(bunchOf(op.id)) ?? (op.after ? group.get(bunchOf(op.after)) : undefined) ?? begin()
-        : group.get(bunchOf(op.id));
+      let typed = group.get(bunchOf(op.id));
+      if (isInsert(op)) typed ??= group.get(bunchOf(op.after ?? op.id)) ?? begin();
       if (typed === undefined) continue;
       group.set(bunchOf(op.id), typed).set('', typed);
       typed.conflicts.add(conflict);
@@ -107,7 +107,9 @@ function retype<C>({ chars }: Typed<C>, op: Operation): void {
     const text = typeof op.add === 'string' || isMarker(op.add) ? plainOf(op.add) : ' ';
     const at = chars.findLastIndex(({ id }) => id === op.after);
     const rest = at < 0 ? [] : chars.splice(at + 1);
-    for (let i = 0; i < text.length; i++) chars.push({ id: idAt(bunch, first + i), text: text.charAt(i) });
+    for (let i = 0; i < text.length; i++) {
+      chars.push({ id: idAt(bunch, first + i), text: text.charAt(i) });
+    }
     for (const char of rest) chars.push(char);
   } else if ('drop' in op) {
     const last = idAt(bunch, first + op.drop - 1);

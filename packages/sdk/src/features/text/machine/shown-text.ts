@@ -131,7 +131,9 @@ export class ShownText implements TextRows {
   compareAll(lookup: RowLookup): TextUpdate {
     const { length } = this;
     const before: TextRow[] = [];
-    for (let node: RowNode | undefined = this.#tree.head; node; node = node.next) before.push(node.row);
+    for (let node: RowNode | undefined = this.#tree.head; node; node = node.next) {
+      before.push(node.row);
+    }
     // A set, so that damaged rows cause no endless loop.
     const chain = new Set<TextRow>();
     for (let row = lookup(HEAD); row && !chain.has(row);) {
@@ -158,7 +160,7 @@ export class ShownText implements TextRows {
       if (first === undefined || (first.previous && changed.has(first.previous.id))) continue;
       const nodes: [RowNode, ...RowNode[]] = [first];
       let behind = first.next;
-      for (; behind !== undefined && changed.has(behind.id); behind = behind.next) nodes.push(behind);
+      for (; behind && changed.has(behind.id); behind = behind.next) nodes.push(behind);
       const rows: TextRow[] = [];
       let next: CharId | null = id;
       for (let row = unused.get(id); row !== undefined && next !== null;) {

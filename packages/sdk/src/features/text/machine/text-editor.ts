@@ -137,7 +137,8 @@ export class TextEditor<R> {
 
   #insert(at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED): void {
     const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
-    const marks = wanted === INHERITED || isMarker(add) ? undefined : marksChange(left?.marks, wanted);
+    const marks = wanted === INHERITED || isMarker(add)
+      ? undefined : marksChange(left?.marks, wanted);
     const seen = left === undefined ? null : idAt(bunchOf(left.node.id), left.offset);
 
     // Typing goes on in an own bunch, also behind characters that Backspace has deleted.
@@ -169,7 +170,7 @@ export class TextEditor<R> {
   /** The nearest committed character at or before `id`, which lies in `start`. */
   #groundOf(start: RowNode, id: CharId): CharId | undefined {
     const committed = this.#lookup('committed');
-    for (let node: RowNode | undefined = start; node?.previous !== undefined; node = node.previous) {
+    for (let node = start; node.previous !== undefined; node = node.previous) {
       const bunch = bunchOf(node.id);
       if (isInitial(bunch) || committed(idAt(bunch, 0)) !== undefined) {
         return node === start ? id : idAt(bunch, endOf(node.row) - 1);

@@ -4,7 +4,7 @@
  * the schema at each step, and adds the blocks that it demands. It drops no token.
  */
 import {
-  Fragment, Mark, type ContentMatch, type Node, type NodeType, type Schema,
+  Fragment, Mark, type ContentMatch, type MarkType, type Node, type NodeType, type Schema,
 } from 'prosemirror-model';
 import { isMarker, type BlockMarker, type Marks, type NodeSpec } from '../machine/rows.js';
 import type { Span } from '../machine/shown-text.js';
@@ -111,15 +111,17 @@ class Builder {
   }
 
   #node(spec: NodeSpec): Node | undefined {
-    return this.#checked(spec, this.#schema.nodes[spec.type], () => this.#schema.nodeFromJSON(spec));
+    const schema = this.#schema;
+    return this.#checked(spec, schema.nodes[spec.type], () => schema.nodeFromJSON(spec));
   }
 
   #marks(marks: Marks | undefined, parent: NodeType): readonly Mark[] {
+    const schema = this.#schema;
     let set = Mark.none;
     for (const [name, attrs] of Object.entries(marks ?? {})) {
       const [type = ''] = name.split(' ', 1);
       const spec = { type, attrs };
-      const mark = this.#checked(spec, this.#schema.marks[type], () => this.#schema.markFromJSON(spec));
+      const mark = this.#checked(spec, schema.marks[type], () => schema.markFromJSON(spec));
       if (mark !== undefined && parent.allowsMarkType(mark.type)) set = mark.addToSet(set);
     }
     return set;
@@ -127,7 +129,7 @@ class Builder {
 
   /** Undefined if the schema lacks the type, or refuses the attributes. */
   #checked<T>(
-    { attrs = {} }: NodeSpec, type: { readonly spec: { attrs?: object } } | undefined, make: () => T,
+    { attrs = {} }: NodeSpec, type: NodeType | MarkType | undefined, make: () => T,
   ): T | undefined {
     // ProseMirror would drop an attribute that it does not know, and the next edit would erase it.
     const declared = type?.spec.attrs ?? {};

@@ -1,4 +1,4 @@
-/** Images whose `src` is the id of a file: shows them, and adds those that the user pastes or drops. */
+/** Shows images whose `src` is the id of a file, and adds pasted or dropped pictures as files. */
 import { DOMSerializer, type Node } from 'prosemirror-model';
 import { Selection } from 'prosemirror-state';
 import type { EditorProps, EditorView, NodeView } from 'prosemirror-view';

@@ -96,7 +96,8 @@ class Bound implements PluginView, Binding {
     const { text } = shared;
     // An editor that has the right document takes edits at once. Tiptap makes this view anew for
     // each plugin that it adds.
-    const first = countOf(view.state.doc) >= text.length ? show(text.editor.shown, this.#shown) : undefined;
+    const mayFit = countOf(view.state.doc) >= text.length;
+    const first = mayFit ? show(text.editor.shown, this.#shown) : undefined;
     if (first?.step === undefined && first?.shown.isKnown === true) {
       this.#shown = first.shown;
       this.#unbind = text.bind(this);
@@ -132,7 +133,7 @@ class Bound implements PluginView, Binding {
     if (!this.takesEdits) return;
     if (state.doc !== doc) {
       const transactions: Transaction[] = [];
-      for (let tr = made.get(state.doc); tr !== undefined && tr.doc !== doc; tr = made.get(tr.before)) {
+      for (let tr = made.get(state.doc); tr && tr.doc !== doc; tr = made.get(tr.before)) {
         made.delete(tr.doc);
         transactions.unshift(tr);
       }
@@ -210,10 +211,11 @@ class Bound implements PluginView, Binding {
       posAt(doc, this.#shown.forced.reduce((index, at) => index + Number(at <= index), position));
     return DecorationSet.create(doc, this.#shared.text.cursors.flatMap((cursor) => {
       const [anchor, head] = [posOf(cursor.anchor), posOf(cursor.head)];
+      const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)];
       const key = `${cursor.id} ${cursor.name} ${cursor.color}`;
       return [
         Decoration.widget(head, () => cursorElement(cursor), { key, side: 1 }),
-        Decoration.inline(Math.min(anchor, head), Math.max(anchor, head), selectionAttributes(cursor)),
+        Decoration.inline(from, to, selectionAttributes(cursor)),
       ];
     }));
   }

@@ -42,7 +42,8 @@ interface Section {
 /** Without `update`, it is not known how the text has changed since `before`. */
 export function show(text: ShownText, before: Shown, update?: TextUpdate): Showing {
   const isPartial = update !== undefined && before.isExact && !before.doc.inlineContent;
-  return (isPartial ? showBlocks(text, before, update) : undefined) ?? showAll(text, before, update);
+  const partly = isPartial ? showBlocks(text, before, update) : undefined;
+  return partly ?? showAll(text, before, update);
 }
 
 function showAll(text: ShownText, before: Shown, update: TextUpdate | undefined): Showing {
@@ -53,7 +54,8 @@ function showAll(text: ShownText, before: Shown, update: TextUpdate | undefined)
   const within = pairWithin(stored, all);
   const isStored = new Set(within);
   const forced = within === undefined ? [] : [...all.keys()].filter((at) => !isStored.has(at));
-  const shown = { doc, forced, isExact: isKnown && areEqual(stored, all), isKnown: isKnown && within !== undefined };
+  const isExact = isKnown && areEqual(stored, all);
+  const shown = { doc, forced, isExact, isKnown: isKnown && within !== undefined };
   if (doc.eq(before.doc)) return { shown: { ...shown, doc: before.doc }, step: undefined };
 
   const [old, fresh] = [sectionOf(before), sectionOf(shown)];
@@ -65,18 +67,22 @@ function showAll(text: ShownText, before: Shown, update: TextUpdate | undefined)
 
 function sectionOf({ doc, forced }: Shown): Section {
   const isForced = new Set(forced);
-  return { tokens: tokensOf(doc).filter((_, at) => !isForced.has(at)), from: 0, to: doc.content.size };
+  const tokens = tokensOf(doc).filter((_, at) => !isForced.has(at));
+  return { tokens, from: 0, to: doc.content.size };
 }
 
 /** Builds only the top-level blocks that were touched. Undefined if the schema must mend them. */
-function showBlocks(text: ShownText, before: Shown, { changes, touched }: TextUpdate): Showing | undefined {
+function showBlocks(
+  text: ShownText, before: Shown, { changes, touched }: TextUpdate,
+): Showing | undefined {
   const old = before.doc;
   const children: Node[] = [];
   const ranges: number[] = [];
   let [index, count, pos, next] = [0, 0, 0, 0];
   const isTouched = (): boolean => {
     while ((touched[next]?.to ?? Infinity) < count) next++;
-    return index < old.childCount && (touched[next]?.from ?? Infinity) <= count + countOf(old.child(index));
+    const from = touched[next]?.from ?? Infinity;
+    return index < old.childCount && from <= count + countOf(old.child(index));
   };
   const pass = (): Node => {
     const child = old.child(index++);
@@ -112,7 +118,8 @@ function showBlocks(text: ShownText, before: Shown, { changes, touched }: TextUp
 }
 
 const areEqual = (a: readonly Token[], b: readonly Token[]): boolean => a.length === b.length
-  && a.every(({ piece, marks }, at) => sameValue(piece, b[at]?.piece) && sameValue(marks, b[at]?.marks));
+  && a.every(({ piece, marks }, at) =>
+    sameValue(piece, b[at]?.piece) && sameValue(marks, b[at]?.marks));
 
 /** For `count` tokens from the position `start` on, which contain all the changes. */
 function pairByChanges(changes: readonly TextChange[], start: number, count: number): Pairing {
@@ -128,12 +135,14 @@ function pairByChanges(changes: readonly TextChange[], start: number, count: num
 }
 
 /**
- * The ranges of a `StepMap`: start, old size and new size. Between two tokens stand the ends and the
- * starts of blocks. As many of them as possible count as kept, so that a paragraph keeps its end.
+ * The ranges of a `StepMap`: start, old size and new size. Between two tokens stand the ends and
+ * the starts of blocks. As many of them as possible count as kept, so that a paragraph keeps its
+ * end.
  */
 function rangesOf(old: Section, fresh: Section, pairing: Pairing): number[] {
   const ranges: number[] = [];
-  const behind = ({ tokens, from }: Section, at: number): number => (tokens[at - 1]?.pos ?? from - 1) + 1;
+  const behind = ({ tokens, from }: Section, at: number): number =>
+    (tokens[at - 1]?.pos ?? from - 1) + 1;
   const posOf = ({ tokens, to }: Section, at: number): number => tokens[at]?.pos ?? to;
   eachGap(pairing, fresh.tokens.length, ({ from, to, start, end }) => {
     const first = behind(old, from);

@@ -31,14 +31,16 @@ const isInnermost = (node: Node): boolean => node.inlineContent || node.childCou
 /** The tokens of the children from `from` up to `to`. `place` is that of the first of them. */
 export function tokensOf(parent: Node, place = TOP, from = 0, to = parent.childCount): Token[] {
   const tokens: Token[] = [];
-  const walk = (node: Node, { pos: start, path, keep }: Place, first: number, end: number): void => {
+  const walk = (node: Node, its: Place, first: number, end: number): void => {
+    const { pos: start, path } = its;
     for (let at = first, pos = start; at < end; pos += node.child(at++).nodeSize) {
       const child = node.child(at);
       if (child.isInline) {
         addInline(tokens, child, pos);
         continue;
       }
-      const inner = { pos: pos + 1, path: [...path, specOf(child)], keep: at === first ? keep : path.length };
+      const keep = at === first ? its.keep : path.length;
+      const inner = { pos: pos + 1, path: [...path, specOf(child)], keep };
       if (isInnermost(child)) {
         tokens.push({ piece: { block: inner.path, keep: inner.keep }, marks: undefined, pos });
       }
@@ -56,14 +58,17 @@ function addInline(tokens: Token[], node: Node, pos: number): void {
     tokens.push({ piece: { inline: { ...specOf(node), ...content } }, marks, pos });
   }
   const text = node.text?.replaceAll('\r', '\n') ?? '';
-  for (let at = 0; at < text.length; at++) tokens.push({ piece: text.charAt(at), marks, pos: pos + at });
+  for (let at = 0; at < text.length; at++) {
+    tokens.push({ piece: text.charAt(at), marks, pos: pos + at });
+  }
 }
 
 export function tokensOfSpans(spans: readonly Span[]): Token[] {
   const tokens: Token[] = [];
   for (const { piece, marks } of spans) {
-    if (typeof piece !== 'string') tokens.push({ piece, marks, pos: -1 });
-    else for (let at = 0; at < piece.length; at++) tokens.push({ piece: piece.charAt(at), marks, pos: -1 });
+    for (const one of typeof piece === 'string' ? piece.split('') : [piece]) {
+      tokens.push({ piece: one, marks, pos: -1 });
+    }
   }
   return tokens;
 }
@@ -72,7 +77,7 @@ export function tokensOfSpans(spans: readonly Span[]): Token[] {
 export function specOf({ type, attrs }: Node | Mark): NodeSpec {
   const own = Object.entries(attrs).filter(([name, value]) =>
     value !== undefined && !sameValue(value, type.spec.attrs?.[name]?.default));
-  return own.length === 0 ? { type: type.name } : { type: type.name, attrs: Object.fromEntries(own) };
+  return { type: type.name, ...(own.length > 0 && { attrs: Object.fromEntries(own) }) };
 }
 
 /** A mark that may overlap with its own kind, such as a comment, has its attributes in its name. */
@@ -94,7 +99,9 @@ export function areAlike(a: Token | undefined, b: Token | undefined): boolean {
 /** For each token of one list, the index of the same token in another list, or -1. It rises. */
 export type Pairing = readonly number[];
 
-/** Tokens of the old list from `from` up to `to` were replaced by those from `start` up to `end`. */
+/**
+ * Tokens of the old list from `from` up to `to` were replaced by those from `start` up to `end`.
+ */
 export interface Gap {
   readonly from: number;
   readonly to: number;
@@ -113,7 +120,9 @@ export function eachGap(pairing: Pairing, newLength: number, use: (gap: Gap) => 
   }
 }
 
-/** Pairs each token of `some` with the next one of `all` that is alike. Undefined if one is left. */
+/**
+ * Pairs each token of `some` with the next one of `all` that is alike. Undefined if one is left.
+ */
 export function pairWithin(some: readonly Token[], all: readonly Token[]): Pairing | undefined {
   const pairing: number[] = [];
   all.forEach((token, at) => areAlike(some[pairing.length], token) && pairing.push(at));
@@ -126,7 +135,10 @@ const sizes = new WeakMap<Node, number>();
 export function countOf(node: Node): number {
   if (node.isInline) return node.text?.length ?? 1;
   let count = sizes.get(node);
-  if (count === undefined) sizes.set(node, count = Number(isInnermost(node)) + countBefore(node, node.childCount));
+  if (count === undefined) {
+    count = Number(isInnermost(node)) + countBefore(node, node.childCount);
+    sizes.set(node, count);
+  }
   return count;
 }
 
@@ -155,7 +167,7 @@ export function posAt(doc: Node, index: number): number {
   let [node, pos, left] = [doc, 0, index];
   for (let at = 0; left > 0 && at < node.childCount;) {
     const child = node.child(at++);
-    if (left > countOf(child) || (child.isLeaf && !child.isText) || (child.isInline && !child.isText)) {
+    if (left > countOf(child) || (!child.isText && (child.isLeaf || child.isInline))) {
       [pos, left] = [pos + child.nodeSize, left - countOf(child)];
     } else if (child.isText) {
       return pos + left;

@@ -31,7 +31,9 @@ export function writeRepairs(editor: Editor, doc: Node): TextUpdate {
 }
 
 /** The shared text must have exactly the tokens of `before`. */
-export function writeChange(editor: Editor, before: Node, now: Node, mapping: Mappable): TextUpdate {
+export function writeChange(
+  editor: Editor, before: Node, now: Node, mapping: Mappable,
+): TextUpdate {
   const { at, old, fresh } = changedTokens(before, now);
   let next = 0;
   const pairing = old.map((token) => {
@@ -49,25 +51,29 @@ function changedTokens(before: Node, now: Node): Omit<Rewrite, 'pairing'> {
     const shared = Math.min(a.childCount, b.childCount);
     let [first, rest, { pos }] = [0, 0, place];
     while (first < shared && a.child(first) === b.child(first)) pos += a.child(first++).nodeSize;
-    while (first + rest < shared && a.child(a.childCount - 1 - rest) === b.child(b.childCount - 1 - rest)) rest++;
+    const lastOf = (parent: Node): Node => parent.child(parent.childCount - 1 - rest);
+    while (first + rest < shared && lastOf(a) === lastOf(b)) rest++;
     at += countBefore(a, first);
     place = { pos, path: place.path, keep: first === 0 ? place.keep : place.path.length };
     const [x, y] = [a.maybeChild(first), b.maybeChild(first)];
     const isOne = a.childCount === b.childCount && first + rest === shared - 1;
-    if (isOne && x && y && x.sameMarkup(y) && !x.isInline && !x.inlineContent && x.childCount * y.childCount > 0) {
+    if (isOne && x && y && x.sameMarkup(y) && hasBlocks(x) && hasBlocks(y)) {
       [a, b, place] = [x, y, { pos: pos + 1, path: [...place.path, specOf(x)], keep: place.keep }];
       continue;
     }
     // The marker of a child says whether that is the first one.
     if (first === 0 && rest > 0) rest--;
-    const [old, fresh] = [a, b].map((parent) => tokensOf(parent, place, first, parent.childCount - rest));
-    return { at, old: old ?? [], fresh: fresh ?? [] };
+    const tokensIn = (parent: Node): Token[] =>
+      tokensOf(parent, place, first, parent.childCount - rest);
+    return { at, old: tokensIn(a), fresh: tokensIn(b) };
   }
 }
 
+const hasBlocks = (node: Node): boolean => node.isBlock && node.firstChild?.isBlock === true;
+
 /**
- * Also pairs the tokens that are alike at both ends of each gap. ProseMirror replaces the opening of
- * a block to change its type, and an app may replace a whole document by a similar one.
+ * Also pairs the tokens that are alike at both ends of each gap. ProseMirror replaces the opening
+ * of a block to change its type, and an app may replace a whole document by a similar one.
  */
 export function pairEnds(old: readonly Token[], fresh: readonly Token[], known: Pairing): Pairing {
   const pairing = [...known];
