@@ -195,8 +195,10 @@ it.each(seeds(runs(60)))('random commands on three devices give one valid docume
   const doing = (make: (tr: Transaction) => Transaction): Command => (state, dispatch) => Boolean(dispatch?.(make(state.tr)));
   const typing = doing((tr) => tr.insertText(String.fromCharCode(next++, next++, next++)));
   const item = nodeType('list_item');
+  // In an empty block after a list or a quote, ProseMirror's `joinUp` throws, also in a plain editor.
+  const join: Command = (state, dispatch) => state.selection.$from.parent.content.size > 0 && joinUp(state, dispatch);
   const commands: Command[] = [
-    typing, typing, typing, typing, typing, splitBlock, splitBlock, joinBackward, joinUp, lift, doing((tr) => tr.deleteSelection()),
+    typing, typing, typing, typing, typing, splitBlock, splitBlock, joinBackward, join, lift, doing((tr) => tr.deleteSelection()),
     toggleMark(mark('strong').type), toggleMark(mark('em').type), toggleMark(mark('link', { href: 'a' }).type, { href: 'a' }),
     setBlockType(nodeType('heading'), { level: 2 }), setBlockType(nodeType('code_block')), setBlockType(nodeType('paragraph')),
     wrapIn(nodeType('blockquote')), wrapInList(nodeType('bullet_list')), wrapInList(nodeType('ordered_list'), { order: 3 }),
