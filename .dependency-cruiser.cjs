@@ -24,7 +24,7 @@ const sdkFolders = [
 
 const serverFolders = [
   'paxos', 'log', 'time', 'transactions', 'snapshots', 'space', 'cluster', 'clients', 'group',
-  'files', 'keep', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'in-page', 'cli',
+  'files', 'keep', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'in-page', 'app-tests', 'cli',
 ];
 
 module.exports = {
@@ -73,7 +73,7 @@ module.exports = {
     },
     {
       name: 'server-uses-model-protocol-and-disk-only', severity: 'error',
-      from: { path: '^packages/server/', pathNot: `${test}|^packages/server/src/in-page/` },
+      from: { path: '^packages/server/', pathNot: `${test}|^packages/server/src/(in-page|app-tests)/` },
       to: { path: beyondTheServer },
     },
     {
@@ -96,7 +96,7 @@ module.exports = {
     {
       name: 'examples-use-package-entries', severity: 'error',
       from: { path: '^packages/examples/' },
-      to: { path: '^packages/(sdk|server)/src/(?!(index|node|peers|group|in-page/index|files|backend|watch|order|undo|text|text-codemirror|text-prosemirror|model/index|model/several-spaces|protocol/index|react/index|tanstack/index|inspector/index)\\.ts)' },
+      to: { path: '^packages/(sdk|server)/src/(?!(index|node|peers|group|in-page/index|app-tests/index|files|backend|watch|order|undo|text|text-codemirror|text-prosemirror|model/index|model/several-spaces|protocol/index|react/index|tanstack/index|inspector/index)\\.ts)' },
     },
     { name: 'pure-has-no-node', severity: 'error', from: { path: pure, pathNot: test }, to: { dependencyTypes: ['core'] } },
     { name: 'sources-never-import-tests', severity: 'error', from: { path: '^packages/', pathNot: test }, to: { path: `^test/|${test}` } },

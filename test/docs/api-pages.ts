@@ -33,6 +33,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/inspector': 'what a replica holds and does',
   '@oxbow/server': 'a server in your own program',
   '@oxbow/server/in-page': 'the server for the primary of a group',
+  '@oxbow/server/testing': 'a server with signed-in devices, and a fuzzer, for the tests of an app',
   '@oxbow/server/vite': 'the server of the dev loop',
 };
 

@@ -10,8 +10,8 @@ import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
 import { createServer, silentLogger, type OxbowServer } from '@oxbow/server';
 import type { Receipt, Space } from '@oxbow/sdk';
-import { memory, openReplica, server as serverAt, type Transport } from '@oxbow/sdk/node';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { memory, openReplica, server as serverAt } from '@oxbow/sdk/node';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startServer } from '../../packages/server/src/cli/testing/server-process.js';
 import { app as testApp } from '../../packages/server/src/drivers/testing/test-app.js';
 
@@ -76,18 +76,6 @@ test('a server inside a program asks its authorize function for the rights of ea
   expect(become).toEqual(['applied', 'forbidden', 'token-invalid']);
 });
 
-test('a test can start a server as docs/app.md says', async () => {
-  // reason: the example on the page exports this function.
-  const { serve } = (await imported('served')) as { serve: (data: string) => Promise<Served> };
-  const { library: app } = (await imported('library')) as { library: typeof testApp };
-  const { node, sync } = await serve(join(folder, 'served'));
-  const replica = await openReplica({ app, storage: memory(), sync });
-  await replica.open('home/ann');
-  await vi.waitFor(() => expect(replica.user).toBe('ann'));
-  await replica.close();
-  await node.close();
-});
-
 test('the secret rules of docs/app.md let only a librarian add books', async () => {
   // reason: the examples on the page export these apps. The types here are those of another app.
   const { default: served } = (await imported('secret')) as { default: typeof testApp };
@@ -110,11 +98,6 @@ test('the secret rules of docs/app.md let only a librarian add books', async () 
   await node.close();
   expect(become).toEqual(['applied', 'staff-only']);
 });
-
-interface Served {
-  readonly node: OxbowServer;
-  readonly sync: readonly Transport[];
-}
 
 const opened = (app: typeof testApp, url: string, token: string) =>
   openReplica({ app, storage: memory(), sync: [serverAt(url, { token })], onReport: () => undefined });

@@ -5,6 +5,7 @@
  */
 import { mustBeApp } from './model/index.js';
 import type { AppDefinition, NewGuard } from './model/index.js';
+import type { Clock, Entropy } from './drivers/clock.js';
 import { reportOnConsole } from './drivers/console-report.js';
 import { onNetworkHint } from './drivers/page/network-hints.js';
 import { mustHaveBuiltIns } from './drivers/platform.js';
@@ -63,6 +64,8 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
    * reported only in development mode. Default: prints a warning on the console.
    */
   readonly onReport?: (error: OxbowError) => void;
+  /** Only for the fuzzer of `@oxbow/server/testing`. It may change at any time. @hidden */
+  readonly virtual?: { readonly clock: Clock; readonly entropy: Entropy };
 }
 
 /**
@@ -88,6 +91,7 @@ export async function openReplica<A extends AppDefinition>(
   mustBeOptions(options, usage);
   const { app, storage, sync = [], user, offline, fallbackToMemory, signal } = options;
   const { dev = isDevelopment() } = options;
+  const { clock = systemClock, entropy = systemEntropy } = options.virtual ?? {};
   const onReport = outdatedOnce(options.onReport ?? reportOnConsole);
   mustBeApp(app);
   mustBeList(sync, usage);
@@ -98,16 +102,15 @@ export async function openReplica<A extends AppDefinition>(
   const isJoint = [...app.definitions.values()].some(({ spaces }) => spaces);
   const loadingPresence = app.presence && presenceOr(onReport);
   const near = sync.find(isPeers);
-  const peers = near && await near.open(storage, onReport, systemEntropy);
+  const peers = near && await near.open(storage, onReport, entropy);
   const presence = await loadingPresence;
   const transports = sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way));
   const group = sync.find(isGroup);
   const wholeApp = group?.prepare(app, transports, peers) ?? app;
   const config: HostConfig<A> = {
     app: wholeApp,
-    storage, user, offline, fallbackToMemory, transports,
-    clock: systemClock,
-    entropy: peers?.entropy ?? systemEntropy,
+    storage, user, offline, fallbackToMemory, transports, clock,
+    entropy: peers?.entropy ?? entropy,
     extend: (host) => {
       peers?.extend?.(host);
       presence?.extend?.(host);
@@ -142,7 +145,7 @@ export async function openReplica<A extends AppDefinition>(
   ]);
   // If this file cannot be loaded, the page is offline, which needs no report.
   import('./host/stall-report.js').then(
-    ({ reportStalls }) => reportStalls(page, systemClock, { onReport, dev, app }), () => undefined,
+    ({ reportStalls }) => reportStalls(page, clock, { onReport, dev, app }), () => undefined,
   );
   // The same holds here, and the next page that has a network makes the check.
   const stopChecks = import('./features/stored-spaces/closed-check.js')
@@ -157,7 +160,7 @@ export async function openReplica<A extends AppDefinition>(
     void stopChecks.then((stop) => stop?.());
     peers?.close();
   };
-  return new Replica({ app, page, features, peers, clock: systemClock, onClose, onReport });
+  return new Replica({ app, page, features, peers, clock, onClose, onReport });
 }
 
 export const featuresWith = (peers: OpenedPeers | undefined): Features & AcrossFeature => ({

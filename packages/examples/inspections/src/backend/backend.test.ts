@@ -1,15 +1,10 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { memory, openReplica, server } from '@oxbow/sdk/node';
-import { createServer, silentLogger } from '@oxbow/server';
+import { testServer } from '@oxbow/server/testing';
 import { createTransport } from 'nodemailer';
 import { SMTPServer } from 'smtp-server';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { inspections } from '../model/app.js';
 import { monthOf, today } from '../model/days.js';
 import { homeSpace, MAIL_JOBS, monthSpace, rightsOf, siteSpace } from '../model/spaces.js';
 import { withRules } from '../server/rules.js';
@@ -36,25 +31,12 @@ async function mailServer() {
   return { mails, transport: createTransport(`smtp://127.0.0.1:${(listening.address() as AddressInfo).port}`) };
 }
 
-/** A site with 30 open inspections and two backends. Tokens are the names of users. */
+/** A site with 30 open inspections and two backends. */
 async function serveSite(summaryAt: string) {
   const { mails, transport } = await mailServer();
-  const data = mkdtempSync(join(tmpdir(), 'oxbow-inspections-'));
-  const sync = createServer({
-    app: withRules, data, port: 0, limits: { historyMs: 3_600_000 }, logger: silentLogger,
-    auth: { authorize: async (user = '') => ({ user, spaces: user === 'backend' ? { '*': 'all' } : rightsOf(user) }) },
-  });
-  const { url } = await sync.listen();
-  onTestFinished(async () => {
-    await sync.close();
-    rmSync(data, { recursive: true });
-  });
-  async function as(user: string) {
-    const replica = await openReplica({ app: inspections, user, storage: memory(), sync: [server(url, { token: user })] });
-    onTestFinished(() => replica.close());
-    return replica;
-  }
-  const admin = await as('backend');
+  const server = await testServer({ app: withRules, rights: rightsOf, limits: { historyMs: 3_600_000 } });
+  onTestFinished(server.close);
+  const admin = await server.backend();
   await admin.transact([SITE, MONTH, homeSpace('manager')], { id: 'site' }, (tx) => {
     const site = { id: 'site-1', name: 'Depot', organisation: 'org-1' };
     tx.in(SITE).site.put(site);
@@ -75,7 +57,7 @@ async function serveSite(summaryAt: string) {
       senders.push(name);
       return `${user}@inspections.example`;
     };
-    const ended = runBackend({ name, url, token: async () => 'backend', post: { transport, addressOf }, summaryAt, signal: stop.signal, onError: (error) => errors.push(error) });
+    const ended = runBackend({ name, url: server.url, token: async () => server.backendToken, post: { transport, addressOf }, summaryAt, signal: stop.signal, onError: (error) => errors.push(error) });
     const end = () => {
       stop.abort();
       return ended;
@@ -83,12 +65,12 @@ async function serveSite(summaryAt: string) {
     onTestFinished(end);
     return [name, end];
   }));
-  return { as, admin, mails, senders, stops };
+  return { server, admin, mails, senders, stops };
 }
 
 test('20 failed inspections give 20 mails and reach the chart, with two backends and two inspectors', async () => {
-  const { as, admin, mails } = await serveSite(NEVER);
-  const devices = await Promise.all([as('inspector'), as('inspector')]);
+  const { server, admin, mails } = await serveSite(NEVER);
+  const devices = await Promise.all([server.device('inspector'), server.device('inspector')]);
   const spaces = await Promise.all(devices.map((device) => device.open(MONTH)));
   for (const space of spaces) await expect.poll(() => space.query((tx) => tx.inspection.all().length)).toBe(30);
   const receipts = spaces.flatMap(({ mutate }) => IDS.slice(0, 25).map((inspection, index) => {
@@ -104,7 +86,7 @@ test('20 failed inspections give 20 mails and reach the chart, with two backends
   expect(new Set(mails.map((mail) => `${headerOf(mail, 'To')} ${headerOf(mail, 'Subject')}`)))
     .toEqual(new Set(['manager@inspections.example Failed: Fire safety at Depot']));
 
-  const home = await (await as('manager')).open(homeSpace('manager'));
+  const home = await (await server.device('manager')).open(homeSpace('manager'));
   await expect.poll(() => home.query((tx) => tx.mySite.get('site-1')?.tally))
     .toEqual({ [month]: { passed: 5, failed: 20, open: 5 } });
 });
@@ -122,8 +104,8 @@ test('one of two backends sends the summary, and the other goes on when it stops
 });
 
 test('a manager who is removed and invited again at once gets the figures again', async () => {
-  const { as, admin } = await serveSite(NEVER);
-  const site = await (await as('manager')).open(SITE);
+  const { server, admin } = await serveSite(NEVER);
+  const site = await (await server.device('manager')).open(SITE);
   await site.read(() => undefined);
   const [user, home] = ['deputy', homeSpace('deputy')];
   const invite = () => site.mutate.invite({ site: 'site-1', user, name: user, role: 'manager' }).until('committed');
@@ -137,7 +119,7 @@ test('a manager who is removed and invited again at once gets the figures again'
 });
 
 test('a change costs no transaction for the managers of other sites', async () => {
-  const { as, admin } = await serveSite(NEVER);
+  const { server, admin } = await serveSite(NEVER);
   await admin.transact([siteSpace('site-2'), homeSpace('other')], { id: 'second site' }, (tx) => {
     const site = { id: 'site-2', name: 'Yard', organisation: 'org-2' };
     tx.in(siteSpace('site-2')).site.put(site);
@@ -149,7 +131,7 @@ test('a change costs no transaction for the managers of other sites', async () =
 
   const transact = vi.spyOn(Object.getPrototypeOf(admin) as typeof admin, 'transact');
   onTestFinished(() => transact.mockRestore());
-  const space = await (await as('inspector')).open(MONTH);
+  const space = await (await server.device('inspector')).open(MONTH);
   for (const [at, inspection] of IDS.slice(0, 2).entries()) {
     space.mutate.answer({ inspection, question: 0, isOk: true, note: '' });
     space.mutate.finish({ inspection });

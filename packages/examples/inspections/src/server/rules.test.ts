@@ -1,10 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { memory, openReplica, server, type Receipt } from '@oxbow/sdk/node';
-import { createServer, silentLogger } from '@oxbow/server';
+import type { Receipt } from '@oxbow/sdk';
+import { testServer } from '@oxbow/server/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { inspections } from '../model/app.js';
 import { MAIL_JOBS, rightsOf } from '../model/spaces.js';
 import { buildPage } from './build-page.js';
 import { withRules } from './rules.js';
@@ -12,28 +8,11 @@ import { withRules } from './rules.js';
 const [SITE, MONTH] = ['{site-1}', '{site-1}/2026-12'];
 const outcomeOf = async (receipt: Receipt) => await receipt.until('committed');
 
-/** A site with a manager, an inspector and a finished inspection. Tokens are the names of users. */
+/** A site with a manager, an inspector and a finished inspection. */
 async function serveSite() {
-  const data = mkdtempSync(join(tmpdir(), 'oxbow-inspections-'));
-  const sync = createServer({
-    app: withRules, data, port: 0, logger: silentLogger,
-    auth: {
-      authorize: async (user = '') => ({
-        user, spaces: user === 'backend' ? { '*': 'all' } : rightsOf(user), claims: { name: 'A name that the user has chosen' },
-      }),
-    },
-  });
-  const { url } = await sync.listen();
-  onTestFinished(async () => {
-    await sync.close();
-    rmSync(data, { recursive: true });
-  });
-  async function as(user: string) {
-    const replica = await openReplica({ app: inspections, user, storage: memory(), sync: [server(url, { token: user })] });
-    onTestFinished(() => replica.close());
-    return replica;
-  }
-  await (await as('backend')).transact([SITE, MONTH], { id: 'site' }, (tx) => {
+  const server = await testServer({ app: withRules, rights: rightsOf, claims: () => ({ name: 'A name that the user has chosen' }) });
+  onTestFinished(server.close);
+  await (await server.backend()).transact([SITE, MONTH], { id: 'site' }, (tx) => {
     tx.in(SITE).site.put({ id: 'site-1', name: 'Depot', organisation: 'org-1' });
     for (const role of ['manager', 'inspector'] as const) tx.in(SITE).member.put({ user: role, name: `The ${role}`, role });
     tx.in(MONTH).inspection.put({
@@ -41,16 +20,16 @@ async function serveSite() {
       questions: 1, state: 'finished', approval: null,
     });
   });
-  return as;
+  return server;
 }
 
 test('only a manager approves, and the server notes who and when', async () => {
-  const as = await serveSite();
-  const refused = (await (await as('inspector')).open(MONTH)).mutate.approve({ inspection: 'first' });
+  const server = await serveSite();
+  const refused = (await (await server.device('inspector')).open(MONTH)).mutate.approve({ inspection: 'first' });
   expect(await outcomeOf(refused)).toMatchObject({ kind: 'rejected', code: 'managers-only' });
 
   // The manager's device is 90 days behind.
-  const manager = await as('manager');
+  const manager = await server.device('manager');
   const month = await manager.open(MONTH);
   const before = Date.now();
   const clock = vi.spyOn(Date, 'now').mockReturnValue(before - 90 * 86_400_000);
@@ -63,10 +42,10 @@ test('only a manager approves, and the server notes who and when', async () => {
 });
 
 test('the job for a failed inspection holds no note, which would outlast its month', async () => {
-  const as = await serveSite();
-  const backend = await as('backend');
+  const server = await serveSite();
+  const backend = await server.backend();
   await backend.transact([MONTH], { id: 'open' }, (tx) => tx.in(MONTH).inspection.update('first', { state: 'open' }));
-  const { mutate } = await (await as('inspector')).open(MONTH);
+  const { mutate } = await (await server.device('inspector')).open(MONTH);
   mutate.answer({ inspection: 'first', question: 0, isOk: false, note: 'About a person' });
   await outcomeOf(mutate.finish({ inspection: 'first' }));
   const jobs = await backend.read([MAIL_JOBS], (tx) => tx.in(MAIL_JOBS).oxbowJobArgs.all());
@@ -74,12 +53,12 @@ test('the job for a failed inspection holds no note, which would outlast its mon
 });
 
 test('an inspector cannot change members, and a manager cannot leave', async () => {
-  const as = await serveSite();
-  const { mutate } = await (await as('inspector')).open(SITE);
+  const server = await serveSite();
+  const { mutate } = await (await server.device('inspector')).open(SITE);
   const site = 'site-1';
   expect(await outcomeOf(mutate.invite({ site, user: 'guest', name: 'Guest', role: 'manager' }))).toMatchObject({ code: 'managers-only' });
   expect(await outcomeOf(mutate.remove({ site, user: 'manager' }))).toMatchObject({ code: 'managers-only' });
-  const own = await (await as('manager')).open(SITE);
+  const own = await (await server.device('manager')).open(SITE);
   expect(await outcomeOf(own.mutate.remove({ site, user: 'manager' }))).toMatchObject({ code: 'own-membership' });
 });
 

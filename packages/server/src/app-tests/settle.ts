@@ -1,0 +1,95 @@
+/**
+ * Waits until devices agree with their server. An empty queue does not prove that: a commit may be
+ * on its way to a reader, and so may the news that a right has begun or ended. So each device also
+ * makes a linearizable read of each open space, until a round has changed nothing.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { OxbowError, type Replica, type Space, type SpaceHealth, type Stall } from '@oxbow/sdk';
+import type { AppDefinition } from '@oxbow/sdk/model';
+
+const POLL_MS = 2;
+
+/** The part of the SDK's `Inspection` that tells which spaces are in memory. */
+interface Host {
+  readonly machine: { readonly spaces: ReadonlyMap<string, unknown> };
+  facts(space: string): Pick<SpaceHealth, 'csn' | 'pending' | 'stalled'> | undefined;
+}
+
+const hostOf = (replica: object): Host =>
+  // reason: api/inspection.ts of the SDK defines this symbol, and what a replica has under it.
+  (Reflect.get(replica, Symbol.for('@oxbow/sdk inspection')) as { host: Host }).host;
+
+const lacksRight = (stall: Stall | undefined): boolean =>
+  stall?.code === 'forbidden' || stall?.code === 'access-ended';
+
+export async function settle<A extends AppDefinition>(
+  replicas: readonly Replica<A>[], timeoutMs: number,
+): Promise<void> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  let before: string | undefined;
+  try {
+    for (;;) {
+      const online = replicas.filter(isOnline);
+      await Promise.all(online.map((replica) => catchUp(replica, signal)));
+      const after = online.flatMap(describe).join('\n');
+      if (after === before) return;
+      before = after;
+      signal.throwIfAborted();
+    }
+  } catch (cause) {
+    if (!signal.aborted) throw cause;
+    const lines = replicas.filter(isOnline).flatMap(describe).join('\n');
+    throw new OxbowError('not-settled', `The devices do not agree with the server after ${timeoutMs} ms:\n${lines}`, { cause });
+  }
+}
+
+const isOnline = <A extends AppDefinition>(replica: Replica<A>): boolean =>
+  !replica.offline && replica.health.links.some(({ state }) => state !== 'offline');
+
+const namesIn = <A extends AppDefinition>(replica: Replica<A>): string[] =>
+  [...hostOf(replica).machine.spaces.keys()];
+
+function describe<A extends AppDefinition>(replica: Replica<A>): string[] {
+  const lines = namesIn(replica).map((name) => {
+    const { csn, pending, stalled } = hostOf(replica).facts(name) ?? {};
+    const reason = stalled === undefined ? '' : `, ${stalled.code}: ${stalled.message}`;
+    return `${replica.user} in '${name}': ${csn} commits, ${pending} updates wait${reason}`;
+  });
+  const files = replica.health.files?.unsynced ?? 0;
+  return files === 0 ? lines : [...lines, `${replica.user}: ${files} files wait`];
+}
+
+async function catchUp<A extends AppDefinition>(
+  replica: Replica<A>, signal: AbortSignal,
+): Promise<void> {
+  await Promise.all(namesIn(replica).map(async (name) => {
+    const space = await replica.open(name, { signal });
+    try {
+      await catchUpIn(replica, space, signal);
+    } finally {
+      space.close();
+    }
+  }));
+}
+
+async function catchUpIn<A extends AppDefinition>(
+  replica: Replica<A>, space: Space<A>, signal: AbortSignal,
+): Promise<void> {
+  const { health } = space;
+  const until = async (isDone: () => boolean): Promise<void> => {
+    while (!isDone()) await sleep(POLL_MS, undefined, { signal });
+  };
+  // The server lists a space only if the user may read it now. The device may not know that yet.
+  const isReadable = (await replica.spaces(space.id, { signal })).names.includes(space.id);
+  if (isReadable) await until(() => space.right !== undefined);
+  await until(() =>
+    lacksRight(health.stalled) || health.pending + (health.files?.unsynced ?? 0) === 0);
+
+  const reading = new AbortController();
+  const isRefused = (): boolean => lacksRight(health.stalled) && space.right === undefined;
+  const ends = [
+    space.read(() => undefined, { signal: AbortSignal.any([signal, reading.signal]) }),
+    until(() => reading.signal.aborted || isRefused()),
+  ];
+  await Promise.race(ends).finally(() => reading.abort());
+}

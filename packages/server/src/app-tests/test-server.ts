@@ -1,0 +1,98 @@
+/** The real server on a temporary folder and a free port, and devices that are signed in to it. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { AppDefinition } from '@oxbow/sdk/model';
+import { memory, openReplica, OxbowError, server, type Replica } from '@oxbow/sdk/node';
+import { createLogger } from '../drivers/process/log.js';
+import { createServer } from '../host/create-server.js';
+import type { ServerOptions } from '../host/server-options.js';
+import { settle } from './settle.js';
+import {
+  authorized, BACKEND, tokenOf, type DeviceOptions, type Devices, type Users,
+} from './users.js';
+
+/** Options of `testServer`. By default, the server logs only errors. */
+export interface TestServerOptions<A extends AppDefinition>
+  extends Users, Pick<ServerOptions, 'limits' | 'logger'> {
+  /** The app as the server loads it, with its `server` rules. */
+  readonly app: A;
+}
+
+export interface TestServer<A extends AppDefinition> extends Devices<A> {
+  /** With `backendToken`, for code that opens a replica of its own. */
+  readonly url: string;
+  readonly backendToken: string;
+  /**
+   * Waits until all devices that are online agree with the server: their updates are committed,
+   * their files are uploaded, and their open spaces have all commits. Updates for which the user
+   * has no right keep waiting. Rejects with `not-settled` after `timeoutMs` (default 10,000).
+   */
+  settle(options?: { readonly timeoutMs?: number }): Promise<void>;
+  /** Checks the user's rights again. Call it after the answer of `rights` has changed. */
+  reauthorize(user: string): Promise<void>;
+  /** Closes the devices and the server, and deletes the data. It needs no `this`. */
+  readonly close: () => Promise<void>;
+}
+
+/**
+ * Starts a server for one test. It enforces rights, `access` and `server` rules as in production.
+ * Errors: `bad-argument`, and those of `createServer`.
+ *
+ * @example
+ * const server = await testServer({ app, rights: () => ({ 'team/*': 'ask' }) });
+ * onTestFinished(server.close);
+ * const [ann, bob] = [await server.device('ann'), await server.device('bob')];
+ */
+export async function testServer<A extends AppDefinition>(
+  options: TestServerOptions<A>,
+): Promise<TestServer<A>> {
+  if (typeof options?.rights !== 'function') {
+    throw new OxbowError('bad-argument', "Say what each user's token allows: testServer({ app, rights: (user) => ({ team: 'rw' }) }).");
+  }
+  const { app, limits = {}, logger = createLogger({ level: 'error' }) } = options;
+  const { node, url, data } = await listen({
+    app, limits, logger, auth: { authorize: (token) => authorized(options, token) },
+  });
+  const replicas: Replica<A>[] = [];
+  let closed: Promise<void> | undefined;
+
+  async function open(user: string, token: string, given?: DeviceOptions<A>): Promise<Replica<A>> {
+    if (closed) throw new OxbowError('server-stopping', 'This test server is closed. Start another one.');
+    const replica = await openReplica({
+      app, storage: memory(), dev: true, ...given, user, sync: [server(url, { token })],
+    });
+    replicas.push(replica);
+    return replica;
+  }
+
+  async function close(): Promise<void> {
+    try {
+      await Promise.all(replicas.map((replica) => replica.close()));
+    } finally {
+      await node.close();
+      rmSync(data, { recursive: true, force: true });
+    }
+  }
+
+  return {
+    url,
+    backendToken: BACKEND,
+    device: (user, given) => open(user, tokenOf(user), given),
+    backend: () => open(BACKEND, BACKEND),
+    settle: ({ timeoutMs = 10_000 } = {}) => settle(replicas, timeoutMs),
+    reauthorize: (user) => node.reauthorize(user),
+    close: () => closed ??= close(),
+  };
+}
+
+async function listen(options: ServerOptions) {
+  const data = mkdtempSync(join(tmpdir(), 'oxbow-test-'));
+  try {
+    const node = createServer({ ...options, data, port: 0, dev: true });
+    return { node, data, ...await node.listen() };
+  } catch (error) {
+    rmSync(data, { recursive: true, force: true });
+    throw error;
+  }
+}
