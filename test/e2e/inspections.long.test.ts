@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { monthOf, today } from '../../packages/examples/inspections/src/model/days.js';
+import { addMonths, monthOf, today } from '../../packages/examples/inspections/src/model/days.js';
 import { chromiumFor, launchBrowser } from './browser.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -124,10 +124,13 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     const page = await context.newPage();
     page.on('pageerror', (error) => errors.push(`${role}: ${error.message}`));
     await page.goto(address);
-    await page.getByLabel('Email').fill(`${role}@inspections.example`);
-    await page.getByLabel('Password').fill(printed(/Password: +(\S+)/));
-    await button(page, 'Sign in').click();
-    await shows(page, 'Online');
+    if (role === 'Viewer') {
+      await page.getByText('Sign in with a password').click();
+      await page.getByLabel('Email').fill('viewer@inspections.example');
+      await page.getByLabel('Password').fill(printed(/Password: +(\S+)/));
+    }
+    await button(page, role === 'Viewer' ? 'Sign in' : `Sign in as ${role}`).click();
+    await shows(page, /^Online/);
     return page;
   }
 
@@ -136,7 +139,7 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     address = printed(/Inspections: (\S+)/);
     syncPort = printed(/Sync server: ws:\S+:(\d+)/);
     browser = await launchBrowser(chromium ?? '');
-    [inspector, manager] = await Promise.all([signIn('inspector'), signIn('manager')]);
+    [inspector, manager] = await Promise.all([signIn('Inspector'), signIn('Manager')]);
   }, 240_000);
 
   afterAll(async () => {
@@ -207,15 +210,14 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await inspector.evaluate('navigator.serviceWorker.ready.then(() => true)');
     await stop(example.child);
     await inspector.reload();
-    await shows(inspector, 'Offline');
+    await shows(inspector, /^Offline/);
     await inspector.getByRole('link', { name: 'North Quay Depot 1' }).first().click();
     await shows(inspector, '6 to answer');
     for (const ok of await button(inspector, 'OK').all()) await ok.click();
     await button(inspector, 'Fault').first().click();
     await shows(inspector, 'Offline · 7 to send');
-    // IndexedDB runs this read after the pending writes, so the reload keeps the answers.
-    await recordsOf(inspector);
     await inspector.getByLabel('Note').fill('Wasps nest above the door');
+    await expect.poll(async () => (await recordsOf(inspector)).join()).toContain('Wasps nest');
     await inspector.reload();
     expect(await inspector.getByLabel('Note').inputValue()).toBe('Wasps nest above the door');
     await button(inspector, 'Finish').click();
@@ -226,28 +228,64 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await manager.getByRole('link', { name: 'Findings' }).click();
     await manager.getByLabel('Search the notes').fill('door wasp');
     await manager.getByText('Wasps nest above the door').click({ timeout: 60_000 });
+    await shows(manager, 'To approve');
+  });
+
+  test('two people write in one note, and words that come after the approval are shown', async () => {
+    const type = async (page: Page, key: string, text: string) => {
+      await page.getByLabel('Note').press(key);
+      await page.keyboard.type(text);
+    };
+    const offline = inspector.getByRole('switch', { name: 'Work offline' });
+    await offline.check();
+    await inspector.reload();
+    await type(inspector, 'Control+End', ', near the lamp');
+    await type(manager, 'Control+Home', 'Urgent: ');
+    await shows(inspector, /^Offline · \d+ to send/);
+    await offline.uncheck();
+    const note = 'Urgent: Wasps nest above the door, near the lamp';
+    for (const page of [inspector, manager]) await expect.poll(() => page.getByLabel('Note').inputValue()).toBe(note);
+
+    await offline.check();
+    await type(inspector, 'Control+End', '. Hornets, too');
     await button(manager, 'Approve').click();
-    await shows(inspector, /^Approved by Manager on/);
+    await shows(manager, /^Approved by Manager on/);
+    await offline.uncheck();
+    await expect.poll(() => inspector.getByRole('alert').allInnerTexts()).toEqual([expect.stringMatching(/already approved\.\s+\. Hornets, too/)]);
+    await inspector.getByText(note, { exact: true }).waitFor();
+    expect(await inspector.getByLabel('Note').count()).toBe(0);
+    await button(inspector, 'Dismiss').click();
+    await inspector.getByRole('alert').waitFor({ state: 'detached' });
+  });
+
+  test('a fault of the demo has a photo, and a sample can be added', async () => {
+    const samples = () => manager.evaluate('[...document.images].filter((image) => image.naturalWidth === 640).length');
+    await manager.goto(`${address}#/sites/site-1/${addMonths(month, -1)}/site-1-${addMonths(month, -1)}-01`);
+    await expect.poll(samples).toBe(1);
+    await manager.goto(`${address}#/sites/site-5/${month}/site-5-${month}-28`);
+    await button(manager, 'Add a sample photo').click();
+    await expect.poll(samples).toBe(1);
   });
 
   test('the inspection that has failed is mailed once, and counts in the chart', async () => {
     await manager.getByRole('link', { name: 'Overview' }).click();
     await expect.poll(failedThisMonth, { timeout: 60_000 }).toBe(failedBefore + 1);
-    const failures = () => readdirSync(join(data, 'mail')).map((file) => readFileSync(join(data, 'mail', file), 'utf8'))
+    const failures = () => readdirSync(join(data, 'mail')).map((file) => readFileSync(join(data, 'mail', file), 'utf8').replaceAll(/=\r?\n/g, ''))
       .filter((mail) => mail.includes('Subject: Failed'));
-    await expect.poll(failures).toEqual([expect.stringMatching(/To: manager@[^]*North Quay Depot 1[^]*Wasps nest/)]);
+    await expect.poll(failures).toEqual([expect.stringMatching(/To: manager@[^]*North Quay Depot 1[^]*Wasps nest[^]*#\/sites\/site-1\//)]);
   });
 
   test('a viewer sees the inspections, and nothing to change them with', async () => {
-    const viewer = await signIn('viewer');
+    const viewer = await signIn('Viewer');
     await viewer.getByRole('link', { name: 'North Quay Depot 1' }).first().click();
-    expect(await viewer.getByRole('group').first().getAttribute('disabled')).toBe('');
+    await viewer.getByRole('group').first().waitFor();
+    expect(await viewer.locator('main :is(button, textarea, input):enabled').count()).toBe(0);
     await viewer.getByRole('link', { name: '‹ North Quay Depot 1' }).click();
     await shows(viewer, 'Members (3)');
     expect(await viewer.getByText('Plan an inspection').count()).toBe(0);
 
     await button(viewer, 'Sign out').click();
-    await button(viewer, 'Sign in').waitFor();
+    await button(viewer, 'Sign in as Viewer').waitFor();
     expect(await monthsOn(viewer)).toEqual([]);
     expect(await barriersOn(viewer)).toEqual([]);
   });

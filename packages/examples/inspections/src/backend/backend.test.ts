@@ -6,7 +6,7 @@ import { createTransport } from 'nodemailer';
 import { SMTPServer } from 'smtp-server';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { monthOf, today } from '../model/days.js';
-import { homeSpace, MAIL_JOBS, monthSpace, rightsOf, siteSpace } from '../model/spaces.js';
+import { homeSpace, MAIL_JOBS, monthSpace, organisationSpace, rightsOf, siteSpace } from '../model/spaces.js';
 import { withRules } from '../server/rules.js';
 import { runBackend } from './backend.js';
 
@@ -37,7 +37,8 @@ async function serveSite(summaryAt: string) {
   const server = await testServer({ app: withRules, rights: rightsOf, limits: { historyMs: 3_600_000 } });
   onTestFinished(server.close);
   const admin = await server.backend();
-  await admin.transact([SITE, MONTH, homeSpace('manager')], { id: 'site' }, (tx) => {
+  await admin.transact([SITE, MONTH, homeSpace('manager'), organisationSpace('org-1')], { id: 'site' }, (tx) => {
+    tx.in(organisationSpace('org-1')).checklist.put({ id: 'fire', title: 'Fire safety', questions: ['The roof is tight'] });
     const site = { id: 'site-1', name: 'Depot', organisation: 'org-1' };
     tx.in(SITE).site.put(site);
     tx.in(homeSpace('manager')).mySite.put({ ...site, isKept: true });
@@ -57,7 +58,7 @@ async function serveSite(summaryAt: string) {
       senders.push(name);
       return `${user}@inspections.example`;
     };
-    const ended = runBackend({ name, url: server.url, token: async () => server.backendToken, post: { transport, addressOf }, summaryAt, signal: stop.signal, onError: (error) => errors.push(error) });
+    const ended = runBackend({ name, url: server.url, token: async () => server.backendToken, post: { transport, addressOf, pageUrl: 'https://inspections.example/' }, summaryAt, signal: stop.signal, onError: (error) => errors.push(error) });
     const end = () => {
       stop.abort();
       return ended;
@@ -80,8 +81,9 @@ test('20 failed inspections give 20 mails and reach the chart, with two backends
   await Promise.all(receipts.map((receipt) => receipt.until('committed')));
 
   await expect.poll(() => admin.read([MAIL_JOBS], (tx) => tx.in(MAIL_JOBS).oxbowJob.all())).toEqual([]);
-  expect(mails.map((mail) => /Question 1: Leak (\d+)/.exec(mail)?.[1]).map(Number).sort((a, b) => a - b))
+  expect(mails.map((mail) => /1\. The roof is tight\s+Fault: Leak (\d+)/.exec(mail)?.[1]).map(Number).sort((a, b) => a - b))
     .toEqual(IDS.slice(0, 20).map((_, index) => index));
+  expect(mails.find((mail) => mail.includes('Leak 7'))).toContain(`https://inspections.example/#/sites/site-1/${month}/inspection-7`);
   expect(new Set(mails.map((mail) => headerOf(mail, 'Message-ID'))).size).toBe(20);
   expect(new Set(mails.map((mail) => `${headerOf(mail, 'To')} ${headerOf(mail, 'Subject')}`)))
     .toEqual(new Set(['manager@inspections.example Failed: Fire safety at Depot']));

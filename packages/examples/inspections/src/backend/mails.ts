@@ -7,13 +7,17 @@ import type { Replica } from '@oxbow/sdk/node';
 import type { SendMailOptions } from 'nodemailer';
 import type { Inspections } from '../model/app.js';
 import { monthOf, today } from '../model/days.js';
-import { MAIL_JOBS, membersSpaceOf, SITES } from '../model/spaces.js';
+import { inspectionLink } from '../model/links.js';
+import { noteOf } from '../model/notes.js';
+import { MAIL_JOBS, membersSpaceOf, organisationSpace, SITES } from '../model/spaces.js';
 import { faultsOf } from '../model/tables.js';
 import { byManager, NONE, sum } from '../model/tally.js';
 
 export interface Post {
   readonly transport: { sendMail(mail: SendMailOptions): Promise<unknown> };
   addressOf(user: string): Promise<string | undefined>;
+  /** The address of the page, for links. */
+  readonly pageUrl: string;
 }
 
 /** The arguments of the job `mail`. */
@@ -40,18 +44,29 @@ export const mailHandlers = (
   mail: (mail: Mail, { key }) => send(post, mail, key),
 
   async failure({ user, space, inspection: id }: Failure, { key, signal }) {
-    const mail = await replica.read([space, membersSpaceOf(space)], (tx): Mail | undefined => {
+    const found = await replica.read([space, membersSpaceOf(space)], (tx) => {
       const inspection = tx.in(space).inspection.get(id);
-      const { site, member } = tx.in(membersSpaceOf(space));
+      const own = tx.in(membersSpaceOf(space));
+      const site = inspection && own.site.get(inspection.site);
       // While the job waited, the month may have been deleted, or the manager removed.
-      if (inspection === undefined || !member.has(user)) return undefined;
-      const subject = `Failed: ${inspection.title} at ${site.get(inspection.site)?.name}`;
-      const lines = faultsOf(tx.in(space), id)
-        .map(({ question, note }) => `Question ${question + 1}: ${note || 'fault'}`);
-      const text = [`The inspection of ${inspection.due} has found:`, '', ...lines].join('\n');
-      return { user, subject, text };
+      if (inspection === undefined || site === undefined || !own.member.has(user)) return undefined;
+      const faults = faultsOf(tx.in(space), id)
+        .map((fault) => ({ question: fault.question, note: noteOf(tx.in(space), fault) }));
+      return { inspection, site, faults };
     }, { signal });
-    if (mail !== undefined) await send(post, mail, key);
+    if (found === undefined) return;
+    const { inspection, site, faults } = found;
+    const lists = organisationSpace(site.organisation);
+    const checklist = await replica.read(
+      [lists], (tx) => tx.in(lists).checklist.get(inspection.checklist), { signal },
+    );
+    const text = [
+      `The inspection of ${inspection.due} has found:`,
+      ...faults.map(({ question, note }) =>
+        `${question + 1}. ${checklist?.questions[question] ?? 'Question'}\nFault: ${note || 'no note'}`),
+      `Open the inspection:\n${post.pageUrl}${inspectionLink(inspection)}`,
+    ].join('\n\n');
+    await send(post, { user, subject: `Failed: ${inspection.title} at ${site.name}`, text }, key);
   },
 
   // Each manager gets a job of their own, so that one full mailbox repeats no other mail.

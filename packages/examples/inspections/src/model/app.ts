@@ -2,10 +2,11 @@
  * The app that the page and the server both load, so everything here is public. The rules that only
  * the server knows are in server/rules.ts.
  */
-import { defineApp, mutation, reject, type ReadTx } from '@oxbow/sdk';
+import { defineApp, mutation, reject, type ReadTx, type Tx } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { z } from 'zod';
 import { monthOf } from './days.js';
+import { copyNotes, indexNotes, isEdited, noteOf, writeNote } from './notes.js';
 import { homeSpace, MAIL_JOBS, membersSpaceOf, monthSpace } from './spaces.js';
 import {
   answerId, id, name, photoType, role, tables, type Inspection, type Tables,
@@ -18,9 +19,36 @@ function mustBe(tx: ReadTx<Tables>, inspection: string, state: Inspection['state
   return tx.inspection.get(inspection)?.state === state || reject(`not-${state}`);
 }
 
+/** Version 1 sent the whole note with each answer, and its pages and updates still do. */
+const Answered = z.object({
+  inspection: id, question: z.int().min(0), isOk: z.boolean(), note: z.string().max(500).optional(),
+});
+type Answered = z.infer<typeof Answered>;
+
+/** True if the note of version 1 would overwrite what people have written together. */
+function wouldOverwrite(tx: ReadTx<Tables>, { inspection, question, note }: Answered): boolean {
+  const before = tx.answer.get(answerId(inspection, question));
+  if (!note || before === undefined || !isEdited(tx, before)) return false;
+  return note !== before.note && note !== noteOf(tx, before);
+}
+
+function putAnswer(tx: Tx<Tables>, { note, ...answer }: Answered) {
+  const { inspection, question, isOk } = answer;
+  const questions = tx.inspection.get(inspection)?.questions ?? 0;
+  if (question >= questions) return reject('no-such-question');
+  const id = answerId(inspection, question);
+  const before = tx.answer.get(id);
+  if (before === undefined) return tx.answer.put({ ...answer, id, note: note ?? '' });
+  if (note === undefined || note === before.note || isEdited(tx, before)) {
+    return tx.answer.update(id, { isOk });
+  }
+  const revision = (before.revision ?? 0) + (before.note === '' ? 0 : 1);
+  return tx.answer.update(id, { isOk, note, revision });
+}
+
 export const inspections = defineApp({
   name: 'inspections',
-  version: 1,
+  version: 2,
   tables,
   files: { bytesMax: PHOTO_BYTES_MAX },
   reports: { bySite },
@@ -79,17 +107,18 @@ export const inspections = defineApp({
         tx.inspection.put({ ...planned, id: tx.id(), state: 'open', approval: null }),
     }),
     answer: mutation({
-      args: z.object({
-        inspection: id, question: z.int().min(0), isOk: z.boolean(), note: z.string().max(500),
-      }),
-      check: (tx, { inspection }) => mustBe(tx, inspection, 'open'),
-      apply: (tx, answer) => {
-        const { inspection, question } = answer;
-        const questions = tx.inspection.get(inspection)?.questions ?? 0;
-        if (question >= questions) return reject('no-such-question');
-        return tx.answer.put({ ...answer, id: answerId(inspection, question) });
-      },
+      version: 2,
+      args: Answered,
+      upgrade: { 1: (answered: Answered) => answered },
+      check: (tx, answered) =>
+        mustBe(tx, answered.inspection, 'open') === true && !wouldOverwrite(tx, answered),
+      apply: putAnswer,
+      // The answer counts without its note, and the page shows the author those words.
+      merge: (tx, answered) => (tx.inspection.get(answered.inspection)?.state === 'open'
+        ? putAnswer(tx, answered) : reject('not-open')),
     }),
+    writeNote,
+    indexNotes,
     // A photo also counts if a colleague has finished the inspection meanwhile.
     addPhoto: mutation({
       args: z.object({ inspection: id, file: z.string().max(100), type: photoType }),
@@ -112,6 +141,8 @@ export const inspections = defineApp({
       apply: (tx, { inspection }) => {
         const answers = tx.answer.index('byInspection').get(inspection).count();
         if (answers !== tx.inspection.get(inspection)?.questions) return reject('answers-missing');
+        // A page that was closed while its user typed has not called `indexNotes`.
+        copyNotes(tx, inspection);
         return tx.inspection.update(inspection, { state: 'finished' });
       },
     }),
@@ -120,7 +151,10 @@ export const inspections = defineApp({
       // The server's rule reads the author's role there.
       spaces: (_args, { space }) => [membersSpaceOf(space)],
       check: (tx, { inspection }) => mustBe(tx, inspection, 'finished'),
-      apply: (tx, { inspection }) => tx.inspection.update(inspection, { state: 'approved' }),
+      apply: (tx, { inspection }) => {
+        copyNotes(tx, inspection);
+        tx.inspection.update(inspection, { state: 'approved' });
+      },
     }),
   },
 });

@@ -6,7 +6,7 @@
  * | `home/<user>` | the list of the user's sites | that user |
  * | `{org-1}` | staff and checklists of an organisation | its staff |
  * | `{site-7}` | a site and its members | its members |
- * | `{site-7}/2026-12` | inspections, answers and photos of one month | the members of the site |
+ * | `{site-7}/2026-12` | inspections, answers, notes and photos of a month | the site's members |
  * | `jobs/mail`, `locks` | mails to send, and which backend leads | backends |
  *
  * The braces keep a site and its months in one partition, so the members can decide about both.

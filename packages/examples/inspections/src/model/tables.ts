@@ -1,6 +1,7 @@
 /** The tables. Every space has all of them, and uses a few: spaces.ts says which. */
 import { table, words, type ReadTx, type RowOf } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
+import { textTable } from '@oxbow/sdk/text';
 import { z } from 'zod';
 
 export const id = z.string().regex(/^[\w-]{1,64}$/);
@@ -53,10 +54,13 @@ export const tables = {
   }),
   answer: table({
     schema: z.object({
-      id: z.string(), inspection: id, question: z.number(), isOk: z.boolean(), note: z.string(),
+      id: z.string(), inspection: id, question: z.number(), isOk: z.boolean(),
+      /** See notes.ts. `revision` counts how often version 1 has replaced the note. */
+      note: z.string(), revision: z.number().optional(),
     }),
     key: 'id', indexes: { byInspection: ['inspection', 'question'], byWord: [words('note')] },
   }),
+  noteText: textTable(),
   photo: table({
     /** `file` is the id that `files(space).add` has returned. */
     schema: z.object({ id, inspection: id, file: z.string().max(100), type: photoType }),

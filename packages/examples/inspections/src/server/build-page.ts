@@ -3,12 +3,15 @@ import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import react from '@vitejs/plugin-react';
 import { build, type InlineConfig } from 'vite';
+import type { Demo } from '../model/demo.js';
 
 /** The contents of files by their paths, such as `/index.html`. */
 export type Files = Map<string, string | Uint8Array>;
 
-export async function buildPage(syncUrl: string): Promise<Files> {
-  const page = await bundle({ plugins: [react()], define: { SYNC_URL: JSON.stringify(syncUrl) } });
+/** With `demo`, every visitor of the page can sign in as these people. */
+export async function buildPage(syncUrl: string, demo?: Demo): Promise<Files> {
+  const define = { SYNC_URL: JSON.stringify(syncUrl), DEMO: JSON.stringify(demo ?? null) };
+  const page = await bundle({ plugins: [react()], define });
   const kept = [...page].map(([url, content]) =>
     ({ url, revision: createHash('sha256').update(content).digest('base64url') }));
   const worker = await bundle({

@@ -2,6 +2,8 @@
  * Generates the demo's data, as a backend would import real data: with `replica.transact`. Each
  * transaction has an id, so a start that was interrupted goes on without writing anything twice.
  */
+import { readFile } from 'node:fs/promises';
+import { files } from '@oxbow/sdk/files';
 import { memory, openReplica, server, type Replica, type Tx } from '@oxbow/sdk/node';
 import { inspections, type Inspections } from '../model/app.js';
 import { addMonths, dayIn, monthOf, today } from '../model/days.js';
@@ -33,6 +35,10 @@ const NOTES = [
   'Blocked by pallets near the gate', 'Rust on the lower bracket', 'Water leak in the basement',
   'Label is missing', 'Cracked cover, spare part ordered', 'Loose screws at the loading ramp',
 ];
+/** The file in page/photos for each of the notes. */
+const PHOTOS = ['pallets', 'rust', 'leak', 'label', 'crack', 'screws'];
+/** These first sites are the inspector's. Their faults have photos. */
+const INSPECTED_SITES = 3;
 const MONTHS = 4;
 const DAYS = 28;
 const SITES_AT_ONCE = 20;
@@ -49,7 +55,7 @@ interface DemoSite {
 
 function demoSite(number: number): DemoSite {
   const roles: Role[] = ['manager'];
-  if (number <= 3) roles.push('inspector');
+  if (number <= INSPECTED_SITES) roles.push('inspector');
   if (number === 1) roles.push('viewer');
   return {
     id: `site-${number}`,
@@ -58,6 +64,9 @@ function demoSite(number: number): DemoSite {
     number, roles,
   };
 }
+
+const months = (): string[] =>
+  Array.from({ length: MONTHS }, (_, back) => addMonths(monthOf(today()), -back));
 
 /** Returns how many inspections and answers it has written. */
 export async function generate(url: string, accounts: Accounts, count: number): Promise<number> {
@@ -75,6 +84,8 @@ export async function generate(url: string, accounts: Accounts, count: number): 
         rows += written;
       }
     }));
+    await Promise.all(sites.slice(0, INSPECTED_SITES).flatMap(({ id }) =>
+      months().map((month) => addPhotos(backend, monthSpace(id, month)))));
     await writeDirectories(backend, sites, accounts);
     return rows;
   } finally {
@@ -86,8 +97,7 @@ async function writeSite(
   backend: Replica<Inspections>, site: DemoSite, { people }: Accounts,
 ): Promise<number> {
   const { id, name, organisation, roles } = site;
-  const months = Array.from({ length: MONTHS }, (_, back) => addMonths(monthOf(today()), -back));
-  const spaces = [siteSpace(id), ...months.map((month) => monthSpace(id, month))];
+  const spaces = [siteSpace(id), ...months().map((month) => monthSpace(id, month))];
   const done = await backend.transact(spaces, { id, timeoutMs: TIMEOUT_MS }, (tx) => {
     const own = tx.in(siteSpace(id));
     own.site.put({ id, name, organisation });
@@ -95,7 +105,7 @@ async function writeSite(
       own.member.put({ user: people[role].user, name: people[role].name, role });
     }
     let rows = 0;
-    for (const month of months) rows += writeMonth(tx.in(monthSpace(id, month)), site, month);
+    for (const month of months()) rows += writeMonth(tx.in(monthSpace(id, month)), site, month);
     return rows;
   });
   return done.kind === 'applied' ? done.result : 0;
@@ -135,6 +145,23 @@ function writeMonth(
   return rows;
 }
 
+/** Gives each fault the picture that fits its note. */
+async function addPhotos(backend: Replica<Inspections>, name: string): Promise<void> {
+  const space = await backend.open(name);
+  const waiting = { timeoutMs: TIMEOUT_MS };
+  const faults = await space.read((tx) => tx.answer.all().filter(({ isOk }) => !isOk), waiting);
+  const photos = await Promise.all(faults.map(async ({ inspection, question, note }) => {
+    const picture = pick(PHOTOS, Math.max(NOTES.indexOf(note), 0));
+    const bytes = await readFile(new URL(`../page/photos/${picture}.webp`, import.meta.url));
+    const file = await files(space).add(bytes);
+    return { id: `${inspection}-${question}`, inspection, file, type: 'image/webp' as const };
+  }));
+  await backend.transact([name], { id: 'photos', ...waiting }, (tx) => {
+    for (const photo of photos) tx.in(name).photo.put(photo);
+  });
+  await Promise.all(photos.map(({ file }) => files(space).stored(file)));
+}
+
 /** Writes the organisations, and each user's list of sites. */
 async function writeDirectories(
   backend: Replica<Inspections>, sites: readonly DemoSite[], { people }: Accounts,
@@ -154,7 +181,7 @@ async function writeDirectories(
     for (const { id, name, organisation, number, roles } of sites) {
       for (const role of roles) {
         const home = tx.in(homeSpace(people[role].user));
-        home.mySite.put({ id, name, organisation, isKept: number <= 3 });
+        home.mySite.put({ id, name, organisation, isKept: number <= INSPECTED_SITES });
       }
     }
   });

@@ -18,12 +18,13 @@ import { mailTransport } from './transport.js';
 
 const TYPES: Record<string, string> = {
   '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css',
-  '.svg': 'image/svg+xml',
+  '.svg': 'image/svg+xml', '.webp': 'image/webp',
 };
 
 const { values: flags } = parseArgs({
   options: {
     large: { type: 'boolean', default: false },
+    'no-demo': { type: 'boolean', default: false },
     data: { type: 'string' },
     port: { type: 'string', default: '5174' },
     'sync-port': { type: 'string', default: '8788' },
@@ -90,12 +91,15 @@ const transport = mailTransport(flags.smtp, join(data, 'mail'), (file) => {
 for (const name of ['backend-1', 'backend-2']) {
   backends.push(runBackend({
     name, url, token: () => accounts.backendToken(), signal: stopping.signal,
-    post: { transport, addressOf: (user) => accounts.addressOf(user) },
+    post: { transport, pageUrl: `${origin}/`, addressOf: (user) => accounts.addressOf(user) },
     summaryAt: flags['summary-at'],
     onError: (error) => console.warn(`${name}:`, error),
   }));
 }
-for (const [path, content] of await buildPage(`${origin.replace('http', 'ws')}/sync`)) page.set(path, content);
+const { people: { inspector, manager, viewer }, password } = accounts;
+const demo = flags['no-demo'] ? undefined : { people: [inspector, manager, viewer], password };
+const built = await buildPage(`${origin.replace('http', 'ws')}/sync`, demo);
+for (const [path, content] of built) page.set(path, content);
 console.log(`
   Inspections: ${origin}/
   Sync server: ${url}

@@ -62,9 +62,10 @@ test('an inspector cannot change members, and a manager cannot leave', async () 
   expect(await outcomeOf(own.mutate.remove({ site, user: 'manager' }))).toMatchObject({ code: 'own-membership' });
 });
 
-test('the files of the page have the shared rules, and not those of the server', async () => {
+test('the files of the page have the shared rules, and neither those of the server nor a demo account', async () => {
   const files = await buildPage('ws://127.0.0.1:1/sync');
   const text = [...files.values()].map((content) => Buffer.from(content).toString()).join('\n');
   const has = (code: string) => text.includes(code);
+  expect(has('@inspections.example')).toBe(false);
   expect(['wrong-month', 'managers-only', 'own-membership'].filter(has)).toEqual(['wrong-month']);
 });

@@ -14,6 +14,7 @@ export function Due({ kept }: { kept: Kept }) {
   const isLoading = kept.missing.length > 0 || !isHomeLoaded;
   const siteName = (id: string) => sites.find((site) => site.id === id)?.name;
   const days = [...new Set(open.map(({ due }) => due))];
+  const openOn = (day: string) => open.filter(({ due }) => due === day);
   return (
     <>
       <h1>Due</h1>
@@ -21,12 +22,14 @@ export function Due({ kept }: { kept: Kept }) {
         {monthName(month)} · {sites.length} {sites.length === 1 ? 'site' : 'sites'} on this device
       </p>
       <Refusals of={kept} />
-      {days.map((day) => (
-        <section key={day}>
-          <h2>{day === today() ? 'Today' : dayName(day)}</h2>
-          <InspectionList inspections={open.filter(({ due }) => due === day)} siteName={siteName} />
-        </section>
-      ))}
+      <div className="days">
+        {days.map((day) => (
+          <section key={day}>
+            <h2>{day === today() ? 'Today' : dayName(day)}</h2>
+            <InspectionList inspections={openOn(day)} siteName={siteName} />
+          </section>
+        ))}
+      </div>
       {days.length === 0 && <p className="empty">{isLoading ? 'Loading …' : 'Nothing is due.'}</p>}
     </>
   );

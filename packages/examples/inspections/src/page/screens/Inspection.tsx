@@ -1,14 +1,14 @@
 /** The checklist of one inspection. Each tap is a mutation, so there is nothing to save. */
-import type { Receipt } from '@oxbow/sdk';
 import { useHealth, useLive, useRight, useSpace } from '@oxbow/sdk/react';
+import type { ReactNode } from 'react';
+import { siteLink } from '../../model/links.js';
 import { monthSpace, organisationSpace } from '../../model/spaces.js';
-import { answerId, type Answer, type MySite } from '../../model/tables.js';
+import type { MySite } from '../../model/tables.js';
 import { useDevice } from '../session/device.js';
-import { siteLink } from './route.js';
 import { dayName, momentName } from './wording.js';
 import { StateBadge } from './InspectionList.js';
 import { useIsManager } from './Members.js';
-import { Note } from './Note.js';
+import { Note, NoteField } from './Note.js';
 import { Photos } from './Photos.js';
 import { Refusals } from './Refusals.js';
 
@@ -27,6 +27,7 @@ export function InspectionScreen({ site, month, id }: { site: MySite; month: str
   const { state, approval } = inspection;
   const checklist = checklists.find((one) => one.id === inspection.checklist);
   const isEditable = mayWrite && state === 'open';
+  const NoteView = mayWrite && state !== 'approved' ? NoteField : Note;
   const left = inspection.questions - answers.length;
   return (
     <>
@@ -35,54 +36,59 @@ export function InspectionScreen({ site, month, id }: { site: MySite; month: str
       <p className="quiet">{dayName(inspection.due)} <StateBadge inspection={inspection} /></p>
       {approval !== null && <p>Approved by {approval.by} on {momentName(approval.at)}</p>}
       <Refusals of={space} />
-      {checklist?.questions.map((text, question) => (
-        <Question
-          key={question} id={answerId(id, question)} text={text} isEditable={isEditable}
-          answer={answers.find((answer) => answer.question === question)}
-          onAnswer={(isOk, note) => space.mutate.answer({ inspection: id, question, isOk, note })}
-        />
-      ))}
-      <Photos space={space} inspection={id} isEditable={isEditable} />
-      {isEditable && (
-        <button
-          className="primary" disabled={left > 0}
-          onClick={() => space.mutate.finish({ inspection: id })}
-        >
-          {left > 0 ? `${left} to answer` : 'Finish'}
-        </button>
-      )}
-      {isManager && state === 'finished' && (
-        <button className="primary" onClick={() => space.mutate.approve({ inspection: id })}>
-          Approve
-        </button>
-      )}
+      <div className="columns">
+        <section aria-label="Questions">
+          {checklist?.questions.map((text, question) => {
+            const answer = answers.find((one) => one.question === question);
+            return (
+              <Question
+                key={question} text={text} isEditable={isEditable} isOk={answer?.isOk}
+                onAnswer={(isOk) => space.mutate.answer({ inspection: id, question, isOk })}
+              >
+                {answer?.isOk === false && <NoteView space={space} answer={answer} />}
+              </Question>
+            );
+          })}
+        </section>
+        <div className="stack">
+          <Photos space={space} inspection={id} isEditable={isEditable} />
+          {isEditable && (
+            <button
+              className="primary" disabled={left > 0}
+              onClick={() => space.mutate.finish({ inspection: id })}
+            >
+              {left > 0 ? `${left} to answer` : 'Finish'}
+            </button>
+          )}
+          {isManager && state === 'finished' && (
+            <button className="primary" onClick={() => space.mutate.approve({ inspection: id })}>
+              Approve
+            </button>
+          )}
+        </div>
+      </div>
     </>
   );
 }
 
 interface QuestionProps {
-  readonly id: string;
   readonly text: string;
-  readonly answer: Answer | undefined;
+  /** Undefined: the question has no answer yet. */
+  readonly isOk: boolean | undefined;
   readonly isEditable: boolean;
-  readonly onAnswer: (isOk: boolean, note: string) => Receipt;
+  readonly onAnswer: (isOk: boolean) => void;
+  readonly children: ReactNode;
 }
 
-function Question({ id, text, answer, isEditable, onAnswer }: QuestionProps) {
-  const { isOk, note = '' } = answer ?? {};
+function Question({ text, isOk, isEditable, onAnswer, children }: QuestionProps) {
+  const choice = (value: boolean) =>
+    ({ 'aria-pressed': isOk === value, disabled: !isEditable, onClick: () => onAnswer(value) });
   return (
-    <fieldset className="card question" aria-label={text} disabled={!isEditable}>
+    <fieldset className="card question" aria-label={text}>
       <strong>{text}</strong>
-      <button className="good" aria-pressed={isOk === true} onClick={() => onAnswer(true, '')}>
-        OK
-      </button>
-      <button className="bad" aria-pressed={isOk === false} onClick={() => onAnswer(false, note)}>
-        Fault
-      </button>
-      {!isEditable && note !== '' && <p>{note}</p>}
-      {isEditable && isOk === false && (
-        <Note id={id} note={note} onSave={(typed) => onAnswer(false, typed)} />
-      )}
+      <button className="good" {...choice(true)}>OK</button>
+      <button className="bad" {...choice(false)}>Fault</button>
+      {children}
     </fieldset>
   );
 }

@@ -1,6 +1,6 @@
 import { today } from '../../model/days.js';
+import { inspectionLink } from '../../model/links.js';
 import type { Inspection } from '../../model/tables.js';
-import { inspectionLink } from './route.js';
 import { dayName } from './wording.js';
 
 interface Props {

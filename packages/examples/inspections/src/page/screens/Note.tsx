@@ -1,50 +1,36 @@
-/**
- * The note on a fault. It becomes an update when the user pauses or leaves the field, so that not
- * each letter is one. Until that update is saved, the text is also in `sessionStorage`, where it
- * survives a reload.
- */
-import type { Receipt } from '@oxbow/sdk';
-import { useEffect, useRef, useState } from 'react';
-
-const PAUSE_MS = 1_000;
+/** The note on a fault. Colleagues can write in it together until the inspection is approved. */
+import type { Space } from '@oxbow/sdk';
+import { useLive } from '@oxbow/sdk/react';
+import { bindTextarea, openText } from '@oxbow/sdk/text';
+import { useCallback } from 'react';
+import type { Inspections } from '../../model/app.js';
+import { NOTE_CHARS_MAX, noteOf, textIdOf } from '../../model/notes.js';
+import type { Answer } from '../../model/tables.js';
 
 interface Props {
-  /** Names the answer among all answers. */
-  readonly id: string;
-  readonly note: string;
-  readonly onSave: (note: string) => Receipt;
+  readonly space: Space<Inspections>;
+  readonly answer: Answer;
 }
 
-export function Note({ id, note, onSave }: Props) {
-  const key = `note/${id}`;
-  const [draft, setDraft] = useState(() => sessionStorage.getItem(key));
-  const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
-
-  async function save(text: string): Promise<void> {
-    clearTimeout(timer.current);
-    setDraft(null);
-    await onSave(text).until('saved');
-    if (sessionStorage.getItem(key) === text) sessionStorage.removeItem(key);
-  }
-
-  // The timer is not cleared on unmount, so leaving the screen still saves the note.
-  function type(text: string): void {
-    sessionStorage.setItem(key, text);
-    setDraft(text);
-    clearTimeout(timer.current);
-    timer.current = setTimeout(() => void save(text), PAUSE_MS);
-  }
-
-  useEffect(() => {
-    if (draft !== null) void save(draft);
-  }, []);
-
+export function NoteField({ space, answer }: Props) {
+  const [id, { inspection }] = [textIdOf(answer), answer];
+  const bind = useCallback((element: HTMLTextAreaElement) => {
+    const onRest = (): void => void space.mutate.indexNotes({ inspection });
+    const text = openText(space, 'writeNote', id, { onRest });
+    const unbind = bindTextarea(text, element);
+    return () => {
+      unbind();
+      text.close();
+    };
+  }, [space, id, inspection]);
   return (
-    <input
-      aria-label="Note" placeholder="What is wrong?" maxLength={500} value={draft ?? note}
-      onChange={({ target }) => type(target.value)}
-      onBlur={() => draft !== null && void save(draft)}
-      onKeyDown={({ key: pressed, currentTarget }) => pressed === 'Enter' && currentTarget.blur()}
+    <textarea
+      key={id} ref={bind} aria-label="Note" placeholder="What is wrong?" maxLength={NOTE_CHARS_MAX}
     />
   );
+}
+
+export function Note({ space, answer }: Props) {
+  const note = useLive(space, (tx) => noteOf(tx, answer), [answer]);
+  return note !== '' && <p className="note">{note}</p>;
 }

@@ -1,9 +1,9 @@
 /** The manager's chart over all sites. A backend has counted, and written into the user's home. */
 import { useLive } from '@oxbow/sdk/react';
+import { siteLink } from '../../model/links.js';
 import type { Counts, MySite } from '../../model/tables.js';
 import { merged } from '../../model/tally.js';
 import { useDevice } from '../session/device.js';
-import { siteLink } from './route.js';
 import { monthName } from './wording.js';
 
 const RESULTS = ['passed', 'failed', 'open'] as const;

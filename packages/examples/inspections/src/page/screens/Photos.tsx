@@ -9,6 +9,7 @@ import { Suspense, useEffect, useState } from 'react';
 import { PHOTO_BYTES_MAX, type Inspections } from '../../model/app.js';
 import { monthSpace } from '../../model/spaces.js';
 import { photoType, type Photo } from '../../model/tables.js';
+import { demo, samplePhoto } from '../session/demo.js';
 import { useDevice } from '../session/device.js';
 
 interface Props {
@@ -42,6 +43,12 @@ export function Photos({ space, inspection, isEditable }: Props) {
     }
   }
 
+  function addSample(): void {
+    setProblems([]);
+    samplePhoto(photos.length).then(add)
+      .catch((error: Error) => setProblems([`The sample was not added. ${reasonFor(error)}`]));
+  }
+
   if (photos.length === 0 && !isEditable) return null;
   return (
     <section>
@@ -66,6 +73,7 @@ export function Photos({ space, inspection, isEditable }: Props) {
           </label>
         )}
       </div>
+      {isEditable && demo !== null && <button onClick={addSample}>Add a sample photo</button>}
       {problems.map((text, at) => <p key={at} role="alert" className="bad">{text}</p>)}
     </section>
   );

@@ -1,17 +1,54 @@
-import type { Across, Space } from '@oxbow/sdk';
+/** Changes that looked fine on this device, and that have turned out otherwise on the server. */
+import type { Across, ConflictOf, Space } from '@oxbow/sdk';
 import { useConflicts } from '@oxbow/sdk/react';
+import { passagesOf } from '@oxbow/sdk/text';
+import type { ReactNode } from 'react';
 import type { Inspections } from '../../model/app.js';
 import { reasonOf } from './wording.js';
 
-/** Changes that looked fine on this device, and that the server has rejected. */
+type Conflict = ConflictOf<Inspections>;
+
+const keyOf = (conflict: Conflict | undefined): string =>
+  `${conflict?.id.replica}/${conflict?.id.seq}/${conflict?.askedAt}`;
+
 export function Refusals({ of }: { of: Space<Inspections> | Across<Inspections> }) {
-  return useConflicts(of).map((conflict) => {
-    const { id, name, outcome } = conflict;
-    return outcome.kind === 'rejected' && (
-      <p key={`${id.replica}/${id.seq}/${conflict.askedAt}`} role="alert" className="notice">
-        <span>Your change “{name}” was undone. {reasonOf(outcome.code)}</span>
-        <button onClick={() => conflict.dismiss()}>Dismiss</button>
-      </p>
-    );
-  });
+  const conflicts = useConflicts(of);
+  return (
+    <>
+      {/* Each edit of a note is a conflict of its own. A passage has the words of many. */}
+      {passagesOf(conflicts).map(({ kind, code = '', text, conflicts: [first], accept }) => (
+        <Notice key={`${keyOf(first)} ${text}`} words={text} onDismiss={accept}>
+          {kind === 'refused' ? `Your change of a note was undone. ${reasonOf(code)}`
+            : 'A colleague has deleted the part of a note in which you wrote. Your words are kept.'}
+        </Notice>
+      ))}
+      {conflicts.map((conflict) => conflict.name !== 'writeNote' && (
+        <Refusal key={keyOf(conflict)} conflict={conflict} />
+      ))}
+    </>
+  );
+}
+
+function Refusal({ conflict }: { conflict: Conflict }) {
+  const { name, outcome } = conflict;
+  if (outcome.kind !== 'rejected' && outcome.kind !== 'merged') return null;
+  // Only the answers of version 1 have a note.
+  const words = conflict.name === 'answer' ? conflict.args.note : undefined;
+  return (
+    <Notice words={words} onDismiss={() => conflict.dismiss()}>
+      {outcome.kind === 'rejected' ? `Your change “${name}” was undone. ${reasonOf(outcome.code)}`
+        : 'Your answer counts, but not your note: a colleague has written in it meanwhile.'}
+    </Notice>
+  );
+}
+
+function Notice({ words, onDismiss, children }: {
+  words: string | undefined; onDismiss: () => void; children: ReactNode;
+}) {
+  return (
+    <p role="alert" className="notice">
+      <span>{children}{words && <q className="note">{words}</q>}</span>
+      <button onClick={onDismiss}>Dismiss</button>
+    </p>
+  );
 }

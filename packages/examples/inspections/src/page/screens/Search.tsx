@@ -3,13 +3,13 @@ import type { ReadTx } from '@oxbow/sdk';
 import { useLive } from '@oxbow/sdk/react';
 import { useState } from 'react';
 import type { Inspections } from '../../model/app.js';
+import { inspectionLink } from '../../model/links.js';
 import type { Kept } from '../session/device.js';
-import { inspectionLink } from './route.js';
 import { dayName } from './wording.js';
 
 function findings(tx: ReadTx<Inspections>, text: string) {
   return tx.answer.index('byWord').search(text).all()
-    .filter(({ note }) => note !== '')
+    .filter(({ note, isOk }) => note !== '' && !isOk)
     .flatMap((answer) => {
       const inspection = tx.inspection.get(answer.inspection);
       if (inspection === undefined) return [];
@@ -34,7 +34,7 @@ export function Search({ kept }: { kept: Kept }) {
           <li key={answer.id}>
             <a href={inspectionLink(inspection)}>
               <span>
-                <strong>{answer.note}</strong>
+                <strong className="excerpt">{answer.note}</strong>
                 <small>{site} · {dayName(inspection.due)}</small>
               </span>
             </a>

@@ -1,7 +1,7 @@
 /** The frame around all screens: the state of the connection, and the tabs. */
 import { useAcross, useHealth, useLive } from '@oxbow/sdk/react';
 import { Suspense } from 'react';
-import { signOut, useDevice, type Kept } from '../session/device.js';
+import { signOut, useDevice, workOffline, type Kept } from '../session/device.js';
 import { unsentOf } from '../session/tidying.js';
 import { useRoute } from './route.js';
 import { Due } from './Due.js';
@@ -44,6 +44,7 @@ export function Shell() {
         </Suspense>
       </main>
       <nav aria-label="Screens">
+        <strong>Inspections</strong>
         {tabs.map(({ id, label, icon }) => (
           <a key={id} href={`#/${id}`} aria-current={id === tab ? 'page' : undefined}>
             <svg viewBox="0 0 24 24" aria-hidden="true"><path d={icon} /></svg>
@@ -69,6 +70,7 @@ function TopBar() {
   const device = useDevice();
   const isOnline = useHealth(device.replica, (health) => health.online);
   const unsynced = useHealth(device.replica, unsentOf);
+  const isSwitchedOff = useHealth(device.replica, () => device.replica.offline);
   function leave() {
     if (unsynced > 0 && !confirm('Changes that were not sent will be lost. Sign out?')) return;
     signOut(device).catch((error: Error) => alert(`Cannot sign out: ${error.message}`));
@@ -78,7 +80,14 @@ function TopBar() {
       <span role="status" className={isOnline ? 'link online' : 'link'}>
         {isOnline ? 'Online' : 'Offline'}{unsynced > 0 && ` · ${unsynced} to send`}
       </span>
-      <span className="quiet">{device.account.name}</span>
+      <label className="choice">
+        <input
+          type="checkbox" role="switch" checked={isSwitchedOff}
+          onChange={({ target }) => workOffline(device, target.checked)}
+        />
+        Work offline
+      </label>
+      <span className="quiet who">{device.account.name}</span>
       <button className="plain" onClick={leave}>Sign out</button>
     </header>
   );

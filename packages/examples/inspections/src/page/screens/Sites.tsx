@@ -1,8 +1,8 @@
 /** The list comes from the user's home. So it shows hundreds of sites, and opens none of them. */
 import { useLive } from '@oxbow/sdk/react';
 import { useState } from 'react';
+import { siteLink } from '../../model/links.js';
 import { useDevice, type Kept } from '../session/device.js';
-import { siteLink } from './route.js';
 
 const SHOWN_MAX = 50;
 

@@ -11,6 +11,9 @@ export const momentName = (at: number): string => MOMENT.format(at);
 const REASONS: Record<string, string> = {
   'not-open': 'The inspection was already finished.',
   'not-finished': 'The inspection was not waiting for approval.',
+  'approved': 'The inspection was already approved.',
+  'no-such-answer': 'Its answer was undone.',
+  'note-replaced': 'A colleague has replaced the note.',
   'answers-missing': 'Some questions had no answer.',
 };
 

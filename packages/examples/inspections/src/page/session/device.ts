@@ -27,6 +27,9 @@ export interface Device {
   readonly keptNames: LiveQuery<string[]>;
 }
 
+/** Set while the user has chosen to work offline, so that a reload does not connect. */
+const OFFLINE_KEY = 'inspections-offline';
+
 const storageOf = ({ user }: Account) => indexedDb(`inspections-${user}`);
 
 export async function openDevice(account: Account): Promise<Device> {
@@ -35,11 +38,27 @@ export async function openDevice(account: Account): Promise<Device> {
     user: account.user,
     storage: storageOf(account),
     sync: [server(SYNC_URL, { token: fetchToken }), tabs()],
+    offline: isWorkingOffline(),
+  });
+  addEventListener('storage', ({ key }) => {
+    if (key === OFFLINE_KEY) followSwitch(replica);
   });
   const home = await replica.open(homeSpace(account.user));
   const month = monthOf(today());
   const keptNames = home.live((tx) => keptSpaces(tx, month));
   return { account, replica, home, month, keptNames };
+}
+
+const isWorkingOffline = (): boolean => localStorage.getItem(OFFLINE_KEY) !== null;
+
+const followSwitch = (replica: Replica<Inspections>): void =>
+  (isWorkingOffline() ? replica.goOffline() : replica.goOnline());
+
+/** The choice holds for all tabs, because they share one connection. */
+export function workOffline({ replica }: Device, isOffline: boolean): void {
+  if (isOffline) localStorage.setItem(OFFLINE_KEY, 'yes');
+  else localStorage.removeItem(OFFLINE_KEY);
+  followSwitch(replica);
 }
 
 function keptSpaces(tx: ReadTx<Inspections>, month: string): string[] {
@@ -54,7 +73,7 @@ function keptSpaces(tx: ReadTx<Inspections>, month: string): string[] {
 async function erase({ account, replica }: Device): Promise<void> {
   await replica.close();
   await destroyStorage(storageOf(account));
-  sessionStorage.clear();
+  localStorage.removeItem(OFFLINE_KEY);
 }
 
 export async function signOut(device: Device): Promise<void> {
