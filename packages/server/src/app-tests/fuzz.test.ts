@@ -1,4 +1,4 @@
-import { defineApp, mutation, reject, table, unchecked, withServerRules, type Tx } from '@oxbow/sdk';
+import { defineApp, mutation, reject, table, unchecked, withServerRules, type ReadTx, type Tx } from '@oxbow/sdk';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SEED as seed } from '../../../../test/chance.js';
@@ -25,7 +25,7 @@ type Jobs = ReturnType<typeof jobsWith>;
 
 const team = {
   add: fc.constant(undefined),
-  take: fc.nat(1).map((at) => (tx: { job: { all(): readonly { id: string }[] } }) => {
+  take: fc.nat(1).map((at) => (tx: ReadTx<Jobs>) => {
     const job = tx.job.all()[at];
     return job && { id: job.id };
   }),
@@ -58,7 +58,7 @@ test('it finds a fault that needs a device without a connection', async () => {
   });
   const message = await failureOf(fuzz({
     app, seed,
-    spaces: { post: { set: fc.constant((tx) => ({ value: (tx.count.get('likes')?.value ?? 0) + 1 })) } },
+    spaces: { post: { set: fc.constant((tx: ReadTx<typeof app>) => ({ value: (tx.count.get('likes')?.value ?? 0) + 1 })) } },
     invariant: (tx, { committed }) => expect(tx.count.get('likes')?.value ?? 0).toBe(committed.length),
   }));
   expect(message).toContain('expected 1 to be 2');

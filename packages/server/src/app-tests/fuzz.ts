@@ -19,12 +19,20 @@ export type Generators<A> = {
   >;
 };
 
+type Spaces<A> = Readonly<Record<string, Generators<A>>>;
+
+/**
+ * Checks the generators after their types are inferred. With `Spaces<A>` as the type of `spaces`,
+ * the compiler would infer a wrong type for an `fc.record` that is written in the call.
+ */
+type Fitting<A, S> = NoInfer<S extends Spaces<A> ? unknown : { readonly spaces: Spaces<A> }>;
+
 /** Options of `fuzz`. By default, `rights` gives `ask` to an app with `access`, and else `rw`. */
-export interface FuzzOptions<A extends AppDefinition> extends Partial<Users> {
+export interface FuzzOptions<A extends AppDefinition, S = Spaces<A>> extends Partial<Users> {
   /** The app as the server loads it, with its `server` rules. */
   readonly app: A;
   /** The spaces that all devices open, each with the mutations to call there. */
-  readonly spaces: Readonly<Record<string, Generators<NoInfer<A>>>>;
+  readonly spaces: S;
   /** It is checked for each space after each step. */
   readonly invariant: Invariant<NoInfer<A>>;
   /** Each entry gets a device, so a name may occur twice. Default: ann, bob and cid. */
@@ -52,6 +60,9 @@ export interface FuzzOptions<A extends AppDefinition> extends Partial<Users> {
  *   invariant: (tx) => tx.booking.index('byRow').get(1).count() <= 1,
  * });
  */
+export function fuzz<A extends AppDefinition, S>(
+  options: FuzzOptions<A, S> & Fitting<A, S>,
+): Promise<void>;
 export async function fuzz<A extends AppDefinition>(options: FuzzOptions<A>): Promise<void> {
   mustBeUsable(options);
   const { app, invariant, setup, users = ['ann', 'bob', 'cid'], seed = 1, runs = 100 } = options;
