@@ -31,7 +31,7 @@ const CASES = [
   ['its binding for ProseMirror', '*', '/text/prosemirror', 7],
   ['React hooks', '*', '/react', 3.2],
   ['TanStack DB collections', '*', '/tanstack', 4.6],
-  ['inspector', '*', '/inspector', 17],
+  ['inspector', '*', '/inspector', 18.7],
 ];
 /** This margin allows a change to add a few bytes without first saving them elsewhere. */
 const SLACK = 0.02;

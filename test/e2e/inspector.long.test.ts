@@ -79,7 +79,7 @@ describe.runIf(chromium !== undefined)('the inspector in the calendar', () => {
     await expect.poll(() => body.innerText(), PATIENT).toMatch(/Stamp[\s\S]*Context\s*csn \d+[\s\S]*Board/);
     await open('Rows');
     await panel().getByRole('tabpanel').getByLabel('Show').selectOption('with tentative writes');
-    await line('added', 'booking').first().click();
+    await line('added', 'Retro').first().click();
     await expect.poll(() => panel().locator('details[open] .body:visible').innerText()).toMatch(/\(no row\)/);
     await open('Connections');
     await line('offline').first().waitFor(PATIENT);
@@ -150,7 +150,7 @@ describe.runIf(chromium !== undefined)('the inspector in the calendar', () => {
     await page.addScriptTag({ path: axe });
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });
-      for (const title of ['Updates', 'Rows', 'Rebase', 'Connections', 'Peers', 'Storage', 'Time travel']) {
+      for (const title of ['Updates', 'Rows', 'Rebase', 'Files', 'Presence', 'Connections', 'Peers', 'Storage', 'Time travel']) {
         await open(title);
         const found = await page.evaluate(async () => {
           // reason: the script above adds `axe` to the window.

@@ -5,9 +5,11 @@
  * exception: it sets `ground.watch` of a space to an object that records each rebase
  * (replica/log/rebase.ts). Nothing is recorded until the inspector does this.
  */
+import type { SpaceId } from '../protocol/index.js';
 import type { ReplicaMachine } from '../replica/machine.js';
 import type { ConnectedPeers } from './connected-peers.js';
 import type { ReplicaHealth } from './health.js';
+import type { PresenceEntry } from './presence.js';
 import type { ReplicaHost } from '../host/replica-host.js';
 
 /**
@@ -16,8 +18,15 @@ import type { ReplicaHost } from '../host/replica-host.js';
  */
 export const INSPECTION: unique symbol = Symbol.for('@oxbow/sdk inspection');
 
+/** The part of `Presence` that only reads. */
+export interface SeenPresence {
+  readonly others: readonly PresenceEntry<unknown>[];
+  readonly total: number;
+  subscribe(fn: () => void): () => void;
+}
+
 export interface Inspection {
-  readonly host: Pick<ReplicaHost, 'now' | 'beside' | 'facts' | 'hurry'> & {
+  readonly host: Pick<ReplicaHost, 'now' | 'beside' | 'facts' | 'hurry' | 'files'> & {
     readonly config: Pick<ReplicaHost['config'], 'transports'>;
     readonly machine: Pick<
       ReplicaMachine, 'links' | 'spaces' | 'syncLinks' | 'sessions' | 'saving'>;
@@ -30,6 +39,8 @@ export interface Inspection {
   readonly health: ReplicaHealth;
   /** Errors: those of `replica.peers`. */
   readonly peers: () => ConnectedPeers;
+  /** Undefined if the app has no `presence`, or has not opened the space. */
+  presence(space: SpaceId): SeenPresence | undefined;
   /** The present time in ms since 1970. */
   wallNow(): number;
 }

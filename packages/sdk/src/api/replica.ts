@@ -85,12 +85,13 @@ export class Replica<A extends AppDefinition> {
 
   /** Only for `@oxbow/sdk/inspector`. It may change at any time. */
   get [INSPECTION](): unknown {
-    const { page, clock } = this.#parts;
+    const { app, page, clock } = this.#parts;
     const parts: Inspection = {
       get host() {
         return page.present;
       },
       health: this.health, peers: () => this.peers, wallNow: () => clock.now(),
+      presence: (space) => app.presence && this.#spaces.get(space)?.space.presence,
     };
     return parts;
   }

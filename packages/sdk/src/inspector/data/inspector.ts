@@ -3,12 +3,14 @@
  * stores only the newest rebase steps (which updates ran again after a change, and why), from the
  * first `inspect` until `close`.
  */
-import { INSPECTION, type Inspection } from '../../api/inspection.js';
+import { INSPECTION, type Inspection, type SeenPresence } from '../../api/inspection.js';
+import type { FileMachine } from '../../features/files/machine/file-machine.js';
 import type { ConnectionView, LeaderTabView } from '../../features/tabs/leader-tab-view.js';
 import type { KeyText, SpaceId } from '../../protocol/index.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { SpaceFacts } from '../../replica/health.js';
 import { connectionsOf, isLeaderTab } from './connections.js';
+import { filesOf, type FileView } from './files.js';
 import type { InspectedState } from './inspected-state.js';
 import { peersOf, type PeersView } from './peers.js';
 import { rowPair, rowsOf, tablesOf, type FoundRows, type RowPair, type RowSearch } from './rows.js';
@@ -28,6 +30,8 @@ interface Watched {
   readonly state: InspectedState;
   readonly recorder: RebaseRecorder;
   readonly stop: () => void;
+  /** Set from the first look at the presence of the space. */
+  listening?: { readonly to: SeenPresence; readonly stop: () => void };
 }
 
 /** The tab that has the disk and the network is asked at most this often. */
@@ -143,6 +147,32 @@ export class Inspector {
     return rowsAt(this.#mustWatch(space).state, csn, search);
   }
 
+  /**
+   * The files that rows name, and those that only the server still has. This reads all rows.
+   * Undefined if the app has no `files`.
+   */
+  files(space: string): readonly FileView[] | undefined {
+    const { state } = this.#mustWatch(space);
+    const { files } = this.#inspection.host;
+    // reason: only `startFiles` sets this field.
+    return files && filesOf(state, files as FileMachine);
+  }
+
+  /**
+   * Who else is in the space. This tab listens from the first call on, as with `space.presence`.
+   * Undefined if the app has no `presence`, or has closed the space.
+   */
+  presence(space: string): Pick<SeenPresence, 'others' | 'total'> | undefined {
+    const watched = this.#mustWatch(space);
+    const presence = this.#inspection.presence(watched.state.space);
+    if (presence === undefined) return undefined;
+    if (watched.listening?.to !== presence) {
+      watched.listening?.stop();
+      watched.listening = { to: presence, stop: presence.subscribe(() => this.#changed()) };
+    }
+    return { others: presence.others, total: presence.total };
+  }
+
   /** True if a server answers. The app gets the same value from `health.online`. */
   get online(): boolean {
     return this.#inspection.health.online;
@@ -252,7 +282,15 @@ export class Inspector {
       const changed = (): void => this.#changed();
       const recorder = new RebaseRecorder(state, this.#inspection.wallNow, changed);
       state.ground.watch = recorder;
-      this.#watched.set(space, { state, recorder, stop: replica.subscribe(changed) });
+      const stopChanges = replica.subscribe(changed);
+      const watched: Watched = {
+        state, recorder,
+        stop: () => {
+          stopChanges();
+          watched.listening?.stop();
+        },
+      };
+      this.#watched.set(space, watched);
     }
   }
 

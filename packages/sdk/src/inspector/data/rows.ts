@@ -57,24 +57,34 @@ const ROWS_MAX = 200;
 
 /** Finds rows, sorted by table and key. */
 export function rowsOf(state: InspectedState, search: RowSearch = {}): FoundRows {
-  const { changedOnly = false, text = '', rowsMax = ROWS_MAX } = search;
+  const { text = '', rowsMax = ROWS_MAX } = search;
   const sought = text.toLowerCase();
   const rows: RowPair[] = [];
-  for (const table of tablesOf(state)) {
-    if (search.table !== undefined && table !== search.table) continue;
-    for (const key of changedOnly ? writtenKeys(state, table) : keysOf(state, table)) {
-      const pair = rowPair(state, table, key);
-      if (pair === undefined || !matches(pair, sought)) continue;
-      if (rows.length >= rowsMax) return { rows, isCut: true };
-      rows.push(pair);
-    }
+  for (const pair of allRows(state, search)) {
+    if (!matches(pair, sought)) continue;
+    if (rows.length >= rowsMax) return { rows, isCut: true };
+    rows.push(pair);
   }
   return { rows, isCut: false };
 }
 
+export function* allRows(
+  state: InspectedState, search: Pick<RowSearch, 'table' | 'changedOnly'> = {},
+): Generator<RowPair, void, undefined> {
+  for (const table of tablesOf(state)) {
+    if (search.table !== undefined && table !== search.table) continue;
+    for (const key of search.changedOnly ? writtenKeys(state, table) : keysOf(state, table)) {
+      const pair = rowPair(state, table, key);
+      if (pair !== undefined) yield pair;
+    }
+  }
+}
+
 /** The tables of the app, and tables of other versions of the app that still have rows. */
 export function tablesOf({ runner, ground }: InspectedState): readonly string[] {
-  return [...new Set([...runner.app.shapes.keys(), ...ground.base.names()])].sort();
+  // The tables of Oxbow itself begin with a dot, and come last.
+  return [...new Set([...runner.app.shapes.keys(), ...ground.base.names()])].sort()
+    .sort((a, b) => Number(a[0] === '.') - Number(b[0] === '.'));
 }
 
 /**

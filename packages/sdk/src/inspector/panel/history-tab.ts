@@ -7,7 +7,9 @@ import type { Inspector } from '../data/inspector.js';
 import type { EntryView, RowThen } from '../data/travel.js';
 import { button, chip, el, ItemList, table, type Item } from './dom.js';
 import { pick, type Tab } from './tab.js';
-import { outcomeWords, pastWords, replicaWords, rowWords, timeWords, turnWords } from './words.js';
+import {
+  briefWords, outcomeWords, pastWords, replicaWords, rowWords, timeWords, turnWords,
+} from './words.js';
 
 const ALL = 'all tables';
 
@@ -52,7 +54,7 @@ function showEntry(element: HTMLElement, space: string, view: EntryView | undefi
   if (view === undefined) return element.replaceChildren('Before the first entry that is kept.');
   const { entry: { csn, id, user, outcome, body, at }, changes } = view;
   const rows = changes.slice(0, 100).map(({ table: of, key: row, before, now, fields }) => [
-    `${of} ${row}`,
+    `${of} ${briefWords(row)}`,
     before.isKnown && before.row && now ? fields.map(turnWords).join(', ') || 'the same'
       : `${pastWords(before)} → ${rowWords(now)}`,
   ]);
@@ -71,8 +73,8 @@ function itemOf({ table: of, key, keyText, then, now, isChanged }: RowThen): Ite
     key: `${of}\u0000${keyText}`,
     signature: `${pastWords(then)} ${rowWords(now)}`,
     line: () => [
-      chip(kind, isChanged ? 'changed' : 'committed'), el('b', {}, `${of} ${key}`),
-      el('span', { class: 'soft cut' }, pastWords(then)),
+      chip(kind, isChanged ? 'changed' : 'committed'), el('b', {}, `${of} ${briefWords(key)}`),
+      el('span', { class: 'soft cut' }, then.isKnown && then.row ? briefWords(then.row) : pastWords(then)),
     ],
     body: () => [table('Then and now', ['', 'Row'], [['Then', pastWords(then)], ['Now', rowWords(now)]])],
   };

@@ -66,6 +66,28 @@ it('the panel shows new updates, and keeps an open entry open when others change
   expect([...seen().querySelectorAll('details')].map(({ open }) => open)).toEqual([false, true]);
 });
 
+it('the line of an update has its arguments, with a short id', async () => {
+  put('7c9e6679-7425-40de-944b-e07fc1f90ae7');
+  await expect.poll(lines).toEqual([expect.stringContaining('id: "7c9e…0ae7", shelf: "a", rank: 1')]);
+});
+
+it('rows have columns with local dates, changed cells are marked, and markup stays text', async () => {
+  const cells = (selector: string) => [...seen().querySelectorAll(selector)].map(({ textContent }) => textContent);
+  put('x');
+  await syncAll();
+  replica.goOffline();
+  space.mutate.put({ id: 'x', shelf: '<b>b</b>', rank: new Date(2027, 2, 10, 9, 30).getTime() });
+  tab('Rows').click();
+  await expect.poll(() => cells('.head > *')).toEqual(expect.arrayContaining(['item', 'id', 'shelf', 'rank']));
+  expect(cells('summary > span.cut')).toContain('x');
+  expect(cells('summary mark')).toEqual(expect.arrayContaining([expect.stringMatching(/2027.*09.30/), '<b>b</b>']));
+});
+
+it.each([['Files', 'no `files`'], ['Presence', 'no `presence`']])('the tab %s says if the app lacks that', async (title, text) => {
+  tab(title).click();
+  await expect.poll(() => seen().textContent).toContain(text);
+});
+
 it('the panel shows the commits of the chosen space, also when two spaces have commits with the same number', async () => {
   const other = await replica.open('other');
   put('x');

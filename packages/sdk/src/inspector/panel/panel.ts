@@ -5,9 +5,11 @@
  */
 import { inspect, type Inspected } from '../data/inspector.js';
 import { button, el } from './dom.js';
+import { filesTab } from './files-tab.js';
 import { historyTab } from './history-tab.js';
 import { linksTab } from './links-tab.js';
 import { peersTab } from './peers-tab.js';
+import { presenceTab } from './presence-tab.js';
 import { rowsTab } from './rows-tab.js';
 import { stepsTab } from './steps-tab.js';
 import { storageTab } from './storage-tab.js';
@@ -53,8 +55,8 @@ export function showInspector(replica: Inspected, options: PanelOptions = {}): P
   };
   const tabs = [
     updatesTab(inspector, later), rowsTab(inspector, later), stepsTab(inspector),
-    linksTab(inspector, later), peersTab(inspector, later), storageTab(inspector),
-    historyTab(inspector, later),
+    filesTab(inspector), presenceTab(inspector), linksTab(inspector, later),
+    peersTab(inspector, later), storageTab(inspector), historyTab(inspector, later),
   ];
   const bar = tabBar(tabs, later);
   const space = pick<string>('Space', [options.space ?? inspector.spaces[0] ?? 'none'], later);

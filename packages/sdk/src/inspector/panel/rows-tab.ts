@@ -1,21 +1,29 @@
-/** Shows the committed and the tentative value of each row side by side. */
+/**
+ * Shows each table with a column for each field. An open row has its committed and its tentative
+ * value side by side.
+ */
 import type { Inspector } from '../data/inspector.js';
 import type { RowPair } from '../data/rows.js';
 import { chip, el, facts, ItemList, table, type Item } from './dom.js';
 import { filterField, pick, type Tab } from './tab.js';
-import { idWords, rowWords, turnWords, valueWords } from './words.js';
+import { briefWords, idWords, rowWords, valueWords } from './words.js';
 
 const ALL = 'all tables';
+/** An open row shows the other fields, too. */
+const COLUMNS_MAX = 24;
+const COLUMN_CHARS_MAX = 28;
 
 export function rowsTab(inspector: Inspector, changed: () => void): Tab {
-  const list = new ItemList('Rows', 'No such rows.');
+  const grids = new Map<string, Grid>();
+  const tables = el('div');
+  const none = el('p', { class: 'none' }, 'No such rows.');
   const of = pick<string>('Table', [ALL], changed);
   const scope = pick('Show', ['all', 'with tentative writes'], changed);
   const filter = filterField('Filter by key or value', changed);
   const count = el('p', { class: 'count', role: 'status' });
   const tools = el('div', { class: 'tools' }, of.element, scope.element, filter.element, count);
   return {
-    id: 'rows', title: 'Rows', element: el('div', {}, tools, list.element),
+    id: 'rows', title: 'Rows', element: el('div', {}, tools, none, tables),
     show(space) {
       of.offer([ALL, ...inspector.tables(space)]);
       const { rows, isCut } = inspector.rows(space, {
@@ -23,22 +31,72 @@ export function rowsTab(inspector: Inspector, changed: () => void): Tab {
         changedOnly: scope.value !== 'all', text: filter.value,
       });
       count.textContent = isCut ? `the first ${rows.length}` : `${rows.length}`;
-      list.show(rows.map(itemOf));
+      none.hidden = rows.length > 0;
+      const names = [...new Set(rows.map((pair) => pair.table))];
+      const shown = names.map((name) => {
+        const grid = grids.get(name) ?? gridOf(name);
+        grids.set(name, grid);
+        grid.show(rows.filter((pair) => pair.table === name));
+        return grid.element;
+      });
+      // An element that is put in again loses its focus and its scroll position.
+      for (const element of [...tables.children]) {
+        if (!shown.some((one) => one === element)) element.remove();
+      }
+      shown.forEach((element, i) => {
+        const there = tables.children[i] ?? null;
+        if (there !== element) tables.insertBefore(element, there);
+      });
     },
   };
 }
 
-function itemOf(pair: RowPair): Item {
+interface Grid {
+  readonly element: HTMLElement;
+  show(rows: readonly RowPair[]): void;
+}
+
+const rowOf = ({ tentative, committed }: RowPair) => tentative ?? committed ?? {};
+
+function cellWords(pair: RowPair, field: string): string {
+  const value = rowOf(pair)[field];
+  return value === undefined ? '' : briefWords(value);
+}
+
+function gridOf(name: string): Grid {
+  const list = new ItemList(`Rows of ${name}`, '');
+  const head = el('div', { class: 'head' });
+  const element = el('div', { class: 'grid' }, head, list.element);
+  return {
+    element,
+    show(rows) {
+      const columns = [...new Set(rows.flatMap((pair) => Object.keys(rowOf(pair))))]
+        .slice(0, COLUMNS_MAX);
+      const widths = columns.map((field) => Math.min(
+        COLUMN_CHARS_MAX,
+        Math.max(field.length, ...rows.map((pair) => cellWords(pair, field).length)),
+      ));
+      element.style.setProperty('--columns', widths.map((chars) => `${chars + 1}ch`).join(' '));
+      head.replaceChildren(el('b', {}, name), ...columns.map((field) => el('span', { class: 'cut' }, field)));
+      list.show(rows.map((pair) => itemOf(pair, columns)));
+    },
+  };
+}
+
+function itemOf(pair: RowPair, columns: readonly string[]): Item {
   const { committed, tentative, fields, writers } = pair;
   const kind = committed === undefined ? 'added' : tentative === undefined ? 'deleted' : 'changed';
-  const turns = committed !== undefined && tentative !== undefined ? fields.map(turnWords).join(', ') : '';
+  const isChanged = (field: string): boolean =>
+    kind === 'changed' && fields.some((turn) => turn.field === field);
   return {
-    key: `${pair.table}\u0000${pair.keyText}`,
-    signature: `${rowWords(committed)} ${rowWords(tentative)} ${valueWords(writers)}`,
+    key: pair.keyText,
+    signature: `${rowWords(committed)} ${rowWords(tentative)} ${valueWords([writers, columns])}`,
     line: () => [
       fields.length === 0 ? chip('final', 'committed') : chip(kind, kind),
-      el('b', {}, `${pair.table} ${pair.key}`),
-      el('span', { class: 'soft cut' }, turns === '' ? rowWords(tentative ?? committed) : turns),
+      ...columns.map((field) => el(
+        isChanged(field) ? 'mark' : 'span',
+        { class: 'cut', title: `${field}: ${valueWords(rowOf(pair)[field])}` }, cellWords(pair, field),
+      )),
     ],
     body: () => [
       table('Both views', ['Field', 'Committed', 'Tentative'], fieldRows(pair)),

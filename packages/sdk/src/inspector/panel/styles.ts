@@ -53,6 +53,17 @@ summary time { margin-left: auto; color: var(--soft); font-variant-numeric: tabu
 .chip:is([data-kind=local], [data-kind=saved], [data-kind=shared], [data-kind=held], [data-kind=alternative], [data-kind=merged],
   [data-kind=waiting], [data-kind=connecting], [data-kind=resuming], [data-kind=changed], [data-kind=added], [data-kind=step], [data-kind=unknown]) { color: var(--warn); }
 .chip:is([data-kind=rejected], [data-kind=refused], [data-kind=deleted], [data-kind=offline]) { color: var(--bad); }
+.args { flex: 1; }
+.by { flex: none; max-width: 10rem; }
+.updates summary > .chip:first-child { min-width: 5.5em; text-align: center; }
+.updates summary b { min-width: 7.5rem; }
+.grid { overflow-x: auto; margin-bottom: .8rem; }
+.grid > * { width: max-content; min-width: 100%; }
+.grid :is(.head, summary) { display: grid; grid-template-columns: 1em 8rem var(--columns); gap: .5rem; align-items: center; padding-inline: .7rem; font: 12px/1.7 ui-monospace, monospace; }
+.grid .chip { justify-self: start; font-family: system-ui, sans-serif; }
+.head { padding-block: .3rem; color: var(--soft); background: var(--wash); border-bottom: 1px solid var(--line); }
+.head b { grid-column: span 2; color: var(--ink); overflow: hidden; text-overflow: ellipsis; }
+.grid .body { position: sticky; left: 0; max-width: min(100vw, 60rem); }
 .body { padding: .4rem .7rem .7rem 2rem; }
 .body ul { margin: .2rem 0; padding-left: 1.1rem; }
 dl { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: .1rem .9rem; margin: 0 0 .5rem; }
@@ -90,6 +101,10 @@ mark { background: color-mix(in oklab, var(--warn) 24%, var(--paper)); color: in
   summary:has(> .cut) { flex-wrap: wrap; }
   summary b { max-width: calc(100% - 8rem); overflow: hidden; text-overflow: ellipsis; }
   summary .cut { flex-basis: 100%; padding-left: 1.3em; }
+  .args { order: 1; }
+  .updates summary b { min-width: 0; }
+  .grid :is(.head, summary) { grid-template-columns: 1em 4.5rem var(--columns); }
+  .grid summary .cut { padding-left: 0; }
   .body { padding-left: .9rem; }
   dl { grid-template-columns: 1fr; }
   dd { margin-bottom: .25rem; }

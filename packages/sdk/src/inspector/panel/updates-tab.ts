@@ -6,7 +6,9 @@ import type { Inspector } from '../data/inspector.js';
 import type { UpdateView } from '../data/updates.js';
 import { chip, el, facts, ItemList, table, type Child, type Item } from './dom.js';
 import { filterField, pick, type Tab } from './tab.js';
-import { idWords, outcomeWords, replicaWords, rowWords, timeWords, valueWords } from './words.js';
+import {
+  briefWords, idWords, outcomeWords, replicaWords, rowWords, timeWords, valueWords,
+} from './words.js';
 
 const SHOWN_MAX = 300;
 
@@ -15,6 +17,7 @@ type Choice = (typeof CHOICES)[number];
 
 export function updatesTab(inspector: Inspector, changed: () => void): Tab {
   const list = new ItemList('Updates', 'No updates.');
+  list.element.classList.add('updates');
   const which = pick('Show', CHOICES, changed);
   const filter = filterField('Filter by name, id or arguments', changed);
   const count = el('p', { class: 'count', role: 'status' });
@@ -46,9 +49,9 @@ const matches = (view: UpdateView, sought: string): boolean => sought === ''
   || `${view.name} ${updateKey(view.id)} ${view.user} ${valueWords(view.args)}`.toLowerCase().includes(sought);
 
 function itemOf(view: UpdateView): Item {
-  const { id, stage, csn, outcome, name, at, own, user } = view;
+  const { id, stage, csn, outcome, name, args, at, own, user } = view;
   const place = csn === undefined ? stage : `csn ${csn}`;
-  const by = own ? 'here' : user ?? replicaWords(id.replica);
+  const by = own ? 'here' : briefWords(user ?? replicaWords(id.replica));
   return {
     key: updateKey(id),
     signature: [place, stage, valueWords(outcome), by, valueWords(view.effects),
@@ -56,8 +59,8 @@ function itemOf(view: UpdateView): Item {
     line: () => [
       chip(place, stage), el('b', {}, name ?? '(body not held)'),
       chip(outcomeWords(outcome), outcome.kind), view.opaque && chip('unknown here', 'opaque'),
-      el('span', { class: 'soft' }, `${by} · ${idWords(id)}`),
-      el('time', {}, timeWords(at)),
+      el('span', { class: 'soft cut args' }, args === undefined ? '' : briefWords(args)),
+      el('span', { class: 'soft by' }, by), el('time', {}, timeWords(at)),
     ],
     body: () => bodyOf(view),
   };

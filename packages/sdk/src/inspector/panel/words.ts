@@ -7,19 +7,41 @@ import type { PastRow } from '../data/travel.js';
 const DEPTH_MAX = 5;
 const CHARS_MAX = 2_000;
 
-/** Any value as short text, cut if it is long. */
-export function valueWords(value: unknown): string {
-  const text = written(value, 0);
-  return text.length > CHARS_MAX ? `${text.slice(0, CHARS_MAX)}…` : text;
+/** Numbers in this range are most likely moments: the years 2001 to 2099 in ms since 1970. */
+const MOMENTS = [1e12, 41e11] as const;
+/** A UUID, or another long word of letters and digits. */
+const LONG_ID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b(?=[a-z]*\d)[a-z\d]{16,}\b/gi;
+
+const cut = (text: string): string =>
+  (text.length > CHARS_MAX ? `${text.slice(0, CHARS_MAX)}…` : text);
+
+/** Any value exactly, cut if it is long. */
+export const valueWords = (value: unknown): string => cut(written(value, 0, false));
+
+/** For the lines of lists: with short ids and local dates, and without the outermost marks. */
+export function briefWords(value: unknown): string {
+  const text = typeof value === 'string' ? value
+    : written(value, 0, true).replace(/^\{ (.*) \}$/, '$1');
+  return cut(text).replace(LONG_ID, (id) => `${id.slice(0, 4)}…${id.slice(-4)}`);
 }
 
-function written(value: unknown, depth: number): string {
+const dateFormat = new Intl.DateTimeFormat(undefined, {
+  dateStyle: 'medium', timeStyle: 'short', hourCycle: 'h23',
+});
+
+function written(value: unknown, depth: number, isBrief: boolean): string {
   if (typeof value === 'string') return JSON.stringify(value);
   if (typeof value === 'bigint') return `${value}n`;
+  if (isBrief && typeof value === 'number' && value >= MOMENTS[0] && value < MOMENTS[1]) {
+    return dateFormat.format(value);
+  }
   if (typeof value !== 'object' || value === null) return String(value);
-  if (value instanceof Date) return Number.isNaN(value.getTime()) ? 'Invalid Date' : value.toISOString();
+  if (value instanceof Date) {
+    if (Number.isNaN(value.getTime())) return 'Invalid Date';
+    return isBrief ? dateFormat.format(value) : value.toISOString();
+  }
   if (depth >= DEPTH_MAX) return '…';
-  const inner = (each: unknown): string => written(each, depth + 1);
+  const inner = (each: unknown): string => written(each, depth + 1, isBrief);
   if (Array.isArray(value)) return `[${value.map(inner).join(', ')}]`;
   if (value instanceof Set) return `Set {${[...value].map(inner).join(', ')}}`;
   if (value instanceof Map) {
