@@ -54,13 +54,9 @@ export class MemoryWorld<A extends AppDefinition> implements Devices<A> {
     }));
   }
 
-  device(user: string, options?: DeviceOptions<A>): Promise<Replica<A>> {
-    return this.#open(user, tokenOf(user), options);
-  }
-
-  backend(): Promise<Replica<A>> {
-    return this.#open(BACKEND, BACKEND);
-  }
+  // `setup` may take these two out of the object.
+  readonly device: Devices<A>['device'] = (user, given) => this.#open(user, tokenOf(user), given);
+  readonly backend: Devices<A>['backend'] = () => this.#open(BACKEND, BACKEND);
 
   async #open(user: string, token: string, options?: DeviceOptions<A>): Promise<Replica<A>> {
     const { clock } = this;

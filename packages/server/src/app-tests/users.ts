@@ -19,9 +19,9 @@ export type DeviceOptions<A extends AppDefinition> =
 
 export interface Devices<A extends AppDefinition> {
   /** Opens a new device of this user. `goOffline()` and `goOnline()` switch its connection. */
-  device(user: string, options?: DeviceOptions<A>): Promise<Replica<A>>;
+  readonly device: (user: string, options?: DeviceOptions<A>) => Promise<Replica<A>>;
   /** Opens a replica of the user `backend` with the right `all` to every space, for `transact`. */
-  backend(): Promise<Replica<A>>;
+  readonly backend: () => Promise<Replica<A>>;
 }
 
 export const BACKEND = 'backend';
