@@ -20,6 +20,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/storage': 'writing a storage driver',
   '@oxbow/sdk/peers': 'direct connections between browsers',
   '@oxbow/sdk/group': 'devices that share spaces without any server',
+  '@oxbow/sdk/workspaces': 'members, roles and invitation links',
   '@oxbow/sdk/backend': 'locks, jobs, the change feed and reports',
   '@oxbow/sdk/files': 'photos, PDFs and videos in rows',
   '@oxbow/sdk/watch': 'the rows that have changed',

@@ -4,12 +4,13 @@
  */
 import { defineApp, mutation, reject, type ReadTx, type Tx } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
+import { memberRight } from '@oxbow/sdk/workspaces';
 import { z } from 'zod';
 import { monthOf } from './days.js';
 import { copyNotes, indexNotes, isEdited, noteOf, writeNote } from './notes.js';
 import { homeSpace, MAIL_JOBS, membersSpaceOf, monthSpace } from './spaces.js';
 import {
-  answerId, id, name, photoType, role, tables, type Inspection, type Tables,
+  answerId, id, name, photoType, role, ROLES, tables, type Inspection, type Tables,
 } from './tables.js';
 import { bySite } from './tally.js';
 
@@ -57,11 +58,7 @@ export const inspections = defineApp({
   // the rows change.
   access: {
     from: membersSpaceOf,
-    right: (tx, user) => {
-      const member = tx.member.get(user);
-      if (member !== undefined) return member.role === 'viewer' ? 'r' : 'rw';
-      return tx.staff.has(user) ? 'r' : undefined;
-    },
+    right: (tx, user) => memberRight(ROLES, tx, user) ?? (tx.staff.has(user) ? 'r' : undefined),
   },
 
   mutations: {

@@ -2,10 +2,12 @@
 import { table, words, type ReadTx, type RowOf } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { textTable } from '@oxbow/sdk/text';
+import type { Roles } from '@oxbow/sdk/workspaces';
 import { z } from 'zod';
 
 export const id = z.string().regex(/^[\w-]{1,64}$/);
 export const role = z.enum(['manager', 'inspector', 'viewer']);
+export const ROLES: Roles<Role> = { manager: 'manage', inspector: 'rw', viewer: 'r' };
 export const name = z.string().min(1).max(100);
 export const photoType = z.enum(['image/jpeg', 'image/png', 'image/webp']);
 const counts = z.object({ passed: z.number(), failed: z.number(), open: z.number() });

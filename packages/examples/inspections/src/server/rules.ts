@@ -2,27 +2,17 @@
  * The rules that only the server runs. The page never imports this module, so no browser gets it.
  * The page hides buttons by role for convenience; these rules are what enforces the roles.
  */
-import { reject, withServerRules, type ReadTx } from '@oxbow/sdk';
+import { withServerRules } from '@oxbow/sdk';
 import { enqueue } from '@oxbow/sdk/backend';
+import { mayChangeMember, mustManage } from '@oxbow/sdk/workspaces';
 import type { Failure } from '../backend/mails.js';
 import { inspections } from '../model/app.js';
 import { MAIL_JOBS, membersSpaceOf } from '../model/spaces.js';
-import { faultsOf, type Tables } from '../model/tables.js';
-
-type SiteTx = Pick<ReadTx<Tables>, 'member'>;
-
-function mustManage(site: SiteTx, user: string | null) {
-  return (user !== null && site.member.get(user)?.role === 'manager') || reject('managers-only');
-}
-
-/** Managers cannot change their own membership, so a site never loses its last manager. */
-function mayChangeMember(site: SiteTx, author: string | null, member: string) {
-  return author === member ? reject('own-membership') : mustManage(site, author);
-}
+import { faultsOf, ROLES } from '../model/tables.js';
 
 export const withRules = withServerRules(inspections, {
-  invite: { authorize: (tx, { user }) => mayChangeMember(tx, tx.user, user) },
-  remove: { authorize: (tx, { user }) => mayChangeMember(tx, tx.user, user) },
+  invite: { authorize: (tx, { user }) => mayChangeMember(ROLES, tx, user) },
+  remove: { authorize: (tx, { user }) => mayChangeMember(ROLES, tx, user) },
   finish: {
     // The jobs are committed with the update. So no crash loses a mail, and a second inspector who
     // has finished the same inspection offline causes none.
@@ -36,7 +26,7 @@ export const withRules = withServerRules(inspections, {
     },
   },
   approve: {
-    authorize: (tx, _args, { space }) => mustManage(tx.in(membersSpaceOf(space)), tx.user),
+    authorize: (tx, _args, { space }) => mustManage(ROLES, tx.in(membersSpaceOf(space)), tx.user),
     // Neither the name nor the time comes from the device, whose owner can set both. Users can
     // also rename their accounts, so the name is the one in the site's member row.
     after: (tx, { inspection }, { space, serverNow }) => {

@@ -1,0 +1,47 @@
+/** The calls of a page that need a random value, which a mutation must not make itself. */
+import { v4 as uuid } from 'uuid';
+import { OxbowError } from '../../protocol/index.js';
+import { invitationId, isWorkspaceId, workspaceId } from './machine/spaces.js';
+
+/** A space of an app that has the mutation `Name`. `R` is its receipt. */
+interface SpaceWith<Name extends string, Args, R> {
+  readonly id: string;
+  readonly mutate: Readonly<Record<Name, (args: Args) => R>>;
+}
+
+/** Makes a workspace with this user as its manager. It works offline. Errors: `args-invalid`. */
+export function foundWorkspace<R>(
+  home: SpaceWith<'foundWorkspace', { nonce: string; name: string; memberName: string }, R>,
+  names: { readonly name: string; readonly memberName: string },
+): { id: string; receipt: R } {
+  const nonce = uuid();
+  const receipt = home.mutate.foundWorkspace({ ...names, nonce });
+  return { id: workspaceId(home.id, nonce), receipt };
+}
+
+/**
+ * Makes an invitation for one guest. Put `code` into a link, behind the `#`. It can be accepted
+ * once the receipt is committed. `members` is the space `workspaceSpace(id)`.
+ */
+export function createInvitation<Role, R>(
+  members: SpaceWith<'createInvitation', { id: string; role: Role }, R>, role: NoInfer<Role>,
+): { code: string; receipt: R } {
+  const secret = uuid();
+  const receipt = members.mutate.createInvitation({ id: invitationId(secret), role });
+  return { code: `${members.id.slice(1, -1)}.${secret}`, receipt };
+}
+
+/**
+ * Makes this user a member of the workspace `id`. The server decides: it rejects a code that is
+ * used, revoked or expired with `forbidden`. Errors: `bad-argument`, `args-invalid`.
+ */
+export function acceptInvitation<R>(
+  home: SpaceWith<'acceptInvitation', { workspace: string; secret: string; memberName: string }, R>,
+  { code, memberName }: { readonly code: string; readonly memberName: string },
+): { id: string; receipt: R } {
+  const [id = '', secret = ''] = code.split('.');
+  if (!isWorkspaceId(id) || secret === '') {
+    throw new OxbowError('bad-argument', 'This is not the code of an invitation. Copy the whole link.');
+  }
+  return { id, receipt: home.mutate.acceptInvitation({ workspace: id, secret, memberName }) };
+}

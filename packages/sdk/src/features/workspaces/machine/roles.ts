@@ -1,0 +1,36 @@
+/** What the role of a member allows. These rules work with any table `member` that has roles. */
+import { reject, type Rejection } from '../../../model/index.js';
+
+/** For each role: `r` reads, `rw` also writes, and `manage` also changes the members. */
+export type Roles<Role extends string = string> = Readonly<Record<Role, 'r' | 'rw' | 'manage'>>;
+
+/** The `tx` of a space with members. */
+interface MembersTx {
+  readonly member: { get(user: string): { readonly role: string } | undefined };
+}
+
+function allowed(roles: Roles, tx: MembersTx, user: string | null): Roles[string] | undefined {
+  const role = user === null ? undefined : tx.member.get(user)?.role;
+  return role !== undefined && Object.hasOwn(roles, role) ? roles[role] : undefined;
+}
+
+/** The answer for `access.right`. Undefined if the user is no member, or the role is unknown. */
+export function memberRight(roles: Roles, tx: MembersTx, user: string): 'r' | 'rw' | undefined {
+  const right = allowed(roles, tx, user);
+  return right === 'manage' ? 'rw' : right;
+}
+
+/** For `check` and `authorize`. Rejects with `managers-only` unless the user manages. */
+export function mustManage(roles: Roles, tx: MembersTx, user: string | null): true | Rejection {
+  return allowed(roles, tx, user) === 'manage' || reject('managers-only');
+}
+
+/**
+ * Whether the author of the update may change the membership of `user`. Managers cannot change
+ * their own (`own-membership`), so a workspace never loses its last manager.
+ */
+export function mayChangeMember(
+  roles: Roles, tx: MembersTx & { readonly user: string | null }, user: string,
+): true | Rejection {
+  return tx.user === user ? reject('own-membership') : mustManage(roles, tx, tx.user);
+}

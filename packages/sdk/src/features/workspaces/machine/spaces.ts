@@ -1,0 +1,44 @@
+/**
+ * The names of the spaces, and the rights that a token needs for them.
+ *
+ * | space | rows | readers |
+ * | --- | --- | --- |
+ * | `home/<user>` | the list of the user's workspaces | that user |
+ * | `{<id>}` | the workspace, its members and its invitations | its members |
+ * | `{<id>}/<part>` | the rows of the app | its members |
+ */
+import { sha256 } from '../../peers/machine/space/sha256.js';
+
+/** The space that only this user reads. */
+export const homeSpace = (user: string): string => `home/${user}`;
+
+/**
+ * The space with the members of a workspace, or with `part` a space for its content. The braces
+ * keep all of them in one partition, which rights from rows need.
+ */
+export const workspaceSpace = (id: string, part?: string): string =>
+  (part === undefined ? `{${id}}` : `{${id}}/${part}`);
+
+/** The space whose rows say who may use `space`: `{a}` for `{a}/main`. */
+export const membersSpaceOf = (space: string): string => space.replace(/\/.*/, '');
+
+/** The `spaces` of a user's token. They never change, because `ask` leaves the answer to rows. */
+export const workspaceRights = (user: string): Record<string, 'rw' | 'w' | 'ask'> => ({
+  [homeSpace(user)]: 'rw',
+  // A manager who removes a member also writes the home of that member.
+  'home/*': 'w',
+  '{*': 'ask',
+});
+
+/**
+ * The id depends on the founder's home. So no other user can found a workspace with this id, and
+ * inherit its content after an operator has deleted the members' space.
+ */
+export const workspaceId = (home: string, nonce: string): string =>
+  sha256(`${home} ${nonce}`).slice(0, 32);
+
+export const isWorkspaceId = (id: unknown): boolean =>
+  typeof id === 'string' && /^[0-9a-f]{32}$/.test(id);
+
+/** All members read the invitations, so a row has only this hash of the secret. */
+export const invitationId = (secret: string): string => sha256(secret);

@@ -1,0 +1,11 @@
+/** Workspaces with members, roles and invitation links: docs/workspaces.md. */
+export { acceptInvitation, createInvitation, foundWorkspace } from './features/workspaces/calls.js';
+export { defineWorkspaces } from './features/workspaces/machine/definition.js';
+export type {
+  InvitationRow, MemberRow, WorkspaceRow, WorkspacesOptions,
+} from './features/workspaces/machine/definition.js';
+export { mayChangeMember, memberRight, mustManage } from './features/workspaces/machine/roles.js';
+export type { Roles } from './features/workspaces/machine/roles.js';
+export {
+  homeSpace, membersSpaceOf, workspaceRights, workspaceSpace,
+} from './features/workspaces/machine/spaces.js';
