@@ -1,7 +1,10 @@
 /** `oxbow dev` as a process of the built packages. The tests of the README run its usual case. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { coordination, enqueue } from '@oxbow/sdk/backend';
+import { defineApp, memory, openReplica, server } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
 import { appSource, mustPassFiles, newProject } from './project.js';
 
@@ -32,6 +35,29 @@ test('oxbow dev starts with a broken app, serves it once it is corrected, and en
   await mustPassFiles(/ws:\S+/u.exec(printed())?.[0] ?? '');
   child.kill('SIGINT');
   expect(await ended).toEqual([0, null]);
+});
+
+test('oxbow dev runs the backend of the manual, and does not wait for one that ignores its signal', async () => {
+  const { root, save } = newProject();
+  const manual = readFileSync(join(import.meta.dirname, '../../docs/dev-loop.md'), 'utf8');
+  save('backend.ts', /```ts\n(\/\/ backend\.ts.*?)```/s.exec(manual)?.[1] ?? '');
+  save('app.ts', `import { defineApp } from '@oxbow/sdk';
+    import { coordination } from '@oxbow/sdk/backend';
+    export default defineApp({ name: 'notes', version: 1, ...coordination });`);
+  const { child, ended, printed } = oxbow(root, ['dev', 'app.ts', '--backend', 'backend.ts', '--port', '0']);
+  await expect.poll(printed).toContain('runs the backend');
+  const app = defineApp({ name: 'notes', version: 1, ...coordination });
+  const sync = [server(/ws:\S+/u.exec(printed())?.[0] ?? '', { token: 'dev:ann' })];
+  const ann = await openReplica({ app, storage: memory(), sync, onReport: () => undefined });
+  onTestFinished(() => ann.close());
+  await ann.transact(['outbox'], { id: 'first' }, (tx) => enqueue(tx.in('outbox'), 'greet', 'Ann'));
+  await expect.poll(printed).toContain('Hello, Ann');
+
+  save('backend.ts', 'export default () => new Promise(() => console.log("for ever"));');
+  await expect.poll(printed).toContain('for ever');
+  child.kill('SIGINT');
+  expect(await ended).toEqual([0, null]);
+  expect(printed()).toContain('the backend has not ended within 3 s');
 });
 
 test('oxbow dev refuses to offer development tokens to other machines by default', async () => {

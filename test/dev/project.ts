@@ -40,6 +40,23 @@ export default defineApp({
 });
 `;
 
+/** A backend that writes a note with this id when it starts, and another when it ends. */
+export const backendSource = (id: string): string => `import { memory, openReplica, server } from '@oxbow/sdk/node';
+import { once } from 'node:events';
+import app from './app';
+import { mark } from './mark';
+
+export default async ({ url, token, signal }) => {
+  const aborted = once(signal, 'abort');
+  const replica = await openReplica({ app, user: 'backend', storage: memory(), sync: [server(url, { token })] });
+  const note = (id) => replica.transact(['home'], { id }, (tx) => tx.in('home').note.put({ id, text: mark }));
+  await note('${id} starts with ' + mark);
+  await aborted;
+  await note('${id} ends with ' + mark);
+  await replica.close();
+};
+`;
+
 export const markSource = (mark: string): string => `export const mark: string = '${mark}';\n`;
 
 export function newProject() {

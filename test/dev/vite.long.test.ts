@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineApp, memory, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
-import { appSource, markSource, mustPassFiles, newProject, newVite, startVite } from './project.js';
+import { appSource, backendSource, markSource, mustPassFiles, newProject, newVite, startVite } from './project.js';
 
 const write = { args: unchecked<{ id: string }>() };
 /** The app of a page that is ahead of the server: it also has `pin`. */
@@ -57,6 +57,35 @@ test('an update that is sent right after a save runs with the saved code', async
 
   await saveAndSee('app.ts', appSource({ names: ['pin'] }), "the mutation 'add' is gone");
   expect(await run('add', 'd')).toMatchObject({ kind: 'rejected', code: 'mutation-unknown' });
+});
+
+test('a backend ends and starts again at each change, and its mistakes stop no page', async () => {
+  const { root, save } = newProject();
+  save('backend.ts', backendSource('one'));
+  const auth = { authorize: (token?: string) => (token === 'dev:ann' ? { user: 'ann', spaces: ['home'] } : undefined) };
+  const { sync, plugin, printed } = await startVite(root, { backend: 'backend.ts', auth });
+  const { run, notes } = await client(sync);
+  const ids = () => notes().map(({ id }) => id);
+  await expect.poll(ids).toEqual(['one starts with first']);
+
+  const first = plugin.api.server;
+  for (const [source, message] of [
+    ['export default (;', `${join(root, 'backend.ts')}:1:17`],
+    ['export const backend = 1;', 'must export a function as default'],
+    ['export default () => { throw new Error("no mail server"); };', 'The backend has failed: no mail server'],
+  ] as const) {
+    save('backend.ts', source);
+    await expect.poll(() => printed.join('\n')).toContain(message);
+  }
+  expect(await run('add', 'a')).toEqual(APPLIED);
+  save('backend.ts', backendSource('two'));
+  await expect.poll(ids).toContain('two starts with first');
+  expect(plugin.api.server).toBe(first);
+
+  save('mark.ts', markSource('second'));
+  await expect.poll(ids).toEqual([
+    'a', 'one ends with first', 'one starts with first', 'two ends with first', 'two starts with first', 'two starts with second',
+  ]);
 });
 
 test('files go through Vite, and the routes for operators do not', async () => {

@@ -8,6 +8,7 @@ export type { S3Options } from './drivers/files/s3-options.js';
 export type { EngineOptions } from './engine/postgres/operating/options.js';
 export type { AuthOptions, KeyOptions, TokenRules } from './drivers/tokens/auth.js';
 export type { Authorize, Authorized } from './drivers/tokens/authorize.js';
+export type { Backend, BackendContext } from './drivers/tokens/backend-token.js';
 export { createLogger, silentLogger } from './drivers/process/log.js';
 export type { Logger, LoggerOptions } from './drivers/process/log.js';
 export type { Claims } from './clients/outputs.js';

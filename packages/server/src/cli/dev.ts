@@ -12,6 +12,7 @@ import { DevServer } from './dev/dev-server.js';
 
 export interface DevFlags extends AuthFlags, Pick<ServeFlags, 'port' | 'host' | 'origin' | 'peers'> {
   readonly data: string;
+  readonly backend?: string;
 }
 
 export async function dev(app: string, flags: DevFlags): Promise<void> {
@@ -21,6 +22,7 @@ export async function dev(app: string, flags: DevFlags): Promise<void> {
   const warn = (text: string): void => complain(`oxbow: ${text}`);
   const server = new DevServer({
     app: resolve(app), data: resolve(flags.data), hosts: [host],
+    backend: flags.backend === undefined ? undefined : resolve(flags.backend),
     options: {
       ...(hasAuth ? { auth: authOf(flags) } : {}),
       ...(origin === undefined ? {} : { origins: origin }),

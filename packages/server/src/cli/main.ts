@@ -67,6 +67,7 @@ function devCommand(): Command {
     .description('Serves an app while you write it: takes TypeScript, and starts again at each change.')
     .argument('<app>', 'module that exports what defineApp returned')
     .option('--data <folder>', 'folder for log and state', '.oxbow')
+    .option('--backend <module>', 'module whose default export runs jobs; it starts again at each change, too')
     .option('--origin <origins...>', 'web origins whose pages may connect (default: as with serve)')
     .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file');
   return withFlags(withFlags(command, PORT), TOKENS, 'Tokens (default: --dev-auth, if only this machine can connect):')

@@ -22,6 +22,7 @@ import { processBytes } from '../drivers/process/process-memory.js';
 import { RecentSamples } from '../drivers/process/recent-samples.js';
 import { certifierOf } from '../drivers/peers/peers-file.js';
 import { createVerifier, type Verifier } from '../drivers/tokens/auth.js';
+import { withBackendToken } from '../drivers/tokens/backend-token.js';
 import { isUser } from '../drivers/tokens/claims.js';
 import type { Certifier } from '../clients/certifier.js';
 import { resolveNodeLimits, socketLimits, type NodeLimits } from '../clients/limits.js';
@@ -81,7 +82,8 @@ export function createNode(options: ServerOptions, shared?: SharedPlace): NodeSe
   checkFilesOptions(options);
   const plainLogger = options.logger ?? createLogger({ level: 'info' });
   const secrets = new ReplacedSecrets();
-  const verifier = createVerifier(options.auth, plainLogger, () => secrets.of('jwt'));
+  const ofUsers = createVerifier(options.auth, plainLogger, () => secrets.of('jwt'));
+  const verifier = withBackendToken(ofUsers, options.backendToken);
   if (options.auditLog === undefined) {
     return new NodeServer({ ...options, logger: plainLogger, shared, secrets }, verifier);
   }

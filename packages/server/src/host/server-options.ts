@@ -55,6 +55,11 @@ export interface ServerOptions {
   /** How users prove who they are. */
   readonly auth: AuthOptions;
   /**
+   * A secret of at least 32 characters for your own backends, beside `auth`. A client with this
+   * token is the user `backend`, with the right `all` to every space. Default: none.
+   */
+  readonly backendToken?: string;
+  /**
    * Receives the lines of the log. By default, they are written to standard output as JSON, from
    * level `info` on.
    */

@@ -18,8 +18,9 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import { createServer } from '../../host/create-server.js';
 import type { OxbowServer, ServerOptions } from '../../host/server-options.js';
 import { surviveApp } from '../program/left-behind.js';
+import { DevBackend } from './dev-backend.js';
 import { loadSource, type Alias } from './load-source.js';
-import { isBuildFailure, mistakeOf, textOf, type Mistake } from './mistake.js';
+import { isBuildFailure, mistakeOf, REBUILD_MS, textOf, type Mistake } from './mistake.js';
 import { mustFitRows } from './stored-rows.js';
 import { terminalLogger, type Terminal } from './terminal-log.js';
 import { WatchedFiles } from './watched-files.js';
@@ -32,6 +33,8 @@ export type DevServerOptions = Partial<Pick<
 export interface DevSetting {
   /** The absolute path of the app's module. */
   readonly app: string;
+  /** The absolute path of the backend's module. */
+  readonly backend?: string | undefined;
   /** The absolute path of the data folder. */
   readonly data: string;
   readonly options: DevServerOptions;
@@ -46,8 +49,6 @@ export interface DevSetting {
 const POLL_MS = 100;
 /** An editor may empty a file before it writes it, and "save all" writes several files. */
 const SETTLE_MS = 30;
-/** A failed build is repeated, because a missing file or package may have been added. */
-const REBUILD_MS = 1_000;
 /** If more connections wait, the oldest is cut. Its client tries again. */
 const WAITING_MAX = 256;
 const WAITING_BYTES_MAX = 64 * 1024;
@@ -60,6 +61,8 @@ export class DevServer {
   /** The sources of the newest attempt to start, and a file that shows that the data is there. */
   #files = new WatchedFiles();
   #server: OxbowServer | undefined;
+  #url = '';
+  readonly #backend: DevBackend | undefined;
   #servedApp: AppDefinition | undefined;
   #mistake: Mistake | undefined;
   #rebuildAtMs = Infinity;
@@ -75,8 +78,9 @@ export class DevServer {
 
   /** Errors: `config-invalid`. */
   constructor(setting: DevSetting) {
-    const { options, terminal } = setting;
+    const { options, terminal, backend, alias } = setting;
     this.#setting = setting;
+    this.#backend = backend === undefined ? undefined : new DevBackend(backend, terminal, alias);
     this.#options = {
       ...options, auth: authOf(setting), logger: options.logger ?? terminalLogger(terminal),
     };
@@ -143,6 +147,9 @@ export class DevServer {
     while (!this.#isClosed) {
       if (this.#files.hasChanged || performance.now() >= this.#rebuildAtMs) {
         await this.#restart().catch((error: unknown) => this.#failed(error));
+      } else if (this.#server !== undefined && this.#backend?.isDue === true) {
+        await Promise.all([this.#backend.stop(), sleep(SETTLE_MS)]);
+        await this.#backend.start(this.#url, this.#files);
       }
       await sleep(POLL_MS);
     }
@@ -157,6 +164,8 @@ export class DevServer {
     const server = this.#server;
     this.#server = undefined;
     for (const client of this.#passed.keys()) client.destroy();
+    // The backend needs the server to give its locks back.
+    await this.#backend?.stop();
     await server?.close();
   }
 
@@ -173,13 +182,14 @@ export class DevServer {
     const isNew = !existsSync(data);
     const server = createServer({
       ...this.#options, app, data, host: '127.0.0.1', port: 0,
+      ...(this.#backend && { backendToken: this.#backend.token }),
       onFailure: (error) => {
         if (this.#server !== server) return;
         this.#server = undefined;
         this.#failed(error);
       },
     });
-    await server.listen();
+    this.#url = (await server.listen()).url;
     this.#server = server;
     files.add(owner);
     if (isNew) writeFileSync(join(data, '.gitignore'), '*\n');

@@ -34,9 +34,15 @@ export async function loadSource(
   if (!existsSync(file)) {
     throw new OxbowError('app-not-found', `Cannot find the app module '${file}'. Give the path of the file that calls defineApp.`);
   }
+  return appIn(await loadModule('app', file, files, alias), file);
+}
+
+/** Returns the exports of a module, and adds its files to `files`. Errors: `app-invalid`. */
+export async function loadModule(
+  what: 'app' | 'backend', file: string, files: WatchedFiles, alias?: Alias,
+): Promise<Record<string, unknown>> {
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'oxbow-dev-')));
-  const outfile = join(folder, 'app.mjs');
-  let module: Record<string, unknown>;
+  const outfile = join(folder, `${what}.mjs`);
   try {
     await build({
       entryPoints: [file], outfile, absWorkingDir: dirname(file), absPaths: ['log'],
@@ -45,14 +51,13 @@ export async function loadSource(
       conditions: [], sourcemap: 'inline', sourcesContent: false, logLevel: 'silent',
       banner: { js: REQUIRE(file) }, plugins: [projectFiles(files, alias)],
     });
-    module = await imported(outfile);
+    return await imported(outfile);
   } catch (cause) {
     const why = isBuildFailure(cause) ? cause.errors[0]?.text : errorMessage(cause);
-    throw new OxbowError('app-invalid', `Cannot load the app: ${why}`, { cause });
+    throw new OxbowError('app-invalid', `Cannot load the ${what}: ${why}`, { cause });
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
-  return appIn(module, file);
 }
 
 function imported(file: string): Promise<Record<string, unknown>> {

@@ -10,6 +10,9 @@ export interface Mistake {
   readonly detail?: string;
 }
 
+/** A failed build is repeated, because a missing file or package may have been added. */
+export const REBUILD_MS = 1_000;
+
 export const isBuildFailure = (error: unknown): error is BuildFailure =>
   error instanceof Error && 'errors' in error && 'warnings' in error;
 

@@ -25,6 +25,11 @@ import type { Mistake } from './mistake.js';
 export interface OxbowPluginOptions extends DevServerOptions {
   /** The module that exports the app, with its server rules. Relative to Vite's root. */
   readonly app: string;
+  /**
+   * A module whose default export is a `Backend`, relative to Vite's root. It runs beside the
+   * server, and starts again when it or the app changes.
+   */
+  readonly backend?: string;
   /** The folder for the server's data, relative to Vite's root. Default: `.oxbow`. */
   readonly data?: string;
 }
@@ -96,13 +101,14 @@ export function oxbow({ app, data = '.oxbow', ...options }: OxbowPluginOptions):
 
 function devServerIn(
   { config, ws, environments }: ViteDevServer,
-  { app, data, ...options }: OxbowPluginOptions & { readonly data: string },
+  { app, backend, data, ...options }: OxbowPluginOptions & { readonly data: string },
 ): DevServer {
   const print = (level: 'info' | 'warn' | 'error') => (text: string): void =>
     config.logger[level](`[oxbow] ${printable(text)}`, { timestamp: true });
   const resolveId = createIdResolver(config, {});
   const dev = new DevServer({
     app: resolve(config.root, app), data: resolve(config.root, data), options,
+    backend: backend === undefined ? undefined : resolve(config.root, backend),
     hosts: hostsOf(config),
     terminal: { info: print('info'), warn: print('warn'), error: print('error') },
     alias: (name, importer) => resolveId(environments.ssr, name, importer, true),
