@@ -30,9 +30,10 @@ export function partOfThisRun(): Part {
 
 /** All other files, and each new one, run every time. */
 export const ROTATING_FILES: readonly string[] = [
-  // These spend minutes in the tools of others. test/install/creating.long.test.ts and
+  // These spend minutes in the tools of others. test/install/creating.postgres.long.test.ts and
   // test/phones/sqlite.test.ts cover the usual cases in each run.
   'test/install/installing.long.test.ts', 'test/phones/hermes.long.test.ts', 'test/phones/libraries.long.test.ts',
+  'test/install/creating.long.test.ts',
   // So do these, in buildah and Next.js. The other tests of test/deploy run each time.
   'test/deploy/servers.containers.long.test.ts', 'test/e2e/recipes.long.test.ts',
   // The calendar on further kinds of links and servers. test/peers and test/ways cover those.

@@ -1,10 +1,11 @@
 /** What people do with an app from create-oxbow. OXBOW_SHOTS names a folder for screenshots. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
 import { expect, onTestFinished } from 'vitest';
+import { chromiumFor, launchBrowser } from '../e2e/browser.js';
 import { freePort, printed } from '../e2e/processes.js';
-import type { Workbench } from './programs.js';
+import { root, Workbench } from './programs.js';
 
 export interface MadeApp {
   readonly bench: Workbench;
@@ -13,89 +14,251 @@ export interface MadeApp {
   readonly manager: string;
 }
 
-const INVITATION = /http:\S+#invitation=\S+/;
+const chromium = chromiumFor('the app that create-oxbow makes');
 const PASSWORD = 'a long password';
+/** Two chunks. */
+const PLAN = { name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('Chairs to the left. '.repeat(60_000)) };
 
-/** Ann joins under the dev server. A change of a mutation then takes effect on the server. */
-export async function develop({ bench, browser, folder, manager }: MadeApp): Promise<void> {
-  const flags = [...(manager === 'npm' ? ['--'] : []), '--port', String(await freePort())];
-  const dev = bench.start(folder, [manager, 'run', 'dev', ...flags]);
+export async function newWorkplace(): Promise<Pick<MadeApp, 'bench' | 'browser'>> {
+  const bench = new Workbench();
+  onTestFinished(() => bench.close());
+  const browser = await launchBrowser(chromium ?? '');
+  onTestFinished(() => browser.close());
+  return { bench, browser };
+}
+
+/** Tests and builds the app, and uses it under the dev server and as in production. */
+export async function mustWork(app: MadeApp, lockFile: string): Promise<void> {
+  const { bench, folder, manager } = app;
+  const locked = readFileSync(join(folder, lockFile), 'utf8');
+  expect(locked).toContain('file:vendor/oxbow-sdk.tgz');
+  expect(locked).not.toContain(root.slice(0, -1));
+  await bench.run(folder, manager, 'test');
+  await bench.run(folder, manager, 'run', 'build');
+  expect(existsSync(join(folder, '.data'))).toBe(false);
+  await develop(app);
+  await produce(app);
+
+  await bench.run(folder, 'git', 'init');
+  expect(await bench.run(folder, 'git', 'ls-files', '--others', '--exclude-standard')).not.toMatch(/\.data|node_modules|dist/);
+}
+
+/** Replaces a text in a file of the app. The returned function takes that back. */
+function edit(folder: string, file: string, from: string | RegExp, to: string): () => void {
+  const source = readFileSync(join(folder, file), 'utf8');
+  expect(source).toMatch(from);
+  writeFileSync(join(folder, file), source.replace(from, to));
+  return () => writeFileSync(join(folder, file), source);
+}
+
+/** Ann founds a workspace under the dev server. Changes of app and backend take effect. */
+async function develop({ bench, browser, folder, manager }: MadeApp): Promise<void> {
+  const port = await freePort();
+  const dev = bench.start(folder, [manager, 'run', 'dev', ...(manager === 'npm' ? ['--'] : []), '--port', String(port)]);
   onTestFinished(dev.stop);
-  const [link] = await printed(dev.child, INVITATION);
-  const ann = await accept(browser, link, 'Ann');
+  const [origin] = await printed(dev.child, /http:\/\/localhost:\d+/);
+  const ann = await signUp(await visit(browser, origin), 'Ann');
+  await found(ann, 'Summer party');
   await add(ann, 'Book the hall');
   await mustShow(ann, 'Ann · Online');
-  for (const path of ['/.data/accounts.json', `/@fs${folder}/.data/accounts.json`, '/.data/accounts.json?raw']) {
-    expect(await (await fetch(new URL(path, link))).text()).not.toContain('secret');
+  const secret = readFileSync(join(folder, '.data/secret'), 'utf8');
+  for (const path of ['/.data/secret', `/@fs${folder}/.data/secret`, '/.data/secret?raw']) {
+    expect(await (await fetch(new URL(path, origin))).text()).not.toContain(secret);
   }
+  expect(statSync(join(folder, '.data')).mode & 0o777).toBe(0o700);
 
-  const file = join(folder, 'src/app.ts');
-  const source = readFileSync(file, 'utf8');
   const reloaded = ann.waitForEvent('load');
-  writeFileSync(file, source.replace('{ id, title, owner: null', '{ id, title: title.toUpperCase(), owner: null'));
+  const undo = [
+    edit(folder, 'server/backend.ts', 'Announcement:', 'Hear ye:'),
+    edit(folder, 'src/app.ts', '{ ...job, owner: null', '{ ...job, title: job.title.toUpperCase(), owner: null'),
+  ];
   await reloaded;
   await add(ann, 'Bake a cake');
-  // Nothing waits any more, so the row is the one that the server wrote.
-  await ann.getByText('BAKE A CAKE', { exact: true }).waitFor();
+  const announced = printed(dev.child, /Hear ye: "“BAKE A CAKE” is taken/);
+  await click(ann, 'Bake a cake', 'Take');
+  await announced;
   await mustShow(ann, 'Ann · Online');
   expect(await titles(ann)).toEqual(['Book the hall', 'BAKE A CAKE']);
   await ann.context().close();
   await dev.stop();
-  writeFileSync(file, source);
+  for (const step of undo) step();
 }
 
-/** Goes on with the data of `develop`. Ann invites Ben, who loses a job that he took offline. */
-export async function produce({ bench, browser, folder, manager }: MadeApp): Promise<void> {
+/** `npm start`, on the same port each time. */
+async function production({ bench, folder, manager }: MadeApp, variables = {}) {
   const port = await freePort();
-  const origin = `http://localhost:${port}`;
   async function start() {
-    const server = bench.start(folder, [manager, 'start'], { PORT: String(port) });
+    const server = bench.start(folder, [manager, 'start'], { PORT: String(port), ...variables });
     onTestFinished(server.stop);
     await printed(server.child, /The app runs at/);
     return server;
   }
+  return { origin: `http://localhost:${port}`, start };
+}
+
+/** Goes on with the data of `develop`. Ann invites Ben, both work offline, and Ann removes him. */
+async function produce(app: MadeApp): Promise<void> {
+  const { origin, start } = await production(app);
   const first = await start();
-  const chunk = await fetch(`${origin}/sync/files/any`, { method: 'POST', body: new Uint8Array(2 ** 20) });
-  expect(await chunk.json()).toMatchObject({ code: 'files-off' });
-  const ann = await visit(browser, origin);
+  await mustServeWell(origin);
+  const ann = await visit(app.browser, origin);
   await shoot(ann, 'sign-in');
-  await submit(ann, 'ann', 'Sign in');
-  await ann.getByRole('button', { name: 'Invite' }).click();
-  const ben = await accept(browser, await ann.getByLabel('This link').inputValue(), 'Ben');
+  await submit(ann, 'ann@example.com', 'Sign in');
+  const link = await invite(ann);
+  const ben = await accept(app.browser, link, 'Ben');
   await expect.poll(() => titles(ben)).toEqual(['Book the hall', 'BAKE A CAKE']);
   await ben.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
 
   await first.stop();
-  await take(ben, 'Book the hall');
+  await click(ben, 'Book the hall', 'Take');
   await add(ben, 'Hang the lights');
-  await mustShow(ben, 'Ben · Offline · 2 waiting');
+  await (await opened(ben, 'Hang the lights')).getByLabel('Attachment').setInputFiles(PLAN);
+  // Three updates and the file.
+  await mustShow(ben, 'Ben · Offline · 4 waiting');
   await ben.reload();
-  await mustShow(ben, 'Ben · Offline · 2 waiting');
-  expect(await titles(ben)).toEqual(['Book the hall', 'BAKE A CAKE', 'Hang the lights']);
-
+  await mustShow(ben, 'Ben · Offline · 4 waiting');
+  const asked = ben.waitForEvent('dialog').then((dialog) => dialog.dismiss().then(() => dialog.message()));
+  await ben.getByRole('button', { name: 'Sign out' }).click();
+  expect(await asked).toContain('not sent yet: 4');
   await ben.getByLabel('Work offline').check();
-  await start();
-  await take(ann, 'Book the hall');
+  await ben.getByRole('button', { name: 'Move Hang the lights up' }).click();
+  await (await opened(ben, 'Book the hall')).getByLabel('Description').fill('For 40 people. ');
+  await click(ann, 'Book the hall', 'Take');
+  await (await opened(ann, 'Book the hall')).getByLabel('Description').fill('From six on. ');
+  await mustShow(ann, 'Ann · Offline · 2 waiting');
+
+  const second = await start();
+  await ann.reload();
+  await opened(ann, 'Book the hall');
   await mustShow(ann, 'Ann · Online');
   await ben.getByLabel('Work offline').uncheck();
-  await ben.getByText('Your change to “Book the hall” was undone. Ann took it first.').waitFor();
-  await expect.poll(() => titles(ann)).toEqual(['Book the hall', 'BAKE A CAKE', 'Hang the lights']);
-  await take(ben, 'Hang the lights');
+  await ben.getByText('Your change was undone. Somebody else took “Book the hall” first.').waitFor();
   await mustShow(ben, 'Ben · Online');
-  await shoot(ben, 'loser');
-  await shoot(ann, 'inviter');
+  const description = (page: Page) => page.getByLabel('Description').inputValue();
+  await expect.poll(() => description(ann)).toMatch(/^(For 40 people. From six on. |From six on. For 40 people. )$/);
+  expect(await description(ben)).toBe(await description(ann));
+  for (const page of [ann, ben]) {
+    await expect.poll(() => titles(page)).toEqual(['Book the hall', 'Hang the lights', 'BAKE A CAKE']);
+    expect(await job(page, 'Book the hall').locator('.tag').textContent()).toBe('Ann');
+  }
+  await mustDownload(ann, 'Hang the lights');
+  await shoot(ben, 'member');
+  await invite(ann);
+  await shoot(ann, 'admin');
 
+  // A name is no identity, and a link works once.
+  const other = await signUp(await visit(app.browser, link), 'Ben', 'another.ben@example.com');
+  await other.getByRole('button', { name: 'Join' }).click();
+  await other.getByText('This link was used').waitFor();
+  await shoot(other, 'invitation');
+  await other.getByRole('link', { name: 'go back' }).click();
+  await other.getByRole('heading', { name: 'A new workspace' }).waitFor();
+
+  await ann.getByLabel('Role of Ben').selectOption('viewer');
+  await expect.poll(() => ben.getByLabel('New job').isDisabled()).toBe(true);
+  expect(await stored(ben)).toContain('BAKE A CAKE');
+  await ann.getByRole('button', { name: 'Remove Ben' }).click();
+  await ben.getByRole('heading', { name: 'A new workspace' }).waitFor();
+  await expect.poll(() => stored(ben)).not.toContain('BAKE A CAKE');
+  await shoot(ben, 'removed');
   await ben.getByRole('button', { name: 'Sign out' }).click();
   await ben.getByRole('heading', { name: 'Sign in' }).waitFor();
   expect(await ben.evaluate(() => indexedDB.databases())).toEqual([]);
-  // Development tokens open nothing here.
+  await mustRefuseStrangers(app, origin);
+  for (const page of [ann, ben, other]) await page.context().close();
+  await second.stop();
+}
+
+/** The build of `produce` with `ENGINE`. After a restart, accounts, rows and the file are there. */
+export async function produceOn(engine: string, app: MadeApp): Promise<void> {
+  const DATA = join(app.folder, 'unused');
+  const { origin, start } = await production(app, { ENGINE: engine, SECRET: 's'.repeat(32), DATA });
+  const first = await start();
+  const ann = await signUp(await visit(app.browser, origin), 'Ann');
+  await found(ann, 'Summer party');
+  await add(ann, 'Book the hall');
+  await (await opened(ann, 'Book the hall')).getByLabel('Attachment').setInputFiles(PLAN);
+  await ann.getByRole('link', { name: PLAN.name }).waitFor();
+  const announced = printed(first.child, /Announcement: "“Book the hall” is taken/);
+  await click(ann, 'Book the hall', 'Take');
+  await announced;
+  const link = await invite(ann);
+  await ann.context().close();
+  await first.stop();
+
+  const second = await start();
+  await mustDownload(await accept(app.browser, link, 'Ben'), 'Book the hall');
+  const again = await visit(app.browser, origin);
+  await submit(again, 'ann@example.com', 'Sign in');
+  await again.getByRole('button', { name: 'Give back' }).waitFor();
+  expect((await fetch(`${origin}/healthz`)).status).toBe(200);
+  expect(existsSync(DATA)).toBe(false);
+  await second.stop();
+}
+
+/** Without the check of `take`, the app's own test must find the second owner. */
+export async function fuzzWithoutCheck({ bench, folder, manager }: MadeApp): Promise<void> {
+  const undo = edit(folder, 'src/app.ts', /^ *if \(job\.owner !== null\) .*\n/m, '');
+  const failure = await bench.run(folder, manager, 'exec', '--', 'vitest', 'run', '-t', 'a job has one owner').then(() => 'It passed.', String);
+  undo();
+  const steps = new Set(failure.match(/^ +\d+\. \w+: .*/gm));
+  expect([...steps].filter((step) => /take\(.*-> applied/.test(step)), failure).toHaveLength(2);
+  expect(steps.size).toBeLessThanOrEqual(5);
+}
+
+/** Follows "Make it a shopping list" of the quick start, on the data that `produce` has left. */
+export async function makeShoppingList(app: MadeApp): Promise<void> {
+  const { bench, browser, folder } = app;
+  expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain('(docs/quick-start.md#make-it-a-shopping-list)');
+  const [steps = ''] = /## Make it a shopping list\n.*?\n## /s.exec(readFileSync(join(root, 'docs/quick-start.md'), 'utf8')) ?? [];
+  let output = '';
+  for (const [, language, code = ''] of steps.matchAll(/```(\w+)\n(.*?)```/gs)) {
+    if (language === 'sh') output += await bench.run(folder, 'sh', '-ec', code);
+    else writeFileSync(join(folder, code.slice('// '.length, code.indexOf('\n'))), code);
+  }
+  expect(output).toMatch(/Tests +1 passed/);
+  const { origin, start } = await production(app);
+  await start();
+  const ann = await visit(browser, origin);
+  await submit(ann, 'ann@example.com', 'Sign in');
+  for (const name of ['milk', 'Milk']) {
+    await ann.getByLabel('New item').fill(name);
+    await ann.getByRole('button', { name: 'Add' }).click();
+    await job(ann, 'milk').waitFor();
+  }
+  await ann.getByText('The list has milk already.').waitFor();
+  await shoot(ann, 'shopping');
+}
+
+async function mustServeWell(origin: string): Promise<void> {
+  const index = await fetch(origin);
+  expect(index.headers.get('cache-control')).toBe('no-cache');
+  const [script] = /\/assets\/[^"]+\.js/.exec(await index.text()) ?? [];
+  for (const encoding of ['br', 'gzip']) {
+    const { headers } = await fetch(`${origin}${script}`, { method: 'HEAD', headers: { 'accept-encoding': encoding } });
+    expect(Object.fromEntries(headers)).toMatchObject({ 'content-encoding': encoding, 'cache-control': 'max-age=31536000, immutable' });
+    expect(Number(headers.get('content-length'))).toBeLessThan(300_000);
+  }
+  const statusOf = async (path: string) => (await fetch(origin + path)).status;
+  expect(await Promise.all(['/healthz', '/metrics', '/api/auth/token'].map(statusOf))).toEqual([200, 404, 401]);
+}
+
+async function mustRefuseStrangers({ bench, folder }: MadeApp, origin: string): Promise<void> {
   const refusal = await bench.run(folder, process.execPath, '--input-type=module', '-e', `
     import { defineApp, memory, openReplica, server } from '@oxbow/sdk/node';
     const app = defineApp({ name: 'my-app', version: 1, tables: {}, mutations: {} });
     const sync = [server('${origin}/sync', { token: 'dev:Ann' })];
     const replica = await openReplica({ app, storage: memory(), sync, onReport: ({ code }) => { console.log(code); process.exit(); } });
-    await replica.open('team');`);
+    await replica.open('outbox');`);
   expect(refusal).toBe('token-invalid\n');
+  const signIn = async (password: string, from = 0) => (await fetch(`${origin}/api/auth/sign-in/email`, {
+    method: 'POST', body: JSON.stringify({ email: 'ann@example.com', password }),
+    headers: { 'content-type': 'application/json', origin, 'x-forwarded-for': `192.0.2.${from}` },
+  })).status;
+  expect(await signIn('x'.repeat(20_000))).toBe(413);
+  const answers: number[] = [];
+  for (let attempt = 0; attempt < 11; attempt++) answers.push(await signIn('a wrong password', attempt));
+  expect(new Set(answers)).toEqual(new Set([401, 429]));
 }
 
 async function visit(browser: Browser, url: string): Promise<Page> {
@@ -107,28 +270,75 @@ async function visit(browser: Browser, url: string): Promise<Page> {
   return page;
 }
 
-async function accept(browser: Browser, invitation: string, name: string): Promise<Page> {
-  const page = await visit(browser, invitation);
-  await submit(page, name, 'Join');
+async function submit(page: Page, email: string, button: string): Promise<void> {
+  await page.getByLabel('Email').fill(email);
+  await page.getByLabel('Password').fill(PASSWORD);
+  await page.getByRole('button', { name: button }).click();
+}
+
+async function signUp(page: Page, name: string, email = `${name.toLowerCase()}@example.com`): Promise<Page> {
+  if (!page.url().includes('#invitation')) await page.getByRole('button', { name: 'Create an account' }).click();
+  await page.getByLabel('Name').fill(name);
+  await submit(page, email, 'Create an account');
   await mustShow(page, `${name} · Online`);
   return page;
 }
 
-async function submit(page: Page, name: string, button: string): Promise<void> {
-  await page.getByLabel('Name').fill(name);
-  await page.getByLabel('Password').fill(PASSWORD);
-  await page.getByRole('button', { name: button }).click();
+async function found(page: Page, name: string): Promise<void> {
+  await page.getByLabel('Its name').fill(name);
+  await page.getByRole('button', { name: 'Create' }).click();
+}
+
+/** Returns the link when the server has the invitation, and all that came before. */
+async function invite(page: Page): Promise<string> {
+  await page.getByRole('button', { name: 'Invite' }).click();
+  await page.getByRole('button', { name: 'Revoke' }).waitFor();
+  await mustShow(page, 'Ann · Online');
+  return page.getByLabel('This link').inputValue();
+}
+
+async function accept(browser: Browser, invitation: string, name: string): Promise<Page> {
+  const page = await signUp(await visit(browser, invitation), name);
+  await page.getByRole('button', { name: 'Join' }).click();
+  return page;
 }
 
 async function add(page: Page, title: string): Promise<void> {
   await page.getByLabel('New job').fill(title);
   await page.getByRole('button', { name: 'Add' }).click();
-  await page.getByRole('listitem').filter({ hasText: title }).waitFor();
+  await job(page, title).waitFor();
 }
 
-const take = (page: Page, title: string): Promise<void> =>
-  page.getByRole('listitem').filter({ hasText: title }).getByRole('button', { name: 'Take' }).click();
-const titles = (page: Page): Promise<string[]> => page.locator('li > span').allTextContents();
+async function opened(page: Page, title: string): Promise<Locator> {
+  await job(page, title).locator('summary').click();
+  return job(page, title);
+}
+
+async function mustDownload(page: Page, title: string): Promise<void> {
+  const link = (await opened(page, title)).getByRole('link', { name: PLAN.name });
+  const [download] = await Promise.all([page.waitForEvent('download'), link.click()]);
+  expect(readFileSync(await download.path()).equals(PLAN.buffer)).toBe(true);
+}
+
+/** Everything in the page's IndexedDB, as one text. */
+const stored = (page: Page): Promise<string> => page.evaluate(async () => {
+  const done = <T>(request: IDBRequest<T>) => new Promise<T>((resolve, reject) => {
+    Object.assign(request, { onsuccess: () => resolve(request.result), onerror: () => reject(request.error) });
+  });
+  const values: unknown[] = [];
+  for (const { name = '' } of await indexedDB.databases()) {
+    const database = await done(indexedDB.open(name));
+    for (const store of Array.from(database.objectStoreNames)) {
+      values.push(await done(database.transaction(store).objectStore(store).getAll()));
+    }
+    database.close();
+  }
+  return JSON.stringify(values);
+});
+
+const job = (page: Page, title: string): Locator => page.getByRole('listitem').filter({ hasText: title });
+const click = (page: Page, title: string, name: string): Promise<void> => job(page, title).getByRole('button', { name, exact: true }).click();
+const titles = (page: Page): Promise<string[]> => page.locator('li summary').allTextContents();
 const mustShow = (page: Page, status: string): Promise<void> =>
   page.getByRole('status').filter({ hasText: new RegExp(`^${status}$`) }).waitFor();
 
@@ -136,8 +346,8 @@ async function shoot(page: Page, name: string): Promise<void> {
   const folder = process.env['OXBOW_SHOTS'];
   if (folder === undefined) return;
   for (const [width, colorScheme] of [[375, 'light'], [375, 'dark'], [1100, 'dark'], [1100, 'light']] as const) {
-    await page.setViewportSize({ width, height: 620 });
+    await page.setViewportSize({ width, height: 720 });
     await page.emulateMedia({ colorScheme });
-    await page.screenshot({ path: join(folder, `${name}-${width}-${colorScheme}.png`) });
+    await page.screenshot({ path: join(folder, `${name}-${width}-${colorScheme}.png`), fullPage: true });
   }
 }

@@ -1,111 +1,72 @@
-/** The sign-in of the template, over HTTP. */
+/**
+ * The recipe for tokens of an outside issuer, as docs/recipes.md prints it, with the template's
+ * rights. made-app.ts tests the template's own sign-in.
+ */
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { readFileSync } from 'node:fs';
+import { createServer as createWebServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { jwtVerify } from 'jose';
-import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { Accounts } from '../../packages/create-oxbow/template/server/accounts.js';
-import { signInRoutes } from '../../packages/create-oxbow/template/server/routes.js';
+import { defineApp, memory, openReplica, server } from '@oxbow/sdk/node';
+import { foundWorkspace, homeSpace } from '@oxbow/sdk/workspaces';
+import { createServer, silentLogger } from '@oxbow/server';
+import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { expect, onTestFinished, test } from 'vitest';
+import { base, OUTBOX, rightsOf } from '../../packages/create-oxbow/template/src/base.js';
+import { newProject } from '../dev/project.js';
 
-const ANN = { name: 'Ann', password: 'a long password' };
-const DAY_MS = 86_400_000;
-afterEach(() => void vi.useRealTimers());
+const app = defineApp({ ...base, version: 1 });
+const BACKEND_TOKEN = 'b'.repeat(32);
 
 async function serve() {
-  const data = mkdtempSync(join(tmpdir(), 'oxbow-sign-in-'));
-  const accounts = new Accounts(data);
-  const routes = signInRoutes(accounts);
-  const server = createServer((request, response) => routes(request, response, () => response.end()));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => {
-    server.close();
-    rmSync(data, { recursive: true });
-  });
-  async function post(route: string, body: unknown = {}, headers = {}) {
-    const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/api/${route}`, {
-      method: 'POST', headers: { 'content-type': 'application/json', ...headers },
-      body: typeof body === 'string' ? body : JSON.stringify(body),
-    });
-    const setCookie = response.headers.get('set-cookie') ?? '';
-    const answer = await response.json() as Record<string, string>;
-    return { status: response.status, answer, setCookie, cookie: setCookie.split(';')[0] ?? '' };
+  const { root, save } = newProject();
+  const page = readFileSync(new URL('../../docs/recipes.md', import.meta.url), 'utf8');
+  save('issuer.ts', /```ts\n(\/\/ issuer\.ts.*?)```/s.exec(page)?.[1] ?? '');
+  const { trust, userOf } = await import(join(root, 'issuer.ts'));
+
+  const { publicKey, privateKey } = await generateKeyPair('ES256');
+  const keys = JSON.stringify({ keys: [await exportJWK(publicKey)] });
+  const provider = createWebServer((_request, response) => response.end(keys));
+  await once(provider.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void provider.close());
+  const issuer = `http://127.0.0.1:${(provider.address() as AddressInfo).port}`;
+  const authorize = trust({ jwks: `${issuer}/keys`, issuer, audience: 'jobs' }, rightsOf);
+  const sync = createServer({ app, data: join(root, 'data'), port: 0, auth: { authorize }, backendToken: BACKEND_TOKEN, logger: silentLogger });
+  const { url } = await sync.listen();
+  onTestFinished(() => sync.close());
+
+  const sign = (claims: object, key = privateKey) =>
+    new SignJWT({ iss: issuer, aud: 'jobs', sub: 'provider|Zoë *', exp: Date.now() / 1_000 + 600, ...claims })
+      .setProtectedHeader({ alg: 'ES256' }).sign(key);
+  async function device(token: string, user: string = userOf('provider|Zoë *')) {
+    const reports: string[] = [];
+    const replica = await openReplica({ app, user, storage: memory(), sync: [server(url, { token })], onReport: ({ code }) => reports.push(code) });
+    onTestFinished(() => replica.close());
+    return { replica, reports, home: await replica.open(homeSpace(user)) };
   }
-  const enter = (form: object = ANN, headers = {}) => post('join', { invitation: accounts.invite(null), ...form }, headers);
-  return { data, accounts, post, enter };
+  return { sign, device };
 }
 
-test('an invitation lets one person join, also if two use it at the same time', async () => {
-  const { accounts, post } = await serve();
-  expect((await post('join', ANN)).status).toBe(403);
-  const invitation = accounts.invite(null);
-  const answers = await Promise.all(['Ann', 'Ben'].map((name) => post('join', { ...ANN, name, invitation })));
-  expect(answers.map(({ status }) => status).sort()).toEqual([200, 403]);
+test('a user of an outside issuer founds a workspace, and the backend has a token of its own', async () => {
+  const { sign, device } = await serve();
+  const { home } = await device(await sign({}));
+  expect(await foundWorkspace(home, { name: 'Party', memberName: 'Zoë' }).receipt.until('committed')).toEqual({ kind: 'applied' });
+  const { replica } = await device(BACKEND_TOKEN, 'backend');
+  const read = await replica.transact([home.id, OUTBOX], { id: 'read' }, (tx) => tx.in(home.id).workspace.all());
+  expect(read).toMatchObject({ kind: 'applied', result: [{ name: 'Party' }] });
 });
 
-test('a name that is taken does not use up the invitation', async () => {
-  const { accounts, post, enter } = await serve();
-  await enter();
-  const invitation = accounts.invite(null);
-  expect((await post('join', { ...ANN, name: ' ANN', invitation })).status).toBe(409);
-  expect((await post('join', { ...ANN, name: 'Zoë', invitation })).status).toBe(200);
-});
-
-test('only a session gives tokens and invitations, until the user signs out', async () => {
-  const { accounts, post, enter } = await serve();
-  const { cookie, setCookie } = await enter(ANN, { origin: 'https://app.example' });
-  expect(setCookie).toMatch(/HttpOnly; SameSite=Strict; Secure$/);
-  const { answer } = await post('token', {}, { cookie });
-  const { payload } = await jwtVerify(answer['token'] ?? '', new TextEncoder().encode(accounts.secret));
-  expect(payload).toEqual({ sub: 'Ann', spaces: { team: 'rw' }, exp: expect.any(Number) });
-  expect((await post('invite', {}, { cookie, 'content-type': 'text/plain' })).status).toBe(400);
-  await post('sign-out', {}, { cookie });
-  for (const route of ['token', 'invite']) {
-    for (const headers of [{}, { cookie }]) expect((await post(route, {}, headers)).status).toBe(401);
+test('tokens for another app, of another issuer or key, and without an end are refused', async () => {
+  const { sign, device } = await serve();
+  const tokens = await Promise.all([
+    sign({ aud: 'mail' }), sign({ iss: 'another' }), sign({ exp: undefined }),
+    sign({}, (await generateKeyPair('ES256')).privateKey), `${BACKEND_TOKEN}b`,
+  ]);
+  for (const { reports } of await Promise.all(tokens.map((token) => device(token)))) {
+    await expect.poll(() => reports).toContain('token-invalid');
   }
 });
 
-test('invitations and sessions expire', async () => {
-  const { accounts, post, enter } = await serve();
-  const { cookie } = await enter();
-  const invitation = accounts.invite(null);
-  vi.setSystemTime(Date.now() + 8 * DAY_MS);
-  expect((await post('join', { ...ANN, name: 'Ben', invitation })).status).toBe(403);
-  expect((await post('token', {}, { cookie })).status).toBe(200);
-  vi.setSystemTime(Date.now() + 90 * DAY_MS);
-  expect((await post('token', {}, { cookie })).status).toBe(401);
-});
-
-test('after ten attempts an account takes no password for a minute', async () => {
-  const { post, enter } = await serve();
-  await enter();
-  vi.setSystemTime(Date.now());
-  const wrong = await Promise.all(Array.from({ length: 10 }, () => post('sign-in', { ...ANN, password: 'a wrong password' })));
-  expect(new Set(wrong.map(({ status }) => status))).toEqual(new Set([403]));
-  expect((await post('sign-in', ANN)).status).toBe(429);
-  vi.setSystemTime(Date.now() + 60_000);
-  expect((await post('sign-in', ANN)).status).toBe(200);
-});
-
-test('bad forms are refused with a reason', async () => {
-  const { post, enter } = await serve();
-  for (const form of [{ ...ANN, name: 'a*' }, { ...ANN, name: '' }, { ...ANN, password: 'short' }, {}]) {
-    expect(await enter(form)).toMatchObject({ status: 400, answer: { message: expect.any(String) } });
-  }
-  for (const body of ['{', 'null', '']) expect((await post('sign-in', body)).status).toBe(400);
-  expect((await post('sign-in', ' '.repeat(5_000))).status).toBe(413);
-});
-
-test('the file of the accounts is private, has only hashes, and keeps sessions over a restart', async () => {
-  const { data, accounts, enter } = await serve();
-  const session = (await enter()).cookie.replace(/.*=/, '');
-  const invitation = accounts.invite(null);
-  const file = join(data, 'accounts.json');
-  expect(statSync(file).mode & 0o777).toBe(0o600);
-  for (const secret of [ANN.password, session, invitation]) expect(readFileSync(file, 'utf8')).not.toContain(secret);
-  const restarted = new Accounts(data);
-  expect([restarted.userOf(session).name, restarted.secret]).toEqual(['Ann', accounts.secret]);
-  expect((await serve()).accounts.secret).not.toBe(accounts.secret);
+test('a short token for backends is refused at the start', () => {
+  expect(() => createServer({ app, data: 'unused', auth: { devAuth: true }, backendToken: '' })).toThrow('at least 32 characters');
 });

@@ -1,45 +1,36 @@
 import { oxbow } from '@oxbow/server/vite';
 import react from '@vitejs/plugin-react';
 import { defineConfig, type PluginOption } from 'vite';
+import { compression } from 'vite-plugin-compression2';
 import { VitePWA } from 'vite-plugin-pwa';
-import { Accounts } from './server/accounts.ts';
-import { signInRoutes } from './server/routes.ts';
+
+const DATA = ['**/.data/**'];
 
 export default defineConfig(({ command, mode, isSsrBuild }) => ({
   plugins: [
     react(),
     // The service worker keeps the built page on the device, so that it loads offline.
-    !isSsrBuild && VitePWA({
-      manifest: {
-        theme_color: '#0f766e',
-        icons: [{ src: 'icon.svg', sizes: 'any', type: 'image/svg+xml' }],
-      },
-      // A link to a file must reach the server.
-      workbox: { navigateFallbackDenylist: [/^\/sync\//] },
-    }),
-    command === 'serve' && mode !== 'test' && backend(),
+    !isSsrBuild && [compression(), VitePWA({
+      manifest: { theme_color: '#0f766e', icons: [{ src: 'icon.svg', sizes: 'any', type: 'image/svg+xml' }] },
+      workbox: { navigateFallbackDenylist: [/^\/(sync\/|api\/|healthz)/] },
+    })],
+    command === 'serve' && mode !== 'test' && servers(),
   ],
   build: { outDir: 'dist/page', copyPublicDir: !isSsrBuild, chunkSizeWarningLimit: 1000 },
 }));
 
-/** Sync and sign-in for `npm run dev`. In production, server/main.ts serves them. */
-function backend(): PluginOption {
-  const accounts = new Accounts('.data');
-  const DATA = ['**/.data/**'];
+/** Sync, sign-in and the backend for `npm run dev`. In production, server/main.ts runs them. */
+async function servers(): Promise<PluginOption[]> {
+  const { openAccounts } = await import('./server/accounts.ts');
+  const anyPort = { allowedHosts: ['localhost:*', '127.0.0.1:*'], fallback: 'http://localhost', protocol: 'http' as const };
+  const { authorize, routes } = await openAccounts(anyPort, { data: '.data' });
   return [
-    oxbow({ app: './src/app.ts', data: '.data/sync', auth: { secret: accounts.secret } }),
+    oxbow({ app: './src/app.ts', backend: './server/backend.ts', data: '.data/sync', auth: { authorize } }),
     {
       name: 'sign-in',
       // Vite serves every file that is not denied. This adds to the list that oxbow() has begun.
       config: () => ({ server: { fs: { deny: DATA }, watch: { ignored: DATA } } }),
-      configureServer(vite) {
-        vite.middlewares.use(signInRoutes(accounts));
-        const { printUrls } = vite;
-        vite.printUrls = () => {
-          printUrls();
-          accounts.printFirstInvitation(vite.resolvedUrls?.local[0] ?? '/');
-        };
-      },
+      configureServer: ({ middlewares }) => void middlewares.use(routes),
     },
   ];
 }

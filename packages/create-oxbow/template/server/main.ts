@@ -1,54 +1,59 @@
-/** `npm start`: serves the built page, sign-in and sync on one port. */
+/** `npm start`: serves the built page, sign-in and sync on one port, and runs the backend. */
+import { randomUUID } from 'node:crypto';
 import { createServer as createWebServer } from 'node:http';
 import { join } from 'node:path';
 import { createLogger, createServer } from '@oxbow/server';
 import sirv from 'sirv';
 import app from '../src/app.ts';
-import { Accounts } from './accounts.ts';
-import { signInRoutes } from './routes.ts';
+import { openAccounts } from './accounts.ts';
+import backend from './backend.ts';
 
-const { PORT = '3000', HOST = 'localhost', DATA = '.data' } = process.env;
+const { PORT = '3000', HOST = 'localhost', DATA = '.data', ENGINE, SECRET } = process.env;
 const { ORIGIN = `http://${HOST === '127.0.0.1' ? HOST : 'localhost'}:${PORT}` } = process.env;
 
-const accounts = new Accounts(DATA);
+const place = { data: DATA, engine: ENGINE, secret: SECRET };
+const { authorize, routes } = await openAccounts(ORIGIN, place).catch(fail);
+const token = randomUUID();
 const sync = createServer({
-  app,
-  data: join(DATA, 'sync'),
-  port: 0,
-  auth: { secret: accounts.secret },
-  dev: false,
-  logger: createLogger({ level: 'warn' }),
-  onFailure: () => process.exit(1),
+  app, port: 0, auth: { authorize }, backendToken: token,
+  ...(ENGINE ? { engine: ENGINE } : { data: join(DATA, 'sync') }),
+  dev: false, logger: createLogger({ level: 'warn' }), onFailure: fail,
 });
-await sync.listen().catch(cannotStart);
+const { url } = await sync.listen().catch(fail);
+const stopping = new AbortController();
+const working = backend({ url, token, signal: stopping.signal }).catch(fail);
 
-const api = signInRoutes(accounts);
-const page = sirv(join(import.meta.dirname, '../page'), { single: true, etag: true, maxAge: 0 });
+// The build has compressed the files. The name of an asset changes with its content.
+const page = sirv(join(import.meta.dirname, '../page'), {
+  etag: true, brotli: true, gzip: true,
+  setHeaders: (response, path) =>
+    response.setHeader('cache-control', path.startsWith('/assets/') ? 'max-age=31536000, immutable' : 'no-cache'),
+});
+const health = () => fetch(new URL('/readyz', url.replace('ws', 'http')), { method: 'HEAD' })
+  .then(({ status }) => status, () => 503);
 
-// This serves /sync and /sync/files/. The routes for operators stay on the sync server's own port.
+// `handleRequest` serves /sync/files/. The routes for operators stay on the sync server's own port.
 const web = createWebServer((request, response) => {
   if (sync.handleRequest(request, response)) return;
+  if (request.url === '/healthz') return void health().then((status) => response.writeHead(status).end());
   // The page needs no ranges, and sirv would throw at one that runs backwards.
   delete request.headers.range;
   try {
-    api(request, response, () => page(request, response));
+    routes(request, response, () => page(request, response));
   } catch (error) {
     console.error(error);
     response.destroy();
   }
 });
-web.on('upgrade', (request, socket, head) => {
-  if (!sync.handleUpgrade(request, socket, head)) socket.destroy();
-});
-
-web.on('error', cannotStart).listen(Number(PORT), HOST, () => {
-  console.log(`The app runs at ${ORIGIN}`);
-  accounts.printFirstInvitation(new URL(ORIGIN).href);
-});
+web.on('upgrade', (request, socket, head) => sync.handleUpgrade(request, socket, head) || socket.destroy());
+web.on('error', fail).listen(Number(PORT), HOST, () => console.log(`The app runs at ${ORIGIN}`));
 // Ctrl-C just ends the process, which loses nothing. A listener for SIGINT would slow down updates.
-process.once('SIGTERM', () => void sync.close().then(() => process.exit()));
+process.once('SIGTERM', () => {
+  stopping.abort();
+  void working.then(() => sync.close()).then(() => process.exit());
+});
 
-function cannotStart(error: Error): never {
-  console.error(`Cannot start (PORT=${PORT}, DATA=${DATA}): ${error.message}`);
+function fail(error: Error): never {
+  console.error(`The app stops (PORT=${PORT}, ${ENGINE ? 'with ENGINE' : `DATA=${DATA}`}): ${error.message || error}`);
   process.exit(1);
 }

@@ -1,53 +1,41 @@
-/** What surrounds the app: the state of the connection, invitations, signing out and updates. */
-import { useHealth } from '@oxbow/sdk/react';
+/** What surrounds the app: the state of the connection, signing out, updates and conflicts. */
+import { useConflicts, useHealth } from '@oxbow/sdk/react';
 import { useState, type ReactNode } from 'react';
 import { useRegisterSW } from 'virtual:pwa-register/react';
-import { invitationLink, signOut, type Session } from './session.ts';
+import { signOut, unsentOf, type Session, type Space } from './session.ts';
 
-export function Frame({ user, replica, team, children }: Session & { children: ReactNode }) {
-  const { online, pending, stalled } = useHealth(team);
+export function Frame({ user, replica, home, children }: Session & { children: ReactNode }) {
+  const { online, stalled } = useHealth(home);
+  const unsent = useHealth(replica, unsentOf);
   const { needRefresh: [isOutdated], updateServiceWorker } = useRegisterSW();
-  const [isPaused, setPaused] = useState(false);
-  const [link, setLink] = useState('');
   const [error, setError] = useState<Error>();
-
-  function pause(paused: boolean) {
-    if (paused) replica.goOffline();
-    else replica.goOnline();
-    setPaused(paused);
-  }
-
+  const pause = (isPaused: boolean) => (isPaused ? replica.goOffline() : replica.goOnline());
   return (
     <>
       <header className="row">
         <span role="status" className={online ? 'online' : ''} title={stalled?.message}>
-          <b>{user.name}</b> · {online ? 'Online' : 'Offline'}
-          {pending > 0 && ` · ${pending} waiting`}
+          <b>{user.name}</b> · {online ? 'Online' : 'Offline'}{unsent > 0 && ` · ${unsent} waiting`}
         </span>
-        <label>
-          <input type="checkbox" checked={isPaused} onChange={() => pause(!isPaused)} /> Work offline
-        </label>
-        <button onClick={() => invitationLink().then(setLink, setError)}>Invite</button>
+        <label><input type="checkbox" onChange={({ target }) => pause(target.checked)} /> Work offline</label>
         <button onClick={() => signOut(user, replica).catch(setError)}>Sign out</button>
       </header>
-      {isOutdated && (
-        <p role="alert">
-          <span>There is a new version of this app.</span>
-          <button onClick={() => updateServiceWorker()}>Load it</button>
-        </p>
-      )}
-      {error && (
-        <p role="alert">
-          <span>{error.message}</span><button onClick={() => setError(undefined)}>OK</button>
-        </p>
-      )}
-      {link !== '' && (
-        <label className="field hint">
-          This link lets one person join. To try it yourself, open it in a private window.
-          <input readOnly autoFocus value={link} onFocus={({ target }) => target.select()} />
-        </label>
-      )}
+      {isOutdated && <Notice text="There is a new version of this app." button="Load it" onClick={updateServiceWorker} />}
+      {error && <Notice text={error.message} onClick={() => setError(undefined)} />}
       {children}
     </>
   );
+}
+
+/** Shows what the server has decided differently, with the text that app.ts gave to `reject`. */
+export function Conflicts({ of }: { of: Space }) {
+  return useConflicts(of).map((conflict) => {
+    const { id, outcome } = conflict;
+    const text = outcome.kind !== 'rejected' ? 'Your change was combined with that of somebody else.'
+      : `Your change was undone. ${typeof outcome.detail === 'string' ? outcome.detail : `Reason: ${outcome.code}.`}`;
+    return <Notice key={`${id.replica}/${id.seq}`} text={text} onClick={() => conflict.dismiss()} />;
+  });
+}
+
+function Notice({ text, button = 'OK', onClick }: { text: string; button?: string; onClick: () => unknown }) {
+  return <p role="alert"><span>{text}</span><button onClick={() => onClick()}>{button}</button></p>;
 }

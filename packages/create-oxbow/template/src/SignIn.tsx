@@ -1,38 +1,29 @@
-import { useState, useSyncExternalStore, type SubmitEvent } from 'react';
-import { signIn } from './session.ts';
-
-/** A link that is pasted into this page changes only the hash, and does not load the page again. */
-function onHashChange(listener: () => void) {
-  addEventListener('hashchange', listener);
-  return () => removeEventListener('hashchange', listener);
-}
+import { useState, type SubmitEvent } from 'react';
+import { signIn, useHash } from './session.ts';
 
 export function SignIn() {
-  const hash = useSyncExternalStore(onHashChange, () => location.hash);
-  const invitation = new URLSearchParams(hash.slice(1)).get('invitation');
+  const isInvited = useHash('invitation') !== null;
+  const [isNew, setNew] = useState(isInvited);
   const [error, setError] = useState<Error>();
-
+  const label = (forNew: boolean) => (forNew ? 'Create an account' : 'Sign in');
   function submit(event: SubmitEvent<HTMLFormElement>) {
     event.preventDefault();
-    signIn(Object.fromEntries(new FormData(event.currentTarget)), invitation).catch(setError);
+    signIn(new FormData(event.currentTarget)).catch(setError);
   }
-
   return (
     <form className="card" onSubmit={submit}>
-      <h1>{invitation === null ? 'Sign in' : 'You are invited'}</h1>
-      <p className="hint">
-        {invitation === null
-          ? 'New here? You need an invitation link. The server prints the first one when it starts.'
-          : <>Choose a name and a password, or <a href="/">sign in</a>.</>}
-      </p>
-      <label className="field">Name <input name="name" required autoComplete="username" /></label>
+      <h1>{label(isNew)}</h1>
+      {isInvited && <p className="hint">You are invited to a workspace.</p>}
+      {isNew && <label className="field">Name <input name="name" required pattern=".*\S.*" maxLength={60} /></label>}
+      <label className="field">Email <input name="email" type="email" required autoComplete="username" /></label>
       <label className="field">
         Password
         <input name="password" type="password" required minLength={8}
-          autoComplete={invitation === null ? 'current-password' : 'new-password'} />
+          autoComplete={isNew ? 'new-password' : 'current-password'} />
       </label>
       {error && <p role="alert">{error.message}</p>}
-      <button className="primary">{invitation === null ? 'Sign in' : 'Join'}</button>
+      <button className="primary">{label(isNew)}</button>
+      <button type="button" className="link" onClick={() => setNew(!isNew)}>{label(!isNew)}</button>
     </form>
   );
 }

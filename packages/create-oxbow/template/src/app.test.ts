@@ -1,32 +1,31 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { memory, openReplica, server } from '@oxbow/sdk/node';
-import { createServer, silentLogger } from '@oxbow/server';
-import { expect, onTestFinished, test } from 'vitest';
+import { fuzz } from '@oxbow/server/testing';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
 import app from './app.ts';
+import { rightsOf } from './base.ts';
+import { addMembers, startTeam, TEAM } from './test-team.ts';
 
 test('if two people take the same job, the first keeps it and the second is told', async () => {
-  const data = mkdtempSync(join(tmpdir(), 'oxbow-app-'));
-  const sync = createServer({ app, data, port: 0, auth: { devAuth: true }, logger: silentLogger });
-  const { url } = await sync.listen();
-  onTestFinished(() => sync.close().then(() => rmSync(data, { recursive: true })));
-  async function device(user: string) {
-    const link = server(url, { token: `dev:${user}` });
-    const replica = await openReplica({ app, user, storage: memory(), sync: [link] });
-    onTestFinished(() => replica.close());
-    return { replica, team: await replica.open('team') };
-  }
-  const [ann, ben] = [await device('ann'), await device('ben')];
-  const job = { id: '1', title: 'Book the hall' };
-  await ben.team.mutate.add(job).until('committed');
+  const { ann, bob, stranger, settle } = await startTeam();
+  ann.team.mutate.add({ id: 'hall', title: 'Book the hall' });
+  await settle();
 
-  ben.replica.goOffline();
-  const late = ben.team.mutate.take(job);
-  expect(late.outcome).toEqual({ kind: 'applied' });
-  await ann.team.mutate.take(job).until('committed');
-  ben.replica.goOnline();
+  bob.replica.goOffline();
+  const late = bob.team.mutate.take({ id: 'hall' });
+  await ann.team.mutate.take({ id: 'hall' }).until('committed');
+  bob.replica.goOnline();
+  await settle();
 
-  expect(await late.until('committed')).toEqual({ kind: 'rejected', code: 'taken', detail: 'ann' });
-  expect(ben.team.query((tx) => tx.job.get(job.id)?.owner)).toBe('ann');
-}, 30_000);
+  expect(late.outcome).toMatchObject({ kind: 'rejected', code: 'taken' });
+  expect(bob.team.query((tx) => tx.job.get('hall')?.owner)).toBe('ann');
+  expect(stranger.team.query((tx) => tx.job.all())).toEqual([]);
+}, 60_000);
+
+// Three devices add and take jobs, and go offline and online, in random order.
+const job = fc.record({ id: fc.constantFrom('hall', 'food') });
+test('a job has one owner', () => fuzz({
+  app, rights: rightsOf, setup: addMembers, runs: 20,
+  spaces: { [TEAM]: { add: job.map(({ id }) => ({ id, title: id })), take: job } },
+  invariant: (tx, { committed }) => committed.every(({ name, args, user, outcome }) =>
+    name !== 'take' || outcome.kind === 'rejected' || tx.job.get(args.id)?.owner === user),
+}), 120_000);

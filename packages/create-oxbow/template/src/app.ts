@@ -1,55 +1,74 @@
 /**
  * The tables, and the mutations that change them. The page runs a mutation at once, also offline.
- * The server runs it again, and its result is final.
+ * The server runs it again, and its result is final. So a mutation uses tx.now, not Date.now().
  */
 import { defineApp, mutation, reject, table } from '@oxbow/sdk';
+import { enqueue } from '@oxbow/sdk/backend';
+import { place } from '@oxbow/sdk/order';
+import { deleteText, textMutation, textTable } from '@oxbow/sdk/text';
 import { z } from 'zod';
+import { base, OUTBOX } from './base.ts';
 
-const Job = z.object({
-  id: z.string().max(40),
-  title: z.string().trim().min(1).max(100),
-  owner: z.string().nullable(),
-  addedAt: z.number(),
-});
-/** The title is only for the notice of a conflict: the job may be gone by then. */
-const JobArgs = Job.pick({ id: true, title: true });
+const id = z.string().min(1).max(40);
+const title = z.string().trim().min(1).max(100);
+const attachment = z.object({ file: z.string().max(100), name: z.string().max(255) }).optional();
+const Job = z.object({ id, title, owner: z.string().nullable(), rank: z.string(), attachment });
+const tables = {
+  ...base.tables,
+  job: table({ schema: Job, key: 'id', indexes: { byRank: ['rank'] } }),
+  description: textTable(),
+};
+const removed = () => reject('removed', 'The job was removed.');
 
 export default defineApp({
-  name: 'oxbow-app',
+  ...base,
   version: 1,
-  tables: {
-    job: table({ schema: Job, key: 'id', indexes: { byAge: ['addedAt'] } }),
-  },
+  tables,
   mutations: {
+    ...base.mutations,
     add: mutation({
-      args: JobArgs,
+      args: z.object({ id, title }),
       check: (tx, { id }) => !tx.job.has(id),
-      // A mutation must give the same result in each run. So it uses tx.now, and not Date.now().
-      apply: (tx, { id, title }) => tx.job.put({ id, title, owner: null, addedAt: tx.now }),
+      apply: (tx, job) => tx.job.put({ ...job, owner: null, rank: place(tx.job, 'byRank', [], job) }),
     }),
     take: mutation({
-      args: JobArgs,
+      args: z.object({ id }),
       // The rule: a job has one owner. If two people take it offline, the first to sync keeps it.
       check: (tx, { id }) => {
         const job = tx.job.get(id);
-        if (job === undefined) return reject('removed');
-        return job.owner === null || reject('taken', job.owner);
+        if (job === undefined) return removed();
+        if (job.owner !== null) return reject('taken', `Somebody else took “${job.title}” first.`);
+        return true;
       },
       apply: (tx, { id }) => tx.job.update(id, { owner: tx.user }),
+      // These two lines give work to server/backend.ts, in the same commit.
+      spaces: () => [OUTBOX],
+      server: { after: (tx, { id }) => enqueue(tx.in(OUTBOX), 'announce', `“${tx.job.get(id)?.title}” is taken.`) },
     }),
     giveBack: mutation({
-      args: JobArgs,
-      apply: (tx, { id }) => {
-        if (tx.job.get(id)?.owner === tx.user) tx.job.update(id, { owner: null });
-      },
+      args: z.object({ id }),
+      check: (tx, { id }) => tx.job.get(id)?.owner === tx.user || reject('not-yours', 'The job is not yours.'),
+      apply: (tx, { id }) => tx.job.update(id, { owner: null }),
     }),
     remove: mutation({
-      args: JobArgs,
-      check: (tx, { id }) => {
-        const owner = tx.job.get(id)?.owner ?? tx.user;
-        return owner === tx.user || reject('taken', owner);
+      args: z.object({ id }),
+      apply: (tx, { id }) => {
+        tx.job.delete(id);
+        deleteText(tx.description, id);
       },
-      apply: (tx, { id }) => tx.job.delete(id),
+    }),
+    // It names a neighbour and no position, so it still fits after others have moved jobs.
+    move: mutation({
+      args: z.object({ id, before: id }),
+      check: (tx, { id }) => tx.job.has(id) || removed(),
+      apply: (tx, to) => tx.job.update(to.id, { rank: place(tx.job, 'byRank', [], to) }),
+    }),
+    // These two are for Details.tsx.
+    describe: textMutation<typeof tables>()({ table: 'description', allow: (tx, id) => tx.job.has(id) || removed() }),
+    attach: mutation({
+      args: z.object({ id, attachment }),
+      check: (tx, { id }) => tx.job.has(id) || removed(),
+      apply: (tx, { id, attachment }) => tx.job.update(id, { attachment }),
     }),
   },
 });

@@ -1,0 +1,48 @@
+/** A job's description, which several people can type at once, and its attachment. */
+import type { RowOf } from '@oxbow/sdk';
+import { files } from '@oxbow/sdk/files';
+import { useFile } from '@oxbow/sdk/react';
+import { bindTextarea, openText } from '@oxbow/sdk/text';
+import { useCallback, useState } from 'react';
+import type app from './app.ts';
+import type { Space } from './session.ts';
+
+type Props = { team: Space } & Pick<RowOf<typeof app, 'job'>, 'id' | 'title' | 'attachment'>;
+
+export function Details(props: Props) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>{props.title}</summary>
+      {isOpen && <><Description {...props} /><Attachment {...props} /></>}
+    </details>
+  );
+}
+
+function Description({ team, id }: Props) {
+  const bind = useCallback((element: HTMLTextAreaElement) => {
+    const text = openText(team, 'describe', id);
+    bindTextarea(text, element);
+    return () => text.close();
+  }, [team, id]);
+  return <textarea ref={bind} aria-label="Description" placeholder="Description" rows={3} />;
+}
+
+function Attachment({ team, id, attachment }: Props) {
+  const { url } = useFile(files(team), attachment?.file);
+  const [error, setError] = useState<Error>();
+  async function attach(chosen: File | undefined) {
+    if (chosen === undefined) return;
+    setError(undefined);
+    // The row has only the file's id. The bytes follow when there is a connection.
+    const file = await files(team).add(chosen);
+    team.mutate.attach({ id, attachment: { file, name: chosen.name } });
+  }
+  return (
+    <>
+      {attachment && <p><a href={url} download={attachment.name}>{attachment.name}</a>{!url && ' (not here yet)'}</p>}
+      <input type="file" aria-label="Attachment" onChange={({ target }) => attach(target.files?.[0]).catch(setError)} />
+      {error && <p role="alert">{error.message}</p>}
+    </>
+  );
+}

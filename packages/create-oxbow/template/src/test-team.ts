@@ -1,0 +1,26 @@
+/** For tests: a workspace whose members are ann, bob and cid, with the app's real rights. */
+import { workspaceSpace } from '@oxbow/sdk/workspaces';
+import { testServer, type Devices } from '@oxbow/server/testing';
+import { onTestFinished } from 'vitest';
+import app from './app.ts';
+import { rightsOf, teamSpace } from './base.ts';
+
+export const [PEOPLE, TEAM] = [workspaceSpace('test'), teamSpace('test')];
+
+export async function addMembers(devices: Devices<typeof app>) {
+  await (await devices.backend()).transact([PEOPLE], { id: 'members' }, (tx) => {
+    for (const user of ['ann', 'bob', 'cid']) tx.in(PEOPLE).member.put({ user, name: user, role: 'member' });
+  });
+}
+
+/** Starts a server. `settle()` waits until all devices that are online agree. */
+export async function startTeam() {
+  const server = await testServer({ app, rights: rightsOf });
+  onTestFinished(server.close);
+  await addMembers(server);
+  async function device(user: string) {
+    const replica = await server.device(user);
+    return { replica, team: await replica.open(TEAM) };
+  }
+  return { ann: await device('ann'), bob: await device('bob'), stranger: await device('eve'), settle: server.settle };
+}

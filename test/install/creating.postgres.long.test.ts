@@ -1,0 +1,22 @@
+/**
+ * Makes an app with create-oxbow, in an empty folder outside the checkout, and uses it in a
+ * browser. The app's own build checks the types of the template.
+ */
+import { join } from 'node:path';
+import { onTestFinished, test } from 'vitest';
+import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { fuzzWithoutCheck, makeShoppingList, mustWork, newWorkplace, produceOn } from './made-app.js';
+import { INSTALL_MS, root } from './programs.js';
+
+test('the command in the README makes an app that works with npm and on PostgreSQL, and becomes a shopping list', async () => {
+  const { bench, browser } = await newWorkplace();
+  const app = { bench, browser, folder: join(bench.folder, 'with npm/My App'), manager: 'npm' };
+  await bench.run(root, 'npm', 'run', 'create', app.folder);
+  await mustWork(app, 'package-lock.json');
+
+  const database = await PostgresServer.start();
+  onTestFinished(() => database.close());
+  await produceOn(database.url, app);
+  await fuzzWithoutCheck(app);
+  await makeShoppingList(app);
+}, INSTALL_MS);
