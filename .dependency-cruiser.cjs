@@ -33,7 +33,7 @@ module.exports = {
     ...rooms('src', sdkFolders, undefined, 'packages/sdk'),
     ...rooms('protocol', ['data', 'wire', 'presence', 'exchange', 'files', '.']),
     ...rooms('model', ['values', 'rows', 'define', 'run', '.']),
-    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'presence', 'across', 'listing', 'heads', 'files', 'watch', 'order', 'undo', 'text', 'workspaces', 'backend', 'group']),
+    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'presence', 'across', 'listing', 'heads', 'files', 'watch', 'order', 'undo', 'text', 'workspaces', 'backend', 'mirror', 'group']),
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
     ...rooms('src', serverFolders, undefined, 'packages/server'),
     ...serverRooms('log', ['wal', '.']),
@@ -73,8 +73,14 @@ module.exports = {
     },
     {
       name: 'server-uses-model-protocol-and-disk-only', severity: 'error',
-      from: { path: '^packages/server/', pathNot: `${test}|^packages/server/src/(in-page|app-tests)/` },
+      from: { path: '^packages/server/', pathNot: `${test}|^packages/server/src/(in-page|app-tests|cli/mirror)/` },
       to: { path: beyondTheServer },
+    },
+    {
+      // `oxbow mirror init` prints the SQL that the backend expects.
+      name: 'mirror-command-adds-only-the-mirror', severity: 'error',
+      from: { path: '^packages/server/src/cli/mirror/', pathNot: test },
+      to: { path: beyondTheServer, pathNot: '^packages/sdk/src/mirror\\.ts$' },
     },
     {
       // It implements an interface of `group()`, on a `Storage`.

@@ -14,6 +14,7 @@ import { measureFanOut } from './fan-out.js';
 import { measureFiles } from './files.js';
 import { measureGrowth } from './growth.js';
 import { measureLists } from './lists.js';
+import { measureMirror } from './mirror.js';
 import { measureNeighbours } from './neighbours.js';
 import { measureGroup, measurePeers } from './peers.js';
 import { measureProcesses } from './processes.js';
@@ -51,6 +52,7 @@ const benches: Readonly<Record<string, Bench>> = {
   backends: inTurn(partsOfBackends),
   ...partsOfBackends,
   files: documented('files', measureFiles),
+  mirror: documented('mirror', measureMirror),
   neighbours: documented('neighbours', measureNeighbours),
   access: measureAccess,
   processes: documented('processes', measureProcesses),
@@ -87,7 +89,7 @@ if (bench === undefined || values.help) {
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
-backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, neighbours, group, lists and text take --write-docs, too, and:
+backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, group, lists and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
 text also takes:
   --trace FILE     recorded typing, in the format of josephg/editing-traces

@@ -198,6 +198,23 @@ export const TABLES = {
     ['all heads are listed, ms', 'list_ms'],
     ['a new feed reads spaces of one row, per second', 'spaces_per_s'],
   ]],
+  mirror: [[
+    ['from the SQL statement', 'to a live query', 'to a reader of logical replication'],
+    ['median, ms', 'oxbow.delay_p50_ms', 'logical.delay_p50_ms'],
+    ['p90, ms', 'oxbow.delay_p90_ms', 'logical.delay_p90_ms'],
+  ], [
+    ["PostgreSQL's processor time", 'alone, µs', 'with the trigger, µs', 'ratio', 'with that reader, µs'],
+    ...([['one `update`', 'single_us'], ['each row of a large `update`', 'bulk_us']] as const)
+      .map(([title, figure]): [string, ...Cell[]] =>
+        [title, `plain.${figure}`, `oxbow.${figure}`, [`oxbow.${figure}`, `plain.${figure}`], `logical.${figure}`]),
+  ], [
+    ['the first copy', '50,000 rows', '500,000 rows', 'ratio'],
+    ...([
+      ['time, ms', 'ms'], ['processor time for a row: backend, µs', 'backend_us'],
+      ['processor time for a row: server, µs', 'server_us'], ['most memory of the backend, MB', 'backend_mb'],
+    ] as const).map(([title, figure]): [string, ...Cell[]] =>
+      [title, `small.${figure}`, `large.${figure}`, [`large.${figure}`, `small.${figure}`]]),
+  ]],
   reports: [[
     ['processor time for 1,000,000 rows', 'Oxbow, ms', 'PostgreSQL, ms', 'ratio'],
     ofReport('the spaces are in memory', 'warm'),

@@ -22,6 +22,7 @@ const TOPICS: Readonly<Record<string, string>> = {
   '@oxbow/sdk/group': 'devices that share spaces without any server',
   '@oxbow/sdk/workspaces': 'members, roles and invitation links',
   '@oxbow/sdk/backend': 'locks, jobs, the change feed and reports',
+  '@oxbow/sdk/mirror': 'tables of your own PostgreSQL database',
   '@oxbow/sdk/files': 'photos, PDFs and videos in rows',
   '@oxbow/sdk/watch': 'the rows that have changed',
   '@oxbow/sdk/order': 'lists that users reorder',

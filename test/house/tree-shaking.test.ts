@@ -56,6 +56,17 @@ test('an import without names adds no code', async () => {
   expect(await foldersIn("import '@oxbow/sdk'; import '@oxbow/sdk/react'; import '@oxbow/sdk/tanstack'")).toEqual([]);
 });
 
+test('an app with mirrored tables brings a page no SQL and no worker', async () => {
+  const { metafile } = await build({
+    stdin: { contents: "export { mirrored } from '@oxbow/sdk/mirror'", resolveDir: sdk },
+    bundle: true, write: false, metafile: true, format: 'esm', conditions: ['oxbow-source'], absWorkingDir: sdk,
+  });
+  const files = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.entries(inputs))
+    .flatMap(([file, { bytesInOutput }]) => (bytesInOutput > 0 ? [file] : []));
+  expect(files.filter((file) => !/^src\/(model|protocol|features\/backend\/rows)\//.test(file)))
+    .toEqual(['src/features/mirror/mirrored.ts']);
+});
+
 test('an app with jobs brings a page the rows of coordination, and no worker, feed, report or library', async () => {
   const { metafile } = await build({
     stdin: { contents: "export { coordination, enqueue, failedJobs, holderOf, holds } from '@oxbow/sdk/backend'", resolveDir: sdk },

@@ -14,6 +14,7 @@ import { engineCommand } from './engine.js';
 import { filesCommand } from './files/files.js';
 import { withFlags } from './flags/flag-table.js';
 import { PORT, TOKENS, withServeFlags, type ServeFlags } from './flags/serve-flags.js';
+import { mirrorCommand } from './mirror/mirror.js';
 import { reauthorizeCommand } from './reauthorize.js';
 import { spaceCommand } from './space.js';
 import { complain, say } from './program/terminal.js';
@@ -25,7 +26,8 @@ export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
   .addCommand(serveCommand()).addCommand(devCommand()).addCommand(tokenCommand())
   .addCommand(backupCommand()).addCommand(restoreCommand())
   .addCommand(clusterCommand()).addCommand(spaceCommand()).addCommand(engineCommand())
-  .addCommand(filesCommand()).addCommand(reauthorizeCommand()).addCommand(peersKeyCommand()));
+  .addCommand(filesCommand()).addCommand(reauthorizeCommand()).addCommand(peersKeyCommand())
+  .addCommand(mirrorCommand()));
 
 export async function main(argv: readonly string[]): Promise<void> {
   const command = spoken(oxbowCommand());

@@ -9,7 +9,7 @@ import type { Clock, Entropy } from '../../drivers/clock.js';
 import { systemEntropy } from '../../drivers/system-entropy.js';
 import { spaceClosed } from '../../host/host-errors.js';
 import type { AppDefinition, ArgsIn, ReadTx } from '../../model/index.js';
-import { OxbowError } from '../../protocol/index.js';
+import { OxbowError, type Value } from '../../protocol/index.js';
 import type { FinalOutcome } from '../../replica/log/receipt.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { BACKENDS_ONLY } from './rows/backend-mutation.js';
@@ -57,11 +57,16 @@ export class BackendSpace {
   call<N extends keyof Mutations>(
     name: N, args: ArgsOf<Mutations[N]>, done?: (outcome: FinalOutcome) => void,
   ): void {
+    this.mutate(name, args, done);
+  }
+
+  /** Like `call`, for another feature's mutation. */
+  mutate(name: string, args: Value, done?: (outcome: FinalOutcome) => void): void {
     const receipt = this.#replica.mutate(name, args, this.clock.now());
     const stop = receipt.onChange(() => {
       if (receipt.stage !== 'committed') return;
       stop();
-      this.#dismissConflicts();
+      this.#dismissConflicts(name);
       done?.(receipt.outcome);
     });
   }
@@ -75,9 +80,9 @@ export class BackendSpace {
   }
 
   /** The callers deal with these outcomes, also with those that a restore has taken back. */
-  #dismissConflicts(): void {
+  #dismissConflicts(called: string): void {
     for (const { id, name } of this.#replica.conflicts()) {
-      if (Object.hasOwn(coordination.mutations, name)) this.#replica.dismiss(id);
+      if (name === called || Object.hasOwn(coordination.mutations, name)) this.#replica.dismiss(id);
     }
   }
 }

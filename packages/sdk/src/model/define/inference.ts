@@ -195,7 +195,8 @@ type WrittenOf<T> = ReadsOf<T> & { in(space: string): ReadsOf<T> };
 
 type WritesOf<T> = {
   readonly [N in keyof T]: T[N] extends TableOf<infer R, infer In, infer K, infer I>
-    ? TableTx<R, In, K, I> : never;
+    ? T[N] extends { readonly writer: string } ? TableReadTx<R, K, I> : TableTx<R, In, K, I>
+    : never;
 };
 
 export type TxOf<T> = WritesOf<T> & UpdateFacts & {

@@ -18,8 +18,11 @@ export class TableDefinition {
   readonly indexes: Readonly<Record<string, readonly (string | ListPart)[]>>;
   readonly schema: AnySchema | undefined;
   readonly migrate: Steps;
+  /** See `TableShape`. */
+  readonly writer: string | undefined;
 
-  constructor(options: LooseOptions) {
+  constructor(options: LooseOptions | TableDefinition, writer?: string) {
+    this.writer = writer;
     this.key = options.key;
     this.indexes = options.indexes ?? {};
     this.schema = options.schema;

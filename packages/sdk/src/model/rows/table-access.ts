@@ -35,12 +35,12 @@ export class TableAccess {
   }
 
   put(row: object): void {
-    this.#part.transaction.stepToWrite();
+    this.#stepToWrite();
     this.#store(row);
   }
 
   update(key: Value, patch: object): void {
-    this.#part.transaction.stepToWrite();
+    this.#stepToWrite();
     const text = keyText(key);
     const old = this.#part.row(text);
     const { name, key: field } = this.#part.shape;
@@ -56,7 +56,7 @@ export class TableAccess {
   }
 
   delete(key: Value): void {
-    this.#part.transaction.stepToWrite();
+    this.#stepToWrite();
     this.#part.write(keyText(key), null, 1);
   }
 
@@ -76,6 +76,13 @@ export class TableAccess {
     }
     const { fields, list } = index;
     return new Scan(this.#part, { name, parts: fields.length + (list ? 2 : 1), list });
+  }
+
+  #stepToWrite(): void {
+    const { shape: { name, writer }, transaction } = this.#part;
+    transaction.stepToWrite();
+    if (writer === undefined || writer === transaction.call?.update.name) return;
+    throw new OxbowError('table-mirrored', `Cannot write to '${name}': a database owns it. Write there.`);
   }
 
   #store(input: object): void {

@@ -36,6 +36,8 @@ export interface TableShape {
   readonly key: string;
   readonly indexes: readonly IndexShape[];
   readonly schema: AnySchema | undefined;
+  /** Only for a mirrored table: the one mutation that may write it. */
+  readonly writer?: string | undefined;
   /**
    * The migrations of the table's rows (form.ts). The key is a version of the app. The function
    * turns a row of the version before it into a row of this version.

@@ -38,6 +38,7 @@ export interface DeliveryParts {
   readonly host: () => ReaderHost & WatchHost;
   readonly handlers: FeedHandlers;
   readonly pattern: string;
+  readonly revision?: string | undefined;
   readonly atOnce: number;
   readonly timeoutMs: number;
 }
@@ -167,16 +168,17 @@ export class Delivery {
   // Rounds.
 
   get #presentRound(): Parameters<Cursors['nextRound']>[0] {
-    const { pattern, host } = this.#parts;
+    const { pattern, host, revision = '' } = this.#parts;
     const appVersion = host().config.app.version;
-    return { pattern, appVersion, history: this.#watch.history, tables: this.#tables };
+    return { pattern, appVersion, revision, history: this.#watch.history, tables: this.#tables };
   }
 
   get #isRoundPresent(): boolean {
     const { round } = this.#cursors;
-    const { history, appVersion, pattern, tables } = this.#presentRound;
+    const { history, appVersion, pattern, tables, revision } = this.#presentRound;
     return round?.history === history && round.appVersion === appVersion &&
-      round.pattern === pattern && round.tables === tables && !this.#isRoundSpoiled;
+      round.pattern === pattern && round.tables === tables &&
+      (round.revision ?? '') === revision && !this.#isRoundSpoiled;
   }
 
   #beginRound(): void {

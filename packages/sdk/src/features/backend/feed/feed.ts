@@ -34,6 +34,8 @@ export interface FeedOptions {
    * all other spaces from the copy.
    */
   readonly onRestore?: (spaces: readonly string[], call: FeedCall) => unknown;
+  /** Another text than last time begins a new round. Change it to rebuild the copy. */
+  readonly revision?: string;
   /** For how many spaces the handler runs at the same time, up to 256. Default: 8. */
   readonly atOnce?: number;
   /** A call that takes longer is aborted and repeated. Default: 60,000. */
@@ -68,7 +70,7 @@ export async function feed<A extends AppDefinition>(
   mustBeOptions(options, USAGE);
   mustBeFunction(handler, USAGE);
   const { name, spaces: pattern, onRestore = () => undefined, label, signal } = options;
-  const { atOnce = 8, timeoutMs = 60_000, leaseMs = LEASE_MS } = options;
+  const { atOnce = 8, timeoutMs = 60_000, leaseMs = LEASE_MS, revision = '' } = options;
   mustBeFunction(onRestore, 'onRestore: async (spaces) => …');
   const page = replica?.[INSIDES]?.page;
   if (page === undefined || !isSpaceId(name) || !isSpaceId(FEEDS + name) || !isSpaceId(pattern)) {
@@ -89,6 +91,7 @@ export async function feed<A extends AppDefinition>(
     await untilClosed<A, void>(own, (space, resolve, failed) => {
       const feeder = new Feeder({
         space, handlers, pattern, atOnce, timeoutMs, leaseMs, label, failed,
+        revision: String(revision),
         host: () => page.present,
       });
       stop = () => feeder.stop(resolve);

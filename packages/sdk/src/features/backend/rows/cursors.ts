@@ -12,12 +12,14 @@ export const ROUND_ID = 'round';
 export interface RoundRow {
   readonly id: typeof ROUND_ID;
   readonly number: number;
-  /** If one of these four changes, the next round begins. */
+  /** If one of these five changes, the next round begins. */
   readonly history: string;
   readonly appVersion: number;
   readonly pattern: string;
   /** The tables whose rows the handler gets (`fedTables`). Version 0.3 did not store them. */
   readonly tables?: string;
+  /** The option of `feed`. Earlier versions did not store it. */
+  readonly revision?: string;
   /** False until `onRestore` has returned. */
   readonly isBegun: boolean;
 }

@@ -1,0 +1,158 @@
+/**
+ * `mirror` runs both directions. Each table has one owner, so the directions never meet, and each
+ * has a lock of its own. From the database: carrier.ts and comparison.ts. To it: copy.ts.
+ */
+import { mustBeOptions } from '../../api/arguments.js';
+import { INSIDES } from '../../api/insides.js';
+import type { Replica } from '../../api/replica.js';
+import type { Space } from '../../api/space.js';
+import type { AppDefinition } from '../../model/index.js';
+import type { TableAccess } from '../../model/rows/table-access.js';
+import { OxbowError } from '../../protocol/index.js';
+import { mustBeWithin, untilClosed } from '../backend/backend-space.js';
+import { FEEDS } from '../backend/feed/delivery.js';
+import { feed } from '../backend/feed/feed.js';
+import { LEASE_MS } from '../backend/locks/candidate.js';
+import { lead, type Lock } from '../backend/locks/lead.js';
+import { LOCK_LOST } from '../backend/rows/tickets.js';
+import { Carrier } from './carrier.js';
+import { COMPARE_EVERY_MS, Comparison } from './comparison.js';
+import { Copy, type HasRow } from './copy.js';
+import type { Pool } from './database.js';
+import { mustBeInstalled } from './install.js';
+import { HOME } from './mirrored.js';
+import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './options.js';
+import { basisOf, LOOK_MS, repeat, type Run } from './run.js';
+import { Sources } from './sources.js';
+
+const USAGE = "mirror(replica, pool, { name: 'erp', spaces: 'shop/*', read, write })";
+/** Each takes a connection, and the other direction needs some of the ten that `pg` opens. */
+const SPACES_AT_ONCE = 4;
+
+/**
+ * Copies the tables of `read` from the database to the devices, and those of `write` from the
+ * devices to the database, until `signal` aborts. Call it in any number of processes: one works,
+ * and the others stand by. It changes no schema: install `mirrorSql(options)` first. What cannot be
+ * copied goes to `onReport` and `mirrorStatus`, and stops nothing else. Errors: `bad-mirror`,
+ * `mirror-not-installed`, `backends-only`, `coordination-missing`, `bad-argument`,
+ * `replica-closed`.
+ *
+ * @example
+ * await mirror(replica, new pg.Pool(), {
+ *   name: 'erp', spaces: 'shop/*',
+ *   read: {
+ *     product: { table: 'products', key: 'id', space: `'shop/' || shop_id`, columns: 'name' },
+ *   },
+ * });
+ */
+export async function mirror<A extends AppDefinition>(
+  replica: Replica<A>, pool: Pool, given: MirrorOptions<NoInfer<A>>,
+): Promise<void> {
+  mustBeOptions(given, USAGE);
+  // reason: the same options, without the names of the app's tables.
+  const options = given as MirrorOptions;
+  const { name, signal, leaseMs = LEASE_MS, obeysPolicies = false } = options;
+  const app = replica?.[INSIDES]?.app;
+  must(app !== undefined && typeof pool?.connect === 'function', `it needs a replica and a pool. Write: ${USAGE}`);
+  const database = { pool, schema: schemaOf(name), leaseMs, obeysPolicies: obeysPolicies === true };
+  mustFitApp(options, app);
+  mustBeWithin('leaseMs', leaseMs, 100, COMPARE_EVERY_MS);
+  mustBeWithin('compareEveryMs', options.compareEveryMs ?? COMPARE_EVERY_MS, 1, Number.MAX_SAFE_INTEGER);
+
+  const space = await replica.open(HOME + name);
+  const end = new AbortController();
+  const stop = (): void => end.abort();
+  signal?.addEventListener('abort', stop);
+  let directions: Promise<void>[] = [];
+  try {
+    if (signal?.aborted === true) return;
+    await untilClosed<A, unknown>(space, (home, resolve, reject) => {
+      const run = { app, options, database, home };
+      const installed = untilInstalled(run, end.signal);
+      directions = [
+        installed.then(() => fromDatabase(run, replica, space, end.signal)),
+        installed.then(() => toDatabase(run, replica, end.signal)),
+      ];
+      Promise.all(directions).then(resolve, reject);
+      return stop;
+    });
+  } finally {
+    signal?.removeEventListener('abort', stop);
+    // If one direction has failed, the other one still has to give back its lock.
+    await Promise.allSettled(directions);
+    space.close();
+  }
+}
+
+/** Waits while the database is away. Errors: `mirror-not-installed`. */
+async function untilInstalled(run: Run, signal: AbortSignal): Promise<void> {
+  const answered = new AbortController();
+  let refusal: OxbowError | undefined;
+  await repeat(run, AbortSignal.any([signal, answered.signal]), async () => {
+    await mustBeInstalled(run.database, run.options).catch((error: unknown) => {
+      if (!(error instanceof OxbowError)) throw error;
+      refusal = error;
+    });
+    answered.abort();
+    return 0;
+  });
+  if (refusal !== undefined) throw refusal;
+}
+
+async function fromDatabase<A extends AppDefinition>(
+  run: Run, replica: Replica<A>, space: Space<A>, signal: AbortSignal,
+): Promise<void> {
+  const { read, label } = run.options;
+  const { page } = replica[INSIDES];
+  const work = async (lock: Lock): Promise<void> => {
+    const sources = new Sources(run);
+    const carrier = new Carrier(run, lock, sources);
+    const comparison = new Comparison(
+      { run, sources, carrier, replica, signal: lock.signal, host: () => page.present });
+    await Promise.all([carrier, comparison].map((part) =>
+      repeat(run, lock.signal, () => part.step())));
+    comparison.stop();
+  };
+  const asked = { leaseMs: run.database.leaseMs, signal, ...(label !== undefined && { label }) };
+  while (entriesOf(read).length > 0 && !signal.aborted) {
+    await lead(space, 'mirror', asked, work).catch((error: unknown) => {
+      if (signal.aborted) return;
+      if (!(error instanceof OxbowError) || error.code !== LOCK_LOST) throw error;
+      run.home.report(error);
+    });
+  }
+}
+
+/** Runs a feed for each basis. A new basis begins a round, which writes all rows that differ. */
+async function toDatabase<A extends AppDefinition>(
+  run: Run, replica: Replica<A>, signal: AbortSignal,
+): Promise<void> {
+  const { database, home, options: { spaces, write, label } } = run;
+  const tables = entriesOf(write);
+  const described = tables.map(([name, table]) => [name, table, String(table.row)]);
+  const hasRow: HasRow = (space, table, key) => replica.read([space], (tx) =>
+    // reason: a `tx` has a getter for each table of the app.
+    (tx.in(space) as unknown as Record<string, TableAccess>)[table]?.has(key) === true);
+  /** Returns the basis as soon as it is not `known`, or undefined if `until` aborts first. */
+  const otherBasis = async (known: string | undefined, until: AbortSignal) => {
+    const changed = new AbortController();
+    let basis = known;
+    await repeat(run, AbortSignal.any([until, changed.signal]), async () => {
+      basis = await basisOf(database, 'write', tables.map(([, { table }]) => table), described);
+      if (basis !== known) changed.abort();
+      return LOOK_MS;
+    });
+    return until.aborted ? undefined : basis;
+  };
+  for (let basis = tables.length > 0 ? await otherBasis(undefined, signal) : undefined; basis;) {
+    const [copy, end] = [new Copy(run, hasRow), new AbortController()];
+    const next: Promise<string | undefined> =
+      otherBasis(basis, AbortSignal.any([signal, end.signal])).finally(() => end.abort());
+    await feed(replica, {
+      name: home.id.slice(FEEDS.length), spaces, revision: basis, atOnce: SPACES_AT_ONCE,
+      leaseMs: database.leaseMs, signal: end.signal, ...(label !== undefined && { label }),
+      onRestore: (names, call) => copy.keepOnly(names, call),
+    }, (change, call) => copy.write(change, call)).finally(() => end.abort());
+    basis = await next;
+  }
+}

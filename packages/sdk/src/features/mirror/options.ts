@@ -1,0 +1,126 @@
+/** The options of a mirror, and what can be checked about them without a database. */
+import type { AppDefinition, RowOf, TableName } from '../../model/index.js';
+import { isSpaceId, OxbowError } from '../../protocol/index.js';
+import { MUTATION } from './mirrored.js';
+
+/** A table that the database owns. */
+export interface ReadTable {
+  /** As SQL: `public.products`, or `"Sales"."Price list"`. */
+  readonly table: string;
+  /**
+   * The names of the columns of a unique key, without quotes. The mirror puts their value into the
+   * row's key field. Several columns give one text, such as `[7, "red"]`.
+   */
+  readonly key: string | readonly string[];
+  /** SQL over the row that gives its space: `'shop/' || shop_id`. Null leaves the row out. */
+  readonly space: string;
+  /** The select list: `name, active as "isSold"`. No other column leaves the database. */
+  readonly columns: string;
+}
+
+/** A table that Oxbow owns, and its copy in the database. */
+export interface WriteTable<R = never> {
+  /** As SQL. */
+  readonly table: string;
+  /**
+   * The names of the columns of a unique key, which get the row's key. The list may also have
+   * `spaceColumn`. For several other columns, the row's key is a JSON array as text.
+   */
+  readonly key: string | readonly string[];
+  /** The name of a text column that gets the row's space. Rows with null there are left alone. */
+  readonly spaceColumn: string;
+  /** Returns the other columns by their names. */
+  readonly row: (row: R) => Readonly<Record<string, unknown>>;
+}
+
+/** Options of `mirror`. Give all processes the same. */
+export interface MirrorOptions<A = unknown> {
+  /**
+   * Up to 32 small letters, digits and `_`. The mirror uses the schema `mirror_NAME`, and the space
+   * `feeds/mirror-NAME`, where the token needs `all`.
+   */
+  readonly name: string;
+  /** The spaces of all rows, as in a token: a name, or its start and `*`. */
+  readonly spaces: string;
+  /** From the database to the devices, by the app's name of the table. */
+  readonly read?: unknown extends A ? Readonly<Record<string, ReadTable>>
+    : { readonly [N in TableName<A>]?: ReadTable };
+  /** From the devices to the database. List a table after those that its foreign keys refer to. */
+  readonly write?: unknown extends A ? Readonly<Record<string, WriteTable>>
+    : { readonly [N in TableName<A>]?: WriteTable<RowOf<A, N>> };
+  /**
+   * True: the mirror gets the rows that row-level security shows its role, and all others count as
+   * deleted. Default: a table whose policies apply to the role is stopped and reported.
+   */
+  readonly obeysPolicies?: boolean;
+  /** The time between two comparisons that nothing else has caused. Default: one day. */
+  readonly compareEveryMs?: number;
+  /** As for `lead`. Default: 10,000. */
+  readonly leaseMs?: number;
+  /** As for `lead`. */
+  readonly label?: string;
+  /** Stops the mirror. Another process then takes over at once. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The options that decide what is installed in the database. */
+export interface InstallOptions {
+  readonly name: string;
+  readonly read?: Readonly<Record<string, ReadTable | undefined>>;
+}
+
+export const columnsOf = (key: ReadTable['key']): readonly string[] =>
+  (typeof key === 'string' ? [key] : key);
+
+export const entriesOf = <T>(tables: Readonly<Record<string, T | undefined>> = {}): [string, T][] =>
+  Object.entries(tables).filter((entry): entry is [string, T] => entry[1] !== undefined);
+
+export const isInPattern = (pattern: string, space: string): boolean =>
+  (pattern.endsWith('*') ? space.startsWith(pattern.slice(0, -1)) : space === pattern);
+
+/** The name needs no quotes in SQL. Errors: `bad-mirror`. */
+export function schemaOf(name: string): string {
+  must(isText(name) && /^[a-z0-9_]{1,32}$/.test(name), '`name` must be 1 to 32 small letters, digits or _');
+  return `mirror_${name}`;
+}
+
+/** Errors: `bad-mirror`. */
+export function readTablesOf({ read }: InstallOptions): [string, ReadTable][] {
+  return entriesOf(read).map(([name, one]) => {
+    // PostgreSQL cuts names at 63 bytes, and the trigger's function has this name.
+    must(/^[A-Za-z_][\w-]{0,62}$/.test(name), `'${name}' in \`read\` is not the name of a table, or too long`);
+    must(
+      isKey(one?.key) && [one.table, one.space, one.columns].every(isText),
+      `\`read.${name}\` needs the texts table, key, space and columns`);
+    return [name, one];
+  });
+}
+
+/** Errors: `bad-mirror`. */
+export function mustFitApp(options: MirrorOptions, { shapes, definitions }: AppDefinition): void {
+  const [read, write] = [readTablesOf(options), entriesOf(options.write)];
+  must(isSpaceId(options.spaces), '`spaces` must be the name of a space, or its start and *');
+  must(read.length + write.length > 0, 'it has no table in `read` or `write`');
+  for (const [name, one] of write) {
+    must(options.read?.[name] === undefined, `'${name}' is in both \`read\` and \`write\`. Choose one owner`);
+    must(shapes.has(name), `the app has no table '${name}'. Correct \`write\``);
+    must(shapes.get(name)?.writer === undefined, `'${name}' is in \`write\` and in mirrored({…}). Choose one owner`);
+    must(
+      isKey(one?.key) && [one.table, one.spaceColumn].every(isText) && typeof one.row === 'function'
+        && columnsOf(one.key).some((column) => column !== one.spaceColumn),
+      `\`write.${name}\` needs the texts table, key and spaceColumn, and the function row`);
+  }
+  for (const [name] of read) {
+    must(shapes.get(name)?.writer === MUTATION, `the app has no mirrored table '${name}'. Put it into mirrored({…})`);
+    must(definitions.has(MUTATION), 'the app lacks the mutations that mirrored({…}) returns. Add them');
+  }
+}
+
+const isText = (text: unknown): boolean => typeof text === 'string' && text !== '';
+
+const isKey = (key: unknown): boolean =>
+  isText(key) || (Array.isArray(key) && key.length > 0 && key.every(isText));
+
+export function must(condition: boolean, sentence: string): void {
+  if (!condition) throw new OxbowError('bad-mirror', `Cannot start the mirror: ${sentence}.`);
+}

@@ -1,0 +1,117 @@
+/** What the parts of a running mirror share, and how they wait and try again. */
+import type { Clock } from '../../drivers/clock.js';
+import { throwIfAborted } from '../../host/closing.js';
+import type { AppDefinition } from '../../model/index.js';
+import { OxbowError } from '../../protocol/index.js';
+import type { BackendSpace } from '../backend/backend-space.js';
+import { causeOf, rowsOf, type Database } from './database.js';
+import type { MirrorOptions } from './options.js';
+
+export interface Run {
+  readonly app: AppDefinition;
+  readonly options: MirrorOptions;
+  readonly database: Database;
+  /** The space with the mirror's locks. */
+  readonly home: BackendSpace;
+}
+
+/** How often the mirror asks for its basis. */
+export const LOOK_MS = 1_000;
+const PAUSE_MS = { min: 250, max: 30_000 };
+
+/** Resolves early if the signal aborts. */
+export const sleep = (clock: Clock, ms: number, signal: AbortSignal): Promise<void> =>
+  new Promise((resolve) => {
+    const end = (): void => {
+      cancel();
+      signal.removeEventListener('abort', end);
+      resolve();
+    };
+    const cancel = clock.after(signal.aborted ? 0 : ms, end);
+    signal.addEventListener('abort', end);
+  });
+
+/** Turns a callback into a promise, which rejects if the signal aborts. */
+export const called = <R>(signal: AbortSignal, start: (done: (result: R) => void) => void) =>
+  new Promise<R>((resolve, reject) => {
+    throwIfAborted(signal);
+    const abort = (): void => reject(signal.reason);
+    start((result) => {
+      signal.removeEventListener('abort', abort);
+      resolve(result);
+    });
+    signal.addEventListener('abort', abort);
+  });
+
+/** Calls `step` until the signal aborts. It returns the pause until the next call. */
+export async function repeat(
+  { home, options }: Run, signal: AbortSignal, step: () => Promise<number>,
+): Promise<void> {
+  for (let failures = 0; !signal.aborted;) {
+    let pauseMs: number;
+    try {
+      pauseMs = await step();
+      failures = 0;
+    } catch (cause) {
+      if (signal.aborted) return;
+      pauseMs = Math.min(PAUSE_MS.min * 2 ** failures++, 5_000);
+      home.report(cause instanceof OxbowError ? cause : new OxbowError(
+        'mirror-database-failed',
+        `The mirror '${options.name}' cannot use its database, and tries again: ${causeOf(cause)}.`, { cause }));
+    }
+    if (pauseMs > 0) await sleep(home.clock, pauseMs, signal);
+  }
+}
+
+/** Exponential backoff for each name. */
+export class Pauses {
+  readonly #clock: Clock;
+  readonly #pauses = new Map<string, { readonly ms: number; readonly until: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  add(name: string): void {
+    const ms = Math.min(PAUSE_MS.max, 2 * (this.#pauses.get(name)?.ms ?? PAUSE_MS.min));
+    this.#pauses.set(name, { ms, until: this.#clock.now() + ms });
+  }
+
+  /** The names whose pauses last. One that has not failed again for long is forgotten. */
+  names(): string[] {
+    const now = this.#clock.now();
+    for (const [name, { until }] of this.#pauses) {
+      if (Math.abs(now - until) > 2 * PAUSE_MS.max) this.#pauses.delete(name);
+    }
+    return [...this.#pauses].filter(([, { until }]) => until > now).map(([name]) => name);
+  }
+}
+
+/**
+ * The *basis* of a direction is a hash that changes whenever rows may have changed past the
+ * triggers or the feed. It covers the start of PostgreSQL, which follows each physical restore and
+ * precedes each failover. It covers the files of the tables and their partitions, which `truncate`
+ * and a logical restore replace. And it covers their columns and triggers. No table is locked.
+ */
+export async function basisOf(
+  { pool, schema }: Database, direction: 'read' | 'write', tables: readonly string[], more: unknown,
+): Promise<string> {
+  const [found] = await rowsOf<{ basis: string }>(pool, `
+    with recursive tree (oid) as (
+      select to_regclass(name)::oid from unnest($1::text[]) name
+      union select inhrelid from pg_inherits join tree on inhparent = tree.oid
+    )
+    select encode(sha256(convert_to(concat_ws(' ', $2::text, requests,
+      extract(epoch from pg_postmaster_start_time()),
+      (select oid from pg_database where datname = current_database()),
+      (select string_agg(concat_ws(' ', relfilenode,
+        array(select (attname, atttypid, atttypmod)::text from pg_attribute
+          where attrelid = c.oid and attnum > 0 order by attnum),
+        array(select (oid, xmin)::text from pg_trigger
+          where tgrelid = c.oid and starts_with(tgname, $4) order by oid)
+      ), ' ' order by c.oid) from tree join pg_class c using (oid))
+    ), 'UTF8')), 'hex') as basis
+    from ${schema}.state where direction = $3`, [tables, JSON.stringify(more), direction, `${schema} `]);
+  if (found === undefined) throw new Error(`${schema}.state is empty. Run the SQL of mirrorSql again`);
+  return found.basis;
+}

@@ -1,0 +1,11 @@
+/**
+ * Mirrors tables of your own PostgreSQL database to the devices, and theirs to the database.
+ * A page that imports only `mirrored` loads none of the rest.
+ */
+export { mirrored } from './features/mirror/mirrored.js';
+export { mirror } from './features/mirror/mirror.js';
+export { mirrorSql } from './features/mirror/install.js';
+export { mirrorStatus } from './features/mirror/status.js';
+export type { MirrorFailure, MirrorStatus } from './features/mirror/status.js';
+export type { MirrorOptions, ReadTable, WriteTable } from './features/mirror/options.js';
+export type { Pool, PoolClient, SqlResult } from './features/mirror/database.js';

@@ -1,0 +1,158 @@
+/** Runs the commands and files of docs/mirror.md as printed, and `oxbow mirror init`. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { text as textOf } from 'node:stream/consumers';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { mirrorStatus } from '@oxbow/sdk/mirror';
+import { memory, openReplica, server, type App } from '@oxbow/sdk/node';
+import type { AnyTables } from '@oxbow/sdk/model';
+import { transformSync } from 'esbuild';
+import pg from 'pg';
+import { afterAll, beforeAll, expect, test, type TestContext } from 'vitest';
+import { PostgresServer, query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { Nodes } from '../cluster/nodes.js';
+import { newFolder, oxbow, tokenFor } from '../mirror/site.js';
+
+const page = readFileSync(new URL('../../docs/mirror.md', import.meta.url), 'utf8');
+const sectionOf = (title: string): string => page.split(/^## /m).find((text) => text.startsWith(`${title}\n`)) ?? '';
+const filesIn = (text: string): Record<string, string> => Object.fromEntries(
+  [...text.matchAll(/```\w+\n(?:\/\/|--) ([\w.]+)\n([\s\S]*?)```/g)].map(([, name = '', code = '']) => [name, code]));
+
+const top = newFolder();
+let postgres: PostgresServer;
+beforeAll(async () => {
+  postgres = await PostgresServer.start();
+});
+afterAll(async () => {
+  await postgres.close();
+  rmSync(top, { recursive: true });
+});
+
+/** Writes the files into a new folder. */
+function project(name: string, files: Record<string, string>) {
+  const cwd = join(top, name);
+  mkdirSync(cwd);
+  for (const [file, code] of Object.entries({ ...files, 'package.json': '{"type":"module"}' })) {
+    writeFileSync(join(cwd, file), code);
+    if (file.endsWith('.ts')) writeFileSync(join(cwd, file.replace(/ts$/, 'js')), transformSync(code, { loader: 'ts' }).code);
+  }
+  const run = async (file: string, env = {}) => (await promisify(execFile)(process.execPath, [file], { cwd, env })).stdout;
+  return { cwd, run };
+}
+
+/** Starts a server for app.js, and backend.js. Returns what a reader of the space sees. */
+async function serve({ onTestFinished }: TestContext, cwd: string, rights: object, env: NodeJS.ProcessEnv) {
+  const nodes = await Nodes.start({
+    folder: cwd, app: join(cwd, 'app.js'), count: 1, isAlone: true, auth: ['--jwt-secret-file', join(top, 'secret')],
+  });
+  onTestFinished(() => nodes.stop());
+  const backend = spawn(process.execPath, ['backend.js'], {
+    cwd, stdio: 'inherit', env: { ...env, OXBOW_URL: nodes.url(0), OXBOW_TOKEN: await tokenFor('backend', rights) },
+  });
+  onTestFinished(() => void backend.kill('SIGKILL'));
+  // reason: the page's module exports an app.
+  const { default: app } = await import(pathToFileURL(join(cwd, 'app.js')).href) as { default: App<AnyTables, object> };
+  const sync = [server(nodes.url(0), { token: await tokenFor('reader', { '*': 'r' }) })];
+  const replica = await openReplica({ app, storage: memory(), sync });
+  onTestFinished(() => replica.close());
+  const rows = async (space: string, table: string) => (await replica.open(space)).read((tx) => tx[table]?.all());
+  return { url: nodes.url(0), rows, backend };
+}
+
+test.concurrent('three commands and at most 20 lines bring the rows of a database to a device', async (context) => {
+  const url = await postgres.createDatabase();
+  await query(url, "create table products (id serial primary key, name text); insert into products (name) values ('Saw')");
+  const section = sectionOf('Start');
+  const files = filesIn(section);
+  const commands = [...section.matchAll(/^oxbow (.*) ([>|]) (.*)$/gm)];
+  context.expect(commands.length + Object.values(files).join('').split('\n').filter(Boolean).length).toBeLessThanOrEqual(20);
+  for (const [, args = '', sign, target = ''] of commands) {
+    const printed = await oxbow(...args.split(' ').map((arg) => (arg === '"$DATABASE_URL"' ? url : arg)));
+    if (sign === '>') files[target] = printed;
+    else await query(url, printed);
+  }
+  const { cwd } = project('start', files);
+  const { rows } = await serve(context, cwd, { catalogue: 'rw', 'feeds/mirror-main': 'all' }, { DATABASE_URL: url });
+  await context.expect.poll(() => rows('catalogue', 'products')).toEqual([{ id: 1, name: 'Saw' }]);
+});
+
+test.concurrent('the shop takes an order offline, books it, and has a price changed by a request', async (context) => {
+  const { expect, onTestFinished } = context;
+  const url = await postgres.createDatabase();
+  const section = sectionOf('A shop');
+  const files = filesIn(section);
+  const { cwd, run } = project('shop', files);
+  await query(url, `${files['shop.sql']} insert into products values (7, 1, 'Saw', 900); insert into stock values (7, 1, 3)`);
+  await query(url, await run('migration.js'));
+  const erp = createServer((request, response) => void textOf(request)
+    .then((cents) => query(url, 'update products set cents = $1 where id = $2', [cents, request.url?.split('/')[2]]))
+    .then(() => response.end())).listen(0, '127.0.0.1');
+  await once(erp, 'listening');
+  onTestFinished(() => void erp.close());
+  const { rows, backend, url: OXBOW_URL } = await serve(
+    context, cwd, { 'shop/*': 'all', 'jobs/erp': 'all', 'feeds/mirror-erp': 'all' },
+    // reason: the server listens on a port.
+    { DATABASE_URL: url, ERP_URL: `http://127.0.0.1:${(erp.address() as AddressInfo).port}` });
+  await expect.poll(() => rows('shop/1', 'stock')).toHaveLength(1);
+
+  const printed = await run('device.js', { OXBOW_URL, OXBOW_TOKEN: await tokenFor('ann', { 'shop/1': 'rw', 'jobs/erp': 'w' }) });
+  expect(printed).toBe(/```\n\n```\n([^`]*)```/.exec(section)?.[1]);
+  await expect.poll(() => query(url, 'select * from orders')).toMatchObject([{ product_id: 7, amount: 2, oxbow_space: 'shop/1' }]);
+  await expect.poll(() => rows('shop/1', 'request')).toMatchObject([{ state: 'done' }]);
+  await expect.poll(() => rows('shop/1', 'product')).toMatchObject([{ cents: 950 }]);
+  await query(url, 'update stock set count = count - 2; insert into bookings select id, 1 from orders');
+  await expect.poll(() => rows('shop/1', 'booking')).toHaveLength(1);
+  expect(await rows('shop/1', 'stock')).toEqual([{ product: 7, count: 1 }]);
+
+  const pool = new pg.Pool({ connectionString: url });
+  const status = await mirrorStatus(pool, 'erp').finally(() => pool.end());
+  expect(status.failures).toEqual([]);
+  for (const field of Object.keys(status)) expect(sectionOf('Operate')).toContain(`\`${field}\``);
+  backend.kill('SIGKILL');
+  await query(url, /^drop schema .*/m.exec(page)?.[0] ?? '');
+  expect(await query(url, 'select from pg_trigger where not tgisinternal')).toEqual([]);
+});
+
+test.concurrent('init keeps odd names, changes nothing, and its schemas accept the values of all usual types', async (context) => {
+  const { expect } = context;
+  const url = await postgres.createDatabase();
+  await query(url, `
+    create schema "My Shop"; create type mood as enum ('glad', 'it''s "fine"'); create domain big as bigint;
+    create table "My Shop"."Price ""list""; $body$" (
+      "Item No" int, "it's" text, "a\\b" big not null, constructor numeric, key timestamptz, doc jsonb, moods mood[],
+      day date, ok boolean, ratio real, "$body$" int default 1, primary key ("it's", "Item No"));
+    insert into "My Shop"."Price ""list""; $body$"
+    values (1, 'x', 5, 1.50, '2026-01-01Z', '{"a": 1}', '{glad}', '2026-01-02', true, 0.5);
+    create table "user" (id uuid not null unique, "$body$" int); create table loose (a int);`);
+  const init = (...args: string[]) => oxbow('mirror', 'init', '--database', url, ...args);
+  const objects = () => query(url, 'select (select count(*) from pg_class), (select count(*) from pg_proc) as functions');
+  const before = await objects();
+  const printed = await init('My Shop.Price "list"; $body$', 'user', '--space', `'odd/' || "$body$"`, '--spaces', 'odd/*');
+  expect(await objects()).toEqual(before);
+  const [, tables = '', options = '', sql = ''] = printed.split(/^(?:\/\/|--) mirror[\w-]*\.(?:ts|sql)\n/m);
+  await query(url, sql);
+  const { cwd } = project('odd', { ...filesIn(sectionOf('Start')), 'mirrored-tables.ts': tables, 'mirror-options.ts': options });
+  const { rows } = await serve(context, cwd, { 'odd/*': 'rw', 'feeds/mirror-main': 'all' }, { DATABASE_URL: url });
+  await expect.poll(() => rows('odd/1', 'Price_list_body_')).toEqual([{
+    key_: '["x", 1]', 'Item No': 1, "it's": 'x', 'a\\b': 5n, constructor_: '1.50', key: new Date('2026-01-01Z'),
+    doc: { a: 1 }, moods: ['glad'], day: '2026-01-02', ok: true, ratio: 0.5, $body$: 1,
+  }]);
+  await query(url, 'insert into "user" values (gen_random_uuid(), 2)');
+  await expect.poll(() => rows('odd/2', 'user_')).toHaveLength(1);
+  await expect(init('loose')).rejects.toThrow(/public.loose has no key/);
+  await expect(init('User')).rejects.toThrow(/has no table 'User'/);
+  await expect(init('user', '--space', 'shop', '--spaces', '*')).rejects.toThrow(/column "shop" does not exist/);
+});
+
+test('the files of the page and those of init pass the type checker', async () => {
+  const files = ['start', 'shop', 'odd'].flatMap((name) =>
+    readdirSync(join(top, name)).filter((file) => file.endsWith('.ts')).map((file) => join(top, name, file)));
+  const flags = ['--ignoreConfig', '--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node'];
+  const checked = promisify(execFile)(process.execPath, ['node_modules/typescript/bin/tsc', ...flags, ...files]);
+  expect(await checked.catch((error: { stdout: string }) => error)).toMatchObject({ stdout: '' });
+});

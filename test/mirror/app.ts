@@ -1,0 +1,81 @@
+/** A shop whose database owns products and stock, and whose devices own orders and their items. */
+import { coordination } from '@oxbow/sdk/backend';
+import { mirrored, type MirrorOptions } from '@oxbow/sdk/mirror';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { z } from 'zod';
+
+export interface Order {
+  readonly id: string;
+  readonly product: number;
+  readonly amount: number;
+  readonly more?: Readonly<Record<string, unknown>>;
+}
+
+const outside = mirrored({
+  product: table({ key: 'id', schema: z.object({ id: z.number(), name: z.string(), cents: z.number().min(0) }) }),
+  stock: table<{ id: number; count: number }>()({ key: 'id' }),
+  /** Takes rows of any form. */
+  thing: table<{ id: string | number | bigint }>()({ key: 'id' }),
+});
+
+const app = defineApp({
+  name: 'shop', version: 1,
+  tables: {
+    ...coordination.tables, ...outside.tables,
+    order: table<Order>()({ key: 'id' }), item: table<{ id: string; text: string }>()({ key: 'id' }),
+  },
+  mutations: {
+    ...coordination.mutations, ...outside.mutations,
+    order: mutation({
+      args: unchecked<Order>(),
+      apply: (tx, order) => {
+        tx.item.put({ id: JSON.stringify([order.id, 1]), text: `${order.amount} times` });
+        tx.order.put(order);
+      },
+    }),
+    cancel: mutation({
+      args: z.string(),
+      apply: (tx, id) => {
+        tx.order.delete(id);
+        tx.item.delete(JSON.stringify([id, 1]));
+      },
+    }),
+    cheat: mutation({
+      args: z.enum(['put', 'update', 'delete']),
+      apply: (tx, how) => {
+        // @ts-expect-error A mirrored table has no `put`.
+        if (how === 'put') tx.product.put({ id: 1, name: 'mine', cents: 0 });
+        // @ts-expect-error It has no `update`.
+        else if (how === 'update') tx.product.update(1, { cents: 0 });
+        // @ts-expect-error It has no `delete`.
+        else tx.product.delete(1);
+      },
+    }),
+  },
+});
+export default app;
+
+export type Options = MirrorOptions<typeof app>;
+
+export const TABLES = `
+  create table products (id int primary key, shop text, name text not null default 'new', cents int not null default 1);
+  create table stock (id int primary key, shop text, count int not null default 1);
+  create table orders (id text primary key, product int not null, amount int not null, space text);
+  create table items (
+    order_id text references orders, line int, text text, space text, primary key (order_id, line));`;
+
+/** The spaces are `NAME/SHOP`. */
+export const optionsFor = (name: string) => ({
+  name, spaces: `${name}/*`,
+  read: {
+    product: { table: 'products', key: 'id', space: `'${name}/' || shop`, columns: 'name, cents' },
+    stock: { table: 'stock', key: 'id', space: `'${name}/' || shop`, columns: 'count' },
+  },
+  write: {
+    order: {
+      table: 'orders', key: 'id', spaceColumn: 'space',
+      row: ({ product, amount, more }) => ({ product, amount, ...more }),
+    },
+    item: { table: 'items', key: ['order_id', 'line'], spaceColumn: 'space', row: ({ text }) => ({ text }) },
+  },
+} satisfies Options);
