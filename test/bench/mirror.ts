@@ -102,10 +102,14 @@ async function measureCost(site: Site, pool: pg.Pool, rounds: number): Promise<F
 async function firstCopy(site: Site, pool: pg.Pool, rows: number): Promise<Figures> {
   await pool.query(INSTALL);
   const [began, server] = [performance.now(), startClock(site.nodes.pid(0) ?? 0)];
-  const { pid = 0 } = await site.startBackend({ LEASE_MS: '10000' }, console.error);
+  const child = await site.startBackend({ LEASE_MS: '10000', NODE_OPTIONS: '--max-old-space-size=128' }, console.error);
+  const { pid = 0 } = child;
   const backend = startClock(pid);
   const isDone = 'select from mirror_shop.state where compared is not null and (select min(space) from mirror_shop.note) is null';
-  while ((await pool.query(isDone)).rowCount === 0) await sleep(50);
+  while ((await pool.query(isDone)).rowCount === 0) {
+    if (!child.connected) throw new Error('The backend has ended.');
+    await sleep(50);
+  }
   const figures = {
     ms: performance.now() - began, backend_us: backend().allUs / rows, server_us: server().allUs / rows,
     backend_mb: Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024,

@@ -5,6 +5,7 @@ import { lead } from '@oxbow/sdk/backend';
 import { mirror, mirrorSql, mirrorStatus } from '@oxbow/sdk/mirror';
 import type { OxbowError } from '@oxbow/sdk/node';
 import { afterAll, beforeAll, describe, expect, test, type TestContext } from 'vitest';
+import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { optionsFor, TABLES, type Options } from './app.js';
 import { linesInDatabase, linesInOxbow, oxbow, Site } from './site.js';
 
@@ -244,10 +245,14 @@ describe('with more than one update takes', () => {
     await expect.poll(() => [...seen]).toEqual(['undefined undefined', '120 120']);
   });
 
-  test('a space of many rows arrives whole', async (context) => {
-    const { start, shop } = await prepare(context, "insert into stock select i, '1' from generate_series(1, 10500) i;");
+  test('a space of many rows arrives whole, and the backend does not keep them', async (context) => {
+    const { start, shop, backend, name } = await prepare(context, "insert into stock select i, '1' from generate_series(1, 10500) i;");
     start();
     await context.expect.poll(() => shop.query((tx) => tx.stock.scan().count())).toBe(10_500);
+    const home = await backend.open(`feeds/mirror-${name}`);
+    const kept = home[INSIDES].parts.replica.insides.state.kept.entries().filter(({ body }) => body?.name === 'oxbowMirror');
+    context.expect(kept.length).toBeGreaterThan(1);
+    context.expect(JSON.stringify(kept).length).toBeLessThan(10_500);
   });
 
   test('rows whose bigints make an update much longer than their JSON arrive, too', async (context) => {

@@ -71,7 +71,7 @@ export class Carrier {
   /** Waits until Oxbow has all rows that were read before this call. */
   async flush(): Promise<void> {
     await this.#step;
-    // After a restore, the replica may send earlier updates again. This one comes after them.
+    // A step that has thrown may have left an update under way. This one comes after it.
     const rejected = await this.#send([]);
     if (rejected !== undefined) throw this.#run.home.refused(rejected.code);
   }

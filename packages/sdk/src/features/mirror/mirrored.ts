@@ -57,7 +57,11 @@ const writeRows = () => backendMutation<TicketTables>()<{ ticket: string; parts:
     }
     return undefined;
   },
-  ({ parts }) => parts.map(([space]) => space),
+  {
+    spaces: ({ parts }) => parts.map(([space]) => space),
+    // The backend would hold all rows of the first copy. After a restore, a comparison finds them.
+    argsToKeep: ({ ticket }) => ({ ticket, parts: [] }),
+  },
 );
 
 /** The app may have its own copy of this package, so ask the table's class. */

@@ -81,6 +81,12 @@ export interface MutationDefinition {
   /** For each older version of the arguments, a function that converts them to the next version. */
   readonly upgrade?: Readonly<Record<number, (args: Value) => Value>>;
   readonly spaces?: SpacesOf;
+  /**
+   * Only for mutations of this package. An author keeps the arguments of its recent commits, in
+   * case a restore loses them. This returns what to keep instead, if they are large and of no use.
+   * @hidden
+   */
+  readonly argsToKeep?: (args: Value) => Value;
   readonly check?: (tx: TxCore, args: Value, context: MutationContext) => Verdict;
   readonly apply: (tx: TxCore, args: Value, context: MutationContext) => void | Rejection;
   readonly alternatives?: (args: Value, context: MutationContext) => readonly Value[];

@@ -351,7 +351,7 @@ export class Settler<A extends AppDefinition> {
     state.lifting.laidIn(effects, shown, entry.effects);
     // The server leaves out the arguments of some updates. Ours are needed if it loses the commit.
     const told = former && entry.body ? { ...entry.body, args: former.update.args } : entry.body;
-    const body = isHeld ? bodyOf(held.update) : told;
+    const body = isHeld ? bodyToKeep(held) : told;
     // Keep and pass on the entry as received, without migrations.
     const full = entryToKeep(entry, shown === entry.effects ? effects : entry.effects, body);
     const done = shown === entry.effects ? full : { ...full, effects };
@@ -614,6 +614,11 @@ function entryToKeep(
   }
   if (body === undefined) return { csn, at, timestampUs, id, lamport, user, outcome, effects };
   return { csn, at, timestampUs, id, lamport, user, outcome, effects, body };
+}
+
+function bodyToKeep({ update, parsed }: LogEntry): UpdateBody {
+  const shorten = parsed?.kind === 'ready' ? parsed.definition.argsToKeep : undefined;
+  return bodyOf(shorten === undefined ? update : { ...update, args: shorten(update.args) });
 }
 
 const bodyOf = (update: Update): UpdateBody => {

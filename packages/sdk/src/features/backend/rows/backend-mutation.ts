@@ -14,10 +14,10 @@ export const BACKENDS_ONLY = 'backends-only';
 /** Makes mutations on the tables `T`. Backends are trusted, so no schema checks the arguments. */
 export const backendMutation = <T>() => <Args>(
   run: (tx: TxOf<T>, args: Args, context: ServerContext) => void | Rejection,
-  spaces?: (args: Args) => readonly string[],
+  more: { spaces?(args: Args): readonly string[]; argsToKeep?(args: Args): Args } = {},
 ): MutationOf<T, StandardSchemaV1<Args, Args>> => mutation<T>()({
   args: unchecked<Args>(),
-  ...(spaces && { spaces }),
+  ...more,
   apply: () => undefined,
   server: {
     authorize: (_tx, _args, { isBackend }) => isBackend || reject(BACKENDS_ONLY),

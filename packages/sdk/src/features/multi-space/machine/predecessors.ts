@@ -76,7 +76,10 @@ export class Predecessors {
     const all = this.#read();
     enter(all, made);
     dropFollowed(all, made, this.of(made.entry));
-    if (all.size > this.#sizeMax) this.forget();
+    // `#heads` would keep large arguments in memory long after their commit.
+    const { parsed } = made.entry;
+    const isLarge = parsed?.kind === 'ready' && parsed.definition.argsToKeep !== undefined;
+    if (isLarge || all.size > this.#sizeMax) this.forget();
   }
 
   of(entry: LogEntry): readonly Predecessor[] {
