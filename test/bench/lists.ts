@@ -133,7 +133,7 @@ const alone = (rows: readonly { id: string }[], opened: (write: (row: Issue) => 
 
 async function inTanStack(configOf: (table: TableName) => object, change: Shown['change'], isCount: boolean): Promise<Shown> {
   const collection = <R extends object>(table: TableName): Collection<R, string> =>
-    createCollection({ ...configOf(table) as CollectionConfig<R, string, never>, autoIndex: 'eager', defaultIndexType: BTreeIndex }) as unknown as Collection<R, string>;
+    createCollection({ ...configOf(table), autoIndex: 'eager', defaultIndexType: BTreeIndex } as never) as unknown as Collection<R, string>;
   const [issues, people, projects] = [collection<Issue>('issue'), collection<Named>('person'), collection<Named>('project')];
   const counts = (): Collection => createLiveQueryCollection((q) => q.from({ issue: issues }).groupBy(({ issue }) => issue.project)
     .select(({ issue }) => ({ project: issue.project, issues: count(issue.id) }))) as unknown as Collection;

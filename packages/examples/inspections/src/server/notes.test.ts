@@ -77,6 +77,16 @@ test('two people add to an old note, and the search finds their words, also offl
   expect(search(manager, 'deep gate')).toBe(1);
 });
 
+test('the server refuses a note without end', async () => {
+  const { server, inspector, manager } = await start();
+  const text = openText(inspector, 'writeNote', textIdOf(answerIn(inspector)));
+  text.splice(0, 0, 'x'.repeat(10_001));
+  text.close();
+  await server.settle();
+  expect([noteIn(inspector), noteIn(manager)]).toEqual(['Rust', 'Rust']);
+  expect(inspector.conflicts).toMatchObject([{ outcome: { code: 'note-too-long' } }]);
+});
+
 test('a note takes edits until the approval, and later words are given back', async () => {
   const { server, device, inspector, manager } = await start();
   inspector.mutate.finish({ inspection: 'first' });

@@ -2,17 +2,24 @@
  * The rules that only the server runs. The page never imports this module, so no browser gets it.
  * The page hides buttons by role for convenience; these rules are what enforces the roles.
  */
-import { withServerRules } from '@oxbow/sdk';
+import { reject, withServerRules } from '@oxbow/sdk';
 import { enqueue } from '@oxbow/sdk/backend';
+import { textOf } from '@oxbow/sdk/text';
 import { mayChangeMember, mustManage } from '@oxbow/sdk/workspaces';
 import type { Failure } from '../backend/mails.js';
 import { inspections } from '../model/app.js';
+import { NOTE_CHARS_MAX } from '../model/notes.js';
 import { MAIL_JOBS, membersSpaceOf } from '../model/spaces.js';
 import { faultsOf, ROLES } from '../model/tables.js';
 
 export const withRules = withServerRules(inspections, {
   invite: { authorize: (tx, { user }) => mayChangeMember(ROLES, tx, user) },
   remove: { authorize: (tx, { user }) => mayChangeMember(ROLES, tx, user) },
+  writeNote: {
+    // The page has a lower limit, but several people may each have filled the note offline.
+    after: (tx, { text }) => ((textOf(tx.noteText, text)?.length ?? 0) > 5 * NOTE_CHARS_MAX
+      ? reject('note-too-long') : undefined),
+  },
   finish: {
     // The jobs are committed with the update. So no crash loses a mail, and a second inspector who
     // has finished the same inspection offline causes none.

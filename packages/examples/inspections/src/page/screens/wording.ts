@@ -13,6 +13,7 @@ const REASONS: Record<string, string> = {
   'not-finished': 'The inspection was not waiting for approval.',
   'approved': 'The inspection was already approved.',
   'no-such-answer': 'Its answer was undone.',
+  'note-too-long': 'The note has become too long.',
   'note-replaced': 'A colleague has replaced the note.',
   'answers-missing': 'Some questions had no answer.',
 };
