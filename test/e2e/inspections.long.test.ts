@@ -284,6 +284,15 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await shows(viewer, 'Members (3)');
     expect(await viewer.getByText('Plan an inspection').count()).toBe(0);
 
+    await manager.goto(new URL(`#/sites/site-9/${month}`, manager.url()).href);
+    await manager.getByText('Members (1)').click();
+    await button(manager, 'Make a link for an inspector').click();
+    const link = await manager.getByLabel('can join with this link').inputValue();
+    await expect.poll(() => manager.getByRole('banner').getByRole('status').innerText()).toBe('Online');
+    await viewer.goto(link);
+    await button(viewer, 'Join').click();
+    await shows(viewer, 'Members (2)');
+
     await button(viewer, 'Sign out').click();
     await button(viewer, 'Sign in as Viewer').waitFor();
     expect(await monthsOn(viewer)).toEqual([]);

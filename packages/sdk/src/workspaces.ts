@@ -2,8 +2,12 @@
 export { acceptInvitation, createInvitation, foundWorkspace } from './features/workspaces/calls.js';
 export { defineWorkspaces } from './features/workspaces/machine/definition.js';
 export type {
-  InvitationRow, MemberRow, WorkspaceRow, WorkspacesOptions,
+  MemberRow, WorkspaceRow, WorkspacesOptions,
 } from './features/workspaces/machine/definition.js';
+export { defineInvitations, invitationTable } from './features/workspaces/machine/invitations.js';
+export type {
+  Guest, InvitationRow, InvitationsOptions,
+} from './features/workspaces/machine/invitations.js';
 export { mayChangeMember, memberRight, mustManage } from './features/workspaces/machine/roles.js';
 export type { Roles } from './features/workspaces/machine/roles.js';
 export {

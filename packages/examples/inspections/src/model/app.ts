@@ -4,11 +4,11 @@
  */
 import { defineApp, mutation, reject, type ReadTx, type Tx } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
-import { memberRight } from '@oxbow/sdk/workspaces';
+import { defineInvitations, memberRight } from '@oxbow/sdk/workspaces';
 import { z } from 'zod';
 import { monthOf } from './days.js';
 import { copyNotes, indexNotes, isEdited, noteOf, writeNote } from './notes.js';
-import { homeSpace, MAIL_JOBS, membersSpaceOf, monthSpace } from './spaces.js';
+import { homeSpace, MAIL_JOBS, membersSpaceOf, monthSpace, siteSpace } from './spaces.js';
 import {
   answerId, id, name, photoType, role, ROLES, tables, type Inspection, type Tables,
 } from './tables.js';
@@ -47,6 +47,18 @@ function putAnswer(tx: Tx<Tables>, { note, ...answer }: Answered) {
   return tx.answer.update(id, { isOk, note, revision });
 }
 
+const links = defineInvitations({
+  roles: ROLES,
+  join: (home: Tx<Tables>, { workspace, ...member }) => {
+    const there = home.in(siteSpace(workspace));
+    const site = there.site.get(workspace);
+    // An approval shows the manager's name, and a guest chooses its own.
+    if (site === undefined || member.role === 'manager') return reject('forbidden');
+    there.member.put({ ...member, invitedAt: home.now });
+    return home.mySite.put({ ...site, isKept: true });
+  },
+});
+
 export const inspections = defineApp({
   name: 'inspections',
   version: 2,
@@ -58,11 +70,13 @@ export const inspections = defineApp({
   // the rows change.
   access: {
     from: membersSpaceOf,
-    right: (tx, user) => memberRight(ROLES, tx, user) ?? (tx.staff.has(user) ? 'r' : undefined),
+    right: (tx, user, space) =>
+      memberRight(ROLES, tx, user) ?? (tx.staff.has(user) ? 'r' : links.guestRight(tx, space)),
   },
 
   mutations: {
     ...coordination.mutations,
+    ...links.mutations,
 
     // In the home of a user.
     keep: mutation({
@@ -80,6 +94,7 @@ export const inspections = defineApp({
         const site = tx.site.get(siteId);
         if (site === undefined) return reject('no-such-site');
         tx.member.put({ ...member, invitedAt: tx.now });
+        if (member.role !== 'manager') links.revokeAllOf(tx, member.user);
         return tx.in(homeSpace(member.user)).mySite.put({ ...site, isKept: true });
       },
     }),
@@ -89,6 +104,7 @@ export const inspections = defineApp({
       check: (tx, { site }) => tx.site.has(site) || reject('no-such-site'),
       apply: (tx, { site, user }) => {
         tx.member.delete(user);
+        links.revokeAllOf(tx, user);
         tx.in(homeSpace(user)).mySite.delete(site);
       },
     }),

@@ -5,3 +5,4 @@ import type { Inspection } from './tables.js';
 export const siteLink = (site: string, month: string): string => `#/sites/${site}/${month}`;
 export const inspectionLink = ({ site, due, id }: Inspection): string =>
   `${siteLink(site, monthOf(due))}/${encodeURIComponent(id)}`;
+export const joinLink = (code: string): string => `#/join/${code}`;

@@ -2,7 +2,7 @@
 import { table, words, type ReadTx, type RowOf } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { textTable } from '@oxbow/sdk/text';
-import type { Roles } from '@oxbow/sdk/workspaces';
+import { invitationTable, type Roles } from '@oxbow/sdk/workspaces';
 import { z } from 'zod';
 
 export const id = z.string().regex(/^[\w-]{1,64}$/);
@@ -41,6 +41,7 @@ export const tables = {
   member: table({
     schema: z.object({ user: id, name, role, invitedAt: z.number().optional() }), key: 'user',
   }),
+  invitation: invitationTable<Role>(),
 
   // In the space of a site and month.
   inspection: table({

@@ -1,4 +1,5 @@
 import type { Receipt } from '@oxbow/sdk';
+import { acceptInvitation, createInvitation } from '@oxbow/sdk/workspaces';
 import { testServer } from '@oxbow/server/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { MAIL_JOBS, rightsOf } from '../model/spaces.js';
@@ -62,10 +63,31 @@ test('an inspector cannot change members, and a manager cannot leave', async () 
   expect(await outcomeOf(own.mutate.remove({ site, user: 'manager' }))).toMatchObject({ code: 'own-membership' });
 });
 
+test('a link lets one colleague join, never as a manager, and gives no right before that', async () => {
+  const server = await serveSite();
+  const site = await (await server.device('manager')).open(SITE);
+  await server.settle();
+  const [link, tooHigh] = [createInvitation(site, 'inspector'), createInvitation(site, 'manager')];
+  await server.settle();
+  const join = async (user: string, code: string) =>
+    outcomeOf(acceptInvitation(await (await server.device(user)).open(`home/${user}`), { code, memberName: user }).receipt);
+
+  const stranger = await (await server.device('stranger')).open(SITE);
+  stranger.mutate.invite({ site: 'site-1', user: 'stranger', name: 'Me', role: 'manager' });
+  expect(await join('stranger', tooHigh.code)).toMatchObject({ code: 'forbidden' });
+  expect(await join('guest', link.code)).toEqual({ kind: 'applied' });
+  expect(await join('late', link.code)).toMatchObject({ code: 'forbidden' });
+  const month = await (await server.device('guest')).open(MONTH);
+  await server.settle();
+  expect(site.query((tx) => tx.member.all().map(({ user }) => user))).toEqual(['guest', 'inspector', 'manager']);
+  expect(month.query((tx) => tx.inspection.all())).toHaveLength(1);
+  expect(stranger.query((tx) => tx.site.all())).toEqual([]);
+});
+
 test('the files of the page have the shared rules, and neither those of the server nor a demo account', async () => {
   const files = await buildPage('ws://127.0.0.1:1/sync');
   const text = [...files.values()].map((content) => Buffer.from(content).toString()).join('\n');
   const has = (code: string) => text.includes(code);
   expect(has('@inspections.example')).toBe(false);
-  expect(['wrong-month', 'managers-only', 'own-membership'].filter(has)).toEqual(['wrong-month']);
+  expect(['wrong-month', 'own-membership'].filter(has)).toEqual(['wrong-month']);
 });

@@ -1,7 +1,7 @@
 /** The calls of a page that need a random value, which a mutation must not make itself. */
 import { v4 as uuid } from 'uuid';
 import { OxbowError } from '../../protocol/index.js';
-import { invitationId, isWorkspaceId, workspaceId } from './machine/spaces.js';
+import { invitationId, isJoinableId, workspaceId } from './machine/spaces.js';
 
 /** A space of an app that has the mutation `Name`. `R` is its receipt. */
 interface SpaceWith<Name extends string, Args, R> {
@@ -40,7 +40,7 @@ export function acceptInvitation<R>(
   { code, memberName }: { readonly code: string; readonly memberName: string },
 ): { id: string; receipt: R } {
   const [id = '', secret = ''] = code.split('.');
-  if (!isWorkspaceId(id) || secret === '') {
+  if (!isJoinableId(id) || secret === '') {
     throw new OxbowError('bad-argument', 'This is not the code of an invitation. Copy the whole link.');
   }
   return { id, receipt: home.mutate.acceptInvitation({ workspace: id, secret, memberName }) };

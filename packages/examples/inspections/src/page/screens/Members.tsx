@@ -4,6 +4,7 @@ import type { SubmitEvent } from 'react';
 import { organisationSpace, siteSpace } from '../../model/spaces.js';
 import { role as roles, type MySite } from '../../model/tables.js';
 import { useDevice } from '../session/device.js';
+import { Links } from './Links.js';
 import { Refusals } from './Refusals.js';
 
 export function useIsManager(site: MySite): boolean {
@@ -68,6 +69,7 @@ export function Members({ site }: { site: MySite }) {
             <button className="primary">Invite</button>
           </form>
         )}
+        {isManager && <Links space={space} />}
       </details>
     </>
   );

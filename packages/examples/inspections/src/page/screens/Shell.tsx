@@ -6,6 +6,7 @@ import { unsentOf } from '../session/tidying.js';
 import { useRoute } from './route.js';
 import { Due } from './Due.js';
 import { InspectionScreen } from './Inspection.js';
+import { Join } from './Links.js';
 import { Overview } from './Overview.js';
 import { KeptPhotos } from './Photos.js';
 import { RefusedWork } from './RefusedWork.js';
@@ -29,7 +30,7 @@ export function Shell() {
   const route = useRoute();
   const isManager = useLive(home, (tx) => tx.mySite.all().some(({ tally }) => tally), []);
   const tabs = isManager ? TABS_OF_MANAGERS : TABS;
-  const tab = tabs.find(({ id }) => id === route[0])?.id ?? 'due';
+  const tab = route[0] === 'join' ? 'join' : tabs.find(({ id }) => id === route[0])?.id ?? 'due';
   return (
     <>
       <TopBar />
@@ -40,6 +41,7 @@ export function Shell() {
           {tab === 'due' && <Due kept={kept} />}
           {tab === 'search' && <Search kept={kept} />}
           {tab === 'sites' && <SitesTab kept={kept} route={route.slice(1)} />}
+          {tab === 'join' && <Join key={route[1]} code={route[1] ?? ''} />}
           {tab === 'overview' && <Overview />}
         </Suspense>
       </main>

@@ -1,11 +1,12 @@
 /** What the role of a member allows. These rules work with any table `member` that has roles. */
 import { reject, type Rejection } from '../../../model/index.js';
+import { OxbowError } from '../../../protocol/index.js';
 
 /** For each role: `r` reads, `rw` also writes, and `manage` also changes the members. */
 export type Roles<Role extends string = string> = Readonly<Record<Role, 'r' | 'rw' | 'manage'>>;
 
 /** The `tx` of a space with members. */
-interface MembersTx {
+export interface MembersTx {
   readonly member: { get(user: string): { readonly role: string } | undefined };
 }
 
@@ -33,4 +34,16 @@ export function mayChangeMember(
   roles: Roles, tx: MembersTx & { readonly user: string | null }, user: string,
 ): true | Rejection {
   return tx.user === user ? reject('own-membership') : mustManage(roles, tx, tx.user);
+}
+
+export const isRoleOf = <Role extends string>(roles: Roles<Role>) =>
+  (role: unknown): role is Role => typeof role === 'string' && Object.hasOwn(roles, role);
+
+/** Returns the first role that manages. Errors: `bad-app`. */
+export function mustHaveManager<Role extends string>(roles: Roles<Role>): Role {
+  const all = Object.keys(roles ?? {}).filter(isRoleOf(roles));
+  const manager = all.find((role) => roles[role] === 'manage');
+  const areRights = all.every((role) => ['r', 'rw', 'manage'].includes(roles[role]));
+  if (manager !== undefined && areRights) return manager;
+  throw new OxbowError('bad-app', "Give `roles` with 'r', 'rw' and at least one 'manage'.");
 }

@@ -40,5 +40,9 @@ export const workspaceId = (home: string, nonce: string): string =>
 export const isWorkspaceId = (id: unknown): boolean =>
   typeof id === 'string' && /^[0-9a-f]{32}$/.test(id);
 
+/** An app with tables of its own may choose other ids, such as `site-7`. */
+export const isJoinableId = (id: unknown): boolean =>
+  typeof id === 'string' && /^[\w-]{1,64}$/.test(id);
+
 /** All members read the invitations, so a row has only this hash of the secret. */
 export const invitationId = (secret: string): string => sha256(secret);

@@ -1,0 +1,117 @@
+/** Invitation links, for any app whose members' spaces have a table `member` with roles. */
+import {
+  mutation, reject, table, type MutationContext, type ReadTx, type Rejection, type Tx,
+} from '../../../model/index.js';
+import { OxbowError } from '../../../protocol/index.js';
+import { fields, isName, isToken } from './fields.js';
+import { isRoleOf, mustHaveManager, mustManage, type MembersTx, type Roles } from './roles.js';
+import {
+  homeSpace, invitationId, isJoinableId, membersSpaceOf, workspaceSpace,
+} from './spaces.js';
+
+export interface InvitationRow<Role> {
+  readonly id: string;
+  readonly role: Role;
+  /** The manager who has made it. */
+  readonly by: string | null;
+  /** In ms since 1970, by the server's clock. */
+  readonly endsAt: number;
+}
+
+/** Somebody who has accepted a valid invitation, and is no member yet. */
+export interface Guest<Role> {
+  /** The id of the workspace. */
+  readonly workspace: string;
+  readonly user: string;
+  /** The guest has chosen it. */
+  readonly name: string;
+  readonly role: Role;
+}
+
+export interface InvitationsOptions<Role extends string, AppTx> {
+  readonly roles: Roles<Role>;
+  /** How long an invitation can be accepted. Default: 7. */
+  readonly invitationDays?: number;
+  /** Writes the member's rows. It runs on the server, and `tx` is that of the guest's home. */
+  readonly join: (tx: AppTx, guest: Guest<Role>) => Rejection | void;
+}
+
+const INVITATIONS_MAX = 100;
+const DAY_MS = 86_400_000;
+
+/** The app must call this table `invitation`. */
+export const invitationTable = <Role>() => table<InvitationRow<Role>>()({ key: 'id' });
+
+export const mustBeHome = (
+  { user }: { readonly user: string | null }, _args: unknown, { space }: MutationContext,
+): true | Rejection => (user !== null && space === homeSpace(user)) || reject('home-only');
+
+// reason: the app has a table `member`, whose other fields only the app knows.
+const membersIn = (tx: object): MembersTx => tx as MembersTx;
+
+/**
+ * Returns the mutations `createInvitation`, `revokeInvitation` and `acceptInvitation`, for an app
+ * that has tables of its own in place of those of `defineWorkspaces`. Errors: `bad-app`.
+ */
+export function defineInvitations<Role extends string, AppTx>(
+  { roles, join, invitationDays = 7 }: InvitationsOptions<Role, AppTx>,
+) {
+  mustHaveManager(roles);
+  if (!(invitationDays > 0)) throw new OxbowError('bad-app', 'Give `invitationDays` above 0.');
+  type Tables = { invitation: ReturnType<typeof invitationTable<Role>> };
+  const define = mutation<Tables>();
+  const mutations = {
+    createInvitation: define({
+      args: fields<{ id: string; role: Role }>({ id: isToken, role: isRoleOf(roles) }),
+      check: (tx) => mustManage(roles, membersIn(tx), tx.user),
+      apply: (tx, { id, role }) =>
+        tx.invitation.put({ id, role, by: tx.user, endsAt: tx.now + invitationDays * DAY_MS }),
+      server: {
+        after: (tx, { id }, { serverNow }) => {
+          tx.invitation.update(id, { endsAt: serverNow + invitationDays * DAY_MS });
+          for (const old of tx.invitation.all()) {
+            if (old.endsAt <= serverNow) tx.invitation.delete(old.id);
+          }
+          return tx.invitation.scan().count() > INVITATIONS_MAX ? reject('too-many-invitations') : undefined;
+        },
+      },
+    }),
+    revokeInvitation: define({
+      args: fields<{ id: string }>({ id: isToken }),
+      check: (tx) => mustManage(roles, membersIn(tx), tx.user),
+      apply: (tx, { id }) => tx.invitation.delete(id),
+    }),
+    acceptInvitation: define({
+      args: fields<{ workspace: string; secret: string; memberName: string }>({
+        workspace: isJoinableId, secret: isToken, memberName: isName,
+      }),
+      spaces: ({ workspace }) => [workspaceSpace(workspace)],
+      check: mustBeHome,
+      // The guest's device cannot read the invitation, so only the server can decide.
+      apply: () => undefined,
+      server: {
+        after: (tx, { workspace, secret, memberName: name }, { serverNow }) => {
+          const [there, user] = [tx.in(workspaceSpace(workspace)), tx.user ?? ''];
+          // A member who opens a link keeps the role, and leaves the link to its guest.
+          if (membersIn(there).member.get(user) !== undefined) return undefined;
+          const invitation = there.invitation.get(invitationId(secret));
+          // A stranger also gets `forbidden` if there is no invitation at all.
+          if (!invitation || invitation.endsAt <= serverNow) return reject('forbidden');
+          there.invitation.delete(invitation.id);
+          // reason: a transaction has all tables of the app.
+          return join(tx as AppTx, { workspace, user, name, role: invitation.role });
+        },
+      },
+    }),
+  };
+  return {
+    mutations,
+    /** The answer of `access.right` for a stranger: `w` to a members' space with an invitation. */
+    guestRight: (tx: Pick<ReadTx<Tables>, 'invitation'>, space: string): 'w' | undefined =>
+      (space === membersSpaceOf(space) && !tx.invitation.scan().none() ? 'w' : undefined),
+    /** Call it when a user stops managing, who could otherwise come back with a link. */
+    revokeAllOf(tx: Pick<Tx<Tables>, 'invitation'>, user: string): void {
+      for (const { id, by } of tx.invitation.all()) if (by === user) tx.invitation.delete(id);
+    },
+  };
+}
