@@ -1,5 +1,5 @@
 /**
- * A visitor plays the three acts of the demo, in a real browser and with a server in its own
+ * A visitor plays the four acts of the demo, in a real browser and with a server in its own
  * process. The tests look at the two calendars themselves, and not only at what the demo says.
  */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -62,6 +62,11 @@ class Visitor {
     return expect.poll(read, { ...PATIENCE, message: who }).toEqual(bookings);
   }
 
+  agenda(who: string, ...lines: readonly string[]): Promise<void> {
+    const read = () => this.at(who, 'agenda-text').locator('p').allInnerTexts();
+    return expect.poll(read, { ...PATIENCE, message: who }).toEqual(lines);
+  }
+
   seesTheWeek(): Promise<unknown> {
     return Promise.all(BOTH.map((who) =>
       expect.poll(() => this.at(who, 'booking').count(), PATIENCE).toBeGreaterThanOrEqual(20)));
@@ -122,7 +127,7 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     return visitor;
   }
 
-  it('leads through its three acts with the Enter key alone', async () => {
+  it('leads through its four acts with the Enter key alone', async () => {
     const visitor = await arrive(await profile('light'));
     const { page } = visitor;
     await expect.poll(() => visitor.at('ann', 'here').getAttribute('title'), PATIENCE).toBe('Also here: Ben');
@@ -154,6 +159,18 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     expect(await visitor.at('ben', 'bell').getAttribute('data-count')).toBe('1');
 
     await visitor.press('next act');
+    await visitor.press('Both type, offline');
+    await visitor.press('Ann deletes');
+    await visitor.agenda('ann', 'Launch: we aim for March.', 'Budget: on track. Nothing to decide.');
+    await visitor.agenda('ben', 'Launch: we aim for March.', 'Testing: Ben has the plan. We need two more testers.', 'Budget: on track.');
+    await visitor.press('Bring both online');
+    await visitor.reads('He is told that Ann deleted');
+    for (const who of BOTH)
+      await visitor.agenda(who, 'Launch: we aim for March. We need two more testers.', 'Budget: on track. Nothing to decide.');
+    expect(await visitor.at('ben', 'notice-words').innerText()).toBe('We need two more testers.');
+    expect(await visitor.barriers()).toEqual([]);
+
+    await visitor.press('next act');
     await visitor.reads('have a direct connection');
     expect(visitor.sockets).toBe(2);
     await visitor.press('Switch the server off');
@@ -166,14 +183,27 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     await visitor.press('Switch the server on');
     for (const who of BOTH)
       await visitor.sees(who, 'Incident room-harbour committed', 'Rollback room-assembly committed');
+    await visitor.press('What next?');
+    expect(await page.getByTestId('next-steps').innerText()).toContain('npm run create');
+    expect(await visitor.barriers()).toEqual([]);
     await visitor.press('Open the plain calendar');
     await page.getByTestId('welcome').waitFor();
     expect(visitor.errors).toEqual([]);
 
     // The plain calendar has installed its service worker, which must let the demo through.
     await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
-    await page.getByRole('link', { name: 'three short acts' }).click();
+    await page.getByRole('link', { name: 'four short acts' }).click();
     await visitor.seesTheWeek();
+  });
+
+  it('shows both calendars and the text on one screen of a phone', async () => {
+    const { page } = await arrive(await profile('light'));
+    await page.setViewportSize({ width: 390, height: 760 });
+    const [ann, ben, text] = await Promise.all(['[name=ann]', '[name=ben]', '.narration']
+      .map((part) => page.locator(part).evaluate((element) => element.getBoundingClientRect().toJSON())));
+    expect(Math.min(ann.height, ben.height)).toBeGreaterThan(180);
+    expect(ben.bottom).toBeLessThanOrEqual(text.top);
+    expect(text.bottom).toBeLessThanOrEqual(761);
   });
 
   it('says that the server is down while the real one does not answer', async () => {
@@ -205,7 +235,7 @@ describe.runIf(chromium !== undefined)('the demo', () => {
     await visitor.sees('ben', 'Interview room-harbour committed');
     await visitor.at('ann', 'offline-switch').click();
     await visitor.reads('Ben keeps Harbour. Ann’s booking has moved to Orchard');
-    expect(await visitor.page.locator('[data-lit=true]').innerText()).toContain('Ann:');
+    expect(await visitor.page.locator('[data-lit=true] .decided').innerText()).toBe('Ann');
     expect(await visitor.barriers()).toEqual([]);
 
     const other = await arrive(context);

@@ -84,7 +84,7 @@ class Member extends Person {
 
   async nameDeputy(name: string): Promise<void> {
     await this.choose('group-members');
-    await this.page.getByLabel(`Make deputy: ${name}`).press('Enter');
+    await this.page.getByLabel(`Let step in: ${name}`).press('Enter');
     await this.shows('deputy', name);
     await this.closeDialog();
   }
@@ -349,13 +349,13 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
     await bob.shows('role', 'deputy');
     await bob.manage('group-take-over');
     await bob.push('group-confirm');
-    await bob.isRefused('The primary is still connected');
+    await bob.isRefused('confirms the bookings is still connected');
     await bob.part();
     await ann.nameDeputy('Cleo');
     await bob.takeOver();
     expect(await loaded()).toEqual(['group', 'server']);
     await ann.connectWith(bob);
-    for (const person of [bob, ann]) await person.page.getByRole('button', { name: 'End the split' }).press('Enter');
+    for (const person of [bob, ann]) await person.page.getByRole('button', { name: 'Choose one device' }).press('Enter');
     expect(await bob.barriers()).toEqual([]);
     await bob.closeDialog();
     await ann.push('group-confirm');
@@ -363,6 +363,10 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
     await ann.book({ title: 'Agreed', ...harbourAt(12) });
     for (const person of [bob, cleo]) await person.seesOnly('Agreed: committed');
     expect(await ann.at('group-banner').count()).toBe(0);
+    for (const person of [cleo, ann]) await person.openAgenda('Agreed');
+    await ann.page.keyboard.type('Songs.');
+    await cleo.readsAgenda('p Songs.');
+    await cleo.page.keyboard.press('Escape');
 
     await ann.page.close();
     await cleo.part();

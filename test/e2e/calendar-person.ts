@@ -252,6 +252,24 @@ export class Person {
     await dialog.waitFor({ state: 'detached' });
   }
 
+  /** Opens the agenda of a booking. Its editor then has the focus. */
+  async openAgenda(title: string): Promise<void> {
+    await this.press(title, 'Enter');
+    await this.at('open-agenda').press('Enter');
+    await this.at('agenda-text').focus();
+  }
+
+  /** Waits until the open agenda has exactly these blocks, such as `h3 Goals`. */
+  async readsAgenda(...blocks: readonly string[]): Promise<void> {
+    const read = (): Promise<string[]> => this.at('agenda-text').evaluate((editor) =>
+      [...editor.children].map((block) => {
+        const copy = document.importNode(block, true);
+        for (const cursor of copy.querySelectorAll('.oxbow-cursor')) cursor.remove();
+        return `${block.localName} ${copy.textContent}`;
+      }));
+    await expect.poll(read, { timeout: PATIENCE_MS, message: `${this.name}: agenda` }).toEqual(blocks);
+  }
+
   /** Waits until the list of notices has this length. */
   async isTold(count: number): Promise<Told[]> {
     await expect

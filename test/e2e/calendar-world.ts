@@ -24,7 +24,7 @@ export interface CalendarWorld {
   /**
    * Opens the calendar in a browser profile of the person's own, which is closed after the test.
    */
-  arrive(name: string, options?: BrowserContextOptions): Promise<Person>;
+  arrive(name: string, options?: BrowserContextOptions, query?: string): Promise<Person>;
 }
 
 /** Call this inside `describe`. `chromium` is the path of a Chromium. */
@@ -55,12 +55,14 @@ export function calendarWorld(chromium: string | undefined): CalendarWorld {
     await rm(folder, { recursive: true, force: true });
   });
 
-  async function arrive(name: string, options: BrowserContextOptions = {}): Promise<Person> {
+  async function arrive(
+    name: string, options: BrowserContextOptions = {}, query = `?space=team-${spaces}`,
+  ): Promise<Person> {
     const context = await browser.newContext({
       viewport: { width: 1280, height: 900 }, locale: 'en-GB', serviceWorkers: 'block', ...options,
     });
     contexts.push(context);
-    return Person.arrive(context, name, { url: `${pages.url}?space=team-${spaces}`, day: DAY });
+    return Person.arrive(context, name, { url: pages.url + query, day: DAY });
   }
 
   async function first(name: string, options?: BrowserContextOptions): Promise<Person> {

@@ -11,13 +11,18 @@
  * which it writes. So `book`, `move`, `edit` and `cancel` have the argument `people`, with
  * everybody who takes part.
  *
+ * Each booking has an agenda: a shared text that only the people of the booking can write.
+ *
  * Nothing here may touch a clock, the DOM or the network, because every replica must compute the
  * same result from the same data.
  */
 import { defineApp, mutation, reject, table, type CheckTx, type Tx } from '@oxbow/sdk/model';
+import { deleteText, textMutation, textOf, textTable } from '@oxbow/sdk/text';
+import { agendaIdOf, rowOfAgenda } from './agenda-id.js';
 import {
   AddPersonArgs,
   AddRoomArgs,
+  AGENDA_KEPT_MS,
   BeginMoveArgs,
   BookArgs,
   bookArgs,
@@ -33,6 +38,7 @@ import {
   EditArgs,
   EditRoomArgs,
   EngagementRow,
+  FormerAgendaRow,
   inBounds,
   isSameSlot,
   Looking,
@@ -45,6 +51,7 @@ import {
   RemoveRoomArgs,
   RoomRow,
   seriesArgs,
+  takesPart,
 } from './shapes.js';
 import { LENGTH_MAX_MS } from './shapes.js';
 import type {
@@ -69,6 +76,8 @@ const tables = {
   moved: table({ schema: MovedRow, key: 'id', indexes: { byPerson: ['by', 'movedAt'] } }),
   /** The meetings of one person. Only personal calendars have rows in this table. */
   engagement: table({ schema: EngagementRow, key: 'id', indexes: { byStart: ['start'] } }),
+  agenda: textTable(),
+  formerAgenda: table({ schema: FormerAgendaRow, key: 'id', indexes: { byAge: ['cancelledAt'] } }),
 };
 
 type Lookup = CheckTx<typeof tables>;
@@ -87,7 +96,7 @@ function firstOverlap(tx: Lookup, slot: Slot, self?: string): Readonly<Booking> 
   return undefined;
 }
 
-const isOpen = (tx: Lookup, slot: Slot, self?: string): boolean =>
+const isRoomFree = (tx: Lookup, slot: Slot, self?: string): boolean =>
   tx.room.has(slot.room) && firstOverlap(tx, slot, self) === undefined;
 
 interface WithPeople {
@@ -108,7 +117,7 @@ function busyIn(tx: Lookup, { id, start, end, people = [] }: Meeting): readonly 
   });
 }
 
-const areFree = (tx: Lookup, meeting: Meeting): boolean => busyIn(tx, meeting).length === 0;
+const arePeopleFree = (tx: Lookup, meeting: Meeting): boolean => busyIn(tx, meeting).length === 0;
 
 /**
  * Writes the meeting into the personal calendar of everybody who takes part. For a new guest, the
@@ -167,7 +176,7 @@ function givingWay(tx: Lookup, was: Booking, to: Slot, moveId?: string): Booking
   // not name them.
   if (there.people !== undefined) return undefined;
   const isSameLength = there.end - there.start === was.end - was.start;
-  return isSameLength && isOpen(tx, to, there.id) ? there : undefined;
+  return isSameLength && isRoomFree(tx, to, there.id) ? there : undefined;
 }
 
 /** How many bookings of the room have not ended yet. */
@@ -225,10 +234,16 @@ function refuseId(tx: Lookup, id: string) {
   return isOwn ? undefined : reject('cancelled-unread', { id });
 }
 
+const isNew = (tx: Lookup, { id }: Pick<Booking, 'id'>): boolean => refuseId(tx, id) === undefined;
+
+const rejectWithReason = (tx: Lookup, booking: Slot & Meeting) =>
+  refuseId(tx, booking.id) ?? refuse(tx, booking);
+
 function put(tx: Tx<typeof tables>, booking: Omit<Booking, 'createdAt'>): void {
   tx.booking.put({ ...booking, createdAt: tx.now });
   engage(tx, booking);
   if (tx.cancelled.has(booking.id)) tx.cancelled.delete(booking.id);
+  if (tx.formerAgenda.has(booking.id)) tx.formerAgenda.delete(booking.id);
 }
 
 /**
@@ -246,7 +261,7 @@ function otherHand(tx: Lookup, ids: readonly string[]): string | null | undefine
  */
 function putEach(tx: Tx<typeof tables>, { notes, bookings }: BookSeriesInput): number {
   const fitting = bookings.filter((each) => {
-    const isFitting = refuseId(tx, each.id) === undefined && isOpen(tx, each);
+    const isFitting = isNew(tx, each) && isRoomFree(tx, each);
     if (isFitting) put(tx, { notes, ...each });
     return isFitting;
   });
@@ -261,6 +276,18 @@ function cancel(tx: Tx<typeof tables>, id: string): void {
   for (const space of calendarsOf(was)) tx.in(space).engagement.delete(id);
   forgetMove(tx, id);
   if (was.by !== tx.user) tx.cancelled.put({ ...was, cancelledBy: tx.user, cancelledAt: tx.now });
+  if (textOf(tx.agenda, agendaIdOf(id)) !== undefined)
+    tx.formerAgenda.put({ id, title: was.title, cancelledAt: tx.now });
+}
+
+/**
+ * Deletes the agenda of one booking that was cancelled long ago. Each cancellation does that, so
+ * such agendas do not pile up. An agenda stays while a notice still offers to book it again.
+ */
+function deleteOldAgenda(tx: Tx<typeof tables>): void {
+  const old = tx.formerAgenda.index('byAge').between([0], [Math.max(tx.now - AGENDA_KEPT_MS, 0)]);
+  const id = old.all().find((each) => !tx.cancelled.has(each.id))?.id;
+  if (id !== undefined && deleteText(tx.agenda, agendaIdOf(id))) tx.formerAgenda.delete(id);
 }
 
 /**
@@ -288,7 +315,7 @@ const asBefore = (args: unknown): unknown => args;
 
 export const calendar = defineApp({
   name: 'calendar',
-  version: 4,
+  version: 5,
   tables,
   presence: Looking,
   mutations: {
@@ -359,10 +386,17 @@ export const calendar = defineApp({
       args: BookArgs,
       upgrade: { 1: ofVersion1, 2: asBefore },
       spaces: calendarsOf,
-      check: (tx, a) => refuseId(tx, a.id) === undefined && isOpen(tx, a) && areFree(tx, a),
-      apply: (tx, { orElse: _, ...booking }) => put(tx, booking),
-      alternatives: (a) => a.orElse.map((wish) => ({ ...a, ...wish, orElse: [] })),
-      merge: (tx, a) => refuseId(tx, a.id) ?? refuse(tx, a),
+      check: (tx, booking) =>
+        isNew(tx, booking)
+        && isRoomFree(tx, booking)
+        && arePeopleFree(tx, booking),
+      apply: (tx, { orElse: _, ...booking }) =>
+        put(tx, booking),
+      alternatives: ({ orElse, ...booking }) =>
+        orElse.map((other) =>
+          ({ ...booking, ...other, orElse: [] })),
+      merge: (tx, booking) =>
+        rejectWithReason(tx, booking),
       inverse: ({ id, people }) =>
         ({ name: 'cancel', args: { id, unlessChanged: true, ...(people && { people }) } }),
       // Nobody can book in the name of somebody else. Only the server knows for certain who the
@@ -396,8 +430,8 @@ export const calendar = defineApp({
         const was = tx.booking.get(a.id);
         if (was === undefined || !isWhereLeft(tx, a.id, a.expected)) return false;
         const to = movedTo(was, a);
-        if (!namesAll(was, a) || !areFree(tx, to)) return false;
-        return isOpen(tx, to, a.id) || givingWay(tx, was, to, a.moveId) !== undefined;
+        if (!namesAll(was, a) || !arePeopleFree(tx, to)) return false;
+        return isRoomFree(tx, to, a.id) || givingWay(tx, was, to, a.moveId) !== undefined;
       },
       apply: (tx, { id, orElse: _, expected: __, people: ___, moveId, ...to }) => {
         const was = tx.booking.get(id);
@@ -487,7 +521,7 @@ export const calendar = defineApp({
         if (was?.by !== a.by) return false;
         const people = joining(was, a.people);
         const count = (was.people ?? []).length + people.length;
-        return count <= PEOPLE_MAX && areFree(tx, { ...was, people });
+        return count <= PEOPLE_MAX && arePeopleFree(tx, { ...was, people });
       },
       apply: (tx, a) => {
         const was = tx.booking.get(a.id);
@@ -552,7 +586,10 @@ export const calendar = defineApp({
         if (was !== undefined && !namesAll(was, a)) return false;
         return a.unlessChanged !== true || otherHand(tx, [a.id]) === undefined;
       },
-      apply: (tx, { id }) => cancel(tx, id),
+      apply: (tx, { id }) => {
+        deleteOldAgenda(tx);
+        cancel(tx, id);
+      },
       merge: (tx, { id }) => changedSince(otherHand(tx, [id])),
       /** Books the booking again. The server allows this only to the person who had made it. */
       inverse: ({ id }, { before }) => {
@@ -566,13 +603,12 @@ export const calendar = defineApp({
       version: 2,
       args: BookSeriesArgs,
       upgrade: { 1: (a: BookSeriesInput) => ({ ...a, bookings: a.bookings.map(inBounds) }) },
-      check: (tx, a) =>
-        a.bookings.every((each) => refuseId(tx, each.id) === undefined && isOpen(tx, each)),
+      check: (tx, a) => a.bookings.every((each) => isNew(tx, each) && isRoomFree(tx, each)),
       apply: (tx, a) => void putEach(tx, a),
       merge: (tx, a) => {
         const [first] = a.bookings;
         if (putEach(tx, a) > 0 || first === undefined) return undefined;
-        return refuseId(tx, first.id) ?? refuse(tx, first);
+        return rejectWithReason(tx, first);
       },
       inverse: (_, { after }) => {
         const ids = after.booking.all().map(({ id }) => id);
@@ -586,11 +622,24 @@ export const calendar = defineApp({
       check: (tx, a) =>
         !a.ids.some((id) => tx.booking.get(id)?.people !== undefined) &&
         (a.unlessChanged !== true || otherHand(tx, a.ids) === undefined),
-      apply: (tx, { ids }) => ids.forEach((id) => cancel(tx, id)),
+      apply: (tx, { ids }) => {
+        deleteOldAgenda(tx);
+        for (const id of ids) cancel(tx, id);
+      },
       merge: (tx, { ids }) => changedSince(otherHand(tx, ids)),
       inverse: (_, { before }) => {
         const were = before.booking.all();
         return were.length === 0 ? undefined : { name: 'bookSeries', args: seriesArgs(were) };
+      },
+    }),
+
+    writeAgenda: textMutation<typeof tables>()({
+      table: 'agenda',
+      allow: (tx, id) => {
+        const booking = rowOfAgenda(tx.booking, id);
+        if (!booking) return reject('booking-gone');
+        return takesPart(booking, tx.user)
+          || reject('not-invited');
       },
     }),
 

@@ -16,7 +16,7 @@ export function calendarOf(person: string): string {
 }
 
 /** Two FNV-1a hashes with different start values, together 16 hexadecimal digits. */
-function hashOf(text: string): string {
+export function hashOf(text: string): string {
   return [0x811c9dc5, 0x01000193].map((start) => {
     let hash = start;
     for (const char of text) hash = Math.imul(hash ^ char.charCodeAt(0), 0x01000193);

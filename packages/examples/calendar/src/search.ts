@@ -1,6 +1,6 @@
 /**
- * Finds bookings by words in the title, the room, the person and the notes. The order of the words
- * and their accents do not matter. Future bookings come first.
+ * Finds bookings by words in the title, the room, the person, the notes and the agenda. The order
+ * of the words and their accents do not matter. Future bookings come first.
  */
 import type { Booking, Person, Room } from './shapes.js';
 
@@ -12,6 +12,8 @@ export interface Found {
 
 export interface SearchIn {
   readonly bookings: readonly Booking[];
+  /** The text of each agenda, by the id of its booking. */
+  readonly agendas?: ReadonlyMap<string, string> | undefined;
   readonly rooms: readonly Room[];
   readonly people: readonly Person[];
   readonly now: number;
@@ -57,7 +59,8 @@ export function searchBookings(query: string, where: SearchIn): SearchResult {
   const matching = bookings.filter((booking) => {
     const { roomName, byName } = named(booking);
     const names = `${plainName(roomName)}\n${plainName(byName)}`;
-    const text = `${plain(booking.title)}\n${plain(booking.notes)}\n${names}`;
+    const agenda = where.agendas?.get(booking.id) ?? '';
+    const text = `${plain(`${booking.title}\n${booking.notes}\n${agenda}`)}\n${names}`;
     return words.every((word) => text.includes(word));
   });
   const found = matching.sort(byNearness(where.now)).slice(0, where.max).map(named);

@@ -55,8 +55,24 @@ export type Room = z.infer<typeof RoomRow>;
 export const PersonRow = z.object({ id: Id, name: Name, colour: Colour });
 export type Person = z.infer<typeof PersonRow>;
 
+const Pointing = z.object({
+  /** The cursor in an agenda. */
+  cursor: z.optional(z.string()),
+  /**
+   * The pointer on the board: the time under it, and how far to the right it is in its column. Only
+   * the day view knows a room. `dragged` is the booking that it holds, with its new start.
+   */
+  pointer: z.optional(z.object({
+    at: Time.max(TIME_MAX),
+    across: z.number().min(0).max(1),
+    room: z.optional(Id),
+    dragged: z.optional(z.object({ id: Id, start: Time.max(TIME_MAX) })),
+  })),
+});
+export type Pointing = z.infer<typeof Pointing>;
+
 /** What a tab shows. `day` is a date like 2031-05-14, so it names the same day in every zone. */
-export const Looking = z.object({
+export const Looking = Pointing.extend({
   view: z.enum(['day', 'week', 'month']),
   day: z.string().regex(/^\d{4}-\d\d-\d\d$/),
 });
@@ -148,6 +164,10 @@ export const MovedRow = BookingRow.pick({ id: true, by: true, room: true, start:
   .extend({ movedBy: Id.nullable(), movedAt: Time });
 export type Moved = z.infer<typeof MovedRow>;
 
+/** The agenda of a cancelled booking. It is kept for a while, in case the booking returns. */
+export const FormerAgendaRow = CancelledRow.pick({ id: true, title: true, cancelledAt: true });
+export const AGENDA_KEPT_MS = 30 * 24 * HOUR_MS;
+
 export interface Slot {
   readonly room: string;
   readonly start: number;
@@ -159,6 +179,10 @@ export const isSameSlot = (a: Slot, b: Slot): boolean =>
 
 export const guestsOf = ({ by, people = [] }: Pick<Booking, 'by' | 'people'>): string[] =>
   people.filter((person) => person !== by);
+
+export const takesPart = (
+  { by, people = [by] }: Pick<Booking, 'by' | 'people'>, user: string | null,
+): boolean => user !== null && people.includes(user);
 
 /**
  * An alternative, in case the first choice is taken. A part that it does not name is the same as in

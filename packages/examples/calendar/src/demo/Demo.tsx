@@ -1,11 +1,11 @@
 /** The page of the demo: what Oxbow is, the story with its button, and the two devices. */
-import { useRef } from 'react';
+import { useEffect, useRef } from 'react';
 import { Icon } from '../view/icons.js';
 import { Mark } from '../view/pages.js';
 import { useStore } from '../view/useStore.js';
 import { ACTS, type Act } from './acts.js';
 import { Devices, type DevicesProps } from './Devices.js';
-import { BookSource, SeenTable } from './Exhibits.js';
+import { AgendaSource, BookSource, NextSteps, SeenTable } from './Exhibits.js';
 import type { Story, StoryState } from './story.js';
 
 export interface DemoProps extends DevicesProps {
@@ -16,13 +16,14 @@ export interface DemoProps extends DevicesProps {
 }
 
 /** The one button that leads on. It is always the same element, so it keeps the focus. */
-function nextOf({ act, scene, isBusy, hasFailed }: StoryState, { story, plain }: DemoProps) {
+function nextOf(state: StoryState, { story, plain }: DemoProps) {
+  const { act, scene, isAtEnd, isBusy, hasFailed } = state;
+  if (isAtEnd) return { label: 'Open the plain calendar', go: () => location.assign(plain) };
   if (scene.next !== undefined) return { label: scene.next, go: () => story.goOn() };
   if (isBusy) return { label: 'One moment …', go: () => undefined };
   if (hasFailed && act) return { label: 'Try this act again', go: () => story.begin(act) };
   const following = ACTS[act === undefined ? 0 : ACTS.indexOf(act) + 1];
-  if (following === undefined)
-    return { label: 'Open the plain calendar', go: () => location.assign(plain) };
+  if (following === undefined) return { label: 'What next?', go: () => story.end() };
   const label = act === undefined ? 'Begin the first act' : 'On to the next act';
   return { label, go: () => story.begin(following) };
 }
@@ -30,16 +31,20 @@ function nextOf({ act, scene, isBusy, hasFailed }: StoryState, { story, plain }:
 function Narration(props: DemoProps) {
   const { story, stage } = props;
   const state = useStore(story);
-  const { act, scene, isBusy, hasFailed } = state;
+  const { act, scene, isAtEnd, isBusy, hasFailed } = state;
   const next = nextOf(state, props);
   const button = useRef<HTMLButtonElement>(null);
   const begin = (chosen: Act): void => {
     story.begin(chosen);
-    button.current?.focus();
+    button.current?.focus({ preventScroll: true });
   };
+  // In a narrow window, the next steps appear above the devices.
+  useEffect(() => {
+    if (isAtEnd) scrollTo(0, 0);
+  }, [isAtEnd]);
   const isOver = scene.next === undefined && !isBusy && !hasFailed;
   return (
-    <div className="story">
+    <div className="story" data-at-end={isAtEnd}>
       <nav aria-label="Acts" className="acts">
         {ACTS.map((each, index) => (
           <button
@@ -54,7 +59,7 @@ function Narration(props: DemoProps) {
         ))}
       </nav>
       <section className="narration" aria-labelledby="act-title">
-        <h2 id="act-title">{act?.title ?? 'Two people, one calendar'}</h2>
+        <h2 id="act-title">{act?.title ?? (isAtEnd ? 'Your turn' : 'Two people, one calendar')}</h2>
         <p role="status" data-testid="narration" data-failed={hasFailed}>{scene.text}</p>
         <div className="row">
           <button
@@ -73,13 +78,15 @@ function Narration(props: DemoProps) {
           )}
         </div>
       </section>
-      {act === undefined && (
+      {isAtEnd && <NextSteps />}
+      {act === undefined && !isAtEnd && (
         <ol className="exhibit programme">
           {ACTS.map(({ title, summary }) => <li key={title}><b>{title}</b>{summary}</li>)}
         </ol>
       )}
       {act?.exhibit === 'book' && <BookSource decisions={scene.decisions ?? []} />}
-      {act !== undefined && act.exhibit !== 'book' && (
+      {act?.exhibit === 'agenda' && <AgendaSource />}
+      {(act?.exhibit === 'meetings' || act?.exhibit === 'bookings') && (
         <SeenTable stage={stage} of={act.exhibit} followed={scene.followed ?? []} />
       )}
     </div>

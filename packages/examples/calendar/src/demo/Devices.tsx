@@ -1,7 +1,9 @@
 /** The two devices side by side, with the server above them and their direct connection below. */
 import { useCallback, useEffect, useState } from 'react';
+import { PEOPLE } from '../sample/people.js';
+import { roomColour } from '../view/colour.js';
 import { useStore } from '../view/useStore.js';
-import { DEVICE_EVENT, NAMES, type Device } from './device/device.js';
+import { DEVICE_EVENT, type Device } from './device/device.js';
 import { SHOWN, type Shown, type Stage, type StageState } from './stage.js';
 
 export interface DevicesProps {
@@ -16,7 +18,11 @@ function Frame({ stage, who, addressOf }: DevicesProps & { readonly who: Shown }
     frame.addEventListener(DEVICE_EVENT, report);
     return () => frame.removeEventListener(DEVICE_EVENT, report);
   }, [stage, who]);
-  return <iframe ref={listen} name={who} title={`${NAMES[who]}’s calendar`} src={addressOf(who)} />;
+  return (
+    <div className="frame">
+      <iframe ref={listen} name={who} title={`${PEOPLE[who].name}’s calendar`} src={addressOf(who)} />
+    </div>
+  );
 }
 
 function peersText(hasPeers: boolean, isInUse: boolean): string {
@@ -63,10 +69,10 @@ export function Devices(props: DevicesProps) {
         <span className="position" aria-hidden={position !== 'down'}>{position}</span>
       </button>
       {SHOWN.map((who) => (
-        <div key={who} className={`device is-${who}`}>
+        <div key={who} className={`device is-${who}`} style={roomColour(PEOPLE[who].colour)}>
           <h2>
-            <span className="avatar" aria-hidden="true">{NAMES[who][0]}</span>
-            {NAMES[who]}
+            <span className="avatar" aria-hidden="true">{PEOPLE[who].name[0]}</span>
+            {PEOPLE[who].name}
             <span className="wire" data-live={state.isServerUp && state[who]?.hasServer === true} />
           </h2>
           <Frame {...props} who={who} />

@@ -1,17 +1,20 @@
-/** What stands below the text of an act: the rule that decides, or what each device has. */
+/** What stands below the text: the rule that decides, what each device has, or how to go on. */
 import source from '../app.ts?raw';
+import { PEOPLE } from '../sample/people.js';
 import { useStore } from '../view/useStore.js';
 import type { Decision } from './acts.js';
-import { partsOfBook, type Part } from './book-source.js';
-import { NAMES, type Booked, type Seen } from './device/device.js';
+import { agendaRuleOf, partsOfBook, type Part } from './book-source.js';
+import type { Booked, Seen } from './device/device.js';
 import { SHOWN, type Stage } from './stage.js';
 
 const PARTS = partsOfBook(source);
+const AGENDA_RULE = agendaRuleOf(source);
 
-const MEANINGS: Partial<Record<Part, string>> = {
-  check: 'the room was free',
-  alternatives: 'taken, so the next free room',
-  merge: 'nothing was free',
+const COMMENTS: Record<Part, string> = {
+  check: 'Is it still possible?',
+  apply: 'Then save it.',
+  alternatives: 'If not, try the other choices.',
+  merge: 'If none is free, say why.',
 };
 
 export function BookSource({ decisions }: { readonly decisions: readonly Decision[] }) {
@@ -21,20 +24,56 @@ export function BookSource({ decisions }: { readonly decisions: readonly Decisio
         The rule: <code>book</code> in <code>src/app.ts:{PARTS[0]?.line}</code>
       </figcaption>
       <ol>
-        {PARTS.map(({ part, code }) => {
-          const names = decisions.filter((each) => each.part === part).map(({ who }) => NAMES[who]);
-          const isLit = decisions.at(-1)?.part === part;
-          return (
-            <li key={part} data-testid="part" data-part={part} data-lit={isLit}>
-              <code><b>{part}</b>:{code}</code>
-              {names.length > 0 && (
-                <span className="decided">{names.join(' and ')}: {MEANINGS[part]}</span>
-              )}
-            </li>
-          );
-        })}
+        {PARTS.map(({ part, code }) => (
+          <li key={part} data-testid="part" data-part={part} data-lit={decisions.at(-1)?.part === part}>
+            <p>
+              {COMMENTS[part]}
+              {decisions.filter((each) => each.part === part).map(({ who }) => (
+                <span key={who} className="decided" style={{ background: PEOPLE[who].colour }}>
+                  {PEOPLE[who].name}
+                </span>
+              ))}
+            </p>
+            <code><b>{part}</b>:{code}</code>
+          </li>
+        ))}
       </ol>
     </figure>
+  );
+}
+
+export function AgendaSource() {
+  return (
+    <figure className="exhibit source">
+      <figcaption>
+        The rule: <code>writeAgenda</code> in <code>src/app.ts:{AGENDA_RULE.line}</code>
+      </figcaption>
+      <ol>
+        <li>
+          <p>Rules hold for text, too.</p>
+          <code><b>allow</b>:{AGENDA_RULE.code}</code>
+        </li>
+      </ol>
+    </figure>
+  );
+}
+
+const NEXT_STEPS = [
+  ['Make an app of your own', 'With Vite, React, sign-in and a test.', 'npm run create ../my-app'],
+  ['Read the manual', 'A site with search. Begin with the quick start.', 'npm run site'],
+  ['See the second example', 'Inspections, with roles, photos and mails.', 'npm run inspections'],
+] as const;
+
+export function NextSteps() {
+  return (
+    <section className="exhibit" aria-label="How to go on" data-testid="next-steps">
+      <ol className="programme">
+        {NEXT_STEPS.map(([title, summary, command]) => (
+          <li key={title}><b>{title}</b>{summary}<code>{command}</code></li>
+        ))}
+      </ol>
+      <p className="hint">Run these in the folder in which you ran <code>npm start</code>.</p>
+    </section>
   );
 }
 
@@ -59,7 +98,7 @@ export function SeenTable({ stage, of, followed }: SeenTableProps) {
       <thead>
         <tr>
           <th scope="col">{of === 'meetings' ? 'Meeting' : 'Booking'}</th>
-          {SHOWN.map((who) => <th key={who} scope="col">{NAMES[who]}</th>)}
+          {SHOWN.map((who) => <th key={who} scope="col">{PEOPLE[who].name}</th>)}
         </tr>
       </thead>
       <tbody>

@@ -1,15 +1,16 @@
 /**
- * The three acts. Each is a generator: it does a step on the real devices, yields what the visitor
- * reads, and goes on when the visitor presses the button. The visitor may change the calendars
- * between two steps, so every text about a result is made from the real outcome.
+ * The acts of the demo. Each is a generator: it does a step on the real devices, yields what the
+ * visitor reads, and goes on when the visitor presses the button. The visitor may change the
+ * calendars between two steps, so every text about a result is made from the real outcome.
  */
 import type { FinalOutcome } from '@oxbow/sdk';
 import { quoted } from '../quote.js';
+import { PEOPLE } from '../sample/people.js';
+import { slotOn } from '../sample/week.js';
 import type { Busy } from '../shapes.js';
 import { partThatDecided, type Part } from './book-source.js';
-import { NAMES, type Booked, type Device } from './device/device.js';
+import type { Booked, Device } from './device/device.js';
 import { SHOWN, type Shown, type Stage } from './stage.js';
-import { slotOn } from './week.js';
 
 export interface Decision {
   readonly who: Shown;
@@ -34,8 +35,8 @@ export interface Act {
   readonly title: string;
   /** One sentence for the list of acts on the opening page. */
   readonly summary: string;
-  /** What stands below the text: the source of `book`, or a table of what the devices have. */
-  readonly exhibit: 'book' | 'meetings' | 'bookings';
+  /** What stands below the text: a rule of the app, or a table of what the devices have. */
+  readonly exhibit: 'book' | 'agenda' | 'meetings' | 'bookings';
   play(stage: Stage): AsyncGenerator<Scene, Scene>;
 }
 
@@ -54,7 +55,7 @@ function isAgreed(stage: Stage, { id }: Booked): boolean {
 }
 
 function fateOf(stage: Stage, who: Shown, booked: Booked, { kind }: FinalOutcome): string {
-  const name = NAMES[who];
+  const name = PEOPLE[who].name;
   const room = stage.device(who).bookings.find(({ id }) => id === booked.id)?.roomName;
   if (kind === 'rejected') return `No room was free for ${name}, who is told so.`;
   if (room === undefined) return `${name}’s booking has been cancelled since.`;
@@ -107,7 +108,7 @@ function busyIn(detail: unknown): string {
   const busy = SHOWN.filter((who) => people.some((user) => user.startsWith(who)));
   const [first, second] = busy;
   if (first === undefined) return 'One of them was busy';
-  return second === undefined ? `${NAMES[first]} was busy` : 'Both were busy';
+  return second === undefined ? `${PEOPLE[first].name} was busy` : 'Both were busy';
 }
 
 function meetingText({ title }: Booked, outcome: FinalOutcome): string {
@@ -152,6 +153,60 @@ async function* invitation(stage: Stage): AsyncGenerator<Scene, Scene> {
   await stage.goOnline(...SHOWN);
   const text = meetingText(budget, await decided(stage, budget));
   return { text: `${text} There is never half a meeting.`, followed };
+}
+
+const AGENDA = ['Launch: we aim for March.', 'Testing: Ben has the plan.', 'Budget: on track.'];
+const ADDED = { ann: ' Nothing to decide.', ben: ' We need two more testers.' };
+
+function agendaText(stage: Stage): string {
+  const { lines, isTold } = stage.device('ben').agenda;
+  if (!lines.join().includes(ADDED.ben.trim())) return 'Both have the same agenda again.';
+  return isTold
+    ? 'Both have the same agenda again. The paragraph is gone, but Ben’s new words are not. '
+      + 'He is told that Ann deleted the passage around them. Nothing is lost in silence.'
+    : 'Both have the same agenda again. Ben’s words arrived first, and Ann has deleted only what '
+      + 'she had seen. So his words stay.';
+}
+
+async function* agenda(stage: Stage): AsyncGenerator<Scene, Scene> {
+  const isAgreedOn = (): boolean => stage.areBoth(({ isInSync, agenda: { lines } }) =>
+    isInSync && lines.join() === stage.device('ann').agenda.lines.join());
+  const meeting = stage.device('ann')
+    .book({ title: 'Launch', guest: 'ben', ...slotOn(stage.on, 'orchard', 10) });
+  const outcome = await decided(stage, meeting);
+  if (outcome.kind === 'rejected')
+    return { text: `${meetingText(meeting, outcome)} Free the hour after ten, and replay.` };
+  const { id } = meeting;
+  stage.device('ben').tidy();
+  for (const who of SHOWN) stage.device(who).showAgenda(id);
+  await stage.device('ann').write(id, (typist) => typist.begin(AGENDA));
+  await stage.until(() => isAgreedOn() && stage.device('ben').agenda.lines.length > 1);
+  yield {
+    text: 'A meeting has an agenda, which its people write together. '
+      + 'Type on one side, and the other side shows the words and the cursor.',
+    next: 'Both type, offline',
+  };
+  await stage.goOffline(...SHOWN);
+  for (const who of SHOWN) stage.device(who).showAgenda(id);
+  await Promise.all([
+    stage.device('ann').write(id, (typist) => typist.append('Budget', ADDED.ann)),
+    stage.device('ben').write(id, (typist) => typist.append('Testing', ADDED.ben)),
+  ]);
+  yield {
+    text: 'Both are offline, and each has added a sentence. '
+      + 'Ann cannot see that Ben is writing about the tests.',
+    next: 'Ann deletes Ben’s paragraph',
+  };
+  await stage.device('ann').write(id, (typist) => typist.deleteLine('Testing'));
+  yield {
+    text: 'On Ann’s device, the paragraph about the tests is gone. '
+      + 'What will become of the sentence that Ben has added to it?',
+    next: 'Bring both online',
+    isDone: () => stage.areBoth(({ hasServer }) => hasServer),
+  };
+  for (const who of SHOWN) await stage.goOnline(who);
+  await stage.until(isAgreedOn);
+  return { text: agendaText(stage) };
 }
 
 /** Resolves with the reason if the two devices cannot be connected directly. */
@@ -204,11 +259,7 @@ async function* outage(stage: Stage): AsyncGenerator<Scene, Scene> {
   const outcomes = await Promise.all(followed.map((booked) => decided(stage, booked)));
   const result = outcomes.some(({ kind }) => kind === 'rejected')
     ? 'has decided about both bookings' : 'has made both bookings final';
-  return {
-    text: `The server is back, and ${result}. Now try it yourself: `
-      + 'both calendars and the switch are yours.',
-    followed,
-  };
+  return { text: `The server is back, and ${result}.`, followed };
 }
 
 export const ACTS: readonly Act[] = [
@@ -219,6 +270,10 @@ export const ACTS: readonly Act[] = [
   {
     name: 'Invitation', title: 'One invites the other', exhibit: 'meetings', play: invitation,
     summary: 'The meeting is in both calendars, or in none.',
+  },
+  {
+    name: 'Agenda', title: 'Both write one text', exhibit: 'agenda', play: agenda,
+    summary: 'One deletes the paragraph in which the other types.',
   },
   {
     name: 'No server', title: 'The server is down', exhibit: 'bookings', play: outage,

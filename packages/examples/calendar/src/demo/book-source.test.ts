@@ -15,6 +15,6 @@ it('each part of book is found whole, at its line in app.ts', () => {
 });
 
 it('a part that book has lost is not taken from the next mutation', () => {
-  const without = source.replace(/ +alternatives: \(a\) =>/, '');
+  const without = source.replace(/ +alternatives: \(\{ orElse/, '');
   expect(() => partsOfBook(without)).toThrow('has no alternatives');
 });

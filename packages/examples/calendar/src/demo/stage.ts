@@ -1,7 +1,7 @@
 /** The two devices and the switch of the server, as the acts and the page use them. */
+import type { Day } from '../sample/week.js';
 import type { Store } from '../stores/store.js';
 import type { Device } from './device/device.js';
-import type { Day } from './week.js';
 
 export const SHOWN = ['ann', 'ben'] as const;
 export type Shown = (typeof SHOWN)[number];
@@ -37,7 +37,7 @@ export class Stage implements Store<StageState> {
   report(who: Shown, device: Device): void {
     device.setServer(this.#state.isServerUp);
     // Connections between peers are made through the server, so they must be there before the
-    // visitor first uses the switch. If this fails, the third act tries again and says why.
+    // visitor first uses the switch. If this fails, the last act tries again and says why.
     if (this.#state[who] === undefined) void device.preparePeers();
     this.#change({ [who]: device });
   }

@@ -4,8 +4,9 @@ import type { Act, Scene } from './acts.js';
 import { NoAnswer, type Stage } from './stage.js';
 
 export interface StoryState {
-  /** Undefined before the first act. */
+  /** Undefined before the first act, and after the last one. */
   readonly act: Act | undefined;
+  readonly isAtEnd: boolean;
   readonly scene: Scene;
   readonly isBusy: boolean;
   /** True if a step has failed. The act must then begin again. */
@@ -14,14 +15,20 @@ export interface StoryState {
 
 const OPENING: Scene = {
   text: 'Ann and Ben share a room calendar. Each side is the real app, with its own store and its '
-    + 'own connection. Click around in them, or watch three things that are hard without Oxbow.',
+    + 'own connection. Click around in them, or watch four things that are hard without Oxbow.',
+};
+
+const CLOSING: Scene = {
+  text: 'Both calendars and the switch are yours now. The app declares tables and rules, and Oxbow '
+    + 'does the storing, the sending and the merging. Here is how to go on.',
 };
 
 const NO_ANSWER = 'The server does not answer. Check that npm start is still running, and that the '
   + 'switch of the server is on.';
 
 export class Story implements Store<StoryState> {
-  #state: StoryState = { act: undefined, scene: OPENING, isBusy: false, hasFailed: false };
+  #state: StoryState =
+    { act: undefined, isAtEnd: false, scene: OPENING, isBusy: false, hasFailed: false };
   #steps: AsyncGenerator<Scene, Scene> | undefined;
   readonly #stage: Stage;
   readonly #listeners = new Set<() => void>();
@@ -46,8 +53,14 @@ export class Story implements Store<StoryState> {
     const steps = act.play(this.#stage);
     this.#steps = steps;
     const scene = { text: 'Getting both devices ready …' };
-    this.#change({ act, scene, isBusy: true, hasFailed: false });
+    this.#change({ act, scene, isAtEnd: false, isBusy: true, hasFailed: false });
     void this.#show(this.#stage.reset().then(() => steps.next()));
+  }
+
+  end(): void {
+    if (this.#state.isBusy) return;
+    this.#steps = undefined;
+    this.#change({ act: undefined, isAtEnd: true, scene: CLOSING, hasFailed: false });
   }
 
   goOn(): void {

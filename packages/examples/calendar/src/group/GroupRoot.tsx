@@ -90,7 +90,7 @@ function JoinedOrNot(props: DeviceProps) {
 function Joined({ title, space, zone, update, device, me }: DeviceProps & { readonly me: string }) {
   const [opening] = useOpening(useCallback(async (): Promise<Session> => {
     remember({ ...knownAt(space), space, title, me });
-    const session = await sessionOn(device.replica, 'primary', { space, me, clock: zone });
+    const session = await sessionOn(device.replica, 'confirming device', { space, me, clock: zone });
     return { ...session, nearby: session.nearby && connecting(device.group, session.nearby) };
   }, [device, space, title, me, zone]));
   const isRemoved = useRemoved(device.group, space);

@@ -37,7 +37,7 @@ export function GroupScreen({ title, group, ...screen }: GroupScreenProps) {
   const part = { title, group, session, state: useGroup(group), open, onClose };
   const { nearby, space } = session;
   return (
-    <DeciderContext value="primary">
+    <DeciderContext value="confirming device">
       <CalendarScreen
         {...screen}
         heading={title}
@@ -80,16 +80,16 @@ function Section({ session, state, open }: PanelProps) {
         data-primary={state.primary}
         data-deputy={state.deputy ?? ''}
       >
-        <dt>Primary</dt>
+        <dt>Confirms</dt>
         <dd className="one-line">{holderOf(state, 'primary')}</dd>
-        <dt>Deputy</dt>
+        <dt>Can step in</dt>
         <dd className="one-line">{holderOf(state, 'deputy')}</dd>
       </dl>
       <p className="hint" role="status" data-testid="nearby" data-people={people.join(' ')}>
         {isAlone ? problem ?? 'Nobody is connected.' : `Connected with ${listed(people)}.`}
       </p>
       <button type="button" onClick={() => open('members')} data-testid="group-members" data-closes-menu>
-        {state.role === 'primary' ? 'Invite and manage' : 'Members and roles'}
+        {state.role === 'primary' ? 'Invite and manage' : 'People and devices'}
       </button>
       <button type="button" onClick={() => open('connect')} data-testid="nearby-connect" data-closes-menu>
         Connect a device nearby
@@ -111,8 +111,9 @@ function newsOf(
 ): News | undefined {
   const { role, primary = '', deputy, members, error } = state;
   if (state.split.length > 0) {
-    const text = 'Two devices make bookings final, so a room may be booked on both sides.';
-    return { kind: 'split', headline: 'The calendar has split.', text, buttons: [['End the split', 'split']] };
+    const text = 'A room may be booked twice until you agree on one of them.';
+    const headline = 'Two devices confirm bookings.';
+    return { kind: 'split', headline, text, buttons: [['Choose one device', 'split']] };
   }
   if (state.isExported) {
     const text = 'New bookings are final when this device has the address of the server.';
@@ -124,19 +125,19 @@ function newsOf(
   if (role !== 'primary' && !state.isReached) {
     const count = waiting === 0 ? '' : ` ${plural(waiting, 'change')} of yours ${waiting === 1 ? 'is' : 'are'} not final.`;
     return {
-      kind: 'apart', headline: `The primary, ${primary}, is not connected.`,
+      kind: 'apart', headline: `${primary}’s device, which confirms the bookings, is not connected.`,
       text: apartText(state, nearby, isWithheld) + count,
-      buttons: [['Connect', 'connect'], ...(role === 'deputy' ? [['Take over', 'take-over'] as const] : [])],
+      buttons: [['Connect', 'connect'], ...(role === 'deputy' ? [['Step in', 'take-over'] as const] : [])],
     };
   }
   if (role !== 'primary' || deputy !== undefined) return undefined;
   return members.length > 1
     ? {
-      kind: 'no-deputy', headline: 'There is no deputy.', buttons: [['Name a deputy', 'members']],
-      text: 'If this device is lost, nobody can make bookings final.',
+      kind: 'no-deputy', headline: 'Nobody can step in for this device.', buttons: [['Choose a person', 'members']],
+      text: 'If it is lost, nobody can make bookings final.',
     }
     : {
-      kind: 'no-members', headline: 'This device is the primary.', buttons: [['Invite a person', 'invite']],
+      kind: 'no-members', headline: 'This device confirms the bookings.', buttons: [['Invite a person', 'invite']],
       text: 'It has the only copy of the calendar.',
     };
 }

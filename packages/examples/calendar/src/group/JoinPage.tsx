@@ -41,7 +41,7 @@ export function JoinPage({ title, space, group, removal, children }: JoinPagePro
   }, [error?.code]);
   const wording: Wording = {
     title: user === undefined ? `Join ${title}` : `Join ${title} as ${user}`,
-    steps: ['The primary chooses “Invite a person”.', 'Scan its code with this device, which then shows an answer.'],
+    steps: ['The person who runs the calendar chooses “Invite a person”.', 'Scan their code with this device, which then shows an answer.'],
     onlyAnswers: true,
     met: () => 'You have joined.',
   };
@@ -52,8 +52,8 @@ export function JoinPage({ title, space, group, removal, children }: JoinPagePro
         <>
           <h1>Join <em>{title}</em></h1>
           <p>
-            This calendar has no server. To join it, you need an invitation from its primary, and
-            both devices must be in the same network.
+            This calendar has no server. To join it, you need an invitation from the person who
+            runs it, and both devices must be in the same network.
           </p>
         </>
       )}

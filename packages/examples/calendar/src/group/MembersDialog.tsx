@@ -11,17 +11,17 @@ export function MembersDialog({ session, group, state, open, onClose }: PanelPro
   const action = useAction();
   const isPrimary = role === 'primary';
   const factsOf = (user: string): string => [
-    user === primary && 'primary',
-    user === deputy && 'deputy',
+    user === primary && 'confirms the bookings',
+    user === deputy && 'can step in',
     user === session.me ? 'you' : connected.includes(user) && 'connected',
   ].filter(Boolean).join(', ');
   return (
-    <Dialog title="Members and roles" testId="members-dialog" onClose={onClose} onSubmit={onClose}>
+    <Dialog title="People and devices" testId="members-dialog" onClose={onClose} onSubmit={onClose}>
       <p className="hint">
-        The <strong>primary</strong> makes bookings final while its page is open. Until then they
-        are striped, and may still be moved or refused. The <strong>deputy</strong> can take over if
-        the primary is lost. It gets the key of the calendar for good, so name a person whom you
-        trust.
+        One device <strong>confirms</strong> the bookings while its page is open. Until then they
+        are striped, and may still be moved or refused. One other person can <strong>step
+        in</strong> if that device is lost. Their device gets the key of the calendar for good, so
+        choose a person whom you trust.
       </p>
       <ul className="members">
         {members.map(({ user }) => (
@@ -32,10 +32,10 @@ export function MembersDialog({ session, group, state, open, onClose }: PanelPro
                 type="button"
                 disabled={action.isBusy}
                 onClick={() => action.run(() => group.nameDeputy(user))}
-                aria-label={`Make deputy: ${user}`}
+                aria-label={`Let step in: ${user}`}
                 data-testid="name-deputy"
               >
-                Make deputy
+                Let step in
               </button>
             )}
             {isPrimary && user !== primary && (
@@ -54,7 +54,7 @@ export function MembersDialog({ session, group, state, open, onClose }: PanelPro
       </div>
       <Foot action={action}>
         {role === 'deputy' && (
-          <button type="button" onClick={() => open('take-over')} data-testid="group-take-over">Take over</button>
+          <button type="button" onClick={() => open('take-over')} data-testid="group-take-over">Step in</button>
         )}
         {isPrimary && (
           <button type="button" className="primary" onClick={() => open('invite')} data-testid="group-invite" data-first>

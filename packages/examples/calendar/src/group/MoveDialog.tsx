@@ -32,10 +32,10 @@ export function MoveDialog({ title, session, group, state, onClose }: PanelProps
   });
   return (
     <Dialog title="Move to a server" testId="move-dialog" onClose={onClose} onSubmit={move}>
-      <p>With a server, bookings become final without the primary, wherever people are.</p>
+      <p>With a server, bookings become final at any time, wherever people are.</p>
       <ol className="steps moving">
         <li>
-          {isPrimary ? 'Export the calendar.' : `The primary, ${state.primary ?? ''}, exports the calendar.`}{' '}
+          {isPrimary ? 'Export the calendar.' : `${state.primary ?? ''} exports the calendar.`}{' '}
           From then on, new bookings wait for the server.
           {isPrimary && (
             <div className="row">

@@ -34,8 +34,8 @@ export function StartPage() {
       )}
       <h1>Start a calendar without a server</h1>
       <p>
-        The calendar lives on the devices of its people. This one will be the <em>primary</em>: it
-        makes bookings final while its page is open. You invite others with a QR code.
+        The calendar lives on the devices of its people. This one will confirm the bookings,
+        while its page is open. You invite others with a QR code.
       </p>
       <form onSubmit={submit}>
         <label className="field">

@@ -46,12 +46,12 @@ export function TakeOverDialog({ session, group, state, onClose }: PanelProps) {
     if (codeOf(error) === 'deputy-behind') beBehind(true);
     throw error;
   });
-  const yes = isBehind ? 'Take over anyway' : 'Take over';
+  const yes = isBehind ? 'Step in anyway' : 'Step in';
   return (
-    <Question title="Take over as the primary?" testId="take-over-dialog" {...{ yes, act, onClose }}>
+    <Question title="Confirm bookings on this device?" testId="take-over-dialog" {...{ yes, act, onClose }}>
       <p>
-        Do this if the device of {state.primary} is lost, or away for long. It steps down when it
-        connects again. Bookings that it has made final and that no connected device has are taken
+        Do this if the device of {state.primary} is lost, or away for long. It stops confirming when
+        it connects again. Bookings that it has confirmed and that no connected device has are taken
         back, and their owners are told.
       </p>
       {absent.length > 0 && (
@@ -65,18 +65,18 @@ export function TakeOverDialog({ session, group, state, onClose }: PanelProps) {
 
 export function SplitDialog({ group, state, onClose }: PanelProps) {
   const isPrimary = state.role === 'primary';
+  const owners = listed([state.primary ?? '', ...state.split.map(({ primary }) => primary)]);
   return (
-    <Question title="End the split" testId="split-dialog" yes={isPrimary ? 'Keep this side' : undefined} act={() => group.endSplit()} onClose={onClose}>
+    <Question title="Choose one device" testId="split-dialog" yes={isPrimary ? 'Keep this device' : undefined} act={() => group.endSplit()} onClose={onClose}>
       <p>
-        {listed([state.primary ?? '', ...state.split.map(({ primary }) => primary)])} have each acted
-        as the primary while they were apart. Agree on the side that stays. The other side
-        follows it as soon as the two are connected.
+        The devices of {owners} have each confirmed bookings while they were apart. Agree on the one
+        that goes on. The other one follows it as soon as the two are connected.
       </p>
       <p className="because">
-        What only the other side has made final is taken back. Its owners are told, and can book it
+        What only the other device has confirmed is taken back. Its owners are told, and can book it
         again with one click.
       </p>
-      {!isPrimary && <p>To keep this side, {state.primary} must choose “End the split”.</p>}
+      {!isPrimary && <p>To keep this side, {state.primary} must press “Choose one device”.</p>}
     </Question>
   );
 }
@@ -106,10 +106,10 @@ export function ClearDialog({ title, session, state, onClose }: PanelProps) {
       <OnlyHere answer={copies} />
       {isPrimary && (
         <p className="because">
-          This device is the primary. Final bookings that no other device has yet are lost.{' '}
+          This device confirms the bookings. Those that no other device has yet are lost.{' '}
           {state.deputy === undefined
-            ? 'There is no deputy, so no booking can ever become final again.'
-            : `${state.deputy} must take over afterwards.`}
+            ? 'Nobody can step in, so no booking can ever become final again.'
+            : `${state.deputy} must step in afterwards.`}
         </p>
       )}
     </Question>

@@ -5,20 +5,20 @@ import { listed } from '../view/names.js';
 
 const REASONS: Readonly<Record<string, string>> = {
   ...OF_PEERS,
-  'invitation-invalid': 'This is not a code that the primary has made, or an answer to one. Scan it again, or copy the whole link.',
-  'invitation-used': 'A device has joined with this invitation already. The primary must make a new one.',
-  'invitation-ended': 'This invitation is too old, or a newer one has replaced it. The primary must make a new one.',
+  'invitation-invalid': 'This is not an invitation to this calendar, or an answer to one. Scan it again, or copy the whole link.',
+  'invitation-used': 'A device has joined with this invitation already. Ask for a new one.',
+  'invitation-ended': 'This invitation is too old, or a newer one has replaced it. Ask for a new one.',
   'peer-failed': 'The devices could not connect. Are both in the same network? Begin again with a new invitation.',
-  'group-not-primary': 'Only the primary can do this.',
-  'not-deputy': 'Only the deputy can take over.',
-  'primary-reached': 'The primary is still connected, with this device or another one. Close its page first.',
-  'deputy-behind': 'This device lacks a part of the calendar. Connect with the primary once more if you can. Otherwise that part is lost.',
+  'group-not-primary': 'Only the device that confirms the bookings can do this.',
+  'not-deputy': 'Only the person who was chosen to step in can do this.',
+  'primary-reached': 'The device that confirms the bookings is still connected, with this device or another one. Close its page first.',
+  'deputy-behind': 'This device lacks a part of the calendar. If you can, connect once more with the device that confirms the bookings. Otherwise that part is lost.',
   'deputy-unreachable': 'The device of this person must be connected with this one. Use “Connect a device nearby”, and try again.',
-  'view-forged': 'A device has sent false news about who the primary is. It was not believed.',
+  'view-forged': 'A device has sent false news about who confirms the bookings. It was not believed.',
   'group-other': 'This device is in another calendar. Open the link of the invitation instead of pasting it.',
   'store-other-user': 'This browser has the calendar under another name. Use another browser, or remove the calendar from this one.',
-  'primary-full': 'The storage of the primary is full, so nothing becomes final. No booking is lost. Free some space on that device.',
-  'primary-lost': 'This browser has deleted the final bookings that it kept as the primary. Let the deputy take over.',
+  'primary-full': 'The device that confirms the bookings is full, so nothing becomes final. No booking is lost. Free some space on that device.',
+  'primary-lost': 'This browser has deleted the final bookings that it had confirmed. Ask the person who can step in to do so.',
   'part-unavailable': 'A part of the calendar could not be loaded. Connect to the internet, and reload the page.',
   'keys-unavailable': 'This browser cannot keep a key. Use a newer one, and no private window.',
   'store-in-use': 'Another tab with this calendar does not answer. Close it, and try again.',
@@ -34,16 +34,19 @@ export const problemOf = (error: unknown): string => inWords({
   code: codeOf(error) || 'unknown', message: error instanceof Error ? error.message : String(error),
 });
 
-/** Such as "Ann", or "this device". */
-export const holderOf = (state: GroupState, role: 'primary' | 'deputy'): string =>
-  (state.role === role ? 'this device' : state[role] ?? 'nobody');
+/** Such as "Ann’s device", or "this device". Users never read the SDK's names of the roles. */
+export function holderOf(state: GroupState, role: 'primary' | 'deputy'): string {
+  if (state.role === role) return 'this device';
+  return state[role] === undefined ? 'nobody' : `${state[role]}’s device`;
+}
 
 /**
  * What the user should know while this device does not reach the primary. `isWithheld`: bookings do
  * not travel on some connection, as when only one of its ends has met a new primary.
  */
 export function apartText(
-  { primary = 'the primary' }: GroupState, nearby: readonly string[], isWithheld: boolean,
+  { primary = 'the confirming device' }: GroupState,
+  nearby: readonly string[], isWithheld: boolean,
 ): string {
   if (isWithheld) return `Some of you see each other’s bookings only after connecting with ${primary} again.`;
   return nearby.length > 0

@@ -27,9 +27,7 @@ export interface Opened {
 /** Returns every expected failure in words for the user. Throws only if there is a bug. */
 export function attempt(opened: Opened, mutate: () => Receipt): Outlook {
   try {
-    const receipt = mutate();
-    opened.steps.wrote(receipt);
-    return outlookOf(opened, receipt);
+    return outlookOf(opened, mutate());
   } catch (error) {
     if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
     return { kind: 'rejected', reason: REASONS[error.code], isUnwritten: true };

@@ -1,13 +1,14 @@
 /**
  * What the user can do with a notice: dismiss it, accept the result, or try the same again. A
- * notice is about a conflict of the replica, about an invitation, or about a booking that somebody
- * else has cancelled or moved.
+ * notice is about a conflict of the replica, about words in an agenda, about an invitation, or
+ * about a booking that somebody else has cancelled or moved.
  */
 import type { Conflict } from '@oxbow/sdk';
 import { quoted } from '../quote.js';
 import { bookable, bookArgs, type Cancelled } from '../shapes.js';
 import { noticeOf, type MovedBooking } from './notices.js';
 import { attempt, type Opened } from './attempt.js';
+import { bookingOf, mishapsOf, type Mishap } from './passages.js';
 import {
   cancelledId, cancelledOf, invitationsIn, invitedId, movedId, movedOf, namesOf, noticeId,
   withPeople,
@@ -16,7 +17,7 @@ import { outlookOfAll, type Outlook, type Repeated, type Session } from './sessi
 
 type Inbox = Pick<Session, 'accept' | 'dismiss' | 'dismissAll' | 'repeat' | 'retry'>;
 
-/** A notice about something that somebody else did. */
+/** A notice about something that somebody else did, or about many edits of an agenda. */
 interface Told {
   readonly id: string;
   dismiss(): void;
@@ -30,6 +31,7 @@ interface Told {
  */
 interface Asking {
   readonly words: string;
+  readonly isTyping?: true;
   ask(): Outlook;
 }
 
@@ -49,7 +51,12 @@ function toldOf(opened: Opened): readonly Told[] {
     id: invitedId(meeting),
     dismiss: () => void own.mutate.dismissInvitation({ id: meeting.id }),
   }));
-  return [...cancelled, ...moved, ...invited];
+  const written = mishapsOf(team.conflicts).map((mishap): Told => ({
+    id: mishap.id,
+    dismiss: () => mishap.edits.forEach((edit) => edit.accept()),
+    restoring: writeAgain(opened, mishap),
+  }));
+  return [...cancelled, ...moved, ...invited, ...written];
 }
 
 export function inboxOf(opened: Opened): Inbox {
@@ -88,7 +95,8 @@ export function inboxOf(opened: Opened): Inbox {
 function asOneStep({ steps }: Opened, asked: readonly Asking[]): Repeated {
   const [first = ''] = asked.map((each) => each.words);
   const words = asked.length === 1 ? first : `${first} on ${asked.length} dates`;
-  return { words, outlook: outlookOfAll(steps.take(words, () => asked.map((each) => each.ask()))) };
+  const outlooks = steps.group({ words }, () => asked.map((each) => each.ask()));
+  return { words, outlook: outlookOfAll(outlooks), isTyping: asked.some((each) => each.isTyping) };
 }
 
 function bookAgain(opened: Opened, was: Cancelled): Asking {
@@ -104,6 +112,16 @@ function moveBack(opened: Opened, { was, booking }: MovedBooking): Asking {
     words: `${quoted(booking.title)} moved back`,
     ask: () => attempt(opened, () =>
       opened.team.mutate.move(withPeople(opened.team, { id, room, ...bookable(was) }))),
+  };
+}
+
+/** The edits name characters by their ids, so they find their places again. */
+function writeAgain(opened: Opened, { agendaId, edits }: Mishap): Asking {
+  const { title = '' } = bookingOf(opened.team, agendaId);
+  return {
+    words: `Your words for ${quoted(title)} written again`,
+    isTyping: true,
+    ask: () => outlookOfAll(edits.map((edit) => attempt(opened, () => edit.retry()))),
   };
 }
 

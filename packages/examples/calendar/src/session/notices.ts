@@ -61,6 +61,8 @@ export interface Notice {
   /** The title of the booking. Empty if it is no longer known. */
   readonly title: string;
   readonly notes: string;
+  /** Set if the notice is about an agenda: the user's words, and whether it can be opened. */
+  readonly passage?: { readonly words: string; readonly hasAgenda: boolean };
   /** The people who were invited, if the notice is about them. */
   readonly invited?: readonly string[] | undefined;
   /** The people who had another meeting at the wanted time. */
@@ -84,7 +86,7 @@ export interface Today {
 export interface Names extends Today {
   readonly me: string;
   /** Who makes changes final. Default: the server. */
-  readonly decider?: 'server' | 'primary' | undefined;
+  readonly decider?: 'server' | 'confirming device' | undefined;
   readonly rooms: readonly Room[];
   personName(id: string): string;
   /**
@@ -141,6 +143,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'cancelled-unread': 'This booking was cancelled, and its owner has not read about that yet.',
   'slot-refused': 'None of your choices was free.',
   'too-many-people': `At most ${PEOPLE_MAX} people can take part.`,
+  'not-invited': 'Only the people of the meeting can write its agenda.',
   forbidden: 'You may not do this in this calendar.',
   'mutation-unknown': 'The server is older than this page, and cannot do this yet.',
   'args-invalid': 'The server could not accept this change.',
@@ -149,8 +152,8 @@ const REASONS: Readonly<Record<string, string>> = {
     'The server was restored from a backup that is older than this. Do it again if you still want it.',
 };
 
-const LOST_WITH_PRIMARY =
-  'The present primary never got this from the former one. Do it again if you still want it.';
+const LOST_WITH_DEVICE =
+  'Another device confirms the bookings now, and it never got this. Do it again if you still want it.';
 
 const nameOfRoom = (id: string | undefined, { rooms }: Names): string | undefined =>
   rooms.find((room) => room.id === id)?.name;
@@ -232,7 +235,10 @@ function reasonText(
   return plainReason(code);
 }
 
-const plainReason = (code: string): string => REASONS[code] ?? `The calendar refused it (${code}).`;
+export function plainReason(code: string, decider: Names['decider'] = 'server'): string {
+  if (code === 'rolled-back' && decider !== 'server') return LOST_WITH_DEVICE;
+  return REASONS[code] ?? `The calendar refused it (${code}).`;
+}
 
 /** "Ada", "Ada and Bo" or "Ada, Bo and Cid". */
 export const listed = (names: readonly string[]): string =>
@@ -382,7 +388,7 @@ function toldOf(facts: ConflictFacts, names: Names): Notice {
   }
   if (isUndone) {
     const headline = `${name} ${FORGOTTEN[facts.name] ?? 'was undone'}`;
-    const text = names.decider === 'primary' ? LOST_WITH_PRIMARY : REASONS['rolled-back'] ?? '';
+    const text = plainReason('rolled-back', names.decider);
     return { ...common, kind: 'refused', got: slotThatWas(facts, wanted, asked), headline, text };
   }
   return {

@@ -3,33 +3,34 @@
  * change the calendar. The screens use the SDK only through this folder.
  */
 import { indexedDb, openReplica, server, tabs } from '@oxbow/sdk';
-import type { Conflict, Receipt, Replica, Transport } from '@oxbow/sdk';
+import type { Receipt, Replica, Transport } from '@oxbow/sdk';
 import { peers } from '@oxbow/sdk/peers';
 import { calendar } from '../app.js';
 import { calendarOf } from '../calendar-of.js';
 import { newId } from '../new-id.js';
 import { rememberOffline, worksOffline } from '../stores/remembered.js';
-import type { Booking } from '../shapes.js';
+import type { Booking, Person } from '../shapes.js';
 import { personOf } from '../starter.js';
 import type { Clock } from '../time/clock.js';
 import { attempt, outlookOf, type Opened } from './attempt.js';
 import { inboxOf } from './inbox.js';
 import { nearbyOf } from './nearby.js';
 import { needlessOf } from './needless.js';
+import { pointingStore } from './pointing.js';
 import {
   allPeople, allRooms, asBooking, bookingsWithin, meetingsWithin, missedOf, seriesIn, withPeople,
   type Calendar, type Team,
 } from './reading.js';
 import { newIn } from './relocation.js';
 import { outlookOfAll, type Decider, type Outlook, type Session, type Turning } from './session.js';
-import { Steps, type Turned } from './steps.js';
+import { stepsOf, turn, type Turned } from './steps.js';
 import type { Store } from '../stores/store.js';
 
 export interface OpenSession {
   readonly space: string;
   readonly me: string;
-  /** The name that others see. Default: `me`. */
-  readonly name?: string;
+  /** The name and the colour that others see. Default: those of `me`. */
+  readonly look?: Omit<Person, 'id'>;
   /** The name of the database in the browser. Default: one for each user. */
   readonly store?: string;
   /** Wraps the connection to the servers. The demo cuts it this way. */
@@ -66,19 +67,16 @@ export async function openSession(options: OpenSession): Promise<Session> {
 /** Opens the calendars of a user in a replica, which the session closes in the end. */
 export async function sessionOn(
   replica: Replica<Calendar>, decider: Decider,
-  { space, me, name = me, clock }: Pick<OpenSession, 'space' | 'me' | 'name' | 'clock'>,
+  { space, me, look = personOf(me), clock }: Pick<OpenSession, 'space' | 'me' | 'look' | 'clock'>,
 ): Promise<Session> {
   const team = await replica.open(space);
   // Keep the user's personal calendar on this device, too. So the form can say offline when the
   // user has another meeting. For the other people the server finds that out.
   const own = await replica.open(calendarOf(me));
   forgetNeedless(team);
-  const steps = new Steps({
-    instead: (forgotten) => cancelled(team, forgotten),
-    forget: ({ id }) => conflictOf(team, id)?.dismiss(),
-  });
+  const steps = stepsOf(team);
   const session = sessionOf({ replica, team, own, me, decider, clock, steps });
-  if (!team.query((tx) => tx.person.has(me))) team.mutate.addPerson({ ...personOf(name), id: me });
+  if (!team.query((tx) => tx.person.has(me))) team.mutate.addPerson({ ...look, id: me });
   return session;
 }
 
@@ -95,18 +93,6 @@ function forgetNeedless(team: Team): void {
   };
   team.subscribe(forget);
   forget();
-}
-
-const conflictOf = ({ conflicts }: Team, { replica, seq }: Receipt['id']): Conflict | undefined =>
-  conflicts.find(({ id }) => id.seq === seq && id.replica === replica);
-
-/**
- * Undoes a booking that is so old that the replica has forgotten its update, by cancelling it. For
- * other old updates there is no such way.
- */
-function cancelled(team: Team, { name, args }: Receipt): Receipt | undefined {
-  const isBooking = name === 'book' && typeof args === 'object' && args !== null && 'id' in args;
-  return isBooking ? team.mutate.cancel(withPeople(team, { id: String(args.id) })) : undefined;
 }
 
 /**
@@ -167,6 +153,7 @@ function sessionOf(opened: Opened): Session {
     own,
     replica,
     nearby: nearbyOf(replica),
+    pointing: pointingStore(),
     rooms: () => team.query(allRooms),
     people: () => team.query(allPeople),
     bookingsBetween: (from, to) => team.query((tx) => bookingsWithin(tx, from, to)),
@@ -204,8 +191,8 @@ function sessionOf(opened: Opened): Session {
     editRoom: (change) => attempt(opened, () => mutate.editRoom(change)),
     removeRoom: (id) => attempt(opened, () => mutate.removeRoom({ id })),
     steps,
-    undo: () => turningOf(opened, steps.undo()),
-    redo: () => turningOf(opened, steps.redo()),
+    undo: () => turningOf(opened, turn(team, steps, 'undo')),
+    redo: () => turningOf(opened, turn(team, steps, 'redo')),
     ...inboxOf(opened),
     goOffline: () => {
       rememberOffline(true);

@@ -1,5 +1,7 @@
 /** Reads the rows of the calendar: bookings, rooms, people and notes for the user. */
 import type { Conflict, ReadTx, Space } from '@oxbow/sdk';
+import { textOf } from '@oxbow/sdk/text';
+import { agendaIdOf } from '../agenda-id.js';
 import type { calendar } from '../app.js';
 import { LENGTH_MAX_MS, SERIES_MAX } from '../shapes.js';
 import type { Booking, Cancelled, Engagement, Moved, Person, Room } from '../shapes.js';
@@ -50,6 +52,10 @@ export function seriesIn(tx: Tx, id: string, now: number): readonly Booking[] {
     .filter((each) => each.seriesId === seriesId && each.by === by)
     .slice(0, SERIES_MAX);
 }
+
+/** The plain text of a booking's agenda, with a line for each paragraph. */
+export const agendaOf = (tx: Tx, bookingId: string): string =>
+  textOf(tx.agenda, agendaIdOf(bookingId)) ?? '';
 
 const byName = (a: Room, b: Room): number => a.name.localeCompare(b.name);
 

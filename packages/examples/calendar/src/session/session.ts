@@ -4,6 +4,7 @@ import type {
   BookInput, Booking, BookSeriesInput, EditInput, EditRoomInput, Person, Relocation, Room,
 } from '../shapes.js';
 import type { Nearby } from './nearby.js';
+import type { PointingStore } from './pointing.js';
 import type { Calendar, Team } from './reading.js';
 import type { Steps } from './steps.js';
 
@@ -14,7 +15,7 @@ import type { Steps } from './steps.js';
 export type View = 'tentative' | 'committed';
 
 /** Who makes changes final. In a calendar without a server, it is one of the devices. */
-export type Decider = 'server' | 'primary';
+export type Decider = 'server' | 'confirming device';
 
 /** What a change does, judged by the data on this device. The server decides in the end. */
 export interface Outlook {
@@ -57,6 +58,8 @@ export interface Repeated {
   /** For example: "Planning" moved back. */
   readonly words: string;
   readonly outlook: Outlook;
+  /** True for edits of an agenda. They are no step that `undo` could take back. */
+  readonly isTyping: boolean;
 }
 
 export interface Session {
@@ -70,6 +73,7 @@ export interface Session {
   readonly replica: Replica<Calendar>;
   /** Undefined if this browser cannot connect with other devices directly. */
   readonly nearby: Nearby | undefined;
+  readonly pointing: PointingStore;
   /**
    * The present rooms. Like the next methods, this reads the data once and does not follow its
    * changes.
@@ -111,7 +115,7 @@ export interface Session {
   editRoom(change: EditRoomInput): Outlook;
   removeRoom(id: string): Outlook;
   /** Records what the user does as steps that can be undone. */
-  readonly steps: Pick<Steps, 'take' | 'begin'>;
+  readonly steps: Pick<Steps, 'group' | 'begin'>;
   /**
    * Undoes the last step. Undefined if there is none. `redo` repeats the step that was undone last.
    */

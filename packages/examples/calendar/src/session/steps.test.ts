@@ -1,80 +1,55 @@
-import { OxbowError } from '@oxbow/sdk';
-import type { Receipt } from '@oxbow/sdk';
 import { expect, it } from 'vitest';
-import { Steps } from './steps.js';
+import { bookingAt, settle, useTeams } from '../testing/team.js';
+import type { Session } from './session.js';
 
-/** Records in `log` what is undone. */
-function receipts(log: string[]): (name: string) => Receipt {
-  const receipt = (name: string): Receipt => {
-    const undo = (): Receipt => {
-      log.push(name);
-      return receipt(`not ${name}`);
-    };
-    // reason: a step only calls `undo` on a receipt.
-    return { undo } as unknown as Receipt;
-  };
-  return receipt;
-}
+const newTeam = useTeams();
+const idsOf = ({ team }: Session): string[] => team.query((tx) => tx.booking.all().map(({ id }) => id));
 
 it('a step that takes a while is undone as a whole, and before earlier steps', async () => {
-  const steps = new Steps({ instead: () => undefined, forget: () => undefined });
-  const undone: string[] = [];
-  const receipt = receipts(undone);
-  steps.take('Planning booked', () => steps.wrote(receipt('planning')));
-  const end = steps.begin('team.ics imported');
-  steps.wrote(receipt('first'));
-  await Promise.resolve();
-  steps.wrote(receipt('second'));
+  const { ann } = await newTeam();
+  ann.steps.group({ words: 'Planning booked' }, () => ann.book(bookingAt('planning', 8, ann.me)));
+  const end = ann.steps.begin({ words: 'team.ics imported' });
+  ann.book(bookingAt('first', 9, ann.me));
+  await settle(ann);
+  ann.book(bookingAt('second', 10, ann.me));
   end();
-  expect(steps.undo()?.words).toBe('team.ics imported');
-  expect(undone).toEqual(['second', 'first']);
-  expect(steps.undo()?.words).toBe('Planning booked');
-  expect(steps.undo()).toBeUndefined();
+  expect([ann.undo()?.words, idsOf(ann)]).toEqual(['team.ics imported', ['planning']]);
+  expect([ann.undo()?.words, idsOf(ann)]).toEqual(['Planning booked', []]);
+  expect([ann.undo(), ann.rooms().length]).toEqual([undefined, 4]);
+  expect([ann.redo()?.words, idsOf(ann)]).toEqual(['Planning booked', ['planning']]);
 });
 
-it('if a step cannot be undone, the user is told so, and no earlier step is undone instead', () => {
-  const steps = new Steps({ instead: () => undefined, forget: () => undefined });
-  const undone: string[] = [];
-  const receipt = receipts(undone);
-  steps.take('Planning booked', () => steps.wrote(receipt('planning')));
-  steps.take('Blue added', () => steps.wrote(receipt('blue')), 'A room stays.');
-  expect(steps.undo()).toMatchObject({ words: 'Blue added', refused: 'A room stays.' });
-  expect(undone).toEqual([]);
+it('if a step cannot be undone, the user is told so, and no earlier step is undone instead', async () => {
+  const { ann } = await newTeam();
+  ann.steps.group({ words: 'One booked' }, () => ann.book(bookingAt('one', 8, ann.me)));
+  ann.steps.group({ words: 'Two booked', stuck: 'It stays.' }, () => ann.book(bookingAt('two', 9, ann.me)));
+  expect(ann.undo()).toMatchObject({ words: 'Two booked', refused: 'It stays.' });
+  expect([idsOf(ann), ann.redo()]).toEqual([['one', 'two'], undefined]);
+  expect(ann.undo()?.words).toBe('One booked');
 });
 
-it('an update that the replica has forgotten is undone in another way, or counted', () => {
-  const forgotten = (name: string): Receipt => {
-    const undo = (): never => {
-      throw new OxbowError('undo-unknown', 'Too long ago.');
-    };
-    // reason: a step only calls `undo` on a receipt.
-    return { name, undo } as unknown as Receipt;
-  };
-  const receipt = receipts([]);
-  const steps = new Steps({
-    instead: ({ name }) => (name === 'book' ? receipt('cancel') : undefined),
-    forget: () => undefined,
+it('an update that the replica has forgotten is undone in another way, or counted', async () => {
+  const { ann } = await newTeam();
+  ann.steps.group({ words: 'team.ics imported' }, () => {
+    ann.editRoom({ id: 'room-kiln', capacity: 5 });
+    for (let hour = 0; hour < 1_100; hour++) ann.book(bookingAt(`b${hour}`, hour, ann.me));
   });
-  steps.take('team.ics imported', () => {
-    for (const name of ['book', 'book', 'move']) steps.wrote(forgotten(name));
-  });
-  expect(steps.undo()).toMatchObject({ refused: undefined, left: 1 });
+  await settle(ann);
+  expect(ann.undo()).toMatchObject({ refused: undefined, left: 1 });
+  expect(idsOf(ann)).toEqual([]);
 });
 
-it('a refused update is skipped, and its notice disappears with the rest of the step', () => {
-  const [undone, forgotten]: [string[], Receipt[]] = [[], []];
-  const forget = (receipt: Receipt): void => void forgotten.push(receipt);
-  const steps = new Steps({ instead: () => undefined, forget });
-  const undo = (): never => {
-    throw new OxbowError('undo-rejected', 'refused');
-  };
-  // reason: a step only calls `undo` on a receipt.
-  const refused = { undo } as unknown as Receipt;
-  steps.take('Review booked', () => steps.wrote(receipts(undone)('review')));
-  steps.take('Review moved', () => steps.wrote(refused));
-  steps.take('team.ics imported', () => [receipts(undone)('one'), refused].forEach((each) => steps.wrote(each)));
-  expect([steps.undo()?.refused, undone, forgotten]).toEqual([undefined, ['one'], [refused]]);
-  expect(steps.undo()).toMatchObject({ words: 'Review booked', refused: undefined });
-  expect(steps.undo()).toBeUndefined();
-  expect(forgotten).toHaveLength(1);
+it('a refused update is skipped, and its notice disappears with the rest of the step', async () => {
+  const { ann, ben } = await newTeam();
+  ben.book(bookingAt('taken', 9, ben.me));
+  await settle(ben, ann);
+  const book = (id: string, hour: number) => ann.book(bookingAt(id, hour, ann.me));
+  ann.steps.group({ words: 'Review booked' }, () => book('review', 8));
+  ann.steps.group({ words: 'Clash booked' }, () => book('clash', 9));
+  ann.steps.group({ words: 'team.ics imported' }, () => [book('one', 10), book('two', 9)]);
+  await settle(ann);
+  expect(ann.undo()).toMatchObject({ words: 'team.ics imported', refused: undefined, left: 0 });
+  expect(ann.team.conflicts.map(({ args }) => Object(args).id)).toEqual(['clash']);
+  expect(ann.undo()).toMatchObject({ words: 'Review booked', refused: undefined });
+  expect([ann.undo(), idsOf(ann)]).toEqual([undefined, ['taken']]);
 });

@@ -1,21 +1,21 @@
 /**
- * Records what the user has done, step by step, so that it can be undone with a click or the
- * keyboard. The replica undoes each update by its inverse, which app.ts defines. Undoing is a
- * change like any other. It works offline and can itself be undone. One step may consist of several
- * updates, for example those of one form. Steps are remembered as long as the page is open.
+ * What the user can undo with a click or the keyboard. The SDK's undo stack keeps the steps, and
+ * app.ts defines the inverse of each update. This file adds the calendar's special cases, and the
+ * words for a step that cannot be undone.
  */
 import { OxbowError } from '@oxbow/sdk';
 import type { Receipt } from '@oxbow/sdk';
+import { undoStack, type UndoStack } from '@oxbow/sdk/undo';
+import { withPeople, type Calendar, type Team } from './reading.js';
 
-const STEPS_MAX = 100;
-
-interface Step {
+interface Label {
   /** For example: "Planning" booked. */
   readonly words: string;
-  readonly receipts: readonly Receipt[];
   /** The reason if the step can never be undone, and this is known when it is recorded. */
-  readonly stuck: string | undefined;
+  readonly stuck?: string | undefined;
 }
+
+export type Steps = UndoStack<Label>;
 
 /** The result of undoing or redoing a step. */
 export interface Turned {
@@ -28,115 +28,50 @@ export interface Turned {
   readonly left: number;
 }
 
-export interface StepsOptions {
-  /**
-   * Called for an update that the replica has forgotten: it remembers the last thousand, and a
-   * large import has more. Undoes the update in another way, or returns undefined if there is none.
-   */
-  instead(forgotten: Receipt): Receipt | undefined;
-  /**
-   * Called for an update that the server had refused, when the rest of its step is undone. Removes
-   * the notice about it, which no longer matters.
-   */
-  forget(refused: Receipt): void;
-}
-
-export class Steps {
-  readonly #options: StepsOptions;
-  #done: Step[] = [];
-  #undone: Step[] = [];
-  #open: Receipt[] | undefined;
-
-  constructor(options: StepsOptions) {
-    this.#options = options;
-  }
-
-  /** Records everything that `act` writes as one step. */
-  take<R>(words: string, act: () => R, stuck?: string): R {
-    const end = this.begin(words, stuck);
-    try {
-      return act();
-    } finally {
-      end();
-    }
-  }
-
-  /**
-   * For steps that take a while. Records everything that is written until the returned function is
-   * called as one step.
-   */
-  begin(words: string, stuck?: string): () => void {
-    const receipts: Receipt[] = [];
-    this.#open = receipts;
-    return () => {
-      if (this.#open === receipts) this.#open = undefined;
-      if (receipts.length === 0) return;
-      this.#done = [...this.#done, { words, receipts, stuck }].slice(-STEPS_MAX);
-      this.#undone = [];
-    };
-  }
-
-  wrote(receipt: Receipt): void {
-    this.#open?.push(receipt);
-  }
-
-  /**
-   * Undoes the last step. If the server had refused all its updates, undoes the step before it.
-   * Undefined if there is none.
-   */
-  undo(): Turned | undefined {
-    const step = this.#done.pop();
-    if (step === undefined) return undefined;
-    const turned = turn(step, this.#options);
-    if (turned === undefined) return this.undo();
-    if (turned.refused === undefined) this.#undone.push({ ...step, receipts: turned.receipts });
-    return turned;
-  }
-
-  /** Redoes the step that was undone last. */
-  redo(): Turned | undefined {
-    const step = this.#undone.pop();
-    if (step === undefined) return undefined;
-    const turned = turn(step, this.#options);
-    if (turned === undefined) return this.redo();
-    if (turned.refused === undefined) this.#done.push({ ...step, receipts: turned.receipts });
-    return turned;
-  }
-}
-
-/**
- * Undoes the updates of a step, the last one first. Undefined if all of them had been refused, so
- * that there is nothing to undo. Redoing a step works in the same way: it undoes the updates that
- * had undone the step.
- */
-function turn(
-  { words, receipts, stuck }: Step, { instead, forget }: StepsOptions,
-): Turned | undefined {
-  if (stuck !== undefined) return { words, receipts: [], refused: stuck, left: 0 };
-  const turned: Receipt[] = [];
-  const needless: Receipt[] = [];
-  let refused: string | undefined;
-  let left = 0;
-  for (const receipt of receipts.toReversed()) {
-    try {
-      turned.push(receipt.undo());
-    } catch (error) {
-      if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
-      const other = error.code === 'undo-unknown' ? instead(receipt) : undefined;
-      if (other !== undefined) turned.push(other);
-      else if (error.code === 'undo-rejected') needless.push(receipt);
-      else {
-        left++;
-        refused ??= REASONS[error.code] ?? 'This cannot be done here.';
-      }
-    }
-  }
-  if (needless.length === receipts.length) return undefined;
-  if (turned.length > 0) needless.forEach(forget);
-  return { words, receipts: turned, refused: turned.length === 0 ? refused : undefined, left };
-}
-
 const REASONS: Readonly<Record<string, string>> = {
   'undo-unknown': 'This change is too old, or there is nothing left to undo.',
   'mutation-unknown': 'This change was made with a newer version of this page. Reload the page first.',
 };
+
+const reasonOf = ({ code }: OxbowError): string => REASONS[code] ?? 'This cannot be done here.';
+
+export const stepsOf = (team: Team): Steps => undoStack<Calendar, Label>(team, {
+  record: 'groups',
+  undo: (receipt, label) => {
+    if (label?.stuck !== undefined) throw new OxbowError('undo-unknown', label.stuck);
+    try {
+      return receipt.undo();
+    } catch (error) {
+      // The replica remembers the last thousand updates, and a large import has more. A booking
+      // that it has forgotten can still be cancelled.
+      const isForgotten = error instanceof OxbowError && error.code === 'undo-unknown';
+      if (!isForgotten || receipt.name !== 'book') throw error;
+      return team.mutate.cancel(withPeople(team, { id: String(Object(receipt.args).id) }));
+    }
+  },
+});
+
+/** Undoes or redoes the last step that the server has not refused. Undefined if there is none. */
+export function turn(team: Team, steps: Steps, by: 'undo' | 'redo'): Turned | undefined {
+  const { label } = (by === 'undo' ? steps.nextUndo : steps.nextRedo) ?? {};
+  if (label === undefined) return undefined;
+  const { words, stuck } = label;
+  try {
+    const { receipts = [], left = [] } = steps[by]() ?? {};
+    const staying = left.filter(({ error }) => error.code !== 'undo-rejected');
+    if (receipts.length === 0) {
+      const refused = stuck ?? (staying[0] && reasonOf(staying[0].error));
+      return refused === undefined ? turn(team, steps, by) : { words, receipts, refused, left: 0 };
+    }
+    // The notice about a refused update no longer matters when the rest of its step is undone.
+    for (const { receipt: { id }, error } of left) {
+      if (error.code !== 'undo-rejected') continue;
+      team.conflicts.find(({ id: its }) => its.seq === id.seq && its.replica === id.replica)
+        ?.dismiss();
+    }
+    return { words, receipts, refused: undefined, left: staying.length };
+  } catch (error) {
+    if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
+    return { words, receipts: [], refused: reasonOf(error), left: 0 };
+  }
+}

@@ -70,6 +70,7 @@ function Hours(props: HoursProps) {
   const clock = useClock();
   return (
     <CalendarBoard
+      session={props.session}
       view={view}
       clock={clock}
       time={useBoardTime(view, board.date, now)}

@@ -10,6 +10,7 @@ import { ChangeQuestion } from './ChangeQuestion.js';
 import { Dialog } from './Dialog.js';
 import { Availability, Overnight, type Known } from './fields.js';
 import { slotOfText, zoneOf, type BookingForm, type Draft, type SlotText } from './form.js';
+import { Icon } from './icons.js';
 import { changedIn } from './open-form.js';
 import { PeopleField } from './PeopleField.js';
 import { following } from './proposals.js';
@@ -24,6 +25,9 @@ export interface BookingDialogProps extends SubmitProps {
   readonly provenance?: string | undefined;
   /** The name of the person who made the booking. Undefined if it is the user's own. */
   readonly owner: string | undefined;
+  /** The plain text of the booking's agenda. */
+  readonly agenda: string;
+  onAgenda(bookingId: string): void;
   onCancelBooking(): void;
   onCancelSeries(dates: readonly Booking[]): void;
   onClose(): void;
@@ -116,6 +120,19 @@ function Fields({ isPlacing, isNew, form, zone, self, known, onChange }: FieldsP
   );
 }
 
+function AgendaButton({ draft: { bookingId }, agenda, onAgenda }: BookingDialogProps) {
+  if (bookingId === undefined) return null;
+  const start = agenda.slice(0, 200).split('\n').filter((line) => line.trim() !== '').join(' · ');
+  return (
+    <button type="button" className="to-agenda" onClick={() => onAgenda(bookingId)} data-testid="open-agenda">
+      <Icon name="agenda" />
+      <strong>Agenda</strong>
+      <span className="hint one-line grow" dir="auto">{start || 'Nothing is written yet.'}</span>
+      <Icon name="right" />
+    </button>
+  );
+}
+
 function headingOf({ because, bookingId }: Draft): string {
   if (because !== undefined) return 'Try again';
   return bookingId === undefined ? 'New booking' : 'Change booking';
@@ -138,6 +155,7 @@ export function BookingDialog(props: BookingDialogProps) {
     <Dialog title={headingOf(draft)} testId="booking-dialog" onClose={onClose} onSubmit={submit}>
       {draft.because !== undefined && <p className="because">{draft.because}</p>}
       {provenance !== undefined && <p className="hint">{provenance}</p>}
+      <AgendaButton {...props} />
       <Fields
         isPlacing={isPlacing}
         isNew={isNew && !isRetry}

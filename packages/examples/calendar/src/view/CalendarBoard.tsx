@@ -12,6 +12,7 @@ import {
 } from '@event-calendar/core';
 import type { Calendar } from '@event-calendar/core';
 import { useEffect, useMemo, useRef, type CSSProperties, type KeyboardEvent } from 'react';
+import type { Session } from '../session/session.js';
 import type { Room, Slot } from '../shapes.js';
 import type { BoardTime } from '../time/board-time.js';
 import type { Clock } from '../time/clock.js';
@@ -24,12 +25,14 @@ import { contentOf, fieldsText } from './card.js';
 import { columnsOf } from './columns.js';
 import { dayNumberText, weekdayText } from './day-names.js';
 import { goToBooking, showColumn } from './focus.js';
+import { Pointers } from './Pointers.js';
 import { useDrawing } from './useDrawing.js';
 import { useInterruption } from './useInterruption.js';
 
 type View = 'day' | 'week';
 
 export interface CalendarBoardProps {
+  readonly session: Session;
   readonly view: View;
   readonly clock: Clock;
   readonly time: BoardTime;
@@ -275,17 +278,20 @@ export function CalendarBoard(props: CalendarBoardProps) {
     [view, narrow, rooms, bookings, time, clock],
   );
   return (
-    <div
-      ref={host}
-      // reason: React's types do not know custom properties.
-      style={{ '--columns': columns } as CSSProperties}
-      className="board ec-auto-dark"
-      role="region"
-      aria-label={`Bookings, ${props.title}`}
-      data-testid="board"
-      data-view={props.view}
-      data-zone={props.clock.zone}
-      onKeyDown={onKeyDown}
-    />
+    <>
+      <div
+        ref={host}
+        // reason: React's types do not know custom properties.
+        style={{ '--columns': columns } as CSSProperties}
+        className="board ec-auto-dark"
+        role="region"
+        aria-label={`Bookings, ${props.title}`}
+        data-testid="board"
+        data-view={props.view}
+        data-zone={props.clock.zone}
+        onKeyDown={onKeyDown}
+      />
+      <Pointers {...{ host, view, time, rooms }} session={props.session} />
+    </>
   );
 }

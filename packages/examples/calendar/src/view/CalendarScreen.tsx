@@ -8,6 +8,7 @@ import { useMeetings, useNearby, usePeople, useRooms, useSync } from './hooks.js
 import type { Session } from '../session/session.js';
 import { HOUR_MS } from '../time/clock.js';
 import type { ShownZone } from '../stores/shown-zone.js';
+import { AgendaPanel } from './AgendaPanel.js';
 import { BoardArea, STRETCHES } from './BoardArea.js';
 import { exportAll } from './exportAll.js';
 import { Here } from './Here.js';
@@ -44,6 +45,8 @@ export interface CalendarScreenProps {
   readonly heading?: string;
   /** The board goes there whenever this is another object. The user can go elsewhere after that. */
   readonly place?: Place;
+  /** Opens the agenda of this booking whenever this is another object. Without an id, closes it. */
+  readonly agenda?: { readonly bookingId?: string | undefined };
   /** The time at the top of the board when it opens. Default: `06:45`. */
   readonly topTime?: string;
   /** What a calendar without a server shows instead of the parts that are about the server. */
@@ -61,6 +64,7 @@ interface PartProps extends CalendarScreenProps {
   offer(back: () => void): void;
   undo(): void;
   open(panel: Panel): void;
+  openAgenda(bookingId: string | undefined): void;
 }
 
 function Side({ session, board, dialog, now, zone, group, open, onLeave, onNew }: SideProps) {
@@ -205,8 +209,12 @@ function useScreen(props: CalendarScreenProps) {
   const [panel, open] = usePanel();
   const said = useWord(session, !sync.byChoice && sync.link === 'online', board.follow);
   const covering = useCovering();
-  const list = useNoticeList({ session, board, dialog, covering, onRepeated: said.repeated });
-  const isBusy = dialog.open !== undefined || list.notices.length > 0;
+  const [agenda, openAgenda] = useState<string>();
+  useEffect(() => openAgenda(props.agenda?.bookingId), [props.agenda]);
+  useBack(covering && agenda !== undefined, () => openAgenda(undefined));
+  const list =
+    useNoticeList({ session, board, dialog, covering, openAgenda, onRepeated: said.repeated });
+  const isBusy = dialog.open !== undefined || agenda !== undefined || list.notices.length > 0;
   useOneName(session, isBusy, props.onRename);
   useBack(covering && list.isOpen, () => list.setOpen(false));
   const moves = useMoves(board, dialog, now);
@@ -214,17 +222,19 @@ function useScreen(props: CalendarScreenProps) {
   const inbox = (): void => list.setOpen(!list.isOpen);
   useKeys({ board, open, moves, said, inbox, offline });
   const { act, offer, undo } = said;
-  const part: PartProps = { ...props, board, dialog, now, act, offer, undo, open };
-  return { part, narrow, sync, rooms, panel, list, said, moves, offline, inbox };
+  const part: PartProps = { ...props, board, dialog, now, act, offer, undo, open, openAgenda };
+  return { part, narrow, sync, rooms, panel, list, said, moves, offline, inbox, agenda };
 }
 
 export function CalendarScreen(props: CalendarScreenProps) {
   const { session, update } = props;
   const screen = useScreen(props);
-  const { part, narrow, sync, panel, list, moves } = screen;
+  const { part, narrow, sync, panel, list, moves, agenda } = screen;
   const { board, open } = part;
   const drawer = useDrawer();
   const nearby = useNearby(session);
+  const aboutAgenda = list.notices.filter(({ notice }) =>
+    agenda !== undefined && notice.passage !== undefined && notice.bookingId === agenda);
   return (
     <div className="screen" data-drawer={drawer.isOpen} data-notices={list.isOpen}>
       <TopBar
@@ -252,6 +262,16 @@ export function CalendarScreen(props: CalendarScreenProps) {
         <main className="main">
           <BoardArea {...part} narrow={narrow} onAddRoom={() => open('room')} />
         </main>
+        {agenda !== undefined && (
+          <AgendaPanel
+            key={agenda}
+            session={session}
+            bookingId={agenda}
+            notices={list.isOpen ? [] : aboutAgenda}
+            actions={list.actions}
+            onClose={() => part.openAgenda(undefined)}
+          />
+        )}
         {list.isOpen && (
           <NoticePanel
             notices={list.notices}
@@ -269,7 +289,11 @@ export function CalendarScreen(props: CalendarScreenProps) {
           <Icon name="plus" />
         </button>
         <div className="messages">
-          <Toasts notices={list.notices} muted={list.isOpen} onOpen={() => list.setOpen(true)} />
+          <Toasts
+            notices={list.notices}
+            inSight={list.isOpen ? list.notices : aboutAgenda}
+            onOpen={() => list.setOpen(true)}
+          />
           <WordBar {...screen.said} />
         </div>
       </div>

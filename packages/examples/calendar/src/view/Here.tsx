@@ -9,6 +9,7 @@ import { listed } from './names.js';
 import { Avatar } from './Sidebar.js';
 import { useClock } from './useClock.js';
 import { stretchOf, type Place } from './usePlace.js';
+import { useStore } from './useStore.js';
 
 export interface HereProps {
   readonly session: Session;
@@ -32,7 +33,8 @@ function placeText(place: Place, clock: Clock): string {
 function useVisits({ session, place: { view, date } }: HereProps) {
   const clock = useClock();
   const people = usePeople(session);
-  const { others } = usePresence(session.team, { view, day: clock.dateInput(date) });
+  const pointing = useStore(session.pointing);
+  const { others } = usePresence(session.team, { view, day: clock.dateInput(date), ...pointing });
   const visits = others.flatMap(({ user, value }) => {
     const day = clock.dayOfInput(value.day);
     if (user === null || user === session.me || day === undefined) return [];

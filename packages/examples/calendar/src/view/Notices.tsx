@@ -35,6 +35,7 @@ function NoticeButtons({
   notice,
   dates,
   isPart = false,
+  isInAgenda = false,
   actions,
 }: NoticeButtonsProps) {
   const moved = notice.kind === 'moved';
@@ -65,6 +66,11 @@ function NoticeButtons({
           Show
         </button>
       )}
+      {notice.passage?.hasAgenda === true && !isInAgenda && (
+        <button type="button" data-testid="notice-agenda" onClick={() => actions.onShow(id)}>
+          Open the agenda
+        </button>
+      )}
       {!isPart && (
         <button type="button" data-testid="notice-dismiss" onClick={() => (moved ? actions.onAccept(id) : actions.onDismiss(id))}>
           {moved ? (dates === undefined ? 'Keep it' : 'Keep all') : 'Dismiss'}
@@ -77,6 +83,8 @@ function NoticeButtons({
 interface NoticeButtonsProps extends ListedNotice {
   /** True for one date of a series. It can be dismissed only together with the other dates. */
   readonly isPart?: boolean;
+  /** True if the notice stands above the agenda that it is about. */
+  readonly isInAgenda?: boolean;
   readonly actions: NoticeActions;
 }
 
@@ -131,6 +139,29 @@ function useListFocus(notices: readonly ListedNotice[]) {
   return { heading, watch };
 }
 
+export function NoticeItem(props: NoticeButtonsProps) {
+  const { notice, dates, actions } = props;
+  return (
+    <li
+      className={`notice is-${notice.kind}`}
+      data-testid="notice"
+      data-kind={notice.kind}
+      data-booking-id={notice.bookingId}
+    >
+      <Icon name={notice.kind} />
+      <div>
+        <h3>{notice.headline}</h3>
+        <p>{notice.text}</p>
+        {notice.passage?.words && (
+          <blockquote dir="auto" tabIndex={0} data-testid="notice-words">{notice.passage.words}</blockquote>
+        )}
+        <NoticeButtons {...props} />
+        {dates !== undefined && <Dates dates={dates} actions={actions} />}
+      </div>
+    </li>
+  );
+}
+
 export function NoticePanel({
   notices,
   actions,
@@ -167,23 +198,8 @@ export function NoticePanel({
         </p>
       )}
       <ul>
-        {notices.slice(0, LISTED_MAX).map(({ id, notice, dates }) => (
-          <li
-            key={id}
-            className={`notice is-${notice.kind}`}
-            data-testid="notice"
-            data-kind={notice.kind}
-            data-booking-id={notice.bookingId}
-          >
-            <Icon name={notice.kind} />
-            <div>
-              <h3>{notice.headline}</h3>
-              <p>{notice.text}</p>
-              <NoticeButtons {...{ id, notice, actions }} {...(dates && { dates })} />
-              {dates !== undefined && <Dates dates={dates} actions={actions} />}
-            </div>
-          </li>
-        ))}
+        {notices.slice(0, LISTED_MAX).map((each) =>
+          <NoticeItem key={each.id} {...each} actions={actions} />)}
       </ul>
       {notices.length > LISTED_MAX && (
         <p className="hint">and {notices.length - LISTED_MAX} older ones</p>
@@ -199,14 +215,14 @@ export function NoticePanel({
 
 const TOAST_MS = 8_000;
 
-/** Shows new notices for a while, but nothing while the list is open. */
+/** Shows new notices for a while, except for those that are `inSight` elsewhere. */
 export function Toasts({
   notices,
-  muted,
+  inSight,
   onOpen,
 }: {
   readonly notices: readonly ListedNotice[];
-  readonly muted: boolean;
+  readonly inSight: readonly ListedNotice[];
   onOpen(): void;
 }) {
   const [seen, setSeen] = useState<ReadonlySet<string>>(() => new Set(notices.map((n) => n.id)));
@@ -218,7 +234,7 @@ export function Toasts({
     return () => clearTimeout(timer);
   // The array is a new one at each rendering, so compare its contents.
   }, [freshIds.join('\n')]);
-  const shown = muted ? [] : fresh.slice(-3);
+  const shown = inSight === notices ? [] : fresh.filter((n) => !inSight.includes(n)).slice(-3);
   return (
     <div className="toasts" role="status" aria-live="polite" data-testid="toasts">
       {shown.map(({ id, notice }) => (

@@ -14,14 +14,15 @@ import { useOpening } from './useOpening.js';
 import { useStore } from './useStore.js';
 
 export interface RootProps {
-  readonly space: string;
+  /** The name of the calendar that users read. */
+  readonly heading: string;
   /** Opens the replica. If it fails, the error has a `code`. */
   open(me: string): Promise<Session>;
   readonly zone: ShownZone;
   readonly update: PageUpdate;
 }
 
-type OpenedProps = Omit<RootProps, 'space'> & { readonly me: string } &
+type OpenedProps = RootProps & { readonly me: string } &
   Pick<CalendarScreenProps, 'onLeave' | 'onRename'>;
 
 function Opened({ me, open, ...rest }: OpenedProps) {
@@ -36,9 +37,9 @@ function Opened({ me, open, ...rest }: OpenedProps) {
   }
 }
 
-export function Root({ space, ...rest }: RootProps) {
+export function Root(props: RootProps) {
   const [me, setMe] = useState(rememberedName);
-  const clock = useStore(rest.zone);
+  const clock = useStore(props.zone);
   const enter = (name: string): void => {
     rememberName(name);
     setMe(name);
@@ -47,10 +48,10 @@ export function Root({ space, ...rest }: RootProps) {
     forgetName();
     setMe(null);
   };
-  if (me === null) return <WelcomePage space={space} onName={enter} />;
+  if (me === null) return <WelcomePage heading={props.heading} onName={enter} />;
   return (
     <ClockContext value={clock}>
-      <Opened key={me} me={me} {...rest} onLeave={leave} onRename={enter} />
+      <Opened key={me} me={me} {...props} onLeave={leave} onRename={enter} />
     </ClockContext>
   );
 }

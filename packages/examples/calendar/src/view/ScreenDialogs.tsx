@@ -1,6 +1,6 @@
 /** The dialogs over the calendar. At most one of them is open at a time. */
 import { useState } from 'react';
-import { useAllBookings, usePeople, useRooms, useSync } from './hooks.js';
+import { useAgenda, useAgendas, useAllBookings, usePeople, useRooms, useSync } from './hooks.js';
 import type { Outlook, Session } from '../session/session.js';
 import type { Person, Room } from '../shapes.js';
 import { plural } from '../time/clock.js';
@@ -41,15 +41,21 @@ export interface ScreenDialogsProps {
   offer(back: () => void): void;
   undo(): void;
   open(panel: Panel): void;
+  openAgenda(bookingId: string): void;
   onLeave(): void;
 }
 
-function Booking({ session, dialog, board, now, act, offer }: ScreenDialogsProps) {
+function Booking({ session, dialog, board, now, act, offer, openAgenda }: ScreenDialogsProps) {
   const rooms = useRooms(session);
   const people = usePeople(session);
   const clock = useClock();
+  const agenda = useAgenda(session, dialog.open?.draft.bookingId);
   if (dialog.open === undefined) return null;
   const { draft, form } = dialog.open;
+  const close = (): void => {
+    const back = dialog.close();
+    if (back !== undefined) offer(back);
+  };
   const owner = otherOwner(session, draft, people);
   const author = session.booking(draft.bookingId ?? '')?.booking.by ?? session.me;
   // The user can cancel the booking of somebody else, but not undo that, because nobody can book in
@@ -88,10 +94,12 @@ function Booking({ session, dialog, board, now, act, offer }: ScreenDialogsProps
         const words = onDates(`${quoted(draft.title)} cancelled`, dates);
         act(words, () => dialog.cancelSeries(dates.map(({ id }) => id)), stuck);
       }}
-      onClose={() => {
-        const back = dialog.close();
-        if (back !== undefined) offer(back);
+      agenda={agenda}
+      onAgenda={(id) => {
+        close();
+        openAgenda(id);
       }}
+      onClose={close}
     />
   );
 }
@@ -123,6 +131,7 @@ function Search({ session, board, now, open }: ScreenDialogsProps) {
   return (
     <SearchDialog
       bookings={useAllBookings(session)}
+      agendas={useAgendas(session)}
       rooms={rooms}
       people={people}
       now={now}
@@ -144,7 +153,7 @@ function Import({ session, now, open, undo }: ScreenDialogsProps) {
       now={now}
       warning={useSync(session).warning}
       onClose={() => open(undefined)}
-      onStart={(fileName) => session.steps.begin(`${quoted(fileName)} imported`)}
+      onStart={(fileName) => session.steps.begin({ words: `${quoted(fileName)} imported` })}
       there={{ find: (id) => session.booking(id)?.booking, between: session.bookingsBetween }}
       onBook={(booking) => session.book(booking).kind !== 'rejected'}
       onMove={(move) => session.move(move).kind !== 'rejected'}

@@ -50,7 +50,7 @@ function Option({ id, found, chosen, colour, now, onGo }: OptionProps) {
 }
 
 function summaryOf(query: string, count: number, more: number): string {
-  if (query.trim() === '') return 'Finds titles, rooms, people and notes, also of past bookings.';
+  if (query.trim() === '') return 'Finds titles, rooms, people, notes and agendas, also of the past.';
   if (count === 0) return 'Nothing found.';
   const rest = more === 0 ? '' : `, and ${more} more. Type more to find them`;
   return `${plural(count, 'booking')}${rest}`;
@@ -74,12 +74,12 @@ function useChoice(count: number, optionId: (index: number) => string) {
 }
 
 export function SearchDialog({ onGo, onClose, ...where }: SearchDialogProps) {
-  const { bookings, rooms, people, now } = where;
+  const { bookings, agendas, rooms, people, now } = where;
   const [query, setQuery] = useState('');
   const asked = useDeferredValue(query);
   const { found, more } = useMemo(
-    () => searchBookings(asked, { bookings, rooms, people, now, max: SHOWN_MAX }),
-    [asked, bookings, rooms, people, now],
+    () => searchBookings(asked, { bookings, agendas, rooms, people, now, max: SHOWN_MAX }),
+    [asked, bookings, agendas, rooms, people, now],
   );
   const list = useId();
   const optionId = (index: number): string => `${list}-${index}`;

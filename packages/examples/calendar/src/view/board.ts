@@ -10,6 +10,7 @@ export interface BoardBooking {
   readonly booking: Booking;
   readonly room: Room;
   readonly byName: string;
+  readonly byColour?: string | undefined;
   /** The names of the people who are invited. */
   readonly guests: readonly string[];
   readonly mine: boolean;
@@ -51,6 +52,7 @@ export function boardBookings(input: BoardInput): BoardBooking[] {
   const committed = new Map(input.committed.map((b) => [b.id, b]));
   const rooms = new Map(input.rooms.map((r) => [r.id, r]));
   const people = new Map(input.people.map((p) => [p.id, p.name]));
+  const colours = new Map(input.people.map((p) => [p.id, p.colour]));
   return input.tentative.flatMap((booking) => {
     const room = rooms.get(booking.room);
     if (room === undefined) return [];
@@ -59,6 +61,7 @@ export function boardBookings(input: BoardInput): BoardBooking[] {
         booking,
         room,
         byName: people.get(booking.by) ?? booking.by,
+        byColour: colours.get(booking.by),
         guests: guestsOf(booking).map((id) => people.get(id) ?? id),
         mine: booking.by === input.me,
         stage: same(booking, committed.get(booking.id)) ? 'committed' : 'tentative',
@@ -75,6 +78,7 @@ function isDrawnAlike(a: BoardBooking, b: BoardBooking): boolean {
     a.room.name === b.room.name &&
     a.room.colour === b.room.colour &&
     a.byName === b.byName &&
+    a.byColour === b.byColour &&
     a.guests.join() === b.guests.join() &&
     a.mine === b.mine &&
     a.stage === b.stage &&

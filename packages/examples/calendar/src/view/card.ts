@@ -101,7 +101,7 @@ export function eventOf(shown: BoardBooking, time: BoardTime): Calendar.EventInp
     resourceIds: [booking.room],
     title: booking.title,
     classNames: [`is-${stage}`, ...(mine ? ['is-mine'] : [])],
-    styles: [`--room: ${room.colour}`],
+    styles: [`--room: ${room.colour}`, `--person: ${shown.byColour ?? room.colour}`],
     extendedProps: { shown },
   };
 }

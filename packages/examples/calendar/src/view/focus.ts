@@ -58,6 +58,8 @@ export function rememberFocus(): () => void {
 
 /** It may take some frames until a card is drawn. After this many we give up waiting for it. */
 const FRAMES_MAX = 120;
+/** A card is in sight if this much of its height is. */
+const SHOWN_PX = 60;
 
 /**
  * Scrolls to the card of the booking as soon as it is drawn, focuses it and highlights it for a
@@ -74,6 +76,36 @@ export function goToBooking(id: string, frame = 0): void {
     }
     card.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     card.focus({ preventScroll: true });
+    card.classList.add('is-found');
+  });
+}
+
+/**
+ * Scrolls to the card of the booking as soon as it is drawn at this place. The focus stays where it
+ * is, and the board does not move under a user who is dragging.
+ */
+export function scrollToBooking(
+  id: string, place: { readonly room: string; readonly start: number }, frame = 0,
+): void {
+  requestAnimationFrame(() => {
+    const card = cardOf(id);
+    const isThere = card?.dataset['room'] === place.room && card.dataset['start'] === `${place.start}`;
+    if (!isThere) {
+      if (frame < FRAMES_MAX) scrollToBooking(id, place, frame + 1);
+      return;
+    }
+    if (document.querySelector('.board:active') !== null) return;
+    const main = card.closest('.ec-main');
+    if (main === null) return;
+    // `scrollIntoView` would also scroll the page around a frame, such as that of the demo.
+    const [box, all] = [card.getBoundingClientRect(), main.getBoundingClientRect()];
+    const top = main.querySelector('.ec-header')?.getBoundingClientRect().bottom ?? all.top;
+    const left = main.querySelector('.ec-sidebar')?.getBoundingClientRect().right ?? all.left;
+    const isHidden = box.top < top || box.top + Math.min(box.height, SHOWN_PX) > all.bottom;
+    main.scrollBy(
+      Math.min(box.left - left, Math.max(box.right - all.right, 0)),
+      isHidden ? box.top - top - (all.bottom - top) / 4 : 0,
+    );
     card.classList.add('is-found');
   });
 }

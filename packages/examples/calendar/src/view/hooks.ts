@@ -5,18 +5,20 @@
 import type { PendingUpdate } from '@oxbow/sdk';
 import { useConflicts, useHealth, useLive, usePending } from '@oxbow/sdk/react';
 import { useMemo, useState } from 'react';
+import { rowOfAgenda } from '../agenda-id.js';
 import type { Booking, Engagement, Person, Room } from '../shapes.js';
 import { gathered, type ListedNotice } from './gathered.js';
 import {
   cancelledNotice, invitedNotice, missedNotice, movedNotice, noticeOf, type MissedDate, type Names,
 } from '../session/notices.js';
+import { mishapNotice, mishapsOf } from '../session/passages.js';
 import type { ListedMeeting } from './MyMeetings.js';
 import type { SyncState, WaitingItem } from './SyncStatus.js';
 import { useClock } from './useClock.js';
 import { useStore } from './useStore.js';
 import {
-  allPeople, allRooms, bookingsWithin, cancelledId, cancelledOf, invitationsIn, invitedId, knownAs,
-  meetingsWithin, missedOf, movedId, movedOf, namesOf, noticeId, type Team,
+  agendaOf, allPeople, allRooms, bookingsWithin, cancelledId, cancelledOf, invitationsIn, invitedId,
+  knownAs, meetingsWithin, missedOf, movedId, movedOf, namesOf, noticeId, type Team,
 } from '../session/reading.js';
 import type { Session, View } from '../session/session.js';
 import type { Store } from '../stores/store.js';
@@ -41,6 +43,16 @@ export const useKnownAs = ({ team, me }: Session): string | undefined =>
 /** Every booking that this device knows, for the search. */
 export const useAllBookings = ({ team }: Session): readonly Booking[] =>
   useLive(team, (tx) => tx.booking.all(), []);
+
+/** The text of each agenda that has one, by the id of its booking. For the search. */
+export function useAgendas({ team }: Session): ReadonlyMap<string, string> {
+  const agendas = useLive(team, (tx) => tx.booking.all()
+    .map(({ id }) => [id, agendaOf(tx, id)] as const).filter(([, text]) => text !== ''), []);
+  return useMemo(() => new Map(agendas), [agendas]);
+}
+
+export const useAgenda = ({ team }: Session, id: string | undefined): string =>
+  useLive(team, (tx) => (id === undefined ? '' : agendaOf(tx, id)), [id]);
 
 /** Undefined if there is no such booking, or if it was cancelled. */
 export const useBooking = ({ team }: Session, id: string | undefined): Booking | undefined =>
@@ -86,6 +98,10 @@ export function useNotices({ team, own, me, decider }: Session): readonly Listed
   const invited = useLive(own, invitationsIn, []);
   // An invitation may arrive before its booking, from which the notice takes the other guests.
   const meetings = useLive(team, (tx) => invited.map(({ id }) => tx.booking.get(id)), [invited]);
+  const mishaps = useMemo(() => mishapsOf(conflicts), [conflicts]);
+  // Refused words can be written again as soon as their booking is back.
+  const written = useLive(team, (tx) =>
+    mishaps.map(({ agendaId }) => rowOfAgenda(tx.booking, agendaId)), [mishaps]);
   const clock = useClock();
   return useMemo(() => {
     const names = namesOf({ team, me, decider }, clock);
@@ -93,10 +109,11 @@ export function useNotices({ team, own, me, decider }: Session): readonly Listed
       ...invited.map((each) => ({ id: invitedId(each), notice: invitedNotice(each, names) })),
       ...cancelled.map((was) => ({ id: cancelledId(was), notice: cancelledNotice(was, names) })),
       ...moved.map((each) => ({ id: movedId(each.was), notice: movedNotice(each, names) })),
+      ...mishaps.map((one) => ({ id: one.id, notice: mishapNotice(team, one, names) })).reverse(),
       ...conflicts.flatMap((each, index) => noticesOf(each, missed[index], names)).reverse(),
     ];
     return gathered(all, names);
-  }, [team, me, decider, conflicts, missed, cancelled, moved, invited, meetings, clock]);
+  }, [team, me, decider, conflicts, missed, cancelled, moved, invited, meetings, written, clock]);
 }
 
 /**
@@ -142,6 +159,7 @@ export function useSync({ team, replica }: Session): SyncState {
 function noticesOf(
   conflict: Team['conflicts'][number], missed: readonly MissedDate[] | undefined, names: Names,
 ): readonly ListedNotice[] {
+  if (conflict.name === 'writeAgenda') return [];
   const id = noticeId(conflict);
   return missed?.map((date) =>
     ({ id: `${id} ${date.booking.id}`, ids: [id], notice: missedNotice(date, names) }))
@@ -157,13 +175,14 @@ function wishesOf(pending: readonly PendingUpdate[]): ReadonlyMap<string, number
   return wishes;
 }
 
+/** All edits of one agenda count as one change. */
 function waitingOf(team: Team, pending: readonly PendingUpdate[]): WaitingItem[] {
-  const bookingTitle = (id: string) => team.query((tx) => tx.booking.get(id)?.title);
-  return pending
-    .filter(({ own }) => own)
-    .map(({ id, name, args, outcome }) => ({
-      id: `${id.replica}/${id.seq}`,
-      text: waitingText(name, args, bookingTitle),
-      outlook: outcome.kind,
-    }));
+  const titleOf = (id: string) => team.query((tx) => rowOfAgenda(tx.booking, id)?.title);
+  const changes = new Map(pending.filter(({ own }) => own).map((update) => {
+    const { id, name, args } = update;
+    const key = name === 'writeAgenda' ? `agenda ${Object(args).text}` : `${id.replica}/${id.seq}`;
+    return [key, update];
+  }));
+  return [...changes].map(([id, { name, args, outcome }]) =>
+    ({ id, text: waitingText(name, args, titleOf), outlook: outcome.kind }));
 }

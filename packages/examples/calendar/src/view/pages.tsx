@@ -35,10 +35,10 @@ function WithoutServer() {
 }
 
 export function WelcomePage({
-  space,
+  heading,
   onName,
 }: {
-  readonly space: string;
+  readonly heading: string;
   onName(name: string): void;
 }) {
   const [name, setName] = useState('');
@@ -52,7 +52,7 @@ export function WelcomePage({
   return (
     <Page testId="welcome">
       <h1>
-        Rooms of <em>{space}</em>
+        Rooms of <em>{heading}</em>
       </h1>
       <p>
         Book a room, even without a connection. If two people want the same time, one of them gets
@@ -81,7 +81,7 @@ export function WelcomePage({
         <WithoutServer />
       </p>
       <p className="hint">
-        New to Oxbow? <a href={`demo.html${location.search}`}>See it in three short acts.</a>
+        New to Oxbow? <a href={`demo.html${location.search}`}>See it in four short acts.</a>
       </p>
     </Page>
   );

@@ -72,6 +72,8 @@ export function warningOf(
 
 interface Args {
   readonly id?: unknown;
+  /** The id of an agenda. */
+  readonly text?: unknown;
   readonly title?: unknown;
   readonly name?: unknown;
   readonly bookings?: unknown;
@@ -87,7 +89,7 @@ export function waitingText(
   titleOf: (bookingId: string) => string | undefined,
 ): string {
   const args: Args = typeof given === 'object' && given !== null ? given : {};
-  const title = quoted(String(args.title ?? titleOf(String(args.id)) ?? 'a booking'));
+  const title = quoted(String(args.title ?? titleOf(String(args.id ?? args.text)) ?? 'a booking'));
   switch (name) {
     case 'addRoom':
       return `Add the room ${quoted(String(args.name))}`;
@@ -112,6 +114,8 @@ export function waitingText(
       return `Move ${title}`;
     case 'edit':
       return `Change ${title}`;
+    case 'writeAgenda':
+      return `Write the agenda of ${title}`;
     case 'invite':
       return `Invite people to ${title}`;
     case 'uninvite':

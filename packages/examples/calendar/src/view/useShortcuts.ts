@@ -9,7 +9,7 @@ export type Shortcuts = Readonly<Record<string, () => void>>;
  * Shortcuts are off while one of these elements has the focus. A checkbox gets the focus by a
  * click, but nobody types in it, so shortcuts stay on there.
  */
-const TYPED_IN = 'input:not([type=checkbox]), textarea, select, dialog';
+const TYPED_IN = 'input:not([type=checkbox]), textarea, select, dialog, [contenteditable=true]';
 
 const isTyping = (target: EventTarget | null): boolean =>
   target instanceof HTMLElement && target.closest(TYPED_IN) !== null;

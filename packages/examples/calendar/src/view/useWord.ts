@@ -4,6 +4,7 @@
  * points at it or has the focus there.
  */
 import { useEffect, useState } from 'react';
+import { scrollToBooking } from './focus.js';
 import { useNotices } from './hooks.js';
 import type { Outlook, Repeated, Session, Turning } from '../session/session.js';
 import { plural } from '../time/clock.js';
@@ -63,7 +64,7 @@ function wordOf(words: string, outlook: Outlook, circumstances: Circumstances): 
       const turn = stuck === undefined ? 'undo' : undefined;
       const onlineText = `${words}.${rest}`;
       if (isOnline) return { text: onlineText, turn };
-      const when = decider === 'server' ? 'you are online' : 'the primary has it';
+      const when = decider === 'server' ? 'you are online' : `the ${decider} has it`;
       return { text: `${words}. It becomes final when ${when}.${rest}`, onlineText, turn };
     }
   }
@@ -105,7 +106,7 @@ export function useWord(session: Session, isOnline: boolean, follow: Board['foll
     setSaid({ ...said, word: { text: said.word.onlineText, turn: said.word.turn } });
   const say = (word: Word): void => setSaid({ word, notices });
   const act: Act = (words, doIt, stuck) => {
-    const outlook = session.steps.take(words, doIt, stuck);
+    const outlook = session.steps.group({ words, stuck }, doIt);
     if (outlook !== undefined) say(wordOf(words, outlook, { isOnline, decider, stuck }));
   };
   const isAnswered = said !== undefined && notices > said.notices;
@@ -116,7 +117,9 @@ export function useWord(session: Session, isOnline: boolean, follow: Board['foll
   const turn = (by: 'undo' | 'redo'): void => {
     const turning = session[by]();
     say(turnedWord(turning, by));
-    follow(turning?.bookings ?? []);
+    const changed = turning?.bookings ?? [];
+    follow(changed);
+    if (changed[0] !== undefined) scrollToBooking(changed[0].id, changed[0]);
   };
   const offer = (back: () => void): void =>
     say({
@@ -131,7 +134,11 @@ export function useWord(session: Session, isOnline: boolean, follow: Board['foll
     word: isAnswered ? undefined : said?.word,
     act,
     offer,
-    repeated: ({ words, outlook }: Repeated) => say(wordOf(words, outlook, { isOnline, decider })),
+    repeated: ({ words, outlook, isTyping }: Repeated) => {
+      const isWritten = isTyping && outlook.kind !== 'rejected';
+      say(isWritten
+        ? { text: `${words}.`, turn: undefined } : wordOf(words, outlook, { isOnline, decider }));
+    },
     hold,
     undo: () => turn('undo'),
     redo: () => turn('redo'),

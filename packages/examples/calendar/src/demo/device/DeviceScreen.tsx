@@ -1,22 +1,23 @@
 /** The calendar of one device. It tells the demo around the frame what the replica has. */
-import { useLive } from '@oxbow/sdk/react';
+import { useConflicts, useLive } from '@oxbow/sdk/react';
 import { useEffect, useState } from 'react';
 import { NO_UPDATE } from '../../installed/update.js';
 import { newId } from '../../new-id.js';
+import { WEEK_PREFIX } from '../../sample/people.js';
+import { mishapsOf } from '../../session/passages.js';
 import { withPeople, type Team } from '../../session/reading.js';
 import type { Session } from '../../session/session.js';
 import { withAnyRoom } from '../../slots.js';
 import type { ShownZone } from '../../stores/shown-zone.js';
 import type { Clock } from '../../time/clock.js';
 import { CalendarScreen } from '../../view/CalendarScreen.js';
-import { useNearby, useSync } from '../../view/hooks.js';
+import { useAgenda, useNearby, useSync } from '../../view/hooks.js';
 import { ClockContext } from '../../view/useClock.js';
 import type { Place } from '../../view/usePlace.js';
 import { useStore } from '../../view/useStore.js';
 import type { Cable } from './cable.js';
 import {
-  ACT_PREFIX, DEVICE_EVENT, userOf, WEEK_PREFIX,
-  type Booked, type Device, type Seen, type Wanted,
+  ACT_PREFIX, DEVICE_EVENT, userOf, type Booked, type Device, type Seen, type Wanted,
 } from './device.js';
 
 export interface DeviceScreenProps {
@@ -33,6 +34,8 @@ const NO_PEERS =
 /** The working day begins at the top of the board. */
 const TOP_HOUR = 8.5;
 const TOP_TIME = '08:30';
+/** A low frame has room only for the hours of the acts. device.css has the same height. */
+const LOW = { query: '(max-height: 399px)', topHour: 9.4 };
 const SETTLING_FRAMES = 20;
 
 const isOfAct = ({ id }: { readonly id: string }): boolean => id.startsWith(ACT_PREFIX);
@@ -76,12 +79,15 @@ function showMorning({ view }: Place, clock: Clock): void {
   const [body, head] = ['.ec-body', '.ec-col-head'].map((part) => board?.querySelector(part));
   if (!board || !body || !head) return;
   const daysBeforeMonday = view === 'week' ? (8 - clock.firstWeekday) % 7 : 0;
-  board.scrollTo(daysBeforeMonday * head.clientWidth, body.clientHeight * TOP_HOUR / 24);
+  const hour = matchMedia(LOW.query).matches ? LOW.topHour : TOP_HOUR;
+  board.scrollTo(daysBeforeMonday * head.clientWidth, body.clientHeight * hour / 24);
 }
 
 function Screen(props: DeviceScreenProps & { readonly clock: Clock }) {
   const { session, zone, cable, day, clock } = props;
   const [place, show] = useState<Place>({ view: 'week', date: day });
+  const [agenda, setAgenda] = useState<{ readonly bookingId?: string | undefined }>({});
+  const mishaps = mishapsOf(useConflicts(session.team));
   const { byChoice, link, upToDate, waiting } = useSync(session);
   const hasServer = link === 'online' && !byChoice;
   const isFilled = useLive(session.team, (tx) => tx.booking.all().some(isOfWeek), []);
@@ -92,12 +98,21 @@ function Screen(props: DeviceScreenProps & { readonly clock: Clock }) {
     hasPeer: useNearby(session).length > 0,
     bookings: useSeen(session.team, bookingsIn),
     meetings: useSeen(session.own, meetingsIn),
+    agenda: {
+      lines: useAgenda(session, agenda.bookingId).split('\n'),
+      isTold: mishaps.some(({ kind, agendaId }) => kind === 'displaced' && agendaId === agenda.bookingId),
+    },
     show,
+    showAgenda: (bookingId) => setAgenda({ bookingId }),
+    write: async (bookingId, act) => (await import('./typist.js')).typeIn(session, bookingId, act),
     setOffline: (isOffline) => (isOffline ? session.goOffline() : session.goOnline()),
     setServer: (isUp) => cable.setCut(!isUp),
     preparePeers: async () => (session.nearby ? session.nearby.turnOn() : NO_PEERS),
     book: (wanted) => book(props, wanted),
-    tidy: () => tidy(session),
+    tidy: () => {
+      setAgenda({});
+      tidy(session);
+    },
   };
   useEffect(() => {
     frameElement?.dispatchEvent(new CustomEvent(DEVICE_EVENT, { detail: device }));
@@ -115,7 +130,7 @@ function Screen(props: DeviceScreenProps & { readonly clock: Clock }) {
   const stay = (): void => undefined;
   return (
     <CalendarScreen
-      {...{ session, zone, place }}
+      {...{ session, zone, place, agenda }}
       heading="Rooms"
       topTime={TOP_TIME}
       update={NO_UPDATE}

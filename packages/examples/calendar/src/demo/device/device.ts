@@ -4,12 +4,10 @@
  * one device to the other: they travel through the server, or over WebRTC.
  */
 import type { FinalOutcome } from '@oxbow/sdk';
+import type { Who } from '../../sample/people.js';
 import type { Slot } from '../../shapes.js';
 import type { Place } from '../../view/usePlace.js';
-
-export const NAMES = { ann: 'Ann', ben: 'Ben', cleo: 'Cleo' } as const;
-/** Cleo is a colleague whose device is not shown. */
-export type Who = keyof typeof NAMES;
+import type { Typist } from './typist.js';
 
 /**
  * The user's id on the server. It differs for each visit, because a personal calendar belongs to
@@ -21,8 +19,6 @@ export const storeOf = (visit: string, who: Who): string => `oxbow-demo-${visit}
 
 /** The ids of the bookings that the acts make begin with this. The visitor's own ones do not. */
 export const ACT_PREFIX = 'act-';
-/** The same for the bookings that fill the week. device.css knows it, too. */
-export const WEEK_PREFIX = 'week-';
 
 /** The event that a device sends to its `<iframe>`, with a `Device`, whenever it has changed. */
 export const DEVICE_EVENT = 'device';
@@ -46,6 +42,13 @@ export interface Seen {
   readonly isFinal: boolean;
 }
 
+/** The agenda that a device shows. */
+export interface SeenAgenda {
+  readonly lines: readonly string[];
+  /** True if this user is told that their words have lost their place. */
+  readonly isTold: boolean;
+}
+
 export interface Device {
   /** True if the user has chosen to work offline. */
   readonly isOffline: boolean;
@@ -57,7 +60,12 @@ export interface Device {
   readonly bookings: readonly Seen[];
   /** From the personal calendar of the user. */
   readonly meetings: readonly Seen[];
+  readonly agenda: SeenAgenda;
   show(place: Place): void;
+  /** Opens the agenda of this booking, or closes the one that is open. */
+  showAgenda(bookingId: string | undefined): void;
+  /** Edits the agenda of this booking, as a user would. */
+  write(bookingId: string, act: (typist: Typist) => Promise<void> | void): Promise<void>;
   setOffline(isOffline: boolean): void;
   setServer(isUp: boolean): void;
   /** Resolves with the reason, in words for the visitor, if the browser has no way to peers. */

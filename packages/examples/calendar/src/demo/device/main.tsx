@@ -3,6 +3,7 @@
  * of the acts and the servers.
  */
 import { createRoot } from 'react-dom/client';
+import { PEOPLE } from '../../sample/people.js';
 import { openSession } from '../../session/open.js';
 import { serverUrls } from '../../session/server-urls.js';
 import { rememberNothing } from '../../stores/remembered.js';
@@ -13,7 +14,7 @@ import { FailedPage } from '../../view/pages.js';
 import { watchPresses } from '../../view/second-click.js';
 import { Cable } from './cable.js';
 import './device.css';
-import { NAMES, spaceOf, storeOf, userOf } from './device.js';
+import { spaceOf, storeOf, userOf } from './device.js';
 import { DeviceScreen } from './DeviceScreen.js';
 
 async function start(host: HTMLElement): Promise<void> {
@@ -30,7 +31,7 @@ async function start(host: HTMLElement): Promise<void> {
   const root = createRoot(host);
   try {
     const session = await openSession({
-      space: spaceOf(visit), me: userOf(visit, who), name: NAMES[who], store: storeOf(visit, who),
+      space: spaceOf(visit), me: userOf(visit, who), look: PEOPLE[who], store: storeOf(visit, who),
       serverUrls: serverUrls(address, undefined), around: cable.around, clock: zone,
     });
     root.render(<Boundary><DeviceScreen {...{ session, zone, cable, visit, day }} /></Boundary>);

@@ -1,15 +1,18 @@
-/** The week that the demo opens on, and the day in it on which the acts take place. */
+/**
+ * Sample people and their bookings. The demo opens on such a week, and so does the plain calendar
+ * of a new server.
+ */
 import { memory, openReplica, server } from '@oxbow/sdk';
 import { calendar } from '../app.js';
 import type { Slot } from '../shapes.js';
-import { personOf, STARTER_ROOMS } from '../starter.js';
+import { STARTER_ROOMS } from '../starter.js';
 import { HOUR_MS, type Clock } from '../time/clock.js';
-import { NAMES, spaceOf, userOf, WEEK_PREFIX, type Who } from './device/device.js';
+import { PEOPLE, WEEK_PREFIX, type Who } from './people.js';
 
 type RoomName = 'harbour' | 'orchard' | 'kiln' | 'assembly';
 type Entry = readonly [title: string, by: Who, room: RoomName, hour: number, hours: number];
 
-/** The day of the acts. It leaves three rooms and both people free from ten to one. */
+/** The day of the demo's acts. It leaves three rooms, Ann and Ben free from ten to one. */
 const ACT_DAY: readonly Entry[] = [
   ['Stand-up', 'cleo', 'orchard', 9, 0.5], ['Support', 'cleo', 'kiln', 9.5, 1.5],
   ['All hands', 'cleo', 'assembly', 13, 1], ['Pricing', 'ann', 'harbour', 14.5, 1],
@@ -56,31 +59,47 @@ export function slotOn({ day, clock }: Day, room: RoomName, hour: number, hours 
   return { room: `room-${room}`, start, end: start + hours * HOUR_MS };
 }
 
-/** The bookings from Monday to Friday in the week of the acts. */
+/** The bookings from Monday to Friday in the week of this working day. */
 export function weekOf({ day, clock }: Day) {
   const index = weekdayOf(day, clock) - 1;
   return OTHER_DAYS.toSpliced(index, 0, ACT_DAY).flatMap((entries, n) => {
     const on = { day: clock.addDays(clock.atHour(day, 12), n - index), clock };
+    const date = clock.dateInput(on.day);
     return entries.map(([title, by, room, hour, hours]) =>
-      ({ id: `${WEEK_PREFIX}${n}-${hour}`, title, by, ...slotOn(on, room, hour, hours) }));
+      ({ id: `${WEEK_PREFIX}${date}-${hour}`, title, by, ...slotOn(on, room, hour, hours) }));
   });
+}
+
+export interface Filling {
+  readonly space: string;
+  readonly urls: readonly string[];
+  /** One working day of each week. */
+  readonly days: readonly Day[];
+  userOf(who: Who): string;
 }
 
 /**
  * Adds the rooms, the people and their bookings. Nobody can book in the name of somebody else, so
  * each person does that with a replica in memory. Resolves when the server has committed all.
  */
-export async function fillWeek(visit: string, urls: readonly string[], on: Day): Promise<void> {
-  const week = weekOf(on);
+export async function fillWeeks({ space, urls, days, userOf }: Filling): Promise<void> {
+  const all = days.flatMap(weekOf);
   await Promise.all((['ann', 'ben', 'cleo'] as const).map(async (who) => {
-    const user = userOf(visit, who);
+    const user = userOf(who);
     const sync = [server(urls, { token: `dev:${user}` })];
     const replica = await openReplica({ app: calendar, storage: memory(), sync, user });
-    const { mutate } = await replica.open(spaceOf(visit));
+    const { mutate } = await replica.open(space);
     for (const room of STARTER_ROOMS) mutate.addRoom(room);
-    mutate.addPerson({ ...personOf(NAMES[who]), id: user });
-    const bookings = week.filter(({ by }) => by === who).map((each) => ({ ...each, by: user }));
+    mutate.addPerson({ ...PEOPLE[who], id: user });
+    const bookings = all.filter(({ by }) => by === who).map((each) => ({ ...each, by: user }));
     await mutate.bookSeries({ notes: '', bookings }).until('committed');
     await replica.close();
   }));
+}
+
+/** Fills the week that the calendar opens on, and the next one. */
+export function fillPresent(space: string, urls: readonly string[], clock: Clock): Promise<void> {
+  const start = clock.weekStart(Date.now());
+  const days = [1, 8].map((n) => ({ day: actDayAfter(clock.addDays(start, n), clock), clock }));
+  return fillWeeks({ space, urls, days, userOf: (who) => PEOPLE[who].name });
 }
