@@ -195,7 +195,7 @@ it.each(seeds(runs(60)))('random commands on three devices give one valid docume
   const doing = (make: (tr: Transaction) => Transaction): Command => (state, dispatch) => Boolean(dispatch?.(make(state.tr)));
   const typing = doing((tr) => tr.insertText(String.fromCharCode(next++, next++, next++)));
   const item = nodeType('list_item');
-  // In an empty block after a list or a quote, ProseMirror's `joinUp` throws, also in a plain editor.
+  // In an empty block after a list or a quote, `joinUp` throws, also in a plain editor.
   const join: Command = (state, dispatch) => state.selection.$from.parent.content.size > 0 && joinUp(state, dispatch);
   const commands: Command[] = [
     typing, typing, typing, typing, typing, splitBlock, splitBlock, joinBackward, join, lift, doing((tr) => tr.deleteSelection()),
