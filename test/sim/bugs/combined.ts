@@ -26,8 +26,8 @@ const bugs: readonly CombinedBug[] = [
     features: ['feed'],
     faults: { backends: { newTableAtMs: 4_000 } },
     file: feed,
-    find: 'round.tables === tables && ',
-    put: "tables !== '' && ",
+    find: 'round.tables === tables &&',
+    put: "tables !== '' &&",
   },
   {
     name: 'feed-drops-refused-space',
