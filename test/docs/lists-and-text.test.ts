@@ -27,7 +27,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: folder });
 const run = (file: string) => node('--conditions=oxbow-source', '--import', 'tsx', file);
 
-test.each(['lists.ts', 'move.ts', 'changes.ts', 'write.ts'])('%s prints what its comments say', async (name) => {
+test.each(isAtLength ? ['lists.ts', 'move.ts', 'changes.ts', 'write.ts'] : ['lists.ts'])('%s prints what its comments say', async (name) => {
   const said = [...files.get(name)?.matchAll(/console\.log\(.*; +\/\/ (.*)/g) ?? []].map(([, line]) => `${line}\n`);
   expect(said.length).toBeGreaterThan(1);
   expect(await run(name)).toEqual({ stdout: said.join(''), stderr: '' });

@@ -1,7 +1,7 @@
 import { defineApp, mutation, reject, table, unchecked, withServerRules, type ReadTx, type Tx } from '@oxbow/sdk';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { SEED as seed } from '../../../../test/chance.js';
+import { isAtLength, runs as briefly, SEED as seed } from '../../../../test/chance.js';
 import { fuzz, type CommittedUpdate } from './index.js';
 
 const tables = {
@@ -41,14 +41,14 @@ const fuzzJobs = (app: Jobs, runs = 100) => fuzz({
 const failureOf = (fuzzing: Promise<void>) => fuzzing.then(() => 'no failure', (error: Error) => error.message);
 const stepsOf = (message: string) => message.match(/(?<=^ {2}\d+\. ).*/gm) ?? [];
 
-test('an app with its check passes', () => fuzzJobs(jobsWith(), 15), 60_000);
+test('an app with its check passes', () => fuzzJobs(jobsWith(), briefly(15)), 60_000);
 
 test('without the check, it finds a double owner in three steps, and the same again', async () => {
   const message = await failureOf(fuzzJobs(jobsWith({ hasCheck: false })));
   expect(message).toContain("The invariant does not hold in 'team'.");
   const take: unknown = expect.stringMatching(/^\w+: take\(\{ id: '.+' \}\) -> applied$/);
   expect(stepsOf(message)).toEqual([expect.stringMatching(/^\w+: add\(\) -> applied$/), take, take]);
-  expect(await failureOf(fuzzJobs(jobsWith({ hasCheck: false })))).toBe(message);
+  if (isAtLength) expect(await failureOf(fuzzJobs(jobsWith({ hasCheck: false })))).toBe(message);
 }, 60_000);
 
 test('it finds a fault that needs a device without a connection', async () => {
