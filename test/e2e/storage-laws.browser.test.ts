@@ -1,6 +1,6 @@
 /**
  * Tests our IndexedDB store in real browsers. Every kind of store must follow the same rules
- * (`storageLaws`), and they are checked here in each browser engine.
+ * (`storageLaws`). They are checked here in each browser engine, or briefly in the first.
  */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { storageLaws, newerStoreLaw } from '../../packages/sdk/src/drivers/laws/storage-laws.js';
+import { isAtLength } from '../chance.js';
 import { bundleForPage, chromiumFor, launchBrowser, launchProfile, servePage } from './browser.js';
 import type { PageServer } from './browser.js';
 import { ENGINES } from './engines/engines.js';
@@ -26,7 +27,7 @@ afterAll(async () => {
   await server?.close();
 });
 
-for (const engine of ENGINES) describe.runIf(engine.isHere)(`IndexedDB of ${engine.name}`, () => {
+for (const engine of isAtLength ? ENGINES : ENGINES.slice(0, 1)) describe.runIf(engine.isHere)(`IndexedDB of ${engine.name}`, () => {
   let folder: string;
   let profile: Profile;
   let tab: Tab;
