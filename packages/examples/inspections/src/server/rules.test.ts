@@ -84,6 +84,20 @@ test('a link lets one colleague join, never as a manager, and gives no right bef
   expect(stranger.query((tx) => tx.site.all())).toEqual([]);
 });
 
+test.each(['removed', 'demoted'])('a manager who is %s cannot use an old link', async (how) => {
+  const server = await serveSite();
+  const site = await (await server.device('manager')).open(SITE);
+  const second = { site: 'site-1', user: 'second', name: 'Second' };
+  await outcomeOf(site.mutate.invite({ ...second, role: 'manager' }));
+  const theirs = await (await server.device('second')).open(SITE);
+  await server.settle();
+  const { code, receipt } = createInvitation(theirs, 'inspector');
+  expect(await outcomeOf(receipt)).toEqual({ kind: 'applied' });
+  await outcomeOf(how === 'removed' ? site.mutate.remove(second) : site.mutate.invite({ ...second, role: 'viewer' }));
+  const home = await (await server.device('friend')).open('home/friend');
+  expect(await outcomeOf(acceptInvitation(home, { code, memberName: 'Friend' }).receipt)).toMatchObject({ code: 'forbidden' });
+});
+
 test('the files of the page have the shared rules, and neither those of the server nor a demo account', async () => {
   const files = await buildPage('ws://127.0.0.1:1/sync');
   const text = [...files.values()].map((content) => Buffer.from(content).toString()).join('\n');

@@ -77,7 +77,7 @@ export function neighboursOf(
 interface RankIndex {
   readonly access: TableAccess;
   readonly key: string;
-  /** The fields that name a list. */
+  /** The index's fields before the rank. */
   readonly fields: readonly string[];
   readonly rank: string;
 }
