@@ -30,6 +30,12 @@ export const app = defineApp({
       args: unchecked<Item>(),
       apply: (tx, a) => tx.item.put({ id: a.id, v: a.v }),
     }),
+    putAll: mutation({
+      args: unchecked<{ readonly items: readonly Item[] }>(),
+      apply: (tx, { items }) => {
+        for (const { id, v } of items) tx.item.put({ id, v });
+      },
+    }),
     schedule: mutation({
       args: unchecked<Meeting>(),
       apply: (tx, a) => tx.meeting.put({ ...a }),

@@ -9,6 +9,7 @@ import { measureCheckouts } from './checkouts.js';
 import { measureClient, type ClientFlags } from './client.js';
 import { measureCluster } from './cluster.js';
 import { measureCore } from './core.js';
+import { measureEndToEnd } from './end-to-end.js';
 import { measureEngines } from './engines.js';
 import { measureFanOut } from './fan-out.js';
 import { measureFiles } from './files.js';
@@ -47,6 +48,8 @@ const inTurn = (parts: Readonly<Record<string, Bench>>): Bench => async (flags) 
 
 const benches: Readonly<Record<string, Bench>> = {
   core: measureCore,
+  'end-to-end': (flags) =>
+    documented('end-to-end', (options) => measureEndToEnd({ ...options, peers: flags.peers }))(flags),
   commit: inTurn(partsOfCommit),
   ...partsOfCommit,
   backends: inTurn(partsOfBackends),
@@ -91,6 +94,8 @@ commit runs ${Object.keys(partsOfCommit).join(', ')}. These, processes and trans
   --write-docs     write their tables in docs/benchmarks.md from this run
 backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, group, lists and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works
+end-to-end takes both, too, and:
+  --peers a,b      some of oxbow, oxbow_postgres, zero and hocuspocus
 text also takes:
   --trace FILE     recorded typing, in the format of josephg/editing-traces
 client and peers also take:

@@ -2,80 +2,94 @@
  * Compares a cluster of three Oxbow servers with a cluster of three etcd servers, on the same disk.
  * Values have 200 bytes, and each one is really synced to disk. Each writer waits for an answer
  * before it writes again. All writers use the leader, over as many connections as in etcd's own
- * benchmark.
+ * benchmark. Both clusters run all the time, write to as many keys, and get each load in turn.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { Nodes } from '../cluster/nodes.js';
 import { bundle } from './bundle.js';
-import { measureEtcd, PUTS, READS } from './etcd.js';
+import { KEYS, startEtcd, type Contender, type Load } from './etcd.js';
 import { measureFailover } from './failover.js';
 import { runLoad } from './load.js';
+import { scratch } from './own-server.js';
 import { median, quantile } from './statistics.js';
 
-const scratch = fileURLToPath(new URL('../../.tmp/bench', import.meta.url));
+const ROUNDS = 3;
 const FAILOVERS = 5;
-const PERIOD = { warmUpMs: 1_000, measureMs: 5_000 };
-/**
- * How long the servers run before the measurement, because they are slower when they have just
- * started. etcd gets the same time.
- */
-const FIRST_MS = 5_000;
+export const PUTS: readonly Load[] = [[1, 1, 4_000], [64, 16, 40_000], [512, 64, 60_000]];
+const READS: Load = [64, 16, 40_000];
+/** Servers are slower when they have just started. This also writes most of the keys. */
+const WARM_UP: Load = [64, 16, 150_000];
 
 export async function measureCluster(): Promise<Record<string, number>> {
   mkdirSync(scratch, { recursive: true });
-  const metrics: Record<string, number> = {};
-  const add = (peer: string, figures: Readonly<Record<string, number>>): void => {
-    for (const [name, value] of Object.entries(figures)) metrics[`${peer}.${name}`] = value;
+  const clusters = new Map([['oxbow', await startOxbow()]]);
+  const samples = new Map<string, number[]>();
+  const inTurn = async (measure: (cluster: Contender) => Promise<Record<string, number>>) => {
+    for (const [name, cluster] of clusters) {
+      for (const [figure, value] of Object.entries(await measure(cluster))) {
+        samples.set(`${name}.${figure}`, [...samples.get(`${name}.${figure}`) ?? [], value]);
+      }
+      // A server may still be writing after its turn.
+      await sleep(1_000);
+    }
   };
-  add('oxbow', await measureOxbow());
-  const etcd = await measureEtcd(scratch, FAILOVERS);
-  if (etcd === undefined) console.error('etcd is not installed: its figures are left out.');
-  else add('etcd', { ...etcd.metrics, ...failoverFigures(etcd.failoversMs) });
+  try {
+    const etcd = await startEtcd(scratch);
+    if (etcd === undefined) console.error('etcd is not installed: its figures are left out.');
+    else clusters.set('etcd', etcd);
+    for (const cluster of clusters.values()) await cluster.put(WARM_UP);
+    for (let round = 0; round < ROUNDS; round++) {
+      for (const load of PUTS) await inTurn((cluster) => putFigures(cluster, load));
+      await inTurn(async (cluster) => ({ reads_per_s_64: (await cluster.read(READS)).perS }));
+    }
+    for (let round = 0; round < FAILOVERS; round++) {
+      await inTurn(async (cluster) => ({ failover_ms_median: await cluster.failover() }));
+    }
+  } finally {
+    for (const cluster of clusters.values()) await cluster.stop();
+  }
+  const metrics = Object.fromEntries([...samples].map(([key, values]) => [key, median(values)]));
+  for (const name of clusters.keys()) {
+    metrics[`${name}.failover_ms_max`] = Math.max(...samples.get(`${name}.failover_ms_median`) ?? []);
+  }
   return metrics;
 }
 
-async function measureOxbow(): Promise<Record<string, number>> {
+async function putFigures(cluster: Contender, load: Load): Promise<Record<string, number>> {
+  const [writers] = load;
+  const { perS, p50Ms, p99Ms, cpuUs } = await cluster.put(load);
+  return {
+    [`commits_per_s_${writers}`]: perS, [`cpu_us_${writers}`]: cpuUs,
+    [`p50_ms_${writers}`]: p50Ms, [`p99_ms_${writers}`]: p99Ms,
+  };
+}
+
+async function startOxbow(): Promise<Contender> {
   const folder = mkdtempSync(join(scratch, 'cluster-'));
   const nodes = await Nodes.start({
     folder, app: await bundle('bench-app.ts', scratch),
     // The README recommends this flag for busy servers.
     execArgv: ['--max-semi-space-size=128'], env: { NODE_ENV: 'production' },
   });
-  try {
-    const metrics = await measureLoad(nodes);
-    const failoversMs: number[] = [];
-    for (let i = 0; i < FAILOVERS; i++) {
-      failoversMs.push(await measureFailover(nodes));
-      await sleep(1_000);
-    }
-    return { ...metrics, ...failoverFigures(failoversMs) };
-  } finally {
-    await nodes.stop();
-    rmSync(folder, { recursive: true, force: true });
-  }
+  const run = async (what: 'commits' | 'reads', [writers, connections, total]: Load) => {
+    const { count, elapsedMs, latenciesMs, used } = await runLoad({
+      url: nodes.url(0), what, writers, connections, total, keys: KEYS, warmUpMs: 0, measureMs: 120_000,
+      pids: nodes.numbers.flatMap((node) => nodes.pid(node) ?? []),
+    });
+    return {
+      perS: count / elapsedMs * 1_000, cpuUs: used.reduce((sum, { allUs }) => sum + allUs, 0) / count,
+      p50Ms: quantile(latenciesMs, 0.5), p99Ms: quantile(latenciesMs, 0.99),
+    };
+  };
+  return {
+    put: (load) => run('commits', load),
+    read: (load) => run('reads', load),
+    failover: () => measureFailover(nodes),
+    async stop() {
+      await nodes.stop();
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
 }
-
-async function measureLoad(nodes: Nodes): Promise<Record<string, number>> {
-  const metrics: Record<string, number> = {};
-  const url = nodes.url(0);
-  const commits = { url, what: 'commits' } as const;
-  await runLoad({ ...commits, writers: 64, connections: 16, warmUpMs: 0, measureMs: FIRST_MS });
-  for (const [writers, connections] of PUTS) {
-    const report = await runLoad({ ...commits, writers, connections, ...PERIOD });
-    metrics[`commits_per_s_${writers}`] = (report.count / report.elapsedMs) * 1000;
-    metrics[`p50_ms_${writers}`] = quantile(report.latenciesMs, 0.5);
-    metrics[`p99_ms_${writers}`] = quantile(report.latenciesMs, 0.99);
-  }
-  const [readers, connections] = READS;
-  const reads = await runLoad({ url, what: 'reads', writers: readers, connections, ...PERIOD });
-  metrics[`reads_per_s_${readers}`] = (reads.count / reads.elapsedMs) * 1000;
-  return metrics;
-}
-
-const failoverFigures = (tookMs: readonly number[]): Record<string, number> => ({
-  failover_ms_median: median(tookMs),
-  failover_ms_max: Math.max(...tookMs),
-});

@@ -12,64 +12,44 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdBenchmark } from './etcd-tool.js';
 import { freePorts } from './free-ports.js';
-
-export interface EtcdFigures {
-  readonly metrics: Readonly<Record<string, number>>;
-  readonly failoversMs: readonly number[];
-}
+import { startClock } from './processor-time.js';
 
 const NODES = [0, 1, 2];
-/**
- * For each measurement: the number of clients, of connections and of writes. Clients share
- * connections as in the benchmark of etcd's maintainers.
- */
-export const PUTS = [[1, 1, 4_000], [64, 16, 40_000], [512, 64, 60_000]] as const;
-/**
- * Requests before the measurement, because servers are slower when they have just started. Oxbow
- * gets the same time.
- */
-const FIRST = [64, 16, 30_000] as const;
-export const READS = [64, 16, 40_000] as const;
+/** Both clusters write to this many keys. */
+export const KEYS = 100_000;
 const QUIET = ['--log-level', 'error', '--logger', 'zap', '--quota-backend-bytes', '4294967296'];
 
-/**
- * `scratch` is a folder on the disk to measure. Returns undefined if etcd or its tool is not
- * available.
- */
-export async function measureEtcd(
-  scratch: string, failovers: number,
-): Promise<EtcdFigures | undefined> {
+/** The number of clients, of their connections, and of requests. */
+export type Load = readonly [clients: number, connections: number, total: number];
+
+/** A cluster that is measured. */
+export interface Contender {
+  put(load: Load): Promise<ToolReport & { readonly cpuUs: number }>;
+  read(load: Load): Promise<ToolReport>;
+  failover(): Promise<number>;
+  stop(): Promise<void>;
+}
+
+/** `scratch` is a folder on the disk to measure. Undefined: etcd or its tool is not available. */
+export async function startEtcd(scratch: string): Promise<Contender | undefined> {
   if (spawnSync('etcd', ['--version']).status !== 0) return undefined;
   const tool = etcdBenchmark(scratch);
   if (tool === undefined) return undefined;
   const cluster = await EtcdCluster.start(scratch);
-  try {
-    const metrics = await measureLoad(cluster, tool);
-    const failoversMs: number[] = [];
-    for (let i = 0; i < failovers; i++) failoversMs.push(await cluster.failover());
-    return { metrics, failoversMs };
-  } finally {
-    await cluster.stop();
-  }
-}
-
-async function measureLoad(cluster: EtcdCluster, tool: string): Promise<Record<string, number>> {
-  const metrics: Record<string, number> = {};
-  const leader = cluster.url(await cluster.leader());
-  const put = ['put', '--key-size=16', '--key-space-size=100000', '--val-size=200'];
-  await runTool(tool, [leader], FIRST, put);
-  for (const load of PUTS) {
-    const [clients] = load;
-    const report = await runTool(tool, [leader], load, put);
-    metrics[`commits_per_s_${clients}`] = report.perS;
-    metrics[`p50_ms_${clients}`] = report.p50Ms;
-    metrics[`p99_ms_${clients}`] = report.p99Ms;
-  }
   await cluster.put(0, 'foo');
-  const urls = NODES.map((node) => cluster.url(node));
-  const reads = await runTool(tool, urls, READS, ['range', 'foo', '--consistency=l']);
-  metrics.reads_per_s_64 = reads.perS;
-  return metrics;
+  return {
+    async put(load) {
+      const leader = cluster.url(await cluster.leader());
+      const clocks = cluster.pids.map(startClock);
+      const put = ['put', '--key-size=16', `--key-space-size=${KEYS}`, '--val-size=200'];
+      const report = await runTool(tool, [leader], load, put);
+      return { ...report, cpuUs: clocks.reduce((sum, stop) => sum + stop().allUs, 0) / load[2] };
+    },
+    read: (load) =>
+      runTool(tool, NODES.map((node) => cluster.url(node)), load, ['range', 'foo', '--consistency=l']),
+    failover: () => cluster.failover(),
+    stop: () => cluster.stop(),
+  };
 }
 
 interface ToolReport {
@@ -113,6 +93,10 @@ export class EtcdCluster {
     for (const node of NODES) cluster.#spawn(node, 'new');
     await cluster.leader();
     return cluster;
+  }
+
+  get pids(): readonly number[] {
+    return this.#processes.flatMap(({ pid }) => pid ?? []);
   }
 
   url(node: number): string {

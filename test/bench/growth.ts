@@ -15,7 +15,6 @@ import { hashOf, RING } from '../../packages/server/src/cluster/placement/space-
 import { Nodes } from '../cluster/nodes.js';
 import { bundle } from './bundle.js';
 import { runLoad } from './load.js';
-import type { LoadReport } from './load-worker.js';
 import { processorTime } from './processor-time.js';
 import { spread } from './server-metrics.js';
 import { median } from './statistics.js';
@@ -56,6 +55,7 @@ export async function measureGrowth(): Promise<Record<string, number>> {
   const folder = mkdtempSync(join(scratch, 'growth-'));
   const app = await bundle('bench-app.ts', scratch);
   const kinds: Kind[] = [];
+  const interruptions = new Map<string, number>();
   try {
     const starts = await measureStarts(folder, app);
     for (const [name, shape] of Object.entries(CLUSTERS)) {
@@ -64,10 +64,12 @@ export async function measureGrowth(): Promise<Record<string, number>> {
       if (shape.hasPartitions && shape.count > 1) {
         kinds.push({ ...kind, name: `${name}_forwarded`, moves: false });
       }
-      await measure(kind, { warmUpMs: 0, measureMs: FIRST_MS_PER_NODE * Math.max(2, shape.count) });
+      const measureMs = FIRST_MS_PER_NODE * Math.max(2, shape.count);
+      await measure(kind, { warmUpMs: 0, measureMs }, interruptions);
     }
-    const figures = await mediansOf(ROUNDS, kinds, (kind) => measure(kind, PERIOD));
+    const figures = await mediansOf(ROUNDS, kinds, (kind) => measure(kind, PERIOD, interruptions));
     for (const { name } of kinds) {
+      figures[`${name}.interrupted`] = interruptions.get(name) ?? 0;
       figures[`${name}.main_to_plain`] =
         (figures[`${name}.main_us`] ?? NaN) / (figures['plain.main_us'] ?? NaN);
     }
@@ -96,18 +98,15 @@ async function start(folder: string, app: string, shape: Shape): Promise<Nodes> 
 const pidsOf = (nodes: Nodes): number[] => nodes.numbers.flatMap((node) => nodes.pid(node) ?? []);
 
 async function measure(
-  { nodes, shape, moves }: Kind, period: typeof PERIOD,
+  { name, nodes, shape, moves }: Kind, period: typeof PERIOD, interruptions: Map<string, number>,
 ): Promise<Record<string, number>> {
-  const load = (): Promise<LoadReport> => runLoad({
+  // With more nodes than cores, a node may wait so long that the others elect a new leader.
+  const { count, elapsedMs, used, moved, interrupted } = await runLoad({
     url: nodes.url(0), routers: shape.hasPartitions ? nodes.urls : undefined, moves,
     what: 'commits', writers: WRITERS, connections: SLOTS, hashed: textsOfAllSlots(),
     pids: pidsOf(nodes), ...period,
   });
-  const { count, elapsedMs, used, moved } = await load().catch((error: unknown) => {
-    // With more nodes than cores, a node may wait so long that the others elect a new leader.
-    console.error(`${String(error)}. This round is repeated.`);
-    return load();
-  });
+  interruptions.set(name, (interruptions.get(name) ?? 0) + interrupted);
   const mainUs = used.map((time) => time.mainUs / count).sort((a, b) => b - a);
   const allUs = used.map((time) => time.allUs / count).sort((a, b) => b - a);
   return {

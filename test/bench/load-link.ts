@@ -15,6 +15,7 @@ export interface LoadLinkOptions {
   readonly url: string;
   readonly what: 'commits' | 'reads';
   readonly writers: number;
+  readonly keysPerWriter: number;
   readonly token?: string | undefined;
   /** The part of the spaces' names that decides their partition. Default: each has its own. */
   readonly hashed?: string | undefined;
@@ -22,6 +23,18 @@ export interface LoadLinkOptions {
   readonly advised: (url: string) => void;
   readonly answered: (latencyMs: number) => void;
   readonly lost: (error: Error) => void;
+}
+
+/** The server asks the client to come again, for example because its leader has changed. */
+export class Interrupted extends Error {
+  readonly retryMs: number;
+  readonly redirect: string | undefined;
+
+  constructor(message: string, retryMs: number, redirect: string | undefined) {
+    super(message);
+    this.retryMs = retryMs;
+    this.redirect = redirect;
+  }
 }
 
 const VALUE = 'x1y2z3w4'.repeat(25);
@@ -89,11 +102,12 @@ export class LoadLink {
       case 'ping':
         return this.#say({ kind: 'pong' });
       case 'fail': {
-        const { space, retryMs } = message;
-        // A group may still be electing its leader. Later that would spoil the measurement.
-        if (space === undefined || retryMs === undefined || this.#isStarted) {
-          return failed(new Error(encodeMessage(message)));
+        const { space, retryMs, redirect } = message;
+        if (retryMs === undefined) return failed(new Error(encodeMessage(message)));
+        if (space === undefined || this.#isStarted) {
+          return failed(new Interrupted(encodeMessage(message), retryMs, redirect));
         }
+        // A group is still electing its leader.
         this.#opened.delete(space);
         setTimeout(() => this.#open(space), retryMs);
         return;
@@ -113,7 +127,7 @@ export class LoadLink {
 
   #next(writer: Writer): void {
     writer.sentAt = performance.now();
-    this.#socket?.send(writer.next());
+    this.#socket?.send(writer.next(this.#options.keysPerWriter));
   }
 
   #open(space: SpaceId): void {
@@ -174,17 +188,17 @@ export class Writer {
     return `"id":{"replica":"${this.#replica}","seq":${this.seq}}`;
   }
 
-  /** Returns the writer's next update or read as text. */
-  next(): string {
+  /** Returns the writer's next update or read as text. An update writes one of `keys` rows. */
+  next(keys = 1): string {
     this.seq += 1;
-    const [before = '', between = '', after = ''] = this.#parts;
-    return after === '' ? before + this.seq + between :
-      before + this.seq + between + this.seq + after;
+    const [first = '', second = '', third = '', last = ''] = this.#parts;
+    return third === '' ? first + this.seq + second :
+      first + this.seq + second + this.seq + third + Math.floor(Math.random() * keys) + last;
   }
 }
 
 /**
- * Returns an update as text in three parts. The two numbers that change with each update belong
+ * Returns an update as text in four parts. The three numbers that change with each update belong
  * between them.
  */
 function updateParts(replica: ReplicaId, space: SpaceId): readonly string[] {
@@ -193,11 +207,11 @@ function updateParts(replica: ReplicaId, space: SpaceId): readonly string[] {
     space,
     updates: [{
       id: { replica, seq: 111_222_333 }, lamport: 444_555_666, context: { csn: 0, vector: {} },
-      name: 'put', version: 1, args: { id: 'k', v: VALUE }, at: 1_767_225_600_000,
+      name: 'put', version: 1, args: { id: 'k777888999', v: VALUE }, at: 1_767_225_600_000,
     }],
   });
-  const parts = text.split(/111222333|444555666/);
-  if (parts.length !== 3) throw new Error('The update message has another shape than the load expects');
+  const parts = text.split(/111222333|444555666|777888999/);
+  if (parts.length !== 4) throw new Error('The update message has another shape than the load expects');
   return parts;
 }
 

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { decodeMessage, errorMessage, type ReplicaId } from '@oxbow/sdk/protocol';
-import { hello, LoadLink } from './load-link.js';
+import { hello, Interrupted, LoadLink } from './load-link.js';
 import { startClock, type ProcessorTime } from './processor-time.js';
 
 export interface LoadOrder {
@@ -31,6 +31,10 @@ export interface LoadOrder {
   readonly token?: string;
   readonly warmUpMs: number;
   readonly measureMs: number;
+  /** The measurement ends early after about this many answers. */
+  readonly total?: number;
+  /** How many keys all writers write to. Default: one for each writer. */
+  readonly keys?: number;
 }
 
 export interface LoadReport {
@@ -42,6 +46,8 @@ export interface LoadReport {
   readonly used: readonly ProcessorTime[];
   /** How many connections have moved to a leader. */
   readonly moved: number;
+  /** How often a connection had to begin again, as a client does when a leader changes. */
+  readonly interrupted: number;
 }
 
 /**
@@ -87,20 +93,38 @@ async function run(order: LoadOrder): Promise<LoadReport> {
   const latenciesMs: number[] = [];
   let phase: 'warming' | 'measuring' | 'over' = 'warming';
   let failure: unknown;
-  let [moved, moving, movedAt] = [0, 0, 0];
-  const links: LoadLink[] = [];
+  let [moved, moving, movedAt, interrupted] = [0, 0, 0, 0];
+  let isStarted = false;
+  const links: (LoadLink | undefined)[] = [];
+  const reopen = async (i: number, url: string, afterMs = 0): Promise<void> => {
+    links[i]?.close();
+    links[i] = undefined;
+    moving += 1;
+    try {
+      await sleep(afterMs);
+      if (phase !== 'over') (await open(i, url)).start();
+    } catch (error) {
+      // `lost` has heard of an interruption, too.
+      if (!(error instanceof Interrupted)) failure = error;
+    }
+    [moving, movedAt] = [moving - 1, performance.now()];
+  };
   const open = async (i: number, url: string): Promise<LoadLink> => {
     const link = new LoadLink({
       url, what, token: order.token, hashed: order.hashed?.[i],
+      keysPerWriter: Math.ceil((order.keys ?? writers) / writers),
       writers: Math.floor((i + 1) * writers / connections) - Math.floor(i * writers / connections),
       answered: (latencyMs) => void (phase === 'measuring' && latenciesMs.push(latencyMs)),
-      lost: (error) => void (phase !== 'over' && links[i] === link && (failure = error)),
+      lost: (error) => {
+        if (phase === 'over' || links[i] !== link) return;
+        if (!isStarted || !(error instanceof Interrupted)) return void (failure = error);
+        interrupted += 1;
+        void reopen(i, error.redirect ?? url, error.retryMs);
+      },
       advised: (leader) => {
         if (order.moves !== true || links[i] !== link) return;
-        link.close();
-        [moved, moving] = [moved + 1, moving + 1];
-        open(i, leader).then((next) => next.start(), (error: unknown) => (failure = error))
-          .finally(() => ([moving, movedAt] = [moving - 1, performance.now()]));
+        moved += 1;
+        void reopen(i, leader);
       },
     });
     links[i] = link;
@@ -109,17 +133,20 @@ async function run(order: LoadOrder): Promise<LoadReport> {
   };
   await Promise.all(Array.from({ length: connections }, (_, i) =>
     open(i, urls[i % urls.length] ?? order.url)));
-  for (const link of links) link.start();
+  isStarted = true;
+  for (const link of links) link?.start();
   await sleep(order.warmUpMs);
   while (moving > 0 || (moved > 0 && performance.now() < movedAt + SETTLED_MS)) await sleep(50);
   phase = 'measuring';
   const [started, stops] = [performance.now(), pids.map(startClock)];
-  await sleep(order.measureMs);
+  const isOver = (): boolean =>
+    performance.now() - started >= order.measureMs || latenciesMs.length >= (order.total ?? Infinity);
+  while (!isOver()) await sleep(20);
   phase = 'over';
   const [elapsedMs, used] = [performance.now() - started, stops.map((stop) => stop())];
-  for (const link of links) link.close();
+  for (const link of links) link?.close();
   if (failure !== undefined) throw new Error(`the load has failed: ${errorMessage(failure)}`);
-  return { count: latenciesMs.length, elapsedMs, latenciesMs, used, moved };
+  return { count: latenciesMs.length, elapsedMs, latenciesMs, used, moved, interrupted };
 }
 
 process.on('message', (order: LoadOrder) => {

@@ -22,7 +22,7 @@ const beside = (peer: string, title: string, figure: string): [string, ...Cell[]
   [title, `oxbow.${figure}`, `${peer}.${figure}`, [`oxbow.${figure}`, `${peer}.${figure}`]];
 
 const ofCluster = (title: string, name: string): [string, ...Cell[]] =>
-  [title, `${name}.main_us`, `${name}.main_to_plain`, `${name}.process_us`];
+  [title, `${name}.main_us`, `${name}.main_to_plain`, `${name}.process_us`, `${name}.interrupted`];
 
 const ofProcesses = (title: string, figure: string): [string, ...Cell[]] =>
   [title, `one.${figure}`, `two.${figure}`, [`two.${figure}`, `one.${figure}`]];
@@ -45,7 +45,19 @@ const ofList = (title: string, way: string): [string, ...Cell[]] =>
 const ofText = (title: string, oxbow: string, yjs = ''): [string, ...Cell[]] =>
   [title, `oxbow.${oxbow}`, `yjs.${yjs}`, [`oxbow.${oxbow}`, `yjs.${yjs}`]];
 
+const ofAll = (title: string, figure: string): [string, ...Cell[]] =>
+  [title, ...['oxbow', 'oxbow_postgres', 'zero', 'hocuspocus'].map((name) => `${name}.${figure}`)];
+
 export const TABLES = {
+  'end-to-end': [[
+    ['1,000 clients in teams of ten', 'Oxbow', 'Oxbow on PostgreSQL', 'Zero', 'Hocuspocus'],
+    ofAll('from a write until a teammate sees it, median, ms', 'delay_p50_ms'),
+    ofAll('the same, p99, ms', 'delay_p99_ms'),
+    ofAll('processor time of server and database per write, ms', 'cpu_ms_per_write'),
+    ofAll('their memory, MiB', 'memory_mib'),
+    ofAll('first load of 10,000 rows, kB', 'first_load_kb'),
+    ofAll('catch-up of 1,000 commits, kB', 'catch_up_kb'),
+  ]],
   lists: [[
     ['processor time, ms', 'first result', 'a shown row changes', 'a row enters', 'another row changes', 'more memory, MiB'],
     ['Oxbow, only the write', '', 'write.shown_ms', '', '', ''],
@@ -82,17 +94,18 @@ export const TABLES = {
   cluster: [[
     ['three nodes', 'Oxbow', 'etcd', 'ratio'],
     ...WRITERS.map((count) => beside('etcd', `${writers(count)}: commits per second`, `commits_per_s_${count}`)),
+    ...WRITERS.map((count) => beside('etcd', `${writers(count)}: processor time of the servers per commit, µs`, `cpu_us_${count}`)),
     ...WRITERS.map((count) => beside('etcd', `${writers(count)}: p99, ms`, `p99_ms_${count}`)),
     beside('etcd', '64 readers: linearizable reads per second', 'reads_per_s_64'),
     beside('etcd', 'failover, median, ms', 'failover_ms_median'),
     beside('etcd', 'failover, longest, ms', 'failover_ms_max'),
   ]],
   growth: [[
-    ['processor time per commit', 'busiest main thread, µs', 'ratio to the leader', 'busiest process, µs'],
+    ['processor time per commit', 'busiest main thread, µs', 'ratio to the leader', 'busiest process, µs', 'connections that began again'],
     ofCluster('no partitions, 3 nodes: the leader', 'plain'),
     [
       'no partitions, 3 nodes: a follower', 'plain.follower_main_us',
-      ['plain.follower_main_us', 'plain.main_us'], 'plain.follower_process_us',
+      ['plain.follower_main_us', 'plain.main_us'], 'plain.follower_process_us', '',
     ],
     ofCluster('partitions, 1 node', 'nodes_1'),
     ofCluster('partitions, 3 nodes', 'nodes_3'),

@@ -1,4 +1,5 @@
 /** What apps use in browsers and Node. Node's own drivers are in node.ts. */
+import { streamInflate } from './drivers/transport/inflate.js';
 import { socketTransport, type ServerOptions } from './drivers/transport/transport-websocket.js';
 import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
@@ -74,5 +75,5 @@ export function server(
       throw new OxbowError('no-websocket', "There is no WebSocket here: import server from '@oxbow/sdk/node'.");
     }
     return new WebSocket(to, protocol);
-  });
+  }, streamInflate());
 }

@@ -1,6 +1,7 @@
 /** Everything that index.ts exports, and the drivers that only Node has. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { inflateSync } from 'node:zlib';
 import { WebSocket } from 'ws';
 import { keysFile } from './features/peers/drivers/keys-file.js';
 import { NodeWebRtc } from './features/peers/drivers/node-webrtc.js';
@@ -31,7 +32,7 @@ export function server(
     maxPayload: limits.frameBytesMax,
     perMessageDeflate: false,
     handshakeTimeout: limits.connectTimeoutMs,
-  }));
+  }), (data) => inflateSync(data, { maxOutputLength: limits.frameBytesMax }).toString());
 }
 
 export interface NodePeersOptions {

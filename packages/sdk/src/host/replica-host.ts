@@ -8,7 +8,7 @@ import { MemoryStore } from '../drivers/storage/memory-store.js';
 import { failed, succeeded } from '../drivers/storage/store-queue.js';
 import type { Done, Store, StoreCondition } from '../drivers/storage/storage.js';
 import type { OxbowError} from '../protocol/index.js';
-import { invariant, isSpaceId, type SpaceId } from '../protocol/index.js';
+import { invariant, isSpaceId, ROWS_FIRST, type SpaceId } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
 import type { LinkId, PersistOp, ReplicaOutputs, Token } from '../replica/primitives/outputs.js';
 import type { FilesHealth, SpaceFacts } from '../replica/health.js';
@@ -549,8 +549,10 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
       onDropped: this.config.onDropped,
       seed: entropy.seed(),
       newId: () => entropy.replicaId?.() ?? entropy.id(),
-      transports: transports.map(({ name, token, addresses = [], preferFirst }) =>
-        ({ name, addresses, preferFirst, hasToken: token !== undefined })),
+      transports: transports.map(({ name, token, addresses = [], preferFirst, features = [] }) => ({
+        name, addresses, preferFirst, hasToken: token !== undefined,
+        features: [...features, ROWS_FIRST],
+      })),
       companion: this.companion(),
     });
     this.config.extend?.({ machine: this.#machine, now: () => this.now, owner: this });

@@ -22,7 +22,7 @@ export {
 } from './wire/record-codec.js';
 export { decodeBatch, encodeBatch, readBatch } from './wire/batch-codec.js';
 export type { EntryBatch } from './wire/batch-codec.js';
-export { appliedEntry } from './wire/entry-text.js';
+export { appliedEntry, storedEntry } from './wire/entry-text.js';
 export type { AppliedEntry, AppliedRow } from './data/applied-entry.js';
 export { MadeEntry } from './wire/made-entry.js';
 export { isForbiddenKey, valueForm } from './data/value.js';

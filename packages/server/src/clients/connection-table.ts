@@ -12,6 +12,7 @@ import type { Claims, LinkId, Refusal } from './outputs.js';
 import { SUPERSEDED, TOO_MANY_LINKS, type Refused } from './refused.js';
 import { loggedRights, RightsMemory } from './rights-memory.js';
 import { Shares } from './shares.js';
+import { TickList } from './tick-list.js';
 
 export class ConnectionTable<Handler extends ClientHandler> {
   readonly contact: Contact = { heard: 0, complaints: 0 };
@@ -23,11 +24,15 @@ export class ConnectionTable<Handler extends ClientHandler> {
   /** The same connections, by user. */
   readonly #shares = new Shares<ClientConnection>();
   readonly #rights: RightsMemory;
+  readonly #ticks: TickList<ClientConnection>;
+  /** How far the time of day was ahead of `Turn.elapsedMs` when all connections were last woken. */
+  #aheadMs = 0;
 
   constructor(
     parts: ConnectionParts, serve: (connection: ClientConnection, client: Client) => Handler,
   ) {
-    this.#parts = { ...parts, contact: this.contact };
+    this.#ticks = new TickList(parts.limits.tickMs);
+    this.#parts = { ...parts, contact: this.contact, ticks: this.#ticks };
     this.#serve = serve;
     this.#rights = new RightsMemory(parts.limits.rememberedRightsMax);
   }
@@ -68,7 +73,16 @@ export class ConnectionTable<Handler extends ClientHandler> {
   }
 
   tick(): void {
-    for (const connection of this.#connections.values()) connection.tick();
+    const { turn: { now, elapsedMs }, limits: { tickMs } } = this.#parts;
+    // Tokens end by the time of day. If that has jumped, a rest may be too long.
+    if (Math.abs(now - elapsedMs - this.#aheadMs) > tickMs) this.wakeAll();
+    for (const connection of this.#ticks.due(elapsedMs)) connection.tick();
+  }
+
+  /** The next tick visits every connection. */
+  wakeAll(): void {
+    this.#aheadMs = this.#parts.turn.now - this.#parts.turn.elapsedMs;
+    this.#ticks.wakeAll();
   }
 
   /** Runs `task` for each client that was welcomed. If it throws, that client is disconnected. */
@@ -94,6 +108,7 @@ export class ConnectionTable<Handler extends ClientHandler> {
     const connection: ClientConnection<Handler> = new ClientConnection(
       id, isForwarded, this.#parts, (code) => this.#ended(connection, code));
     this.#connections.set(id, connection);
+    this.#ticks.wake(connection);
     connection.count('links_opened');
     return connection;
   }
@@ -129,6 +144,7 @@ export class ConnectionTable<Handler extends ClientHandler> {
     const { outputs } = this.#parts;
     const key = keyOf(connection);
     this.#connections.delete(connection.id);
+    this.#ticks.delete(connection);
     if (connection.replica === undefined) connection.count('links_refused');
     else if (this.#byClient.get(key) === connection) {
       this.#byClient.delete(key);

@@ -10,7 +10,7 @@
 import { kindOf, type FrameKind } from '@oxbow/sdk/internal';
 import type { AppDefinition } from '@oxbow/sdk/model';
 import {
-  OxbowError, decodeHeadsQuestion, decodeListQuestion, decodeMessage, encodeHeadsAnswer,
+  DEFLATE, OxbowError, decodeHeadsQuestion, decodeListQuestion, decodeMessage, encodeHeadsAnswer,
   encodeListAnswer, encodeMessage, limits as protocolLimits, negotiateVersion,
 } from '@oxbow/sdk/protocol';
 import type { Hello, Message, ReplicaId, Welcome } from '@oxbow/sdk/protocol';
@@ -26,6 +26,7 @@ import {
 } from './refused.js';
 import { EVERYBODY, Renewal } from './renewal.js';
 import { isExpired } from './rights.js';
+import type { TickList } from './tick-list.js';
 import type { Turn } from './turn.js';
 
 /** A client whose token is valid. */
@@ -46,6 +47,11 @@ export interface ClientHandler {
   /** The same user has other claims from now on, or the same ones with another end. */
   changeClaims(claims: Claims): void;
   tick(): void;
+  /**
+   * Until this time of `Turn.elapsedMs`, `tick` has nothing to do, unless a frame comes or goes, or
+   * the handler calls `ClientConnection.wake`. Absent: call it at each tick.
+   */
+  readonly restsUntilMs?: number;
   /** The connection has ended, and sends nothing more. */
   end(): void;
 }
@@ -71,7 +77,10 @@ export interface Contact {
   complaints: number;
 }
 
-export type TableParts = ConnectionParts & { readonly contact: Contact };
+export interface TableParts extends ConnectionParts {
+  readonly contact: Contact;
+  readonly ticks: TickList<ClientConnection>;
+}
 
 type Phase<Handler> =
   | { readonly kind: 'greeting' }
@@ -96,6 +105,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   readonly #ended: (code: string) => void;
   #phase: Phase<Handler> = { kind: 'greeting' };
   #heardMs: number;
+  #isResting = false;
   #user: string | null | undefined;
   #replica: ReplicaId | undefined;
   #renewal: Renewal | undefined;
@@ -146,6 +156,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const phase = this.#phase;
     if (phase.kind === 'ended') return;
     this.count('frames_received');
+    this.wake();
     this.#heardMs = this.#parts.turn.elapsedMs;
     try {
       if (isTooDeep(frame)) return this.refuse(TOO_DEEP);
@@ -193,6 +204,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   send(frame: string): void {
     if (this.#phase.kind === 'ended') return;
     this.count('frames_sent');
+    this.wake();
     this.#parts.outputs.send(this.id, frame);
   }
 
@@ -261,6 +273,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   welcome(client: Client, handler: Handler): void {
     this.#phase = { kind: 'live', client, handler };
     this.#sayWelcome(client);
+    if (client.hello.features?.includes(DEFLATE) === true) this.#parts.outputs.compress?.(this.id);
   }
 
   /** See `Welcome.leader`. */
@@ -297,6 +310,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
       verify: (shown) => outputs.verify(this.id, shown, replica),
       askForToken: (renewal) => this.#sayWelcome(phase.client, { renewal }),
     });
+    this.wake();
     this.#renewal.begin(done);
   }
 
@@ -307,6 +321,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
       Object.keys(claims.spaces).length > limits.claimPatternsMax || isExpired(claims, turn.now);
     if (isRefused) return this.refuse(NOT_RENEWED);
     this.#phase = { ...phase, client: { ...phase.client, claims } };
+    this.wake();
     this.#listing = undefined;
     this.#watches?.end('token-expired');
     this.#watches = undefined;
@@ -346,6 +361,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
   // Time.
 
   tick(): void {
+    this.#isResting = false;
     const phase = this.#phase;
     const { turn: { elapsedMs }, limits: { helloMs, silentMs } } = this.#parts;
     if (phase.kind !== 'live') {
@@ -356,6 +372,26 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     // A router answers pings itself, so a group may hear nothing of a client that is alive.
     if (!this.isForwarded && elapsedMs - this.#heardMs >= silentMs) return this.refuse(SILENT);
     if (this.checkToken()) this.guarded(() => phase.handler.tick());
+    this.#maybeRest();
+  }
+
+  /** The next tick visits this connection. */
+  wake(): void {
+    if (!this.#isResting || this.isEnded) return;
+    this.#isResting = false;
+    this.#parts.ticks.wake(this);
+  }
+
+  #maybeRest(): void {
+    if (this.#phase.kind !== 'live' || this.#renewal?.isRunning === true) return;
+    const { handler: { restsUntilMs = 0 }, client: { claims } } = this.#phase;
+    const { turn: { now, elapsedMs }, limits: { silentMs, tickMs }, ticks } = this.#parts;
+    const silentAtMs = (this.isForwarded ? elapsedMs : this.#heardMs) + silentMs;
+    const expiresAtMs = elapsedMs + (claims.expiresAtMs ?? Infinity) - now;
+    const untilMs = Math.min(restsUntilMs, silentAtMs, expiresAtMs);
+    if (untilMs < elapsedMs + 2 * tickMs) return;
+    this.#isResting = true;
+    ticks.rest(this, untilMs - tickMs);
   }
 
   /** Refuses the client if its token has expired. Returns true if the client is still served. */

@@ -37,6 +37,10 @@ export class Renewal {
     this.#parts = parts;
   }
 
+  get isRunning(): boolean {
+    return this.#stage !== 'done';
+  }
+
   get isOverdue(): boolean {
     return this.#parts.now() >= this.#deadlineMs;
   }

@@ -146,7 +146,7 @@ class BroughtFile implements Guest {
       right: () => 'r', isInDoubt: () => false, isCertified: () => false,
       authorOf: (update) => certified.authorOf(update),
       owns: (replica, user) => certified.owns(space, replica, user),
-      giveBack: () => (this.#isGivenBack = true),
+      giveBack: () => (this.#isGivenBack = true), takesRowsFirst: false,
     });
     this.#open = { actor, feed };
     const { waiting, dropped } = this.#brought;

@@ -253,10 +253,12 @@ export class GroupMachine {
 
   tick(now: number): void {
     this.#begin(now);
-    const { turn, config: { limits: { tickMs } } } = this.#node;
+    const { turn, revocations, config: { certifier, limits: { tickMs } } } = this.#node;
     // The group may have asked for a turn between two ticks. Timers may be a little early.
     if (turn.elapsedMs >= this.#tickAt - 1) {
       this.#tickAt = turn.elapsedMs + tickMs;
+      const hasNews = certifier !== undefined && revocations.takeChange(certifier, turn.elapsedMs);
+      if (hasNews) this.#connections.wakeAll();
       this.#connections.tick();
       this.#group.spaces.tick();
     }

@@ -5,7 +5,7 @@
  */
 import { ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
-  BARRIERS_SINCE, LinkExchanges, decodePeerMessage, encodeMessage, encodePastPage,
+  BARRIERS_SINCE, LinkExchanges, ROWS_FIRST, decodePeerMessage, encodeMessage, encodePastPage,
   encodePeerMessage, isReportTask, isTicketQuestion, limits as protocolLimits,
   readPastQuestion, decodePresence,
 } from '@oxbow/sdk/protocol';
@@ -52,6 +52,7 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly user: string | null;
   readonly #replica: ReplicaId;
   readonly #version: number;
+  readonly #takesRowsFirst: boolean;
   #claims: Claims;
   readonly #connection: ClientConnection;
   readonly #node: GroupContext;
@@ -84,13 +85,14 @@ export class ServedClient implements ClientHandler, PastReader {
   readonly #noted = new Map<string, number>();
 
   constructor(
-    connection: ClientConnection, { hello: { replica }, version, claims }: Client,
+    connection: ClientConnection, { hello: { replica, features }, version, claims }: Client,
     owner: ClientOwner,
   ) {
     const { node, group } = owner;
     this.user = claims.user;
     this.#replica = replica;
     this.#version = version;
+    this.#takesRowsFirst = features?.includes(ROWS_FIRST) === true;
     this.#claims = claims;
     this.#connection = connection;
     this.#node = node;
@@ -380,6 +382,7 @@ export class ServedClient implements ClientHandler, PastReader {
     const { space } = actor;
     const holder = new SpaceFeed(actor, this.#group, this.#node, {
       author: () => this.#author(space), awaited: this.#awaited,
+      takesRowsFirst: this.#takesRowsFirst,
       right: () => (this.#rightInEffect(space) === 'rw' ? 'rw' : 'r'),
       isInDoubt: () => this.#watches.get(space)?.isInDoubt() === true,
       authorOf: (update) => this.#certified?.authorOf(update),
@@ -644,6 +647,12 @@ export class ServedClient implements ClientHandler, PastReader {
     if (elapsedMs - this.#beatMs < protocolLimits.pingIntervalMs) return;
     this.#beatMs = elapsedMs;
     this.#exchanges.beat(elapsedMs);
+  }
+
+  get restsUntilMs(): number {
+    const renewAtMs = this.#node.turn.elapsedMs + (this.#certified?.renewsInMs ?? Infinity);
+    const beatAtMs = this.#beatMs + protocolLimits.pingIntervalMs;
+    return Math.min(beatAtMs, renewAtMs, this.#exchanges.wakeAtMs ?? Infinity);
   }
 
   // The end.

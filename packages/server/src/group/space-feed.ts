@@ -44,8 +44,15 @@ const NONE: readonly never[] = [];
  * not understand the answer and would ask for ever.
  */
 const EXTRA_BASES_MAX = 16;
+/**
+ * Commits have each row twice, as an argument and as a result, and also rows that have changed
+ * since. But all rows cost a round trip more, so shorter commits than this are sent as they are.
+ */
+const ROWS_FIRST_CHARS = 256 * 1024;
 
 export interface FeedClient {
+  /** See `ROWS_FIRST`. */
+  readonly takesRowsFirst: boolean;
   /** Returns the client as the author of updates, with its present rights. */
   author(): Author;
   /** The right that is in effect. */
@@ -212,6 +219,10 @@ export class SpaceFeed implements Holder {
 
   get givesWhole(): boolean {
     return this.#client.isCertified();
+  }
+
+  get givesRowsFirst(): boolean {
+    return this.#client.takesRowsFirst && this.#actor.keptChars > ROWS_FIRST_CHARS;
   }
 
   summary(): Summary {

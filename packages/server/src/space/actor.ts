@@ -98,6 +98,8 @@ export interface ActorConfig extends DeciderConfig<SpaceActor> {
   readonly limits: ActorBounds;
   /** Returns the timestamp for a new commit. Default: commits have none. */
   readonly timestamp?: () => number | undefined;
+  /** Called when `bytes`, `fullness` or `keptChars` may have changed. */
+  readonly changed?: ((space: SpaceId) => void) | undefined;
 }
 
 /**
@@ -269,6 +271,7 @@ export class SpaceActor {
     const lamport = Math.max(this.#head.lamport, update.lamport);
     this.#head = { csn: entry.csn, at: entry.at, lamport };
     this.#config.access?.executed(this.space, entry);
+    this.#config.changed?.(this.space);
     return done;
   }
 
@@ -283,6 +286,7 @@ export class SpaceActor {
     }
     this.#inFlight.splice(0, entries.length);
     this.snapshots.trimmed(this.#recent.firstCsn);
+    this.#config.changed?.(this.space);
   }
 
   /**
@@ -620,6 +624,7 @@ export class SpaceActor {
   halveRecentLog(): void {
     this.#recent.halve();
     this.snapshots.trimmed(this.#recent.firstCsn);
+    this.#config.changed?.(this.space);
   }
 
   #recentEntries(): readonly CommitEntry[] {

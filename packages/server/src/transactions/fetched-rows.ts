@@ -61,6 +61,11 @@ export class FetchedRows implements Reader {
     return [...this.#missing.values()].slice(0, ROWS_MAX);
   }
 
+  /** True if nothing was fetched, and only the version of the rows is missing. */
+  get hasReadNothing(): boolean {
+    return this.#wanted.size === 1 && this.#ranges.length === 0;
+  }
+
   /** Adds rows. The next run shows whether more are missing. */
   add({ rows, ranges }: FoundRows): void {
     for (const { table, key, row } of rows) this.#rows.set(nameOf(table, key), row);
@@ -150,6 +155,8 @@ export function find(reader: Reader, wants: readonly Want[]): FoundRows {
   }
   return { rows: [...rows.values()], ranges };
 }
+
+export const formOf = (reader: Reader): FoundRows => find(reader, [{ ...FORM, reverse: false }]);
 
 /** True if `range` contains the end of `rest`. */
 const hasEnd = (range: Range, rest: Range): boolean =>

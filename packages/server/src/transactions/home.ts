@@ -9,7 +9,7 @@
 import { updateKey } from '@oxbow/sdk/protocol';
 import type { Parts, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import { digestOf } from '@oxbow/sdk/several-spaces';
-import { FetchedRows, FORM } from './fetched-rows.js';
+import { FetchedRows, formOf, FORM } from './fetched-rows.js';
 import type { HeldSpaces } from './held-spaces.js';
 import type { Committed, Delivered } from './log-words.js';
 import { isFinal, keyOf } from './message.js';
@@ -110,10 +110,25 @@ export class Home {
       work.stage = { kind: 'waiting', here: [] };
       return;
     }
-    if (isMissing(work)) return this.#read(work, now);
+    if (isMissing(work)) {
+      return this.#guessForms(work) ? this.#run(work, now) : this.#read(work, now);
+    }
     const key = keyOf(work.transaction);
     if (ran.here.every((space) => this.#held.isFreeFor(space, key))) this.#prepare(work, ran, now);
     else work.stage = { kind: 'waiting', here: ran.here };
+  }
+
+  /**
+   * An update that only writes elsewhere needs no round of reading. It lacks only the version of
+   * the rows there, which is nearly always that of its own space. A wrong guess gives another
+   * digest, and the next attempt reads the row. Returns false if it has not guessed.
+   */
+  #guessForms(work: Work): boolean {
+    const all = [...work.rows.values()];
+    if (work.refusals > 0 || !all.every(({ hasReadNothing }) => hasReadNothing)) return false;
+    const form = formOf(this.#around.rowsOf(callOf(work).home));
+    for (const rows of all) rows.add(form);
+    return true;
   }
 
   /**

@@ -1,8 +1,11 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { deflateSync } from 'node:zlib';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
+import { frameBytesMax } from '../../protocol/data/limits.js';
+import { streamInflate } from './inflate.js';
 import type { Link } from './transport.js';
 import { socketTransport, type ServerOptions } from './transport-websocket.js';
 
@@ -25,7 +28,7 @@ async function listening(onConnection: (socket: WebSocket, protocol: string) => 
 }
 
 const viaWs = (url: string | readonly string[], options: ServerOptions = {}) =>
-  socketTransport(url, options, (to, protocol) => new WebSocket(to, protocol));
+  socketTransport(url, options, (to, protocol) => new WebSocket(to, protocol), streamInflate());
 
 /** Connects and returns all events of the link up to its end. */
 function story(url: string, onOpened: (link: Link) => void, onFrame?: (link: Link, frame: string) => void) {
@@ -55,10 +58,32 @@ describe('a link over WebSocket', () => {
     expect(spoken).toBe('oxbow');
   });
 
-  it('refuses binary frames', async () => {
-    const url = await listening((socket) => socket.send(Buffer.from('bytes')));
-    const told = await story(url, () => undefined);
-    expect(told[1]).toMatch(/^closed: code 4003/);
+  it('inflates binary frames, and keeps their order with plain frames and the end', async () => {
+    const long = '€😀 '.repeat(50_000);
+    const url = await listening((socket) => {
+      for (const frame of ['a', deflateSync(long), 'b', deflateSync('c'), 'd']) socket.send(frame);
+      socket.close(1013);
+    });
+    expect(await story(url, () => undefined))
+      .toEqual(['opened', 'got a', `got ${long}`, 'got b', 'got c', 'got d', 'closed: code 1013']);
+  });
+
+  it.each([
+    ['is not compressed', Buffer.from('bytes')],
+    ['is cut off', deflateSync('a'.repeat(1_000)).subarray(0, -5)],
+    ['is no UTF-8', deflateSync(Buffer.of(0xff))],
+    ['inflates beyond the limit', deflateSync(Buffer.alloc(frameBytesMax + 1, 'a'))],
+  ])('ends at a binary frame that %s, and delivers nothing after it', async (_what, frame) => {
+    const url = await listening((socket) => {
+      socket.send(frame);
+      socket.send('after');
+    });
+    expect(await story(url, () => undefined)).toEqual(['opened', expect.stringMatching(/^closed: code 4003/)]);
+  });
+
+  it('asks for compressed frames only if it can inflate them', () => {
+    expect(viaWs('ws://a.example/').features).toEqual(['deflate']);
+    expect(socketTransport('ws://a.example/', {}, () => ({})).features).toBeUndefined();
   });
 
   it('reports why the server closed it', async () => {

@@ -4,12 +4,14 @@
  * may take, when to try again, and what to send. It also limits how much unsent data can wait in
  * the socket's buffer.
  */
-import { errorMessage, OxbowError } from '../../protocol/index.js';
+import { DEFLATE, errorMessage, OxbowError } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
+import type { Inflate } from './inflate.js';
 import type { LinkEvents, Transport } from './transport.js';
 
 /** The used part of a WebSocket. The browser's class and that of `ws` both have it. */
 interface Socket {
+  binaryType: string;
   onopen: ((event: never) => void) | null;
   onmessage: ((event: { readonly data: unknown }) => void) | null;
   onclose: ((event: { readonly code: number; readonly reason: string }) => void) | null;
@@ -32,8 +34,8 @@ const ADDRESS = /^((ws|http)s?:\/)?\//i;
 
 const CLOSE_NORMAL = 1000;
 /**
- * Closes the socket after a binary frame. The standard code would be 1003, but browsers let a page
- * use only 1000 and 3000 to 4999.
+ * Closes the socket after a binary frame that cannot be read. The standard code would be 1003, but
+ * browsers let a page use only 1000 and 3000 to 4999.
  */
 const CLOSE_UNSUPPORTED = 4003;
 
@@ -53,9 +55,12 @@ export interface ServerOptions {
   readonly preferFirst?: boolean;
 }
 
-/** `urls`: one or more addresses of the same service. Errors: `bad-server-url`. */
+/**
+ * `urls`: one or more addresses of the same service. Without `inflate`, the server sends plain
+ * frames. Errors: `bad-server-url`.
+ */
 export function socketTransport(
-  urls: string | readonly string[], options: ServerOptions, open: OpenSocket,
+  urls: string | readonly string[], options: ServerOptions, open: OpenSocket, inflate?: Inflate,
 ): Transport {
   // `String` turns an environment variable that is not set into the text 'undefined', which is then
   // refused as an address.
@@ -63,11 +68,11 @@ export function socketTransport(
   const [first] = addresses;
   const transport: Transport = {
     name: options.name ?? withoutQuery(first),
-    addresses, preferFirst: options.preferFirst,
+    addresses, preferFirst: options.preferFirst, features: inflate && [DEFLATE],
     // reason: each kind of socket declares its handlers with its own event classes. The parts used
     // here agree.
     connect: (events, address = first) =>
-      connect(() => open(asSocketUrl(address), SUBPROTOCOL) as Socket, events),
+      connect(() => open(asSocketUrl(address), SUBPROTOCOL) as Socket, events, inflate),
   };
   const { token } = options;
   if (token === undefined) return transport;
@@ -93,7 +98,7 @@ const withoutQuery = (url: string): string => url.replace(/[?#].*$/, '');
 /** Older browsers accept only ws and wss. */
 const asSocketUrl = (url: string): string => url.replace(/^http/, 'ws');
 
-function connect(open: () => Socket, events: LinkEvents): () => void {
+function connect(open: () => Socket, events: LinkEvents, inflate?: Inflate): () => void {
   let listener: LinkEvents | undefined = events;
   const closed = (reason: string): void => {
     const told = listener;
@@ -112,13 +117,29 @@ function connect(open: () => Socket, events: LinkEvents): () => void {
     close: () => quietly(() => socket.close(CLOSE_NORMAL)),
   };
   socket.onopen = () => listener?.opened(link);
-  socket.onmessage = ({ data }) => {
-    if (typeof data === 'string') listener?.received(data);
-    else quietly(() => socket.close(CLOSE_UNSUPPORTED, 'binary frames are not supported'));
+  const inOrder = newOrder();
+  const received = (frame: string): void => listener?.received(frame);
+  const refuse = (error: unknown): void => {
+    quietly(() => socket.close(CLOSE_UNSUPPORTED, 'a binary frame cannot be read'));
+    closed(`code ${CLOSE_UNSUPPORTED}: a binary frame cannot be read: ${errorMessage(error)}`);
   };
+  socket.binaryType = 'arraybuffer';
+  socket.onmessage = ({ data }) => inOrder(() => {
+    if (typeof data === 'string') return received(data);
+    if (listener === undefined) return undefined;
+    let frame: ReturnType<Inflate>;
+    try {
+      if (inflate === undefined) throw new TypeError('none was asked for');
+      // reason: see `binaryType`.
+      frame = inflate(data as ArrayBuffer);
+    } catch (error) {
+      return refuse(error);
+    }
+    return typeof frame === 'string' ? received(frame) : frame.then(received, refuse);
+  });
   let failure = '';
   socket.onclose = ({ code, reason }) =>
-    closed(`code ${code}${reason === '' ? failure : `: ${reason}`}`);
+    inOrder(() => closed(`code ${code}${reason === '' ? failure : `: ${reason}`}`));
   // `onclose` is called after this. Browsers do not tell the reason of the error, but `ws` does.
   socket.onerror = ({ message }) => {
     if (typeof message === 'string') failure = `: ${message}`;
@@ -126,6 +147,24 @@ function connect(open: () => Socket, events: LinkEvents): () => void {
   return () => {
     listener = undefined;
     quietly(() => socket.close(CLOSE_NORMAL));
+  };
+}
+
+type Step = () => void | Promise<void>;
+
+/**
+ * Returns a function that runs steps in order: at once, or when the promise of an earlier one has
+ * settled. Few steps wait, because a server sends only a limited amount before an acknowledgement.
+ */
+function newOrder(): (step: Step) => void {
+  let last: Promise<void> | undefined;
+  return (step) => {
+    const running = last === undefined ? step() : last.finally(step);
+    if (running === undefined) return;
+    const mine = running.finally(() => {
+      if (last === mine) last = undefined;
+    });
+    last = mine;
   };
 }
 

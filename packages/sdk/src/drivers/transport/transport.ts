@@ -28,6 +28,8 @@ export interface Transport {
   readonly addresses?: readonly string[];
   /** True: the first of `addresses` is tried first. Default: a random one. */
   readonly preferFirst?: boolean | undefined;
+  /** What the hello announces. See `Hello.features`. */
+  readonly features?: readonly string[] | undefined;
   /**
    * Starts one attempt to connect. `address` is one of `addresses` or one that a server named; it
    * is not used by a transport without addresses. Events come in a later turn, never during the

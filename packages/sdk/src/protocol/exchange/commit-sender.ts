@@ -89,7 +89,8 @@ export class CommitSender {
       // our history (`decidesHistory`).
       return isAuthority || holder.decidesHistory === true ? this.#beginTransfer() : 0;
     }
-    if (csn === 0 && summary.csn > limits.transferBehindEntries) {
+    const isLong = summary.csn > limits.transferBehindEntries;
+    if (csn === 0 && (isLong || holder.givesRowsFirst === true)) {
       const sent = this.#beginTransfer();
       if (sent > 0) return sent;
     }

@@ -194,7 +194,7 @@ function readHello(fields: Fields): Hello {
     ...(fields.unreachable !== undefined && {
       unreachable: linkUrl(fields.unreachable, 'unreachable'),
     }),
-    ...readRenewal(fields),
+    ...readRenewal(fields), ...readFeatures(fields),
   };
   if (fields.token === undefined) return hello;
   return { ...hello, token: text(fields.token, 'token', limits.tokenCharsMax) };

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import {
   appliedEntry, bareEntry, decodeBatch, decodeEntry, decodeRows, encodeBatch, encodeEntry, encodeRow, isWellFormed, limits, MadeEntry, OxbowError, readBatch,
+  storedEntry,
   type AppliedEntry, type CommitEntry, type Row,
 } from '../index.js';
 import { ledgerLineOf } from './ledger-line.js';
@@ -177,5 +178,32 @@ describe('a batch', () => {
   it('is refused if it names too many spaces', () => {
     const text = `["${S}",0]\n`.repeat(limits.spacesPerBatchMax + 1);
     expect(codeOf(() => readBatch(text))).toBe('bad-message');
+  });
+});
+
+describe('a stored commit', () => {
+  const long = 'x'.repeat(3_000);
+  const tricky = fc.letrec((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 3 }, fc.constantFrom(1, long, '],"madeAt":', ',"effects":['), fc.array(tie('value'), { maxLength: 2 }), tie('row')),
+    row: fc.dictionary(fc.constantFrom('a', 'effects', 'madeAt', 'detail'), tie('value')),
+  })).row as fc.Arbitrary<Row>;
+
+  it('is the same as a decoded one, whatever fields its rows and its rejection have', () => {
+    fc.assert(fc.property(fc.array(tricky, { maxLength: 3 }), fc.option(tricky), (rows, detail) => {
+      const text = encodeEntry({
+        ...entry, effects: rows.map((row, at) => ({ table: 't', key: `k${at}`, row })),
+        ...(detail !== null && { outcome: { kind: 'rejected', code: 'no', detail } }),
+      });
+      expect({ ...storedEntry(text) }).toEqual(decodeEntry(text));
+      expect(encodeEntry(storedEntry(text))).toBe(text);
+    }), { numRuns: runs(500) });
+  });
+
+  it('has its rows decoded only when they are read', () => {
+    const text = encodeEntry({ ...entry, effects: [{ table: 't', key: 'k', row: { long } }] });
+    const stored = storedEntry(text.replace('"table":"t"', '"table":1'));
+    expect(stored.id).toEqual(entry.id);
+    expect(codeOf(() => stored.effects)).toBe('bad-message');
   });
 });

@@ -33,6 +33,39 @@ export function appliedEntry(entry: CommitEntry): AppliedEntry {
 export const entryOfText = (text: string): CommitEntry =>
   text.startsWith(BEGINNING) ? new TextEntry(text) : decodeEntry(text);
 
+/**
+ * Reads a commit that a server has stored. It keeps its text, and the rows of a large one are
+ * decoded only when somebody reads them: a space is opened for its present rows, and most kept
+ * commits are never sent. Errors, here or when `effects` is read: `bad-message`.
+ */
+export function storedEntry(text: string): CommitEntry {
+  const entry = (text.length >= LAZY_CHARS_MIN ? withLazyEffects(text) : undefined) ??
+    decodeEntry(text);
+  // A text of an older format is written anew.
+  if (!text.includes(AFTER_EFFECTS)) return entry;
+  return Object.defineProperty(entry, OWN_TEXT, { value: text });
+}
+
+function withLazyEffects(text: string): CommitEntry | undefined {
+  const from = text.indexOf(EFFECTS) + EFFECTS.length;
+  const to = text.indexOf(AFTER_EFFECTS, from);
+  // The detail of a rejection is the app's, and may have a field `effects`.
+  if (from < EFFECTS.length || to < 0 || text.lastIndexOf('"detail":', from) >= 0) return undefined;
+  let entry: CommitEntry;
+  try {
+    entry = decodeEntry(text.slice(0, from) + text.slice(to));
+  } catch {
+    // A row has a field `madeAt`, so the cut was inside it. The caller reads the whole text.
+    return undefined;
+  }
+  let effects: CommitEntry['effects'] | undefined;
+  const get = (): CommitEntry['effects'] => (effects ??= decodeEntry(text).effects);
+  return Object.defineProperty(entry, 'effects', { get, enumerable: true });
+}
+
+const LAZY_CHARS_MIN = 2_048;
+const EFFECTS = ',"effects":[';
+const AFTER_EFFECTS = '],"madeAt":';
 const BEGINNING = '{"csn":';
 const TIMED = '{"us":';
 
@@ -143,7 +176,7 @@ function scan(from: TextScan, text: string): AppliedEntry {
   const timestampUs = outcome.startsWith(TIMED)
     ? Number.parseInt(outcome.slice(TIMED.length), 10) : undefined;
   if (!Number.isSafeInteger(timestampUs ?? 0)) throw UNEXPECTED;
-  const rows = scanRows(from.after(',"effects":['));
+  const rows = scanRows(from.after(EFFECTS));
   const madeAt = from.after(',"madeAt":').integer();
   // Only clients use these fields.
   if (from.isAt(',"parts":')) from.after(',"parts":').skip();

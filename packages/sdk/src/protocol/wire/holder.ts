@@ -85,6 +85,8 @@ export interface HolderSource {
    * The receiver passes the commits on, and their signatures cover the updates. Default: false.
    */
   readonly givesWhole?: boolean;
+  /** True if a receiver that has nothing should get the rows, although all commits are kept. */
+  readonly givesRowsFirst?: boolean;
   summary(): Summary;
   /**
    * The number of the last update of that replica that has a final outcome; 0 if the replica is

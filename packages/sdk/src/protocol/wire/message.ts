@@ -8,6 +8,14 @@
 import type { ReplicaId, SpaceId, Summary } from '../data/ids.js';
 import type { CommitEntry, KeyText, Mark, Row, Update } from '../data/update.js';
 
+/** A feature of `Hello`: large frames may come as binary ones, compressed with deflate. */
+export const DEFLATE = 'deflate';
+/**
+ * A feature of `Hello`: a first load needs the rows, and not the commits that have made them. A
+ * reader of the feed does not announce it.
+ */
+export const ROWS_FIRST = 'rows-first';
+
 /** The first message, from the side that opened the link. */
 export interface Hello {
   readonly kind: 'hello';
@@ -22,6 +30,8 @@ export interface Hello {
    * can reach hands over to another node.
    */
   readonly unreachable?: string;
+  /** What the sender can read beside plain frames, such as `DEFLATE`. */
+  readonly features?: readonly string[];
   /** In a repeated hello: this is the answer to `Welcome.renewal`, with a fresh token. */
   readonly renewal?: number;
 }

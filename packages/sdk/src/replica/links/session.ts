@@ -110,6 +110,7 @@ export interface Way {
   /** The addresses of one service. Absent if the transport has none to choose from. */
   readonly addresses?: readonly string[];
   readonly preferFirst?: boolean | undefined;
+  readonly features?: readonly string[] | undefined;
 }
 
 export interface SessionConfig {
@@ -394,10 +395,10 @@ export class Session {
   }
 
   #sayHello(token: string | undefined, more: Pick<Hello, 'unreachable' | 'renewal'>): void {
-    const { app, replica } = this.#config;
+    const { app, replica, way: { features } } = this.#config;
     this.send({
       kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
-      ...(token === undefined ? {} : { token }), ...more,
+      ...(token === undefined ? {} : { token }), ...(features && { features }), ...more,
     });
   }
 

@@ -336,6 +336,7 @@ export class RoutedClient implements ClientHandler {
   #lose(route: Route, spaces: Iterable<SpaceId>): void {
     if (route.lost.size === 0) route.lostMs = this.#parts.turn.elapsedMs;
     for (const space of spaces) route.lost.add(space);
+    this.connection.wake();
   }
 
   /** The group has a new leader. */
@@ -404,6 +405,11 @@ export class RoutedClient implements ClientHandler {
       route.lost.clear();
     }
     this.#maybeNameLeader();
+  }
+
+  get restsUntilMs(): number {
+    for (const route of this.#routes.values()) if (route.lost.size > 0) return 0;
+    return Infinity;
   }
 
   #maybeNameLeader(): void {

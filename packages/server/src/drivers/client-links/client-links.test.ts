@@ -1,5 +1,6 @@
 import * as net from 'node:net';
 import { once } from 'node:events';
+import { inflateSync } from 'node:zlib';
 import { WebSocket } from 'ws';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { listenHttp, type HttpServer, type Readiness } from '../../admin/http.js';
@@ -83,6 +84,21 @@ async function stop(): Promise<void> {
   links.closeAll('stopping');
   await new Promise<void>((done) => http.close(done));
 }
+
+test('only large frames are compressed, and only for a client that has asked', async () => {
+  const heard = (await Promise.all([connect(), connect()])).map((client) => {
+    const frames: [boolean, string][] = [];
+    client.on('message', (data: Buffer, isBinary) => frames.push([isBinary, String(isBinary ? inflateSync(data) : data)]));
+    return frames;
+  });
+  accepted[0]?.compress?.();
+  // The last two have the same length.
+  const texts = ['small', 'ü'.repeat(5_000), 'é'.repeat(5_000)];
+  for (const link of accepted) for (const text of texts) link.send(text);
+  await expect.poll(() => heard.flat().length).toBe(6);
+  expect(heard).toContainEqual(texts.map((text) => [false, text]));
+  expect(heard).toContainEqual(texts.map((text) => [text !== 'small', text]));
+});
 
 test('a refused client that does not hang up is disconnected', async () => {
   const { port } = http.address;

@@ -3,8 +3,9 @@
  * into them. It enforces the limits that only the socket knows: the size of a message (a frame),
  * the bytes that wait for a slow reader, and the number of connections.
  *
- * Compression is off. It costs more processor time per frame than the saved bytes are worth, and
- * `ws` servers have run out of memory because of zlib's buffers for each connection.
+ * WebSocket's own compression is off. It keeps buffers of zlib for each connection, browsers then
+ * compress even a ping, and a client without a token could make the server inflate megabytes. Large
+ * frames to a client are compressed one by one instead (deflated-frame.ts).
  */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -12,6 +13,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { socketLimits } from '../../clients/limits.js';
 import { afterTurnEnd } from '../process/turn-end.js';
 import { clientAddress } from './client-address.js';
+import { DEFLATE_CHARS_MIN, DeflatedFrames } from './deflated-frame.js';
 import { Inbox } from './inbox.js';
 import { mayConnect, type Origins } from './origins.js';
 import type { Accept, ServerLinkEvents } from './server-link.js';
@@ -101,7 +103,7 @@ export function clientLinks(options: ClientLinksOptions): ClientLinks {
   /** Links of clients that have not shown a valid token yet, the oldest first. */
   const strangers = new Set<SocketLink>();
   const wrote = boundBuffered(links, options.bufferedBytesInAllMax);
-  const inbox = new Inbox();
+  const [inbox, deflated] = [new Inbox(), new DeflatedFrames()];
   return {
     upgrade(request, socket, head) {
       const [silent] = strangers;
@@ -125,7 +127,7 @@ export function clientLinks(options: ClientLinksOptions): ClientLinks {
           links.delete(link);
         };
         const link = new SocketLink({
-          webSocket, stream: socket, address, options, letIn, forget, wrote, inbox,
+          webSocket, stream: socket, address, options, letIn, forget, wrote, inbox, deflated,
         });
         links.add(link);
         strangers.add(link);
@@ -175,6 +177,7 @@ interface SocketLinkParts {
   readonly forget: () => void;
   readonly wrote: (bytes: number) => void;
   readonly inbox: Inbox;
+  readonly deflated: DeflatedFrames;
 }
 
 class SocketLink {
@@ -187,7 +190,9 @@ class SocketLink {
   readonly #forget: () => void;
   readonly #wrote: (bytes: number) => void;
   readonly #inbox: Inbox;
+  readonly #deflated: DeflatedFrames;
   #isLetIn = false;
+  #isCompressing = false;
   #events: ServerLinkEvents | undefined;
   /** Why the link ends, if this class knows it. Otherwise the socket's error tells. */
   #reason: string | undefined;
@@ -211,7 +216,7 @@ class SocketLink {
   };
 
   constructor(parts: SocketLinkParts) {
-    const { webSocket, stream, address, options, letIn, forget, wrote, inbox } = parts;
+    const { webSocket, stream, address, options, letIn, forget, wrote, inbox, deflated } = parts;
     this.address = address;
     this.#socket = webSocket;
     this.#stream = stream;
@@ -220,6 +225,7 @@ class SocketLink {
     this.#forget = forget;
     this.#wrote = wrote;
     this.#inbox = inbox;
+    this.#deflated = deflated;
   }
 
   /**
@@ -266,10 +272,15 @@ class SocketLink {
     this.#letIn();
   }
 
+  compress(): void {
+    this.#isCompressing = true;
+  }
+
   send(frame: string): void {
     if (this.#reason !== undefined || this.#socket.readyState !== WebSocket.OPEN) return;
     if (this.#frames === '') afterTurnEnd(this.#flush);
-    this.#frames += textFrame(frame);
+    const isLarge = this.#isCompressing && frame.length >= DEFLATE_CHARS_MIN;
+    this.#frames += isLarge ? this.#deflated.of(frame) : textFrame(frame);
     if (this.#frames.length > JOINED_BYTES_MAX) this.#flush();
     if (this.bufferedBytes <= this.#options.bufferedBytesMax) return;
     this.cut('slow-reader');

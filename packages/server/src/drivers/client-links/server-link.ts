@@ -12,6 +12,8 @@ export interface ServerLink {
    * link.
    */
   letIn?(): void;
+  /** From now on, large frames may be compressed. */
+  compress?(): void;
   /** Sends a frame. Never throws, and does nothing after the link has ended. */
   send(frame: string): void;
   /**

@@ -20,7 +20,7 @@ export function textFrame(text: string): string {
   return FIN_TEXT + sizeOf(bytes) + payload;
 }
 
-function sizeOf(bytes: number): string {
+export function sizeOf(bytes: number): string {
   if (bytes <= SHORT_MAX) return String.fromCharCode(bytes);
   const [low, high] = [bytes & 0xff, (bytes >>> 8) & 0xff];
   if (bytes <= WIDE_MAX) return String.fromCharCode(WIDE, high, low);

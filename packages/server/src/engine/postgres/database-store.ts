@@ -6,7 +6,7 @@
  * But the node may have lost the space, or the database its last commits, without the node knowing.
  * So each read ends with a batch, which succeeds only if neither has happened.
  */
-import { decodeEntry, decodeRows, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeRows, storedEntry, type SpaceId } from '@oxbow/sdk/protocol';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries, type StoredSpace,
   type StorePlace, type NamesAsk, type NamesFound,
@@ -192,7 +192,7 @@ function rowsOf(page: RowPage): Rows {
 function decoded(
   space: SpaceId, { commits, ledger }: SpaceLog,
 ): Pick<StoredSpace, 'head' | 'ledger' | 'entries'> & { readonly entriesChars: number } {
-  const entries = commits.map(({ entry }) => decodeEntry(entry));
+  const entries = commits.map(({ entry }) => storedEntry(entry));
   const [first, last] = [entries[0], entries.at(-1)];
   if (first === undefined || last?.csn !== first.csn + entries.length - 1) {
     throw new Error(`Commits of '${space}' are missing in the database. Restore a backup.`);

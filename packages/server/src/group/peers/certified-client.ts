@@ -167,6 +167,10 @@ export class CertifiedClient implements Present {
     return true;
   }
 
+  get renewsInMs(): number {
+    return this.#renewAtMs - this.#date();
+  }
+
   /** One certificate from a wrong date would end all others on the devices that see it. */
   #date(): number {
     return this.#node.config.date?.() ?? this.#node.turn.now;

@@ -1,6 +1,6 @@
 /**
  * The message that tells clients whose certificates and which of the server's keys no longer count.
- * The operator can change both at any time, and each link asks for the message at each tick. So it
+ * The operator can change both at any time, and many links ask for the message in one tick. So it
  * is looked up once per turn, and signed once per change.
  */
 import { signableRevocations } from '@oxbow/sdk/protocol';
@@ -10,6 +10,15 @@ import type { Certifier } from '../../clients/certifier.js';
 export class RevocationList {
   #message: RevocationsMessage | undefined;
   #lookedMs = 0;
+  #announced: RevocationsMessage | undefined;
+
+  /** Returns true once after each change, if any client has asked for the list. */
+  takeChange(certifier: Certifier, elapsedMs: number): boolean {
+    if (this.#message === undefined) return false;
+    const former = this.#announced;
+    this.#announced = this.of(certifier, elapsedMs);
+    return this.#announced !== former;
+  }
 
   /** Returns the same object until something has changed. */
   of(certifier: Certifier, elapsedMs: number): RevocationsMessage {

@@ -21,7 +21,7 @@ import { SPACE_MOVED } from '../../clients/refused.js';
 import type { GroupContext } from '../parts/config.js';
 import { Shares } from '../../clients/shares.js';
 import type { Sharer } from '../../clients/shares.js';
-import { SpaceMemory } from './space-memory.js';
+import { SpaceFigures } from './space-figures.js';
 
 /**
  * The connection of a client that has opened spaces, or waits for them. The directory calls these
@@ -112,14 +112,16 @@ export class SpaceDirectory {
    * The memory that each space takes, as measured at the last tick. It includes memory that is
    * reserved for spaces that are being read.
    */
-  readonly #memory = new SpaceMemory();
+  readonly #memory = new SpaceFigures();
+  readonly #keptChars = new SpaceFigures();
+  readonly #fullness = new SpaceFigures();
+  /** The next tick measures these spaces, and no others. */
+  readonly #changed = new Set<SpaceId>();
   /**
    * The warnings that were already logged, so that clients cannot fill the log by repeating a
    * mistake.
    */
   readonly #warned = new Set<string>();
-  #fullest = 0;
-  #keptChars = 0;
   /**
    * The open spaces of each user. A space that several users have open counts for only one of them.
    */
@@ -127,7 +129,7 @@ export class SpaceDirectory {
 
   constructor(node: GroupContext, actorConfig: ActorConfig, owner: DirectoryOwner) {
     this.#node = node;
-    this.#actorConfig = actorConfig;
+    this.#actorConfig = { ...actorConfig, changed: (space) => void this.#changed.add(space) };
     this.#owner = owner;
     node.budgets.join(this);
   }
@@ -142,12 +144,12 @@ export class SpaceDirectory {
   }
 
   get keptChars(): number {
-    return this.#keptChars;
+    return this.#keptChars.sum;
   }
 
   /** How full the fullest open space was at the last tick, from 0 to about 1. */
   get fullest(): number {
-    return this.#fullest;
+    return this.#fullness.most;
   }
 
   actor(space: SpaceId): SpaceActor | undefined {
@@ -219,17 +221,24 @@ export class SpaceDirectory {
   tick(): void {
     this.#dropLongIdle();
     this.#giveRoom();
+    this.#measureChanged();
     this.#maybeShortenLogs();
-    this.#fullest = 0;
-    for (const [space, held] of this.#spaces) {
-      if (held.kind !== 'open') continue;
-      const { fullness, bytes, replicas } = held.actor;
+    if (!this.#makeRoom()) this.#closeLargest();
+  }
+
+  #measureChanged(): void {
+    for (const space of this.#changed) {
+      const held = this.#spaces.get(space);
+      // A transaction may keep a space whose import has ended, and nothing tells when it lets go.
+      if (held?.kind !== 'open' || !held.actor.hasEndedImport) this.#changed.delete(space);
+      if (held?.kind !== 'open') continue;
+      const { fullness, bytes, replicas, keptChars } = held.actor;
       this.#memory.set(space, bytes);
-      this.#fullest = Math.max(this.#fullest, fullness);
+      this.#keptChars.set(space, keptChars);
+      this.#fullness.set(space, fullness);
       if (fullness >= FILLING) this.#warnOnce('space-nearly-full', space, { bytes, replicas });
       this.#maybeEndImport(space, held);
     }
-    if (!this.#makeRoom()) this.#closeLargest();
   }
 
   /** Drops half of the idle spaces if another group of this node had no room. */
@@ -254,15 +263,9 @@ export class SpaceDirectory {
    */
   #maybeShortenLogs(): void {
     const { budgets, config: { limits: { keptCharsInAllMax: charsMax } } } = this.#node;
-    this.#keptChars = 0;
-    for (const held of this.#spaces.values()) {
-      this.#keptChars += held.kind === 'open' ? held.actor.keptChars : 0;
-    }
     if (budgets.keptChars <= charsMax) return;
     const longChars = charsMax / budgets.spaces / 2;
-    for (const held of this.#spaces.values()) {
-      if (held.kind === 'open' && held.actor.keptChars > longChars) held.actor.halveRecentLog();
-    }
+    for (const space of this.#keptChars.above(longChars)) this.actor(space)?.halveRecentLog();
   }
 
   /**
@@ -287,6 +290,7 @@ export class SpaceDirectory {
     if (!this.#makeRoom()) return this.#refuse(space, 'server-busy', FULL);
     const held: OpenSpace = { kind: 'open', guests, actor, countsFor: undefined };
     this.#spaces.set(space, held);
+    this.#changed.add(space);
     this.#countForFirst(space, held);
     this.#node.tally.add('spaces_loaded');
     if (guests.size === 0) this.#rest(space);
@@ -331,7 +335,8 @@ export class SpaceDirectory {
   /** The map of a partitioned cluster is a space, too, but with an app of its own. */
   #configOf(space: SpaceId): ActorConfig {
     if (space !== MAP_SPACE || this.#node.config.hasSpace === undefined) return this.#actorConfig;
-    return { app: mapApp, limits: this.#actorConfig.limits, code: new AppCode() };
+    const { limits, changed } = this.#actorConfig;
+    return { app: mapApp, limits, changed, code: new AppCode() };
   }
 
   #hydrated(space: SpaceId, stored: StoredSpace | undefined): SpaceActor | undefined {
@@ -449,7 +454,7 @@ export class SpaceDirectory {
   #remove(space: SpaceId): void {
     this.#spaces.delete(space);
     this.#idle.delete(space);
-    this.#memory.delete(space);
+    for (const figures of [this.#memory, this.#keptChars, this.#fullness]) figures.delete(space);
   }
 
   /**

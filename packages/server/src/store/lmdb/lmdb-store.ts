@@ -117,6 +117,10 @@ export class LmdbStore implements StateStore {
   #imported = 0;
   #waiting: WaitingSlot[] = [];
   #waitingEntries = 0;
+  /** The last slot of each space that has one in `#waiting` or `#taken`. */
+  readonly #unwritten = new Map<SpaceId, number>();
+  /** True from `endReadings` until the next round, because the file is replaced meanwhile. */
+  #isChanging = false;
   /** The slots in the running transaction. */
   #taken: readonly WaitingSlot[] = [];
   /** Reads of the past that wait for the end of this transaction. */
@@ -182,6 +186,7 @@ export class LmdbStore implements StateStore {
     const isAlone = isWrittenAlone(batches);
     this.#waiting.push({ slot, payloads, timestampUs, spaces, entries, isAlone, done });
     this.#waitingEntries += entries;
+    for (const space of spaces) this.#unwritten.set(space, slot);
     // When the map of the partitions changes, clients may be waiting for it.
     this.#file.wake(this.isUrgent || spaces.includes(MAP_SPACE));
   }
@@ -190,13 +195,24 @@ export class LmdbStore implements StateStore {
     space: SpaceId, done: (stored: StoredSpace | undefined, error?: Error) => void,
     bytesMax = Infinity,
   ): void {
-    this.#queue(() => {
+    const inTurn = (): void => this.#queue(() => {
       if (this.#error !== undefined) return done(undefined, this.#error);
       this.#load(space, bytesMax).then(done, (error: unknown) => {
         if (error instanceof SpaceTooLarge || isHarmless(error)) return done(undefined, error);
         done(undefined, this.#report(damaged(`space '${space}' cannot be read`, error)));
       });
     });
+    if (!this.#isOnDisk(space)) return inTurn();
+    // A running transaction may create spaces, and a count that differs then looks like damage. So
+    // only a failure between two transactions counts.
+    this.#load(space, bytesMax).then(done, (error: unknown) =>
+      (error instanceof SpaceTooLarge ? done(undefined, error) : inTurn()));
+  }
+
+  /** True if the space can be read at once. A task forces a transaction, and waits for its sync. */
+  #isOnDisk(space: SpaceId): boolean {
+    const isSteady = this.#open !== undefined && !this.#isChanging && this.#tasks.length === 0;
+    return isSteady && this.#error === undefined && !this.#unwritten.has(space);
   }
 
   unsettled(done: (words: readonly TransactionWord[] | undefined, error?: Error) => void): void {
@@ -330,6 +346,7 @@ export class LmdbStore implements StateStore {
   written(result: GroupWritten | undefined): void {
     const slots = this.#taken;
     this.#taken = [];
+    this.#noteWritten(slots);
     if (result !== undefined && this.#open !== undefined && this.#error === undefined) {
       const { place, created, past } = result;
       const { part, spaces, spaceCount } = this.#open;
@@ -343,8 +360,16 @@ export class LmdbStore implements StateStore {
     for (const { done } of slots) done(this.#error);
   }
 
+  #noteWritten(slots: readonly WaitingSlot[]): void {
+    const unwritten = this.#unwritten;
+    for (const { slot, spaces } of slots) {
+      for (const space of spaces) if (unwritten.get(space) === slot) unwritten.delete(space);
+    }
+  }
+
   /** Runs the tasks whose slot is on disk. */
   async runTasks(): Promise<void> {
+    this.#isChanging = false;
     for (;;) {
       if (this.#error !== undefined) this.#marks.fail(this.#error);
       const index = this.#tasks.findIndex(
@@ -357,6 +382,7 @@ export class LmdbStore implements StateStore {
   /** Waits for loads. `read` may take minutes, and nobody could write so long, so it is ended. */
   async endReadings(): Promise<void> {
     this.#readEpoch += 1;
+    this.#isChanging = true;
     await Promise.allSettled(this.#readings);
   }
 
@@ -513,6 +539,7 @@ export class LmdbStore implements StateStore {
     const included = this.#waiting.filter(({ slot }) => slot <= this.#imported);
     this.#waiting = this.#waiting.slice(included.length);
     this.#waitingEntries -= entriesIn(included);
+    this.#noteWritten(included);
     for (const { done } of included) setImmediate(done);
   }
 }

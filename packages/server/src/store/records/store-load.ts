@@ -7,7 +7,7 @@
  * executed last.
  */
 import {
-  decodeEntry, decodeRows,
+  decodeRows, storedEntry,
   type CommitEntry, type LedgerLine, type SpaceId,
 } from '@oxbow/sdk/protocol';
 import { rowBytes } from '../../transactions/row-bytes.js';
@@ -113,7 +113,7 @@ class Reading {
     const entries: CommitEntry[] = [];
     let chars = 0;
     for (const { key, value } of this.#range('entry')) {
-      entries.push(decodeEntry(openRecord(key, value)));
+      entries.push(storedEntry(openRecord(key, value)));
       chars += value.length;
       if (chars < SLICE_CHARS) continue;
       chars = 0;

@@ -78,8 +78,8 @@ export class SpaceReader {
     let lastNumber = 0;
     this.#sessions = new SessionPool({
       app, random: seededRandom(entropy.seed()), nextNumber: () => ++lastNumber,
-      transports: transports.map(({ name, token, addresses = [], preferFirst }) =>
-        ({ name, addresses, preferFirst, hasToken: token !== undefined })),
+      transports: transports.map(({ name, token, addresses = [], preferFirst, features }) =>
+        ({ name, addresses, preferFirst, features, hasToken: token !== undefined })),
       out: {
         askToken: (transport, ask) => transports[transport]?.token?.((token, error) => {
           for (const session of this.#sessions.all) {

@@ -1,0 +1,20 @@
+import { randomUUID } from 'node:crypto';
+import { memory, openReplica, server } from '@oxbow/sdk/node';
+import { watch } from '@oxbow/sdk/watch';
+import { app } from '../bench-app.js';
+import type { Connect } from './clients.js';
+
+export const connect: Connect = async (url, team, heard) => {
+  const user = randomUUID();
+  const sync = [server(url, { token: `dev:${user}` })];
+  const space = await (await openReplica({ app, user, storage: memory(), sync, dev: false })).open(team);
+  const items = watch(space, 'item');
+  const tell = (): void => {
+    const news = items.take();
+    if (news.kind === 'all') for (const { id } of news.rows) heard(id);
+    else for (const { key } of news.changes) heard(key);
+  };
+  items.subscribe(tell);
+  tell();
+  return { write: (rows) => void space.mutate.putAll({ items: rows }) };
+};
