@@ -108,6 +108,8 @@ export interface Swarm {
   readonly stopsCode?: number;
   /** See `NodeLimits.indexUnitsPerTurn`. */
   readonly indexUnits?: number;
+  /** See `NodeLimits.firstLoadCommitCharsMax`. */
+  readonly firstLoadChars?: number;
   readonly spaces: readonly string[];
   readonly rooms: readonly string[];
   readonly money: Money;

@@ -2,8 +2,8 @@
 import { HEALING } from './healing.js';
 import type { Scene } from './swarm.js';
 
-/** Servers stop mutations, and build each index row by row. */
-const APP_CODE = { stopsCode: 0.03, indexUnits: 1 };
+/** Servers stop mutations, build each index row by row, and give each first load the rows. */
+const APP_CODE = { stopsCode: 0.03, indexUnits: 1, firstLoadChars: 1 };
 
 export const WORLDS: Readonly<Record<string, Scene>> = {
   main: {},

@@ -84,4 +84,14 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     find: 'if (handOver(follower)) this.#handedOverMs = now;',
     put: '',
   }]),
+  ...inScene({
+    servers: 3, partitions: 4, programs: 3, browsers: 0,
+    faults: { turmoilMs: 8_000, mutateEveryMs: 3_000, servers: only({ tokenMs: 2_000 }) },
+  }, [{
+    name: 'resting-link-outlives-its-token',
+    what: 'an idle connection rests beyond the end of its token',
+    file: `${server}/clients/connection.ts`,
+    find: 'Math.min(restsUntilMs, silentAtMs, expiresAtMs)',
+    put: 'Math.min(restsUntilMs, silentAtMs)',
+  }]),
 ];

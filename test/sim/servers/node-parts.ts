@@ -15,7 +15,7 @@ import type { Random } from '../world/random.js';
 import type { Process, World } from '../world/world.js';
 
 /** A server that is paused notices later that a token has expired. */
-const TOKEN_LATE_MS = 15_000;
+const TOKEN_LATE_MS = { paused: 15_000, running: 2_000 };
 /**
  * How many characters of rows one commit migrates to a new version of the app. It is so small that
  * a space needs several such commits.
@@ -97,6 +97,7 @@ export function nodePartsOf(
         fileTicketMs: haveRightDates(swarm) ? 2_000 : YEARS_MS,
       }),
       ...(swarm.indexUnits !== undefined && { indexUnitsPerTurn: swarm.indexUnits }),
+      ...(swarm.firstLoadChars !== undefined && { firstLoadCommitCharsMax: swarm.firstLoadChars }),
       stepsPerTurnMax: STEPS_PER_TURN_MAX,
       toldCharsPerTurnMax: TOLD_CHARS_PER_TURN_MAX,
     },
@@ -109,6 +110,8 @@ export function listen(
 ): void {
   files()?.started(process, node);
   const tokenMs = tokenMsOf(swarm);
+  const mayPause = swarm.servers.pauseEveryMs > 0 || swarm.outage !== undefined;
+  const lateMs = TOKEN_LATE_MS[mayPause ? 'paused' : 'running'];
   network.listen(process, {
     accept: (link) => {
       const since = world.now;
@@ -116,7 +119,7 @@ export function listen(
       return node.accept({
         send: (frame) => {
           const ageMs = world.now - since;
-          if (tokenMs > 0 && ageMs > tokenMs + TOKEN_LATE_MS) {
+          if (tokenMs > 0 && ageMs > tokenMs + lateMs) {
             throw new Violation('a link ends when its token expires', `a link of ${process.name} is ${ageMs} ms old`);
           }
           // The server would catch a violation that is thrown here.

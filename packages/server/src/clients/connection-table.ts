@@ -76,7 +76,9 @@ export class ConnectionTable<Handler extends ClientHandler> {
     const { turn: { now, elapsedMs }, limits: { tickMs } } = this.#parts;
     // Tokens end by the time of day. If that has jumped, a rest may be too long.
     if (Math.abs(now - elapsedMs - this.#aheadMs) > tickMs) this.wakeAll();
-    for (const connection of this.#ticks.due(elapsedMs)) connection.tick();
+    // The oldest first, so that the order does not depend on who has rested.
+    const due = this.#ticks.due(elapsedMs).sort((a, b) => a.id - b.id);
+    for (const connection of due) connection.tick();
   }
 
   /** The next tick visits every connection. */

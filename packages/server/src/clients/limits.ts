@@ -204,6 +204,11 @@ export interface NodeLimits {
    */
   readonly keptCharsInAllMax: number;
   /**
+   * A device that has nothing gets a space's commits up to this size, and otherwise its rows.
+   * Commits have each row twice, as an argument and as a result, but rows cost a round trip more.
+   */
+  readonly firstLoadCommitCharsMax: number;
+  /**
    * The size of one commit that the server makes itself. It makes such commits to convert rows to a
    * new version of the app, and to save the results of updates for clients that are offline.
    */
@@ -254,6 +259,7 @@ export const nodeLimits: NodeLimits = {
   keptEntriesMax: 4 * KI,
   keptCharsMax: 4 * MI,
   keptCharsInAllMax: 256 * MI,
+  firstLoadCommitCharsMax: 256 * KI,
   liftCharsMax: 256 * KI,
 };
 

@@ -36,7 +36,7 @@ export class TickList<Item> {
     this.#awake.delete(item);
   }
 
-  due(nowMs: number): readonly Item[] {
+  due(nowMs: number): Item[] {
     this.#wakeUpTo(Math.floor(nowMs / this.#tickMs));
     return [...this.#awake];
   }

@@ -257,8 +257,7 @@ export class GroupMachine {
     // The group may have asked for a turn between two ticks. Timers may be a little early.
     if (turn.elapsedMs >= this.#tickAt - 1) {
       this.#tickAt = turn.elapsedMs + tickMs;
-      const hasNews = certifier !== undefined && revocations.takeChange(certifier, turn.elapsedMs);
-      if (hasNews) this.#connections.wakeAll();
+      if (certifier !== undefined && revocations.takeChange(certifier)) this.#connections.wakeAll();
       this.#connections.tick();
       this.#group.spaces.tick();
     }

@@ -44,11 +44,6 @@ const NONE: readonly never[] = [];
  * not understand the answer and would ask for ever.
  */
 const EXTRA_BASES_MAX = 16;
-/**
- * Commits have each row twice, as an argument and as a result, and also rows that have changed
- * since. But all rows cost a round trip more, so shorter commits than this are sent as they are.
- */
-const ROWS_FIRST_CHARS = 256 * 1024;
 
 export interface FeedClient {
   /** See `ROWS_FIRST`. */
@@ -222,7 +217,8 @@ export class SpaceFeed implements Holder {
   }
 
   get givesRowsFirst(): boolean {
-    return this.#client.takesRowsFirst && this.#actor.keptChars > ROWS_FIRST_CHARS;
+    const { firstLoadCommitCharsMax: charsMax } = this.#node.config.limits;
+    return this.#client.takesRowsFirst && this.#actor.keptChars > charsMax;
   }
 
   summary(): Summary {

@@ -127,6 +127,8 @@ export class KeepClient implements ClientHandler {
     this.#claims = claims;
   }
 
+  readonly restsUntilMs = Infinity;
+
   tick(): void {
     // The questions to other nodes have their own timeouts.
   }

@@ -20,6 +20,7 @@ let log: TimedLog;
 let waits: { waitedUs: number; isUnbound: boolean }[];
 let isKnown: boolean;
 let isPatient: boolean;
+let mayNap: boolean;
 
 /** Lets the timers fire, with the clocks at this time. */
 const at = (us: number): void => {
@@ -29,6 +30,7 @@ const at = (us: number): void => {
 
 beforeEach(() => {
   [outdated, proposed, told, tasks, waits, isKnown, isPatient] = [[], [], [], [], [], true, true];
+  mayNap = false;
   interval = { earliest: T - MS, latest: T + MS };
   real = {
     start: (_, given) => { events = given; },
@@ -56,6 +58,10 @@ const timedLog = (real: CommitLog, isAlone = false, isStrict = false): TimedLog 
     tasks.push(task);
     return () => undefined;
   },
+  nap: (us) => {
+    if (mayNap) interval = { earliest: interval.earliest + us / 2 + 1, latest: interval.latest + us / 2 + 1 };
+    return mayNap;
+  },
   time: isAlone ? undefined : {
     limits: timeLimits, isStrict, now: () => 0,
     interval: () => (isKnown ? interval : undefined), isPatient: () => isPatient,
@@ -65,6 +71,18 @@ const timedLog = (real: CommitLog, isAlone = false, isStrict = false): TimedLog 
 });
 
 describe('a log with timestamps', () => {
+  it('sleeps through the wait of a lone entry, even if it wakes too early, but not while another is under way', () => {
+    mayNap = true;
+    events.onLeadership({ kind: 'leading', term: '1' });
+    log.propose(payload, 7);
+    events.onChosen(1, proposed[0]?.payload, 7);
+    expect([told.length, interval.earliest > T + MS]).toEqual([2, true]);
+    log.propose(payload, 8);
+    log.propose(payload, 9);
+    events.onChosen(2, proposed[1]?.payload, 8);
+    expect(told).toHaveLength(2);
+  });
+
   it('tells the leader of its entry when the timestamp has passed', () => {
     events.onLeadership({ kind: 'leading', term: '1' });
     log.propose(payload, 7);

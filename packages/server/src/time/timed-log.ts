@@ -59,6 +59,8 @@ export interface TimedLogParts {
   readonly unreadableBy: CommitLog['unreadableBy'];
   /** Runs a task later. Returns a function that cancels it. */
   readonly after: (delayMs: number, task: () => void) => () => void;
+  /** Sleeps through a wait that is too short for a timer. Returns false if it has not. */
+  readonly nap?: ((waitUs: number) => boolean) | undefined;
   /**
    * Called at once when this node becomes the leader, or another one. The server may have to wait
    * for the time before it knows. Without the time, a leader must still be able to replace lost
@@ -98,6 +100,8 @@ export class TimedLog implements CommitLog {
   /** Chosen entries of which the server does not know yet, in order. */
   #held: Chosen[] = [];
   #cancelRetry: (() => void) | undefined;
+  /** The tag of the newest proposal. */
+  #lastTag = 0;
 
   constructor(parts: TimedLogParts) {
     this.#parts = parts;
@@ -126,6 +130,7 @@ export class TimedLog implements CommitLog {
   }
 
   propose(payload: Uint8Array, tag: number): void {
+    this.#lastTag = tag;
     if (this.#proposals.length === 0 && this.#isProposed({ payload, tag })) return;
     this.#proposals.push({ payload, tag });
     this.#retry(0);
@@ -282,11 +287,17 @@ export class TimedLog implements CommitLog {
       const now = time.now();
       const timestamps = timestampUs === undefined ? undefined : this.#timestamps;
       const waitUs = timestamps?.waitUs(timestampUs ?? 0, now) ?? 0;
+      // If the log has other work, that needs the thread more than this entry needs the time.
+      if (waitUs > 0 && this.#isLone(tag) && this.#parts.nap?.(waitUs) === true) continue;
       if (waitUs > 0) return this.#retry(waitUs);
       this.#held.shift();
       if (timestamps !== undefined) time.noteWait(now - at, timestamps.isUnbound(now));
       this.#events?.onChosen(slot, payload, tag, timestampUs);
     }
+  }
+
+  #isLone(tag: number | undefined): boolean {
+    return this.#held.length === 1 && tag === this.#lastTag;
   }
 
   #retry(waitUs: number): void {

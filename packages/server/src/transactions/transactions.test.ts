@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { formEffect } from '@oxbow/sdk/model';
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import { isAtLength, runs, seeds } from '../../../../test/chance.js';
 import { transactionLimits } from './limits.js';
@@ -39,6 +40,19 @@ describe('updates over spaces of several groups', () => {
     expect(between(third)).toEqual([
       's0 > s2 read', 's2 > s0 rows', 's0 > s2 prepare', 's2 > s0 vote', 's0 > s2 outcome',
     ]);
+  });
+
+  it.each([
+    ['nothing', false, ['prepare', 'outcome']],
+    ['the version of the rows, if its guess was wrong', true, ['prepare', 'outcome', 'read', 'prepare', 'outcome']],
+  ])('that only write elsewhere read %s', (_what, isNewer, kinds) => {
+    const world = new TestWorld(1, transactionLimits, { groups: 2, spaces: 2 });
+    const other = world.groupOf('s1');
+    if (isNewer) other.anyLeader.rows.space('s1' as SpaceId).tables.apply([formEffect({ version: 1 })]);
+    const update = world.newUpdate('s0' as SpaceId, { key: 'x', how: 'post', writes: ['s0', 's1'], reads: [] });
+    for (; update.toldMs === undefined || !world.isQuiet; world.step()) world.ask(update);
+    expect(world.sent.filter((line) => line.startsWith('s0'))).toEqual(kinds.map((kind) => `s0 > s1 ${kind}`));
+    expect(other.chosen.csnOf('s1' as SpaceId)).toBe(1);
   });
 
   it('succeed although others write to the same rows all the time', () => {

@@ -21,6 +21,7 @@ import { systemClock } from '../../drivers/process/host-clock.js';
 import type { Logger } from '../../drivers/process/log.js';
 import type { EngineFigures } from '../../drivers/process/metric-list.js';
 import type { Metrics } from '../../drivers/process/metrics.js';
+import { naps } from '../../drivers/process/nap.js';
 import { sharedSleepWatch, sleepMeter, sleepWatch } from '../../drivers/process/sleep-watch.js';
 import { slowFigure } from '../../drivers/process/slow-figure.js';
 import { TimeService } from '../../drivers/process/time-service.js';
@@ -197,6 +198,7 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
       stampsEntries: time !== undefined || historyMs > 0,
       clock: systemClock,
       sleepWatch: sleepViews,
+      nap: naps(monotonicMs),
       random: Math.random,
       randomText: () => randomBytes(8).toString('hex'),
       randomCluster: () => randomUUID(),

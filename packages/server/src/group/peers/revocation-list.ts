@@ -13,18 +13,22 @@ export class RevocationList {
   #announced: RevocationsMessage | undefined;
 
   /** Returns true once after each change, if any client has asked for the list. */
-  takeChange(certifier: Certifier, elapsedMs: number): boolean {
+  takeChange(certifier: Certifier): boolean {
     if (this.#message === undefined) return false;
     const former = this.#announced;
-    this.#announced = this.of(certifier, elapsedMs);
+    this.#announced = this.#lookUp(certifier);
     return this.#announced !== former;
   }
 
   /** Returns the same object until something has changed. */
   of(certifier: Certifier, elapsedMs: number): RevocationsMessage {
-    const known = this.#message;
-    if (known !== undefined && elapsedMs === this.#lookedMs) return known;
+    if (this.#message !== undefined && elapsedMs === this.#lookedMs) return this.#message;
     this.#lookedMs = elapsedMs;
+    return this.#lookUp(certifier);
+  }
+
+  #lookUp(certifier: Certifier): RevocationsMessage {
+    const known = this.#message;
     const { revocations, publicKeys: keys } = certifier;
     const text = JSON.stringify(revocations);
     if (known?.text === text && known.keys?.join() === keys.join()) return known;

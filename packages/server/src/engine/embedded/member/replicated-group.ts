@@ -41,6 +41,8 @@ export interface GroupSurroundings {
   readonly randomText: () => string;
   /** Undefined: commits get no timestamps. */
   readonly time?: NodeTime | undefined;
+  /** See `TimedLogParts.nap`. */
+  readonly nap?: ((waitUs: number) => boolean) | undefined;
   /** See `TimedLogParts.stampsEntries`. */
   readonly stampsEntries?: boolean;
   /** See `CommitLog.unreadableBy`. Nodes tell the cluster what they can read, not each group. */
@@ -133,7 +135,7 @@ export class ReplicatedGroup extends TimedLog {
       ...(checkpointBytes === undefined ? {} : { checkpointBytes }),
     });
     super({
-      log: paxos, time, stampsEntries, unreadableBy,
+      log: paxos, time, stampsEntries, unreadableBy, nap: around.nap,
       after: (delayMs, task) => clock.after(delayMs, task),
       leads: (isLeading) => events.elected?.(isLeading),
     });
