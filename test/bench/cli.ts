@@ -5,6 +5,7 @@
 import { parseArgs } from 'node:util';
 import { measureAccess } from './access.js';
 import { partsOfBackends } from './backends.js';
+import { measureBytes } from './bytes.js';
 import { measureCheckouts } from './checkouts.js';
 import { measureClient, type ClientFlags } from './client.js';
 import { measureCluster } from './cluster.js';
@@ -50,6 +51,7 @@ const benches: Readonly<Record<string, Bench>> = {
   core: measureCore,
   'end-to-end': (flags) =>
     documented('end-to-end', (options) => measureEndToEnd({ ...options, peers: flags.peers }))(flags),
+  bytes: documented('bytes', measureBytes),
   commit: inTurn(partsOfCommit),
   ...partsOfCommit,
   backends: inTurn(partsOfBackends),
@@ -90,7 +92,7 @@ const bench = benches[name];
 if (bench === undefined || values.help) {
   console.error(`usage: npm run bench -- NAME [--json]
 names: ${Object.keys(benches).join(', ')}
-commit runs ${Object.keys(partsOfCommit).join(', ')}. These, processes and transactions also take:
+commit runs ${Object.keys(partsOfCommit).join(', ')}. These, bytes, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
 backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, group, lists and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works

@@ -48,6 +48,11 @@ const ofText = (title: string, oxbow: string, yjs = ''): [string, ...Cell[]] =>
 const ofAll = (title: string, figure: string): [string, ...Cell[]] =>
   [title, ...['oxbow', 'oxbow_postgres', 'zero', 'hocuspocus'].map((name) => `${name}.${figure}`)];
 
+function ofBytes(title: string, way: string, figure: string): [string, ...Cell[]] {
+  const both = [`${way}.oxbow.${figure}`, `${way}.plain.${figure}`] as const;
+  return [title, ...both, both];
+}
+
 export const TABLES = {
   'end-to-end': [[
     ['1,000 clients in teams of ten', 'Oxbow', 'Oxbow on PostgreSQL', 'Zero', 'Hocuspocus'],
@@ -58,6 +63,13 @@ export const TABLES = {
     ofAll('first load of 10,000 rows, kB', 'first_load_kb'),
     ofAll('catch-up of 1,000 commits, kB', 'catch_up_kb'),
   ]],
+  bytes: ([['first load of 10,000 rows', 'first_load_kb'], ['catch-up of 1,000 commits', 'catch_up_kb']] as const)
+    .map(([title, figure]): Table => [
+      [title, 'kB', 'without both, kB', 'ratio'],
+      ofBytes('one server', 'single', figure),
+      ofBytes('behind the router of a cluster with partitions', 'routed', figure),
+      ofBytes('on PostgreSQL', 'postgres', figure),
+    ]),
   lists: [[
     ['processor time, ms', 'first result', 'a shown row changes', 'a row enters', 'another row changes', 'more memory, MiB'],
     ['Oxbow, only the write', '', 'write.shown_ms', '', '', ''],

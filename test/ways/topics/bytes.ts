@@ -23,7 +23,7 @@ export function bytes(site: Site): void {
         }),
       });
       const space = await reader.open(name);
-      await expect.poll(() => space.read((tx) => tx.card.all().length), PATIENT).toBe(CARDS);
+      await expect.poll(() => space.query((tx) => tx.card.all().length), PATIENT).toBe(CARDS);
       return sum;
     };
     expect(await bytesOf(true) / await bytesOf(false)).toBeLessThan(0.25);

@@ -68,7 +68,7 @@ export class ServedClient implements ClientHandler, PastReader {
   /** For each space to which the app's `access` gives the right, or may give it. */
   readonly #watches = new Map<SpaceId, RightWatch>();
   /** The spaces that were refused for lack of a right. The client hears if the right comes. */
-  readonly #denied = new Set<SpaceId>();
+  #denied: Set<SpaceId> | undefined;
   /** Undefined until the client first uses presence. */
   #presence: ClientPresence | undefined;
   #beatMs: number;
@@ -82,7 +82,7 @@ export class ServedClient implements ClientHandler, PastReader {
    * How often events have happened that a client can cause without end. Only the first one is
    * logged at once.
    */
-  readonly #noted = new Map<string, number>();
+  #noted: Map<string, number> | undefined;
 
   constructor(
     connection: ClientConnection, { hello: { replica, features }, version, claims }: Client,
@@ -448,12 +448,12 @@ export class ServedClient implements ClientHandler, PastReader {
   #unwatch(space: SpaceId): void {
     this.#watches.get(space)?.end();
     this.#watches.delete(space);
-    this.#denied.delete(space);
+    this.#denied?.delete(space);
   }
 
   #onRightChanged(space: SpaceId): void {
     if (!includesRead(this.#rightInEffect(space))) return this.#deny(space);
-    if (this.#denied.has(space)) {
+    if (this.#denied?.has(space) === true) {
       // A client that is refused without a pause opens the space again at once.
       this.#unwatch(space);
       return this.#exchanges.refuse(space, 'access-granted', `You may read '${space}' now.`, 0);
@@ -466,7 +466,7 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   #deny(space: SpaceId): void {
-    if (this.#denied.has(space)) return;
+    if (this.#denied?.has(space) === true) return;
     this.#close(space);
     const message = `The app gives you no right to read '${space}'. Ask a member to invite you.`;
     this.#tellEnded(space, message);
@@ -480,6 +480,7 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   #noteDenied(space: SpaceId): void {
+    this.#denied ??= new Set();
     this.#denied.add(space);
     // The client still asks for the oldest one from time to time.
     const [oldest = space] = this.#denied;
@@ -491,7 +492,8 @@ export class ServedClient implements ClientHandler, PastReader {
     const before = this.#claims;
     this.#claims = claims;
     this.#tasks?.claimsChanged();
-    for (const space of new Set([...this.#spaces, ...this.#watches.keys(), ...this.#denied])) {
+    const named = new Set([...this.#spaces, ...this.#watches.keys(), ...this.#denied ?? []]);
+    for (const space of named) {
       const isSame = rightTo(space, before) === rightTo(space, claims) &&
         asks(space, before) === asks(space, claims);
       if (isSame) {
@@ -560,7 +562,7 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   barrierReached(space: SpaceId, id: number, csn: number): void {
-    if (this.#denied.has(space)) return this.barrierFailed(space, id, 'space-not-open');
+    if (this.#denied?.has(space) === true) return this.barrierFailed(space, id, 'space-not-open');
     this.#barriersWaiting -= 1;
     const isUnbound = this.#isUnbound(space, csn) ? true : undefined;
     this.#connection.send(encodeMessage({ kind: 'barrier-at', space, id, csn, isUnbound }));
@@ -615,7 +617,7 @@ export class ServedClient implements ClientHandler, PastReader {
   }
 
   pastFound(space: SpaceId, id: number, found: PastFound): void {
-    if (this.#denied.has(space)) return this.pastFailed(space, id, 'space-not-open');
+    if (this.#denied?.has(space) === true) return this.pastFailed(space, id, 'space-not-open');
     if (this.#watches.get(space)?.isInDoubt() === true) return this.pastFailed(space, id, 'store-busy');
     if (found.kind === 'off') return this.pastFailed(space, id, 'history-off');
     if (found.kind === 'missing') {
@@ -665,7 +667,7 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#tasks?.end();
     for (const space of this.#spaces) this.#group.spaces.leave(space, this);
     for (const watch of this.#watches.values()) watch.end();
-    for (const [event, count] of this.#noted) {
+    for (const [event, count] of this.#noted ?? []) {
       if (count > 1) this.#log(event, { count });
     }
     this.#owner.ended(this);
@@ -676,6 +678,7 @@ export class ServedClient implements ClientHandler, PastReader {
    * number of all when the connection ends.
    */
   #note(event: string, fields: Readonly<Record<string, unknown>>): void {
+    this.#noted ??= new Map();
     const count = (this.#noted.get(event) ?? 0) + 1;
     this.#noted.set(event, count);
     if (count === 1) this.#log(event, fields);

@@ -79,7 +79,7 @@ export class SpaceFeed implements Holder {
    * the client does not know that: the server does not list replicas that have not written for
    * long.
    */
-  readonly #untold = new Set<ReplicaId>();
+  #untold: Set<ReplicaId> | undefined;
   /**
    * True if the client must get all rows next, although the commits that it lacks are still in
    * memory.
@@ -278,7 +278,7 @@ export class SpaceFeed implements Holder {
     // committed, under any id. For this, it needs the list of all replicas that have ever written,
     // including the retired ones.
     const wanted = isForeign(this.#history, realHistory(theirHistory))
-      ? undefined : [...seatsOf(replica), ...this.#untold];
+      ? undefined : [...seatsOf(replica), ...this.#untold ?? []];
     const told = new Set(state.ledger.map((line) => line.replica));
     const retired = this.#actor.retiredLines(state, wanted)
       .filter((line) => !told.has(line.replica));
@@ -338,6 +338,7 @@ export class SpaceFeed implements Holder {
   #tellSettled(replicas: readonly ReplicaId[]): void {
     if (this.#basesLeft === 0 || !this.#client.author().mayWrite) return;
     this.#basesLeft -= 1;
+    this.#untold ??= new Set();
     for (const replica of replicas) this.#untold.add(replica);
     this.#isBaseOwed = true;
     this.#group.step(this.#actor);
