@@ -68,7 +68,7 @@ const benches: Readonly<Record<string, Bench>> = {
   text: (flags) => documented('text', (options) => measureText({ ...options, trace: flags.trace }))(flags),
   checkouts: measureCheckouts,
   client: measureClient,
-  peers: measurePeers,
+  peers: (flags) => documented('peers', () => measurePeers(flags))(flags),
   group: documented('group', measureGroup),
 };
 
@@ -92,7 +92,7 @@ const bench = benches[name];
 if (bench === undefined || values.help) {
   console.error(`usage: npm run bench -- NAME [--json]
 names: ${Object.keys(benches).join(', ')}
-commit runs ${Object.keys(partsOfCommit).join(', ')}. These, bytes, processes and transactions also take:
+commit runs ${Object.keys(partsOfCommit).join(', ')}. These, bytes, peers, processes and transactions also take:
   --write-docs     write their tables in docs/benchmarks.md from this run
 backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, neighbours, group, lists and text take --write-docs, too, and:
   --quick          a short run, which only shows that the benchmark works

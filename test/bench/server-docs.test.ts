@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { withHeadlines } from './headlines.js';
 import { PAGE, TABLES, withTables } from './server-docs.js';
 
 test('a benchmark of servers replaces its own table, and marks the figures that it lacks', () => {
@@ -15,4 +16,13 @@ test('a benchmark of servers replaces its own table, and marks the figures that 
 test('docs/benchmarks.md has one place for the tables of each benchmark of servers', () => {
   const places = readFileSync(PAGE, 'utf8').matchAll(/<!-- bench (\S+) -->[^<]*<!-- end -->/g);
   expect([...places].map(([, name]) => name).sort()).toEqual(Object.keys(TABLES).sort());
+});
+
+test('the headline ratios of docs/benchmarks.md are those of its tables', () => {
+  const page = readFileSync(PAGE, 'utf8');
+  const [headlines] = page.split('<!-- end -->');
+  expect(headlines).not.toContain('–');
+  expect(withHeadlines(page)).toBe(page);
+  const slower = withHeadlines(page.replace(/(Cold open, all 10,000, ms \| )[^|]*/, '$1 99,000 '));
+  expect(slower.split('<!-- end -->')[0]).not.toBe(headlines);
 });

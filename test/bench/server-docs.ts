@@ -1,5 +1,5 @@
 /**
- * Writes the tables under "Servers" in docs/benchmarks.md. Each benchmark has a place there,
+ * Writes the tables of docs/benchmarks.md. Each benchmark but `client` has a place there,
  * between `<!-- bench NAME -->` and `<!-- end -->`. The text around these places is written by
  * hand, and holds no results.
  */
@@ -8,6 +8,7 @@ import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { figureText } from './client/figure-text.js';
 import { MachineLoad } from './client/machine-load.js';
+import { withHeadlines } from './headlines.js';
 
 type Figures = Record<string, number>;
 /** A figure by its name, or the ratio of two. */
@@ -189,6 +190,16 @@ export const TABLES = {
     beside('y-websocket', 'moves that reach a listener, %', 'arrived_percent'),
     beside('y-websocket', 'their age then, median, ms', 'delay_p50_ms'),
   ]],
+  peers: [[
+    ['', 'Oxbow', 'y-webrtc', 'ratio'],
+    beside('y_webrtc', 'First connection, ms', 'first_link_ms'),
+    beside('y_webrtc', 'One update, until the other page sees it, ms', 'one_update_ms'),
+    beside('y_webrtc', '5,000 updates of 200 characters, ms', 'updates_5000_ms'),
+    beside('y_webrtc', 'The same: processor time of both browsers, ms', 'updates_5000_processor_ms'),
+    beside('y_webrtc', 'Weight, KiB gzip', 'gzip_kib'),
+    ['Of that `peers()`, which only pages load that use it', 'oxbow.gzip_kib_of_peers', '', ''],
+    beside('y_webrtc', '20 members: how often each sends an update', 'mesh_copies'),
+  ]],
   'presence-peers': [[
     ['two browsers without a server', 'Oxbow', 'y-webrtc', 'ratio'],
     beside('y_webrtc', 'until the other page sees a value, median, ms', 'presence_ms'),
@@ -279,7 +290,7 @@ export function documented(
     const figures = await measure({ isQuick: false });
     const caption = `Measured on ${new Date().toISOString().slice(0, 10)}, on ${cpus().length} cores.` +
       (isBusy ? ' **Other programs kept the machine busy: compare within a table only.**' : '');
-    writeFileSync(PAGE, withTables(readFileSync(PAGE, 'utf8'), name, figures, caption));
+    writeFileSync(PAGE, withHeadlines(withTables(readFileSync(PAGE, 'utf8'), name, figures, caption)));
     return figures;
   };
 }

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { median } from '../statistics.js';
 import { chartOf } from './chart.js';
 import { wrapped } from '../../docs/wrapped.js';
-import { PEERS } from '../peers/docs.js';
+import { withHeadlines } from '../headlines.js';
 import { versionOf } from './fetched-peers.js';
 import { figureText } from './figure-text.js';
 import type { ClientRun } from './measure.js';
@@ -16,12 +16,14 @@ const docs = new URL('../../../docs/', import.meta.url);
 export function writeClientDocs(run: ClientRun): void {
   writeFileSync(fileURLToPath(new URL('benchmarks.svg', docs)), chartOf(run));
   const page = fileURLToPath(new URL('benchmarks.md', docs));
-  const [, servers = ''] = readFileSync(page, 'utf8').split(SERVERS);
-  writeFileSync(page, pageOf(run) + SERVERS + servers);
+  const text = readFileSync(page, 'utf8');
+  const [from, to] = [text.indexOf(FIRST_LINE), text.indexOf(NEXT_SECTION)];
+  if (from < 0 || to < 0) throw new Error(`docs/benchmarks.md lacks '${FIRST_LINE}' or '${NEXT_SECTION}'`);
+  writeFileSync(page, withHeadlines(text.slice(0, from) + pageOf(run) + text.slice(to)));
 }
 
-/** The rest of the page begins with this line. It is about servers, and written by hand. */
-const SERVERS = '\n## Servers\n';
+const FIRST_LINE = '## In the browser';
+const NEXT_SECTION = '## Connections between browsers';
 
 /** Returns the text of docs/benchmarks.md about libraries in the browser. */
 export function pageOf(run: ClientRun): string {
@@ -31,9 +33,9 @@ export function pageOf(run: ClientRun): string {
     row(['---', ...peers.map(() => '---:')]),
     ...metrics.map((metric) => row([metricFacts[metric].title, ...cellsOf(run, metric)])),
   ].join('\n');
-  return `# Benchmarks
+  return `${FIRST_LINE}
 
-\`npm run bench -- client --write-docs\` writes this page up to [Servers](#servers); do not edit that part.
+\`npm run bench -- client --write-docs\` writes this section; do not edit it.
 ${howOften(run)}
 The best value of a row is bold. *IndexedDB alone* is no competitor: it shows what a plain store with one
 record per row needs.
@@ -42,7 +44,7 @@ ${warning(run)}
 
 ${table}
 
-## What is measured
+### What is measured
 
 | row | better | what is measured |
 | --- | --- | --- |
@@ -51,11 +53,11 @@ ${metrics.map((metric) => row([`${metricFacts[metric].title} (\`${metric}\`)`, m
 The data are calendar events of 325 bytes as JSON (\`test/bench/client/document.ts\`): 50 a day, with random
 ids and an index on their start.
 
-## Missing figures
+### Missing figures
 
 ${missing(run)}
 
-## Machine and versions
+### Machine and versions
 
 - ${run.date}, ${run.machine}.
 - ${run.chromium}, headless, with cross-origin isolated pages (a
@@ -64,11 +66,11 @@ ${wrapped(`- ${versionsOf(peers)}.`, '  ')}
 - "Cold" means a new browser process, with a copy of a profile in which the library has stored the events. The
   libraries take turns within a round.
 
-## How to read the figures
+### How to read the figures
 
 ${NOTES}
 
-${PEERS}`;
+`;
 }
 
 /**
