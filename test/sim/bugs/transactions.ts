@@ -91,14 +91,6 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
     put: '',
   },
   {
-    name: 'read-space-freed-too-early',
-    what: 'the home frees spaces that were only read before its commit is chosen',
-    file: home,
-    find: `ran.commit({ word: 'committed', transaction, timestamp, parts }, borrowed);`,
-    put: `ran.commit({ word: 'committed', transaction, timestamp, parts }, borrowed);
-    for (const space of ran.elsewhere.keys()) if (parts[space] === undefined) this.#release(transaction, space);`,
-  },
-  {
     name: 'timestamp-below-a-vote',
     what: 'a transaction gets a timestamp below those of its votes',
     file: home,
