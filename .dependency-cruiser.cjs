@@ -1,7 +1,7 @@
 /** The allowed directions of imports. They hold for imports of types, too. */
 const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group|files|keep))/';
 const test = '(\\.test\\.ts|\\.test-d\\.ts|/testing/)';
-const beyondTheServer = '^packages/(sdk/src/(?!(model|protocol|drivers/disk)/index\\.ts|(model/(run/guard|several-spaces)|protocol/internal)\\.ts)|examples/)';
+const beyondTheServer = '^packages/(sdk/src/(?!(model|protocol)/entry\\.ts|drivers/disk/index\\.ts|(model/(run/guard|several-spaces)|protocol/internal)\\.ts)|examples/)';
 
 /**
  * The rooms of a folder, from the lowest to the highest: a room imports from itself and from those
@@ -19,7 +19,7 @@ const rooms = (folder, names, ground = '^$', source = 'packages/sdk/src') => nam
 const serverRooms = (folder, names) => rooms(folder, names, undefined, 'packages/server/src');
 
 const sdkFolders = [
-  'protocol', 'model', 'replica', 'drivers', 'host', 'api', 'features', '.', '(react|tanstack|inspector)',
+  'protocol', 'model', 'replica', 'drivers', 'host', 'api', 'features', 'parts', '.', '(react|tanstack|inspector)',
 ];
 
 const serverFolders = [
@@ -102,7 +102,7 @@ module.exports = {
     {
       name: 'examples-use-package-entries', severity: 'error',
       from: { path: '^packages/examples/' },
-      to: { path: '^packages/(sdk|server)/src/(?!(index|node|peers|group|in-page/index|app-tests/index|files|backend|workspaces|watch|order|undo|text|text-codemirror|text-prosemirror|model/index|model/several-spaces|protocol/index|react/index|tanstack/index|inspector/index)\\.ts)' },
+      to: { path: '^packages/(sdk|server)/src/(?!(index|node|peers|group|in-page/index|app-tests/index|files|backend|workspaces|watch|order|undo|text|text-codemirror|text-prosemirror|model/entry|model/several-spaces|protocol/entry|react/index|tanstack/index|inspector/index)\\.ts)' },
     },
     { name: 'pure-has-no-node', severity: 'error', from: { path: pure, pathNot: test }, to: { dependencyTypes: ['core'] } },
     { name: 'sources-never-import-tests', severity: 'error', from: { path: '^packages/', pathNot: test }, to: { path: `^test/|${test}` } },

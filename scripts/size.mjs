@@ -4,38 +4,54 @@
 //
 // Each module is measured alone. If a page already has the core of the SDK, a further module adds
 // less.
+import { readdirSync, readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const from = (names, entry) => `export ${names} from '${entry.startsWith('@') ? '' : '@oxbow/sdk'}${entry}';`;
+
+/** What the page of create-oxbow's template imports of the SDK, and the two parts that it waits for. */
+function starter() {
+  const folder = `${root}packages/create-oxbow/template/src/`;
+  const source = readdirSync(folder).filter((file) => !file.includes('test'))
+    .map((file) => readFileSync(folder + file, 'utf8')).join('\n');
+  const imported = [...source.matchAll(/^import \{([^}]*)\} from '@oxbow\/sdk(.*)'/gm)]
+    .flatMap(([, names, entry]) => names.split(',').map((name) => name.trim())
+      .filter((name) => /^\w+$/.test(name)).map((name) => from(`{ ${name} }`, entry)));
+  const parts = ['files', 'several-spaces'].map((part) => `export * from './src/parts/${part}.js';`);
+  return [...new Set(imported), ...parts].join('\n');
+}
 
 /**
  * The last number in each line is the limit in KiB. The check fails if the size exceeds it by more
  * than `SLACK`.
  */
 const CASES = [
-  ['core with IndexedDB and WebSocket', '{ openReplica, indexedDb, server }', '', 82.9],
-  ['whole entry', '*', '', 104],
-  ['an app definition', '{ defineApp, mutation, reject, table, unchecked }', '', 9.3],
-  ['model', '*', '/model', 17.7],
-  ['protocol', '*', '/protocol', 28.3],
-  ['connections to other devices', '*', '/peers', 54.5],
-  ['a group without a server, with peers', '*', '/group', 78.6],
-  ['files, without the part that openReplica loads', '*', '/files', 2.4],
-  ['what an app with jobs gives its page', '{ coordination, enqueue, report }', '/backend', 2.6],
-  ['the server, which only the primary of a group loads', '*', '@oxbow/server/in-page', 125],
-  ['watch', '*', '/watch', 3.1],
-  ['order', '*', '/order', 9.5],
-  ['an undo stack', '*', '/undo', 1.7],
-  ['shared text, without an editor', '*', '/text', 12.4],
-  ['its binding for CodeMirror', '*', '/text/codemirror', 1.4],
-  ['its binding for ProseMirror', '*', '/text/prosemirror', 7],
-  ['React hooks', '*', '/react', 3.2],
-  ['TanStack DB collections', '*', '/tanstack', 4.6],
-  ['inspector', '*', '/inspector', 18.7],
+  ['core with IndexedDB and WebSocket', from('{ openReplica, indexedDb, server }', ''), 82.9],
+  ['whole entry', from('*', ''), 104],
+  ['all that the starter needs of the SDK to show data', starter(), 150],
+  ['an app definition', from('{ defineApp, mutation, reject, table, unchecked }', ''), 9.3],
+  ['model', from('*', '/model'), 17.7],
+  ['protocol', from('*', '/protocol'), 28.3],
+  ['connections to other devices', from('*', '/peers'), 54.5],
+  ['a group without a server, with peers', from('*', '/group'), 78.6],
+  ['files, without the part that openReplica loads', from('*', '/files'), 2.4],
+  ['what an app with jobs gives its page', from('{ coordination, enqueue, report }', '/backend'), 2.6],
+  ['the server, which only the primary of a group loads', from('*', '@oxbow/server/in-page'), 125],
+  ['watch', from('*', '/watch'), 3.1],
+  ['order', from('*', '/order'), 9.5],
+  ['an undo stack', from('*', '/undo'), 1.7],
+  ['shared text, without an editor', from('*', '/text'), 12.4],
+  ['its binding for CodeMirror', from('*', '/text/codemirror'), 1.4],
+  ['its binding for ProseMirror', from('*', '/text/prosemirror'), 7],
+  ['React hooks', from('*', '/react'), 3.2],
+  ['TanStack DB collections', from('*', '/tanstack'), 4.6],
+  ['inspector', from('*', '/inspector'), 18.7],
 ];
 /** This margin allows a change to add a few bytes without first saving them elsewhere. */
 const SLACK = 0.02;
-const root = fileURLToPath(new URL('..', import.meta.url));
 /** Leaves out the code that a page loads later, with `import()`. */
 const later = {
   name: 'later',
@@ -45,12 +61,9 @@ const later = {
   },
 };
 
-async function kib(names, entry, plugins) {
+async function kib(contents, plugins) {
   const result = await build({
-    stdin: {
-      contents: `export ${names} from '${entry.startsWith('@') ? '' : '@oxbow/sdk'}${entry}'`,
-      resolveDir: `${root}packages/sdk`,
-    },
+    stdin: { contents, resolveDir: `${root}packages/sdk` },
     bundle: true, minify: true, write: false, format: 'esm', target: 'es2022', platform: 'browser',
     conditions: ['oxbow-source'], external: ['react', '@codemirror/*', 'prosemirror-*'], legalComments: 'none', plugins,
   });
@@ -58,9 +71,9 @@ async function kib(names, entry, plugins) {
 }
 
 let isTooLarge = false;
-for (const [what, names, entry, limitKib] of CASES) {
-  const startKib = await kib(names, entry, [later]);
-  const moreKib = (await kib(names, entry, [])) - startKib;
+for (const [what, contents, limitKib] of CASES) {
+  const startKib = await kib(contents, [later]);
+  const moreKib = (await kib(contents, [])) - startKib;
   const more = moreKib > 0.05 ? `, ${moreKib.toFixed(1)} more when needed` : '';
   console.log(`${what}: ${startKib.toFixed(1)} KiB gzip (limit ${limitKib})${more}`);
   isTooLarge ||= startKib > limitKib * (1 + SLACK);

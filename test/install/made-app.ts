@@ -105,6 +105,7 @@ async function produce(app: MadeApp): Promise<void> {
   await shoot(ann, 'sign-in');
   await submit(ann, 'ann@example.com', 'Sign in');
   const link = await invite(ann);
+  await mustBeLight(app.browser, ann);
   const ben = await accept(app.browser, link, 'Ben');
   await expect.poll(() => titles(ben)).toEqual(['Book the hall', 'BAKE A CAKE']);
   await ben.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
@@ -241,6 +242,32 @@ async function mustServeWell(origin: string): Promise<void> {
   }
   const statusOf = async (path: string) => (await fetch(origin + path)).status;
   expect(await Promise.all(['/healthz', '/metrics', '/api/auth/token'].map(statusOf))).toEqual([200, 404, 401]);
+}
+
+/**
+ * Weighs what a signed-in browser with an empty cache and store loads until it shows the jobs. The
+ * README quotes these figures. The margin is for new versions of the template's libraries.
+ */
+async function mustBeLight(browser: Browser, signedIn: Page): Promise<void> {
+  const context = await browser.newContext({ storageState: await signedIn.context().storageState(), serviceWorkers: 'block' });
+  onTestFinished(() => context.close());
+  const page = await context.newPage();
+  const urls: string[] = [];
+  page.on('request', (request) => {
+    if (['document', 'stylesheet', 'script'].includes(request.resourceType())) urls.push(request.url());
+  });
+  await page.goto(signedIn.url());
+  await job(page, 'Book the hall').waitFor();
+  await context.close();
+  const files = await Promise.all(urls.map(async (url) => {
+    const { headers } = await fetch(url, { method: 'HEAD', headers: { 'accept-encoding': 'gzip' } });
+    return { path: new URL(url).pathname, kib: Number(headers.get('content-length')) / 1024 };
+  }));
+  const kib = files.reduce((sum, file) => sum + file.kib, 0);
+  const report = `The starter loads ${kib.toFixed(1)} KiB gzip: ${files.map((file) => `${file.path} ${file.kib.toFixed(1)}`).join(', ')}`;
+  console.log(report);
+  expect(files.length, report).toBeLessThanOrEqual(5);
+  expect(kib, report).toBeLessThan(265);
 }
 
 async function mustRefuseStrangers({ bench, folder }: MadeApp, origin: string): Promise<void> {

@@ -5,6 +5,9 @@ import { compression } from 'vite-plugin-compression2';
 import { VitePWA } from 'vite-plugin-pwa';
 
 const DATA = ['**/.data/**'];
+// The page waits for one script only. It includes two parts that Oxbow would load a round trip later.
+const page = { name: 'page', test: /index\.html$|sdk.dist.parts.(files|several-spaces)\.js$/ };
+const output = { codeSplitting: { groups: [page, { name: 'offline', test: /sdk.dist.parts.offline\.js$/ }] } };
 
 export default defineConfig(({ command, mode, isSsrBuild }) => ({
   plugins: [
@@ -16,7 +19,7 @@ export default defineConfig(({ command, mode, isSsrBuild }) => ({
     })],
     command === 'serve' && mode !== 'test' && servers(),
   ],
-  build: { outDir: 'dist/page', copyPublicDir: !isSsrBuild, chunkSizeWarningLimit: 1000 },
+  build: { outDir: 'dist/page', copyPublicDir: !isSsrBuild, chunkSizeWarningLimit: 1000, rolldownOptions: { output } },
 }));
 
 /** Sync, sign-in and the backend for `npm run dev`. In production, server/main.ts runs them. */

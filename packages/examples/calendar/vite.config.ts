@@ -24,6 +24,10 @@ export default defineConfig({
             { name: 'react', test: /node_modules[\\/](react|react-dom|scheduler)[\\/]/ },
             { name: 'board', test: /node_modules[\\/](@event-calendar|svelte)[\\/]/ },
             { name: 'zod', test: /node_modules[\\/]zod[\\/]/ },
+            // Without these three, the SDK would be cut into some fifty small files.
+            { name: 'oxbow', test: /sdk[\\/]src[\\/]/, tags: ['$initial'] },
+            { name: 'oxbow-opening', test: /parts[\\/](files.*|presence|several-spaces)\.ts$/ },
+            { name: 'oxbow-offline', test: /parts[\\/]offline\.ts$/ },
           ],
         },
       },

@@ -16,7 +16,7 @@ import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
 import { Closing, throwIfAborted, type Waiting } from './host/closing.js';
 import { loaded } from './host/on-demand.js';
-import { loadReturn, PageHost } from './features/page-cache/page-host.js';
+import { PageHost } from './features/page-cache/page-host.js';
 import type { AcrossFeature } from './api/across.js';
 import { mustBeList, mustBeOptions } from './api/arguments.js';
 import type { Features } from './api/features.js';
@@ -107,6 +107,12 @@ export async function openReplica<A extends AppDefinition>(
   const transports = sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way));
   const group = sync.find(isGroup);
   const wholeApp = group?.prepare(app, transports, peers) ?? app;
+  const [newGuard, joint, files, passing] = await Promise.all([
+    dev ? guardOr(wholeApp, onReport) : undefined,
+    isJoint ? loaded('several spaces', import('./parts/several-spaces.js')) : undefined,
+    app.files && loaded('files', import('./parts/files.js')),
+    app.files && peers && loaded('files', import('./parts/files-with-peers.js')),
+  ]);
   const config: HostConfig<A> = {
     app: wholeApp,
     storage, user, offline, fallbackToMemory, transports, clock,
@@ -115,19 +121,15 @@ export async function openReplica<A extends AppDefinition>(
       peers?.extend?.(host);
       presence?.extend?.(host);
     },
-    dev,
-    newGuard: dev ? await guardOr(wholeApp, onReport) : undefined,
-    joinSpaces: isJoint
-      ? (await loaded('several spaces', import('./features/multi-space/machine/joint-spaces.js'))).joinSpaces
-      : undefined,
-    onReport,
+    dev, newGuard, joinSpaces: joint?.joinSpaces, onReport,
   };
-  const files = app.files && await loaded('files', import('./features/files/open-files.js'));
-  const passing = files && peers && await loaded('files', import('./features/files/with-peers.js'));
   // Check the signal first, because a tab contacts other tabs as soon as its host is created.
   throwIfAborted(signal);
   const tabs = sync.find(isTabs);
-  const page = new PageHost(config, (of) => tabs?.host(of) ?? new ReplicaHost(of));
+  const page = new PageHost(
+    config, (of) => tabs?.host(of) ?? new ReplicaHost(of),
+    () => offlinePart('the code that resumes this page'),
+  );
   await new Closing().race<void>((resolve, reject) => {
     page.start((started) => {
       if (!started.ok) reject(started.error);
@@ -137,19 +139,12 @@ export async function openReplica<A extends AppDefinition>(
     return () => undefined;
   }, { signal });
   const features = { ...featuresWith(peers), newPresence: presence?.newPresence };
-  // These parts are needed when the network may be down, so load them in advance. If that fails,
-  // the call that needs one reports the error.
-  void Promise.allSettled([
-    features.unsyncedFiles(), features.storedSpaces(), loadReturn(),
-    import('./drivers/page/moved-locks.js'),
-  ]);
-  // If this file cannot be loaded, the page is offline, which needs no report.
-  import('./host/stall-report.js').then(
-    ({ reportStalls }) => reportStalls(page, clock, { onReport, dev, app }), () => undefined,
-  );
-  // The same holds here, and the next page that has a network makes the check.
-  const stopChecks = import('./features/stored-spaces/closed-check.js')
-    .then(({ checkClosedSpaces }) => page.ask(checkClosedSpaces), () => undefined);
+  // Load these parts in advance. If that fails, the page is offline, which needs no report: a call
+  // that needs a part reports the error, and the next page that has a network makes the check.
+  const stopChecks = offlinePart('the checks').then(({ reportStalls, checkClosedSpaces }) => {
+    reportStalls(page, clock, { onReport, dev, app });
+    return page.ask(checkClosedSpaces);
+  }, () => undefined);
   const stopFiles = files?.openFiles(page, passing?.newPeerFiles);
   const stopGroup = group && await group.start(page);
   const stopHints = onNetworkHint(() => page.present.hurry());
@@ -163,14 +158,17 @@ export async function openReplica<A extends AppDefinition>(
   return new Replica({ app, page, features, peers, clock, onClose, onReport });
 }
 
+const offlinePart = (what: string) => loaded(what, import('./parts/offline.js'));
+const onlinePart = (what: string) => loaded(what, import('./parts/online.js'));
+
 export const featuresWith = (peers: OpenedPeers | undefined): Features & AcrossFeature => ({
-  across: () => loaded('queries over many spaces', import('./features/across/listed-spaces.js')),
-  acrossSpaces: () => loaded('several spaces', import('./features/multi-space/across-spaces.js')),
-  storedSpaces: () =>
-    loaded('the stored spaces', import('./features/stored-spaces/stored-spaces.js')),
-  listing: () => loaded('the list of spaces', import('./features/listing/list-spaces.js')),
-  bundles: () => loaded('bundles', import('./features/export/space-bundles.js')),
-  unsyncedFiles: () => loaded('the export of unsynced updates', import('./features/export/rescue.js'))
+  across: () => loaded('queries over many spaces', import('./parts/across.js')),
+  acrossSpaces: () => onlinePart('several spaces'),
+  listing: () => onlinePart('the list of spaces'),
+  storedSpaces: () => offlinePart('the stored spaces'),
+  bundles: () => offlinePart('bundles'),
+  sessionWait: () => offlinePart('the session guarantees'),
+  unsyncedFiles: () => offlinePart('the export of unsynced updates')
     .then(({ unsyncedFiles }) => unsyncedFiles(peers?.files)),
 });
 
@@ -200,7 +198,7 @@ async function guardOr(
   app: AppDefinition, report: (error: OxbowError) => void,
 ): Promise<NewGuard | undefined> {
   try {
-    const { Guard } = await loaded('the guard of mutations', import('./model/run/guard.js'));
+    const { Guard } = await loaded('the guard of mutations', import('./parts/guard.js'));
     return (onReport) => new Guard(app, onReport);
   } catch (error) {
     if (!(error instanceof OxbowError)) throw error;
@@ -213,7 +211,7 @@ async function guardOr(
 function presenceOr(
   report: (error: OxbowError) => void,
 ): Promise<Pick<HostConfig, 'extend'> & { readonly newPresence: NewPresence }> {
-  return loaded('presence', import('./features/presence/presence.js')).catch((error: OxbowError) => {
+  return loaded('presence', import('./parts/presence.js')).catch((error: OxbowError) => {
     report(error);
     const ignore = (): void => undefined;
     return { newPresence: () => ({ others: [], total: 0, set: ignore, subscribe: () => ignore }) };

@@ -9,9 +9,7 @@ const root = createRoot(document.getElementById('root') ?? document.body);
 const user = rememberedUser();
 
 if (user === null) root.render(<SignIn />);
-else {
-  openSession(user).then(
-    (session) => root.render(<Frame {...session}><Workspaces {...session} /></Frame>),
-    (error: Error) => root.render(<p role="alert">The app cannot start: {error.message}</p>),
-  );
-}
+else openSession(user).then(
+  (session) => root.render(<Frame {...session}><Workspaces {...session} /></Frame>),
+  (error: Error) => root.render(<p role="alert">The app cannot start: {error.message}</p>),
+);

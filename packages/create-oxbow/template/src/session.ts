@@ -17,8 +17,7 @@ const storageOf = (user: User) => indexedDb(`oxbow-app-${user.id}`);
 
 export const rememberedUser = (): User | null => JSON.parse(localStorage.getItem(KEY) ?? 'null');
 /** How many changes and files are only on this device. */
-export const unsentOf = ({ unsynced, files }: Pick<ReplicaHealth, 'unsynced' | 'files'>) =>
-  unsynced + (files?.unsynced ?? 0);
+export const unsentOf = ({ unsynced, files }: Pick<ReplicaHealth, 'unsynced' | 'files'>) => unsynced + (files?.unsynced ?? 0);
 
 export async function openSession(user: User) {
   const sync = [server('/sync', { token }), tabs()];

@@ -17,6 +17,7 @@ import type { SpaceHealth } from './health.js';
 import type { LendingParts } from './lending.js';
 import type { NewPresence } from './presence.js';
 import type { Receipt } from './receipt.js';
+import type { waitForSeen } from './session-wait.js';
 
 /** Each function loads a feature. Errors: `part-unavailable`. */
 export interface Features {
@@ -25,6 +26,7 @@ export interface Features {
   bundles(): Promise<Bundles>;
   storedSpaces(): Promise<StoredSpaces>;
   listing(): Promise<Listing>;
+  sessionWait(): Promise<{ readonly waitForSeen: typeof waitForSeen }>;
   /** It is loaded with the replica. Undefined: the app declares no `presence`. */
   readonly newPresence?: NewPresence | undefined;
 }

@@ -10,7 +10,7 @@
  * everything that its replica held. That is always so (protocol/exchange/exchange-receiver.ts).
  */
 import { realHistory, type ReplicaId } from '../protocol/index.js';
-import { loaded } from '../host/on-demand.js';
+import type { Features } from './features.js';
 import type { Covering, Seen, SessionParts, WaitOptions } from './session-wait.js';
 
 /**
@@ -24,9 +24,11 @@ import type { Covering, Seen, SessionParts, WaitOptions } from './session-wait.j
  */
 export class Session {
   readonly #parts: SessionParts;
+  readonly #features: Features;
 
-  constructor(parts: SessionParts) {
+  constructor(parts: SessionParts, features: Features) {
     this.#parts = parts;
+    this.#features = features;
   }
 
   /**
@@ -49,7 +51,7 @@ export class Session {
    * those of `open`.
    */
   async waitFor(token: string, options: WaitOptions = {}): Promise<void> {
-    const { waitForSeen } = await loaded('the session guarantees', import('./session-wait.js'));
+    const { waitForSeen } = await this.#features.sessionWait();
     await waitForSeen(this.#parts, token, options);
   }
 }

@@ -344,7 +344,7 @@ export class Replica<A extends AppDefinition> {
         const seen = replica === undefined ? last : seenIn(replica);
         return seen === undefined ? [] : [[space, seen] as const];
       }),
-    });
+    }, this.#parts.features);
   }
 
   /**

@@ -8,6 +8,7 @@ import type { SpaceId } from '../protocol/index.js';
 import type { SpaceReplica } from '../replica/space/space.js';
 import { Closing } from './closing.js';
 import { seenIn, Session } from '../api/guarantees.js';
+import { featuresWith } from '../open-replica.js';
 
 const total = (space: SpaceReplica<App>, id = 'n') =>
   space.query((tx) => tx.counter.get(id)?.value ?? 0, { view: 'committed' });
@@ -63,7 +64,7 @@ describe('a replica whose store was copied', () => {
       // reason: test data may use any text as an id.
       seen: () => [['room' as SpaceId, seenIn(cloned)]],
       clock, closing: new Closing(), open: () => Promise.resolve({ replica: cloned, close: () => undefined }),
-    });
+    }, featuresWith(undefined));
     expect(session.token()).toContain(`"${id.replica}":`);
   });
 

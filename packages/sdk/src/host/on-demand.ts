@@ -2,6 +2,10 @@
  * Loads parts of the SDK that few pages need. They are separate files, so pages do not load them at
  * the start. Offline they come from the files that the app has cached. If they are not there
  * either, the call fails with an error before anything was changed.
+ *
+ * The entries of the parts are in parts/. esbuild makes a file for each set of entries that reach
+ * the same modules, and so it would cut the first page into many small files. To prevent that, each
+ * entry reaches the whole core, with an empty export from replica-host.ts.
  */
 import { OxbowError } from '../protocol/index.js';
 

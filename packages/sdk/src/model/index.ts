@@ -1,6 +1,6 @@
 /**
  * The app model: which tables and mutations an app has, and what a mutation does to a given state.
- * Browser, Node and server run the same code.
+ * Browser, Node and server run the same code. entry.ts adds what a page loads only on demand.
  */
 export { defineApp } from './define/app.js';
 export { copyValue } from './values/copy.js';
@@ -14,10 +14,7 @@ export {
   FIRST_FORM, FORM_TABLE, formAt, formEffect, formIn, formOf, formRowOf, hasSteps, liftRow,
 } from './define/form.js';
 export type { Form } from './define/form.js';
-export { isNewer } from './define/is-newer.js';
 export { withServerRules } from './define/server-rules.js';
-export { droppedStep, stepsRunAfter } from './define/steps-run.js';
-export { FILE_TABLE, fileKey, fileOfRow } from './rows/file-row.js';
 export type { FileRow } from './rows/file-row.js';
 export { freezeValue } from './values/freeze.js';
 // The class itself is imported from guard.js: pages load it only in development.

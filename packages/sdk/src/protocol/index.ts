@@ -1,6 +1,6 @@
 /**
  * Everything that both sides must agree on exactly: ids, messages, their text and limits, and the
- * exchange of messages.
+ * exchange of messages. entry.ts adds the code that a page loads only on demand.
  */
 export * from './data/ids.js';
 export * from './data/update.js';
@@ -14,7 +14,6 @@ export { limits };
 export * from './data/version.js';
 export { wholeMs, withWholeTimes } from './data/whole-time.js';
 export { decodeMessage, encodeMessage } from './wire/codec.js';
-export { encodePastPage, readPastPage, readPastQuestion } from './wire/past.js';
 export type { PastPage, PastQuestion } from './wire/past.js';
 export {
   bareEntry, decodeEffects, decodeEntry, decodeRows, decodeUpdate, encodeEffects, encodeEntry,
@@ -62,21 +61,10 @@ export {
 export * from './wire/keep.js';
 export { SignalBudget } from './data/signal-budget.js';
 export type { BundleHeader, BundleReader } from './exchange/bundle.js';
-export {
-  decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion, isListAnswer,
-  isListQuestion, LISTED_NAMES_MAX, type ListAnswer, type ListQuestion,
-} from './wire/listing.js';
-export * from './files/file-id.js';
-export * from './files/routes.js';
-export * from './files/ticket.js';
+export type * from './files/file-id.js';
+export type * from './files/routes.js';
+export type * from './files/ticket.js';
 export {
   decodeTaskArgs, isReportTask, readReportTask, TASKS_PER_LINK_MAX, type ReportTask,
   type TaskResult,
 } from './wire/report-task.js';
-export {
-  decodePresence, encodeOthers, hasLargeValue, isOthersFrame, isPresenceFrame, type PresenceFrame,
-  type TabEntry,
-} from './presence/frames.js';
-export { PresenceTable, type PresenceListener } from './presence/table.js';
-import * as presenceLimits from './presence/limits.js';
-export { presenceLimits };

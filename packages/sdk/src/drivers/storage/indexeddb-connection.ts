@@ -7,6 +7,7 @@
  */
 import { openDB, type IDBPDatabase } from 'idb';
 import { OxbowError } from '../../protocol/index.js';
+import { moveLocks } from '../page/moved-locks.js';
 import { COLLECTIONS } from './storage.js';
 import type { Done } from './storage.js';
 import { failed, succeeded } from './store-queue.js';
@@ -137,9 +138,7 @@ export class IndexedDbConnection {
 
   #connect(done: Done<IDBPDatabase>): void {
     // If the data of the site was cleared, this page has lost its locks as well.
-    if (this.#wasOpen) {
-      import('../page/moved-locks.js').then(({ moveLocks }) => moveLocks()).catch(() => undefined);
-    }
+    if (this.#wasOpen) moveLocks().catch(() => undefined);
     let isWaiting = true;
     const answer: Done<IDBPDatabase> = (result) => {
       if (!isWaiting) {

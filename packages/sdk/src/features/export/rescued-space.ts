@@ -2,7 +2,8 @@
  * Exports and imports the unsynced updates of one space (rescue.ts). The functions are synchronous,
  * so that the simulation can use them, too.
  */
-import { isNewer, type AppDefinition } from '../../model/index.js';
+import { isNewer } from '../../model/define/is-newer.js';
+import type { AppDefinition } from '../../model/index.js';
 import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { readBundle, updatesIn, writeBundle } from '../../protocol/exchange/bundle.js';
 import {

@@ -7,9 +7,10 @@ import type { ReadOptions, Waiting } from '../../host/closing.js';
 import { spaceClosed } from '../../host/host-errors.js';
 import type { AppDefinition, ReadTx } from '../../model/index.js';
 import {
-  chunkCount, errorMessage, fileIdsIn, fileRules, isFileId, OxbowError, safeType, sizeOfFile,
-  type FileId,
-} from '../../protocol/index.js';
+  chunkCount, fileIdsIn, fileRules, isFileId, sizeOfFile,
+} from '../../protocol/files/file-id.js';
+import { errorMessage, OxbowError, type FileId } from '../../protocol/index.js';
+import { safeType } from '../../protocol/files/routes.js';
 import type { LiveQuery } from '../../replica/space/live.js';
 import type { FileMachine, FileState } from './machine/file-machine.js';
 import type { FileAddress } from './machine/file-server.js';

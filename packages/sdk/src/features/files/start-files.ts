@@ -6,7 +6,7 @@ import type { ChunkStore } from '../../drivers/storage/storage.js';
 import { FILES_MARK } from '../../host/host-errors.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
-import { fileRules } from '../../protocol/index.js';
+import { fileRules } from '../../protocol/files/file-id.js';
 import { FileMachine, type FileWishes } from './machine/file-machine.js';
 import type { FileOutputs, FileWord } from './machine/outputs.js';
 import type { NewPeerFiles } from './machine/peer-files.js';

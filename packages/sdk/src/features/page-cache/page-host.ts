@@ -7,18 +7,18 @@ import type { Done } from '../../drivers/storage/storage.js';
 import type { AppDefinition } from '../../model/index.js';
 import type { OxbowError, SpaceId } from '../../protocol/index.js';
 import { newListeners } from '../../replica/primitives/listeners.js';
-import { loaded } from '../../host/on-demand.js';
 import type { Page } from '../../host/page.js';
 import type { HostConfig } from '../../host/host-config.js';
 import type { ReplicaHost, Use } from '../../host/replica-host.js';
 import type * as pageReturn from './page-return.js';
 
-export const loadReturn = (): Promise<typeof pageReturn> =>
-  loaded('the code that resumes this page', import('./page-return.js'));
+/** Errors: `part-unavailable`. */
+type LoadReturn = () => Promise<Pick<typeof pageReturn, 'comeBack'>>;
 
 export class PageHost<A extends AppDefinition> implements Page<A> {
   readonly #config: HostConfig<A>;
   readonly #newHost: (config: HostConfig<A>) => ReplicaHost<A>;
+  readonly #loadReturn: LoadReturn;
   #present: ReplicaHost<A>;
   /** The host that will replace the present one as soon as it has everything that the app uses. */
   #next: ReplicaHost<A> | undefined;
@@ -36,11 +36,15 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
   onEnd: (() => void) | undefined;
   onDropped: HostConfig<A>['onDropped'];
 
-  constructor(config: HostConfig<A>, newHost: (config: HostConfig<A>) => ReplicaHost<A>) {
+  constructor(
+    config: HostConfig<A>, newHost: (config: HostConfig<A>) => ReplicaHost<A>,
+    loadReturn: LoadReturn,
+  ) {
     this.#config = {
       ...config, onEnd: () => this.onEnd?.(), onDropped: (open) => this.onDropped?.(open),
     };
     this.#newHost = newHost;
+    this.#loadReturn = loadReturn;
     this.#present = newHost(this.#config);
     this.#stopWatching = onPageCache((isOver) => this.#leave(isOver), () => this.#comeBack());
   }
@@ -114,7 +118,7 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
     const departure = this.#departures;
     const former = this.#present;
     if (former.isClosed) return;
-    loadReturn().then(({ comeBack }) => {
+    this.#loadReturn().then(({ comeBack }) => {
       if (departure !== this.#departures) return;
       comeBack({
         former, config: this.#config, newHost: this.#newHost,

@@ -12,7 +12,8 @@ import type { SpaceReplica } from '../../replica/space/space.js';
 import { takeUnsynced, unsyncedIn } from '../export/rescued-space.js';
 import { TabHost } from '../tabs/tab-host.js';
 import { checkClosedSpaces } from './closed-check.js';
-import { forget, stored } from './stored-spaces.js';
+import { forget } from './forget.js';
+import { stored } from './stored.js';
 
 const app = defineApp({
   name: 'notes',

@@ -13,6 +13,9 @@ import type { SyncLink } from '../../replica/links/sync-link.js';
 import type { LinkHealth, Session } from '../../replica/links/session.js';
 import type { Inspection } from '../../api/inspection.js';
 
+// See host/on-demand.ts.
+export {} from '../../host/replica-host.js';
+
 type Looked = Pick<Inspection, 'host' | 'wallNow'>;
 
 export interface ConnectionView extends LinkHealth {

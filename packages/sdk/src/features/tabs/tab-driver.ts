@@ -5,6 +5,7 @@
  * have no `SharedWorker`.
  */
 import type { LockEvents } from '../../drivers/page/lock-events.js';
+import { followLocks } from '../../drivers/page/moved-locks.js';
 import { holdLock, pageLocks, tabs } from '../../drivers/page/page-locks.js';
 
 /**
@@ -73,7 +74,7 @@ function channel(name: string, received: (message: unknown) => void): TabChannel
   const line = new BroadcastChannel(name);
   line.onmessage = ({ data }) => {
     if (data !== LOCKS_MOVED) return received(data);
-    import('../../drivers/page/moved-locks.js').then(({ followLocks }) => followLocks()).catch(() => undefined);
+    followLocks().catch(() => undefined);
   };
   const tellMoved = (): void => line.postMessage(LOCKS_MOVED);
   tabs.add(tellMoved);

@@ -1,7 +1,8 @@
 /** The files of a space: those that its rows name, and those that only the server still has. */
 import type { FileMachine, FileState } from '../../features/files/machine/file-machine.js';
 import { FILE_TABLE } from '../../model/rows/file-row.js';
-import { fileIdsIn, type FileId } from '../../protocol/index.js';
+import { fileIdsIn } from '../../protocol/files/file-id.js';
+import type { FileId } from '../../protocol/index.js';
 import type { InspectedState } from './inspected-state.js';
 import { allRows } from './rows.js';
 

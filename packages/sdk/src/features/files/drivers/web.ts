@@ -1,7 +1,8 @@
 /** Requests and hashes for files, with `fetch` and WebCrypto. */
 import type { Done } from '../../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../../drivers/storage/store-queue.js';
-import { errorMessage, OCTET_STREAM, OxbowError } from '../../../protocol/index.js';
+import { errorMessage, OxbowError } from '../../../protocol/index.js';
+import { OCTET_STREAM } from '../../../protocol/files/routes.js';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 

@@ -3,10 +3,8 @@
  * Each tab has the notes of all copies in memory, and tells the others what it changes. A piece is
  * written before the note that counts it, and is checked whenever it is read.
  */
-import {
-  hashOfChunk, hashOfList, hexOf, OxbowError, sizeOfFile,
-  type FileId, type Piece, type SpaceId,
-} from '../../../protocol/index.js';
+import { hashOfChunk, hashOfList, hexOf, sizeOfFile } from '../../../protocol/files/file-id.js';
+import { OxbowError, type FileId, type Piece, type SpaceId } from '../../../protocol/index.js';
 import type { Bytes, Copy, FileOutputs, FileWord } from './outputs.js';
 import { call, type Done, type Task } from './task.js';
 

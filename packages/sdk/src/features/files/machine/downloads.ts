@@ -3,9 +3,8 @@
  * is trusted, so each piece is checked against the id. A file is read from its start, and what
  * arrives goes into the cache. So a download that was cut goes on where it stopped.
  */
-import {
-  OxbowError, pieceBytes, type FileId, type Piece, type SpaceId,
-} from '../../../protocol/index.js';
+import { OxbowError, type FileId, type Piece, type SpaceId } from '../../../protocol/index.js';
+import { pieceBytes } from '../../../protocol/files/file-id.js';
 import { fileName, isWhole, type Copies } from './copies.js';
 import type { Bytes, Copy, FileOutputs, FilePiece } from './outputs.js';
 import { attempt, call, run, Shared, type Task } from './task.js';

@@ -6,9 +6,9 @@
  * `#plan`: it decides what stays (cache.ts), sends what is unsent (uploads.ts), and fetches what is
  * kept (downloads.ts).
  */
+import { fileIdOf, HASH_BYTES, sizeOfFile } from '../../../protocol/files/file-id.js';
 import {
-  fileIdOf, HASH_BYTES, OxbowError, sizeOfFile,
-  type FileId, type FileRequest, type FileRules, type Piece, type SpaceId,
+  OxbowError, type FileId, type FileRequest, type FileRules, type Piece, type SpaceId,
 } from '../../../protocol/index.js';
 import type { FilesHealth } from '../../../replica/health.js';
 import type { Extension, ReplicaMachine } from '../../../replica/machine.js';

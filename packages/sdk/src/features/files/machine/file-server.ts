@@ -2,11 +2,14 @@
  * The client's side of the routes for files (protocol/files/routes.ts). Requests go to the node
  * with which the replica is connected, so they follow its choice of nodes, and end if that is lost.
  */
+import { fileTarget, filesUrlOf } from '../../../protocol/files/routes.js';
+import { hexOf } from '../../../protocol/files/file-id.js';
 import {
-  fileTarget, filesUrlOf, hexOf, OxbowError, readTicket, signableFile, TICKET_QUESTION,
-  type FileId, type FileRequest, type Piece, type SpaceId, type Ticket,
+  OxbowError, type FileId, type FileRequest, type Piece, type SpaceId, type Ticket,
 } from '../../../protocol/index.js';
-import { FILE_TABLE, fileKey, fileOfRow, type FileRow } from '../../../model/index.js';
+import { readTicket, signableFile, TICKET_QUESTION } from '../../../protocol/files/ticket.js';
+import { FILE_TABLE, fileKey, fileOfRow } from '../../../model/rows/file-row.js';
+import type { FileRow } from '../../../model/index.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import type { Bytes, FileHttpAnswer, FileHttpRequest, FileOutputs, FilePiece } from './outputs.js';

@@ -2,8 +2,9 @@
  * Finds the files that rows, updates and conflicts name. An id may stand in any text, so there is
  * no index. Each search reads everything, and its result is kept until its source has changed.
  */
-import { fileIdsIn, type FileId } from '../../../protocol/index.js';
-import { FILE_TABLE } from '../../../model/index.js';
+import { fileIdsIn } from '../../../protocol/files/file-id.js';
+import type { FileId } from '../../../protocol/index.js';
+import { FILE_TABLE } from '../../../model/rows/file-row.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { View } from '../../../replica/space/live.js';

@@ -3,7 +3,8 @@
  * only when one has arrived. So the link never holds more than two slices, whatever its speed, and
  * an update does not wait behind a file.
  */
-import { pieceBytes, type FileSlice } from '../../../protocol/index.js';
+import { pieceBytes } from '../../../protocol/files/file-id.js';
+import type { FileSlice } from '../../../protocol/index.js';
 import { fileSliceBytes, fileSlicesMax } from '../../../protocol/data/limits.js';
 import type { MemberLinks } from '../../../replica/links/member-links.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';

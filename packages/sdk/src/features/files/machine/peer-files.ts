@@ -5,9 +5,9 @@
  * Only the leader tab has the links. It tells the other tabs in which spaces it has peers, and
  * fetches pieces for them.
  */
+import { isFileId } from '../../../protocol/files/file-id.js';
 import {
-  isFileId, OxbowError,
-  type FileAsk, type FileId, type FileSlice, type Piece, type ReplicaId, type SpaceId,
+  OxbowError, type FileAsk, type FileId, type FileSlice, type Piece, type ReplicaId, type SpaceId,
 } from '../../../protocol/index.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';

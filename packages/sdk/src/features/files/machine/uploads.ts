@@ -3,7 +3,8 @@
  * chunks that it lacks. So the device remembers nothing of an upload, and any tab can go on with it
  * after a break. Small files go first, so that photos do not wait behind a video.
  */
-import { pieceBytes, type OxbowError } from '../../../protocol/index.js';
+import { pieceBytes } from '../../../protocol/files/file-id.js';
+import type { OxbowError } from '../../../protocol/index.js';
 import { damaged, type Copies, type NamedCopy } from './copies.js';
 import { CHUNKS_AT_ONCE, jsonOf, unavailable, type FileServer } from './file-server.js';
 import type { Bytes, FileOutputs, Progress } from './outputs.js';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   BARRIERS_SINCE, decodeMessage, encodePastPage, readPastQuestion,
   type BarrierAt, type BarrierFailed, type Message, type SpaceId,
-} from '../../../protocol/index.js';
+} from '../../../protocol/entry.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { askPast, type PastAnswer } from './past-questions.js';

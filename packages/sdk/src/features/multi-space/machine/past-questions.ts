@@ -3,7 +3,8 @@
  * one space. If the connection is lost, the question is lost, too, and the caller asks again. Few
  * pages read the past, so this file is loaded on demand.
  */
-import { readPastPage, type PastPage, type PastQuestion, type SpaceId } from '../../../protocol/index.js';
+import { readPastPage } from '../../../protocol/wire/past.js';
+import type { PastPage, PastQuestion, SpaceId } from '../../../protocol/index.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { Reads } from '../../../replica/links/reads.js';
 

@@ -2,7 +2,7 @@
 import { DOMSerializer, type Node } from 'prosemirror-model';
 import { Selection } from 'prosemirror-state';
 import type { EditorProps, EditorView, NodeView } from 'prosemirror-view';
-import { isFileId } from '../../../protocol/index.js';
+import { isFileId } from '../../../protocol/files/file-id.js';
 import { followUrl } from '../../files/follow-url.js';
 import type { FileReadOptions, FileUrl } from '../../files/space-files.js';
 

@@ -1,0 +1,8 @@
+/**
+ * `@oxbow/sdk/model`: index.ts, and the code that a page loads only on demand. The SDK imports that
+ * code from its files. If index.ts exported it, esbuild would put it into the first page.
+ */
+export * from './index.js';
+export { isNewer } from './define/is-newer.js';
+export { droppedStep, stepsRunAfter } from './define/steps-run.js';
+export { FILE_TABLE, fileKey, fileOfRow } from './rows/file-row.js';

@@ -1,0 +1,14 @@
+/**
+ * What a page does not need to start, but may need when the network is gone. `openReplica` loads it
+ * at its end, without waiting, and with one request.
+ */
+export { waitForSeen } from '../api/session-wait.js';
+export { unsyncedFiles } from '../features/export/rescue.js';
+export { exportBundle, importBundle } from '../features/export/space-bundles.js';
+export { comeBack } from '../features/page-cache/page-return.js';
+export { checkClosedSpaces } from '../features/stored-spaces/closed-check.js';
+export { forget } from '../features/stored-spaces/forget.js';
+export { stored } from '../features/stored-spaces/stored.js';
+export { reportStalls } from '../host/stall-report.js';
+// See host/on-demand.ts.
+export {} from '../host/replica-host.js';

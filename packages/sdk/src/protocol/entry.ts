@@ -1,0 +1,20 @@
+/**
+ * `@oxbow/sdk/protocol`: index.ts, and the code that a page loads only on demand. The SDK imports
+ * that code from its files. If index.ts exported it, esbuild would put it into the first page.
+ */
+export * from './index.js';
+export { encodePastPage, readPastPage, readPastQuestion } from './wire/past.js';
+export {
+  decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion, isListAnswer,
+  isListQuestion, LISTED_NAMES_MAX, type ListAnswer, type ListQuestion,
+} from './wire/listing.js';
+export * from './files/file-id.js';
+export * from './files/routes.js';
+export * from './files/ticket.js';
+export {
+  decodePresence, encodeOthers, hasLargeValue, isOthersFrame, isPresenceFrame, type PresenceFrame,
+  type TabEntry,
+} from './presence/frames.js';
+export { PresenceTable, type PresenceListener } from './presence/table.js';
+import * as presenceLimits from './presence/limits.js';
+export { presenceLimits };
