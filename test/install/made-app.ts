@@ -265,9 +265,9 @@ async function mustBeLight(browser: Browser, signedIn: Page): Promise<void> {
   }));
   const kib = files.reduce((sum, file) => sum + file.kib, 0);
   const report = `The starter loads ${kib.toFixed(1)} KiB gzip: ${files.map((file) => `${file.path} ${file.kib.toFixed(1)}`).join(', ')}`;
-  console.log(report);
+  process.stdout.write(`${report}\n`);
   expect(files.length, report).toBeLessThanOrEqual(5);
-  expect(kib, report).toBeLessThan(265);
+  expect(kib, report).toBeLessThan(262);
 }
 
 async function mustRefuseStrangers({ bench, folder }: MadeApp, origin: string): Promise<void> {

@@ -103,11 +103,11 @@ export async function openReplica<A extends AppDefinition>(
   const loadingPresence = app.presence && presenceOr(onReport);
   const near = sync.find(isPeers);
   const peers = near && await near.open(storage, onReport, entropy);
-  const presence = await loadingPresence;
   const transports = sync.filter((way): way is Transport => !isTabs(way) && !isPeers(way));
   const group = sync.find(isGroup);
   const wholeApp = group?.prepare(app, transports, peers) ?? app;
-  const [newGuard, joint, files, passing] = await Promise.all([
+  const [presence, newGuard, joint, files, passing] = await Promise.all([
+    loadingPresence,
     dev ? guardOr(wholeApp, onReport) : undefined,
     isJoint ? loaded('several spaces', import('./parts/several-spaces.js')) : undefined,
     app.files && loaded('files', import('./parts/files.js')),
