@@ -28,6 +28,7 @@ import { measureVisits } from './visits.js';
 
 interface Flags extends ClientFlags {
   readonly before?: string | undefined;
+  readonly profile?: string | undefined;
   readonly quick?: boolean | undefined;
   readonly trace?: string | undefined;
 }
@@ -50,7 +51,7 @@ const inTurn = (parts: Readonly<Record<string, Bench>>): Bench => async (flags) 
 const benches: Readonly<Record<string, Bench>> = {
   core: measureCore,
   'end-to-end': (flags) =>
-    documented('end-to-end', (options) => measureEndToEnd({ ...options, peers: flags.peers }))(flags),
+    documented('end-to-end', (options) => measureEndToEnd({ ...flags, ...options }))(flags),
   bytes: documented('bytes', measureBytes),
   commit: inTurn(partsOfCommit),
   ...partsOfCommit,
@@ -79,6 +80,7 @@ const { values, positionals } = parseArgs({
     peers: { type: 'string' },
     metrics: { type: 'string' },
     before: { type: 'string' },
+    profile: { type: 'string' },
     runs: { type: 'string' },
     trace: { type: 'string' },
     quiet: { type: 'string' },
@@ -98,6 +100,7 @@ backends runs ${Object.keys(partsOfBackends).join(', ')}. These, files, mirror, 
   --quick          a short run, which only shows that the benchmark works
 end-to-end takes both, too, and:
   --peers a,b      some of oxbow, oxbow_postgres, zero and hocuspocus
+  --profile DIR    write a CPU profile of Oxbow's server during the measured writes
 text also takes:
   --trace FILE     recorded typing, in the format of josephg/editing-traces
 client and peers also take:

@@ -5,7 +5,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Order } from './end-to-end/clients.js';
 import { contenders, type Running } from './end-to-end/contenders.js';
 import { scratch } from './own-server.js';
@@ -16,28 +16,49 @@ interface Options {
   readonly isQuick: boolean;
   /** The names of the products to run, with commas. Default: all. */
   readonly peers?: string | undefined;
+  /** A folder for profiles of Oxbow's server. */
+  readonly profile?: string | undefined;
 }
 
-export async function measureEndToEnd({ isQuick, peers }: Options): Promise<Record<string, number>> {
+type Figures = Record<string, number>;
+
+export async function measureEndToEnd({ isQuick, peers, profile }: Options): Promise<Figures> {
   if (Number.parseInt(process.versions.node, 10) < NODE_MIN) {
     throw new Error(`Zero and Hocuspocus need Node ${NODE_MIN} or newer. Run this with Node 24.`);
   }
+  const all = Object.keys(contenders);
+  const names = peers?.split(',') ?? all;
+  const unknown = names.find((name) => !all.includes(name));
+  if (unknown !== undefined) throw new Error(`--peers takes ${all.join(', ')}, but not '${unknown}'.`);
   // All processes inherit it.
   process.env['NODE_ENV'] = 'production';
   mkdirSync(scratch, { recursive: true });
+  if (profile !== undefined) mkdirSync(profile, { recursive: true });
   const size = isQuick
-    ? { teams: 3, warmUpS: 1, measureS: 3, rows: 1_000, commits: 50 }
-    : { teams: 100, warmUpS: 20, measureS: 40, rows: 10_000, commits: 1_000 };
-  const metrics: Record<string, number> = {};
-  for (const [name, start] of Object.entries(contenders)) {
-    if (peers?.split(',').includes(name) === false) continue;
+    ? { teams: 3, warmUpS: 1, measureS: 3, writesPerS: 20, rows: 1_000, commits: 50 }
+    : { teams: 100, warmUpS: 20, measureS: 30, writesPerS: 20, rows: 10_000, commits: 1_000 };
+  // A saturated server shows only its queue. The calm part shows the delay without one.
+  const calm = isQuick ? {} : { teams: 10, warmUpS: 5, measureS: 15 };
+  const parts = [
+    { ...size, part: 'teams' }, { ...size, part: 'bytes' },
+    { ...size, ...calm, writesPerS: 5, part: 'calm' },
+  ] as const;
+  const metrics: Figures = {};
+  for (const [name, start] of Object.entries(contenders).filter(([one]) => names.includes(one))) {
     const folder = mkdtempSync(join(scratch, 'end-to-end-'));
     let running: Running | undefined;
     try {
-      running = await start(folder);
-      const { url, client, pids } = running;
-      const figures = await runClients({ url, client, pids, ...size });
-      for (const [figure, value] of Object.entries(figures)) metrics[`${name}.${figure}`] = value;
+      running = await start(folder, profile && resolve(profile, `${name}.cpuprofile`));
+      const { url, client, pids, profiledPid } = running;
+      // Each part has its own process, so its clients have left when the next part begins.
+      for (const part of parts) {
+        console.error(`${name}: ${part.part} …`);
+        const figures = await runClients({
+          ...part, url, client, pids, profiledPid: part.part === 'teams' ? profiledPid : undefined,
+        });
+        const prefix = part.part === 'calm' ? `${name}.calm` : name;
+        for (const [figure, value] of Object.entries(figures)) metrics[`${prefix}.${figure}`] = value;
+      }
     } finally {
       await running?.stop();
       rmSync(folder, { recursive: true, force: true });
@@ -46,12 +67,12 @@ export async function measureEndToEnd({ isQuick, peers }: Options): Promise<Reco
   return metrics;
 }
 
-async function runClients(order: Order): Promise<Record<string, number>> {
+async function runClients(order: Order): Promise<Figures> {
   const child = fork(new URL('end-to-end/clients.ts', import.meta.url), [JSON.stringify(order)], {
     execArgv: [...process.execArgv, '--max-old-space-size=3072'],
   });
-  let figures: Record<string, number> | undefined;
-  child.once('message', (message: Record<string, number>) => (figures = message));
+  let figures: Figures | undefined;
+  child.once('message', (message: Figures) => (figures = message));
   await once(child, 'close');
   if (figures === undefined) throw new Error('The clients have failed. See above for why.');
   return figures;

@@ -59,10 +59,15 @@ export const TABLES = {
     ['1,000 clients in teams of ten', 'Oxbow', 'Oxbow on PostgreSQL', 'Zero', 'Hocuspocus'],
     ofAll('from a write until a teammate sees it, median, ms', 'delay_p50_ms'),
     ofAll('the same, p99, ms', 'delay_p99_ms'),
+    ofAll('the median with only 100 clients and 5 writes a second, ms', 'calm.delay_p50_ms'),
     ofAll('processor time of server and database per write, ms', 'cpu_ms_per_write'),
     ofAll('their memory, MiB', 'memory_mib'),
+    ofAll('cores that they keep busy', 'server_cores'),
+    ofAll('cores that the clients keep busy', 'clients_cores'),
     ofAll('first load of 10,000 rows, kB', 'first_load_kb'),
+    ofAll('the same with WebSocket compression, kB', 'first_load_deflate_kb'),
     ofAll('catch-up of 1,000 commits, kB', 'catch_up_kb'),
+    ofAll('the same with WebSocket compression, kB', 'catch_up_deflate_kb'),
   ]],
   bytes: ([['first load of 10,000 rows', 'first_load_kb'], ['catch-up of 1,000 commits', 'catch_up_kb']] as const)
     .map(([title, figure]): Table => [

@@ -14,34 +14,46 @@ import { bundle } from '../bundle.js';
 import { freePorts } from '../free-ports.js';
 import { scratch } from '../own-server.js';
 import { MISSING, Postgres } from '../postgres.js';
-import { treeOf } from './process-trees.js';
+import { killTree } from './process-trees.js';
 
 export interface Running {
   readonly url: string;
   readonly client: string;
   readonly pids: readonly number[];
+  readonly profiledPid?: number | undefined;
   stop(): Promise<void>;
 }
 
 const VERSIONS = {
-  '@hocuspocus/extension-database': '4.8.0', '@hocuspocus/provider': '4.8.0',
-  '@hocuspocus/server': '4.8.0', '@rocicorp/zero': '1.11.3', pg: '8.16.3', yjs: '13.6.33',
+  '@hocuspocus/provider': '4.8.0', '@hocuspocus/server': '4.8.0', '@rocicorp/zero': '1.11.3',
+  pg: '8.16.3', yjs: '13.6.33',
 };
 const RIVALS = join(scratch, 'sync-servers');
 
-export const contenders: Readonly<Record<string, (folder: string) => Promise<Running>>> = {
-  oxbow: (folder) => oxbow(folder, undefined),
-  oxbow_postgres: (folder) => withPostgres(folder, [], (url) => oxbow(folder, url)),
+/** `profile` is the file for a CPU profile. Only Oxbow writes one. */
+type Start = (folder: string, profile: string | undefined) => Promise<Running>;
+
+export const contenders: Readonly<Record<string, Start>> = {
+  oxbow: (folder, profile) => oxbow(folder, profile),
+  oxbow_postgres: (folder, profile) => withPostgres(folder, [], (url) => oxbow(folder, profile, url)),
   zero: (folder) => withPostgres(folder, ['wal_level=logical'], (url) => zero(folder, url)),
   hocuspocus: (folder) => withPostgres(folder, [], hocuspocus),
 };
 
-async function oxbow(folder: string, engine: string | undefined): Promise<Running> {
+async function oxbow(folder: string, profile: string | undefined, engine?: string): Promise<Running> {
   const app = await bundle('bench-app.ts', scratch);
-  const nodes = await Nodes.start({ folder, app, engine, count: 1, isAlone: true, logLevel: 'warn' });
+  const profiler = ['--import', new URL('profiler.mjs', import.meta.url).href];
+  const nodes = await Nodes.start({
+    folder, app, engine, count: 1, isAlone: true,
+    ...(profile === undefined ? {} : { execArgv: profiler, env: { PROFILE_FILE: profile } }),
+  });
   return {
     url: nodes.url(0), client: new URL('oxbow-client.ts', import.meta.url).href,
-    pids: [nodes.pid(0) ?? NaN], stop: () => nodes.stop(),
+    pids: [nodes.pid(0) ?? NaN], profiledPid: profile === undefined ? undefined : nodes.pid(0),
+    stop: () => {
+      if (!nodes.isRunning(0)) console.error(`Oxbow's server has ended:\n${nodes.logs[0] ?? ''}`);
+      return nodes.stop();
+    },
   };
 }
 
@@ -54,9 +66,11 @@ async function zero(folder: string, database: string): Promise<Running> {
       env: {
         ZERO_UPSTREAM_DB: database, ZERO_REPLICA_FILE: join(folder, 'replica.db'),
         ZERO_PORT: String(port), ZERO_CHANGE_STREAMER_PORT: String(streamer),
+        // Zero calls this deprecated, but would otherwise use the machine's outer address.
         ZERO_CHANGE_STREAMER_ADDRESS: `127.0.0.1:${streamer}`,
         ZERO_MUTATE_URL: `http://127.0.0.1:${api}/mutate`, ZERO_QUERY_URL: `http://127.0.0.1:${api}/query`,
         ZERO_ADMIN_PASSWORD: 'of-this-benchmark', ZERO_LOG_LEVEL: 'error',
+        ZERO_WEBSOCKET_COMPRESSION: 'true',
         ZERO_ENABLE_TELEMETRY: 'false', DO_NOT_TRACK: '1',
         NODE_OPTIONS: `--import ${pathToFileURL(join(RIVALS, 'loopback.mjs')).href}`,
       },
@@ -84,7 +98,7 @@ async function rival(client: string, url: string, programs: readonly Program[]):
   const isRunning = (child: ChildProcess): boolean => (child.exitCode ?? child.signalCode) === null;
   const stop = async (): Promise<void> => {
     for (const child of children.filter(isRunning).reverse()) {
-      for (const pid of treeOf([child.pid ?? NaN])) process.kill(pid, 'SIGKILL');
+      killTree(child.pid ?? NaN);
       await once(child, 'exit');
     }
   };

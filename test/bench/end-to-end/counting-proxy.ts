@@ -1,4 +1,4 @@
-/** Stands between a client and its server, counts the bytes to the client, and can take it offline. */
+/** A TCP proxy that counts the bytes to a client, and can take the client offline. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';

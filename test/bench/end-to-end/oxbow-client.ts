@@ -16,5 +16,8 @@ export const connect: Connect = async (url, team, heard) => {
   };
   items.subscribe(tell);
   tell();
-  return { write: (rows) => void space.mutate.putAll({ items: rows }) };
+  return {
+    isSynced: () => space.health.online && space.health.behind === 0,
+    write: (rows) => void space.mutate.putAll({ items: rows }),
+  };
 };

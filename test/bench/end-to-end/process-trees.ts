@@ -18,12 +18,23 @@ function read(pid: number | string, file: string): string | undefined {
 const statOf = (pid: number): readonly number[] =>
   (read(pid, 'stat') ?? '').replace(/^.*\) /s, '').split(' ').map(Number);
 
-export function treeOf(roots: readonly number[]): readonly number[] {
+function treeOf(roots: readonly number[]): readonly number[] {
   const all = readdirSync('/proc').map(Number).filter((pid) => pid > 0);
   const parents = all.map((pid) => [pid, statOf(pid)[1]] as const);
   const tree = new Set(roots);
   for (const member of tree) for (const [pid, parent] of parents) if (parent === member) tree.add(pid);
   return [...tree];
+}
+
+export function killTree(root: number): void {
+  for (const pid of treeOf([root])) {
+    try {
+      process.kill(pid, 'SIGKILL');
+    } catch (error) {
+      // A child may end by itself when its parent has ended.
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    }
+  }
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);

@@ -4,12 +4,18 @@ import { mutators, queries, schema } from './zero-app.mjs';
 
 export async function connect(url, team, heard) {
   const userID = randomUUID();
-  // Its client reports no figures if the server's name is an IP address.
   const zero = new Zero({
     cacheURL: url, userID, auth: userID, schema, mutators, kvStore: 'mem', logLevel: 'error',
   });
-  zero.materialize(queries.ofTeam(team)).addListener((rows) => {
+  let isSynced = false;
+  zero.materialize(queries.ofTeam(team)).addListener((rows, result) => {
+    isSynced = result === 'complete';
     for (const { id } of rows) heard(id);
   });
-  return { write: (items) => void zero.mutate(mutators.putAll({ team, items })) };
+  return {
+    isSynced: () => isSynced,
+    write: (items) => void zero.mutate(mutators.putAll({ team, items })).server.then((result) => {
+      if (result.type === 'error') throw new Error(`Zero has refused a write: ${result.error.message}`);
+    }),
+  };
 }
