@@ -1,9 +1,9 @@
 /** Runs the clients of one product, in a process of their own, and sends the figures. */
-import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { randomFor } from '../../chance.js';
 import type { Item } from '../bench-app.js';
+import { newItem } from '../items.js';
 import { ownMs } from '../processor-time.js';
 import { quantile } from '../statistics.js';
 import { CountingProxy } from './counting-proxy.js';
@@ -42,10 +42,6 @@ const WARM_UP_WRITES_PER_S = 20;
 const PATIENCE_MS = 120_000;
 /** The server starts its profiler, or writes the profile, within this time. */
 const PROFILER_MS = 1_000;
-const WORDS = ('the of and to in is that for it with as on be at by this from or have an they which ' +
-  'meeting order invoice customer project review draft budget release ticket comment address ' +
-  'monday friday morning office delivery payment contract inspection photo summary question ' +
-  'please change check send approve cancel update before after during between without').split(' ');
 
 /**
  * The other products use the global WebSocket, and here get the same library as Oxbow's client.
@@ -67,10 +63,6 @@ const order = JSON.parse(process.argv[2] ?? '') as Order;
 const { connect } = await import(order.client) as { connect: Connect };
 
 const random = randomFor(order.part);
-const newItem = (): Item => ({
-  id: randomUUID(),
-  v: Array.from({ length: 20 }, () => random.pick(WORDS)).join(' '),
-});
 
 async function until(what: string, count: () => number, wanted: number): Promise<void> {
   for (const endMs = performance.now() + PATIENCE_MS; count() !== wanted; await sleep(2)) {

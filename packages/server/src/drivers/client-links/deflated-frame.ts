@@ -2,13 +2,13 @@
  * Compresses large frames for clients that have asked for it. Each frame is compressed by itself,
  * so a connection keeps no state of zlib, and clients that get the same frame share the work.
  */
-import { constants, deflateSync } from 'node:zlib';
+import { deflateSync } from 'node:zlib';
 import { sizeOf } from './text-frame.js';
 
 /** A smaller frame fits into a few packets anyway. */
 export const DEFLATE_CHARS_MIN = 4_096;
-/** The default level saves 8 % more, and takes twice the time. */
-const FASTEST = { level: constants.Z_BEST_SPEED };
+/** For rows, this saves 9 % more than level 1. Level 6 saves a further 5 %, in twice the time. */
+const LEVEL = { level: 4 };
 const FIN_BINARY = '\x82';
 /** The newest frames are remembered up to this length in all. */
 const REMEMBERED_CHARS_MAX = 2 * 1024 * 1024;
@@ -27,7 +27,7 @@ export class DeflatedFrames {
   of(text: string): string {
     const known = this.#made.get(text.length);
     if (known?.text === text) return known.frame;
-    const bytes = deflateSync(text, FASTEST);
+    const bytes = deflateSync(text, LEVEL);
     const frame = FIN_BINARY + sizeOf(bytes.length) + bytes.toString('latin1');
     this.#forget(text.length);
     this.#made.set(text.length, { text, frame });

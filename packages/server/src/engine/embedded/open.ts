@@ -133,6 +133,8 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
   const { node, door, together } = cluster;
   const ceiling = door && ceilingFile(data);
   let fsyncMs = 0;
+  // A single server has nobody to hear from, and ticks are most of what it does while it is idle.
+  const tickMs = door === undefined ? paxosLimits.heartbeatMs : paxosLimits.tickMs;
   // Once there are partitions, the system group must never again use the log alone. It would delete
   // the records of the other groups.
   const isPartitioned = together !== undefined || existsSync(partitionsIn(data));
@@ -202,7 +204,7 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
       random: Math.random,
       randomText: () => randomBytes(8).toString('hex'),
       randomCluster: () => randomUUID(),
-      limits: { paxos: { ...paxosLimits, leaseReads: !cluster.quorumReads } },
+      limits: { paxos: { ...paxosLimits, tickMs, leaseReads: !cluster.quorumReads } },
     }, host);
     opened = engine;
     return engine;
