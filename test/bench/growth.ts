@@ -106,6 +106,8 @@ async function measure(
     what: 'commits', writers: WRITERS, connections: SLOTS, hashed: textsOfAllSlots(),
     pids: pidsOf(nodes), ...period,
   });
+  // The warnings of the nodes name the cause, such as `quorum-lost` or `disk-silent`.
+  if (interrupted > 0) console.error(`${name} has changed a leader:\n${nodes.logs.splice(0).join('')}`);
   interruptions.set(name, (interruptions.get(name) ?? 0) + interrupted);
   const mainUs = used.map((time) => time.mainUs / count).sort((a, b) => b - a);
   const allUs = used.map((time) => time.allUs / count).sort((a, b) => b - a);
