@@ -9,6 +9,7 @@ import { randomUUID } from 'node:crypto';
 import {
   decodeMessage, encodeMessage, type Message, type ReplicaId, type SpaceId,
 } from '@oxbow/sdk/protocol';
+import { randomFor } from '../chance.js';
 import { loadSocket, type LoadSocket } from './load-socket.js';
 
 export interface LoadLinkOptions {
@@ -37,6 +38,7 @@ export class Interrupted extends Error {
   }
 }
 
+const random = randomFor('keys');
 const VALUE = 'x1y2z3w4'.repeat(25);
 const ACK_EVERY = 128 * 1024;
 const COMMITS = '{"kind":"commits","space":"';
@@ -193,7 +195,7 @@ export class Writer {
     this.seq += 1;
     const [first = '', second = '', third = '', last = ''] = this.#parts;
     return third === '' ? first + this.seq + second :
-      first + this.seq + second + this.seq + third + Math.floor(Math.random() * keys) + last;
+      first + this.seq + second + this.seq + third + random.uint32() % keys + last;
   }
 }
 

@@ -5,7 +5,7 @@ import { compression } from 'vite-plugin-compression2';
 import { VitePWA } from 'vite-plugin-pwa';
 
 const DATA = ['**/.data/**'];
-// The page waits for one script only. It includes two parts that Oxbow would load a round trip later.
+// The page waits for one script only. It has two parts that Oxbow would load a round trip later.
 const page = { name: 'page', test: /index\.html$|sdk.dist.parts.(files|several-spaces)\.js$/ };
 const output = { codeSplitting: { groups: [page, { name: 'offline', test: /sdk.dist.parts.offline\.js$/ }] } };
 
