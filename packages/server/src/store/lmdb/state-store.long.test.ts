@@ -162,15 +162,21 @@ describe.each(KINDS)('the file %j', (kind) => {
 
   test('an undamaged record of an unknown format makes its space unreadable, but is not reported as damage', async () => {
     const store = openStore(kind, { path });
-    const effects = Array.from({ length: limits.effectsPerEntryMax + 1 }, (_, n) =>
+    const commit = (name: string, effects: { table: string; key: string; row: null }[]) =>
+      ({ space: space(name), entries: [{ ...entry(1, { effects }), madeAt: 1 }] });
+    const tooMany = Array.from({ length: limits.effectsPerEntryMax + 1 }, (_, n) =>
       ({ table: 'item', key: `k${n}`, row: null }));
-    await apply(store, 1, [{ space: space('team'), entries: [{ ...entry(1, { effects }), madeAt: 1 }] }]);
+    const longName = [{ table: 't'.repeat(limits.tableCharsMax + 1), key: 'k', row: null }];
+    await apply(store, 1, [commit('team', longName), commit('large', tooMany)]);
     await closed(store);
     const damages: OxbowError[] = [];
     const again = openStore(kind, { path, onDamaged: (error) => damages.push(error) });
     const error = await new Promise<unknown>((done) =>
       again.load('team' as SpaceId, (_stored, why) => done(why)));
     expect(error).toMatchObject({ code: 'bad-message' });
+    // The rows of a large commit are decoded only when somebody reads them.
+    const large = await load(again, space('large'));
+    expect(() => large?.entries[0]?.effects).toThrow(expect.objectContaining({ code: 'bad-message' }));
     await closed(again);
     expect(damages).toEqual([]);
   });
