@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { testsLeftOut } from './scripts/programs.mjs';
 import { inPart, partOfThisRun, ROTATING_FILES } from './test/rotation.js';
@@ -83,7 +83,15 @@ class SlowFirst extends BaseSequencer {
   }
 }
 
+/** A cached module has the paths that its imports resolved to, and those follow from `exports`. */
+const exported = ['sdk', 'server'].map((name) => readFileSync(inRoot(`packages/${name}/package.json`), 'utf8')).join();
+const cacheByExports: Plugin = {
+  name: 'cache-by-exports',
+  configureVitest: (context) => context.experimental_defineCacheKeyGenerator(() => exported),
+};
+
 export default defineConfig({
+  plugins: [cacheByExports],
   resolve: { conditions: ['oxbow-source'] },
   ssr: { resolve: { conditions: ['oxbow-source'], externalConditions: ['oxbow-source'] } },
   test: {
