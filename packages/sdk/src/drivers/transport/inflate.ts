@@ -7,13 +7,18 @@ import * as limits from '../../protocol/data/limits.js';
 /** Throws or rejects if the data is damaged, or gives more than `limits.frameBytesMax` bytes. */
 export type Inflate = (data: ArrayBuffer) => string | Promise<string>;
 
-/** Undefined in an old browser, and in React Native. */
+/** Undefined in an old browser, and in React Native without a polyfill. */
 export const streamInflate = (): Inflate | undefined =>
   (typeof DecompressionStream === 'function' ? inflate : undefined);
 
 async function inflate(data: ArrayBuffer): Promise<string> {
-  const stream = new DecompressionStream('deflate');
-  const reader = new Blob([data]).stream().pipeThrough<Uint8Array>(stream).getReader();
+  // Not through a `Blob`: React Native, where an app may add these streams, makes none from bytes.
+  const reader = new ReadableStream({
+    start(source) {
+      source.enqueue(new Uint8Array(data));
+      source.close();
+    },
+  }).pipeThrough<Uint8Array>(new DecompressionStream('deflate')).getReader();
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let [text, bytes] = ['', 0];
   for (;;) {

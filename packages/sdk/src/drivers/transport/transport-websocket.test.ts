@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { deflateSync } from 'node:zlib';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { frameBytesMax } from '../../protocol/data/limits.js';
 import { streamInflate } from './inflate.js';
@@ -66,6 +66,14 @@ describe('a link over WebSocket', () => {
     });
     expect(await story(url, () => undefined))
       .toEqual(['opened', 'got a', `got ${long}`, 'got b', 'got c', 'got d', 'closed: code 1013']);
+  });
+
+  it('inflates where a Blob cannot be made from bytes, as in React Native', async () => {
+    vi.stubGlobal('Blob', class {
+      constructor() { throw new Error('no Blob from bytes'); }
+    });
+    onTestFinished(() => void vi.unstubAllGlobals());
+    expect(await streamInflate()?.(new Uint8Array(deflateSync('text')).buffer)).toBe('text');
   });
 
   it.each([
