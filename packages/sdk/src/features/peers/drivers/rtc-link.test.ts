@@ -17,7 +17,7 @@ class Target {
 }
 
 class Channel extends Target implements RtcChannel {
-  readonly readyState = 'connecting';
+  readyState = 'connecting';
 
   send(): void {}
 }
@@ -77,6 +77,27 @@ it('a link whose channel opens too early waits for the description of the other 
   connection.accepted();
   await accepted;
   expect(seen).toEqual([['ours', 'theirs'], 'hello']);
+});
+
+// Chromium drops what a page sends too soon after the event `datachannel`.
+it('the end that has answered opens its link only at the first message, and only once', async () => {
+  const connection = new Connection();
+  const seen: string[] = [];
+  const end = new RtcEnd(connection, {
+    opened: () => seen.push('opened'), received: (frame) => seen.push(frame), closed: () => undefined,
+  });
+  const answered = end.answer({ type: 'offer', sdp: 'theirs' });
+  connection.accepted();
+  await answered;
+  const { channel } = connection;
+  channel.readyState = 'open';
+  connection.happen({ type: 'datachannel', channel });
+  channel.happen({ type: 'open' });
+  await Promise.resolve();
+  expect(seen).toEqual([]);
+  for (const data of ['.hello', '.prove']) channel.happen({ type: 'message', data });
+  await Promise.resolve();
+  expect(seen).toEqual(['opened', 'hello', 'prove']);
 });
 
 /** An end that has taken the description of the other side. Time passes only by `vi`. */

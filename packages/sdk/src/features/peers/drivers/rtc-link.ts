@@ -117,7 +117,7 @@ export class RtcEnd {
     this.#events = events;
     connection.addEventListener('connectionstatechange', () => this.#onState());
     connection.addEventListener('datachannel', ({ channel }) => {
-      if (channel !== undefined) this.#use(channel);
+      if (channel !== undefined) this.#use(channel, 'message');
     });
   }
 
@@ -125,7 +125,7 @@ export class RtcEnd {
   offer(): Promise<RtcDescription> {
     return this.#step(async () => {
       this.#isWaiting = true;
-      this.#use(this.#connection.createDataChannel('oxbow'));
+      this.#use(this.#connection.createDataChannel('oxbow'), 'open');
       await this.#connection.setLocalDescription();
       await gathered(this.#connection);
       return this.#own;
@@ -150,7 +150,7 @@ export class RtcEnd {
    */
   dial(answerTo: (sdp: string) => Promise<RtcDescription>): Promise<void> {
     return this.#step(async () => {
-      this.#use(this.#connection.createDataChannel('oxbow'));
+      this.#use(this.#connection.createDataChannel('oxbow'), 'open');
       await this.#connection.setLocalDescription();
       // Our own addresses are not needed. Browsers have none to offer in some networks.
       await this.accept(await answerTo(this.#own.sdp));
@@ -266,7 +266,12 @@ export class RtcEnd {
     return { type: type === 'offer' ? 'offer' : 'answer', sdp };
   }
 
-  #use(channel: RtcChannel): void {
+  /**
+   * `opensAt`: the event that opens the link. Chromium calls a channel of the other side `open` a
+   * moment before it can send on it, and drops what it is given until then. So the side that has
+   * made the channel speaks first, and the other one waits for that message.
+   */
+  #use(channel: RtcChannel, opensAt: 'open' | 'message'): void {
     if (this.#channel !== undefined) return channel.close();
     this.#channel = channel;
     const link: Link = {
@@ -274,13 +279,13 @@ export class RtcEnd {
       close: () => this.close(),
     };
     const opened = (): void => this.#whenAccepted(() => {
+      if (this.#isOpen) return;
       this.#isOpen = true;
       this.#isWaiting = false;
       this.#stopTimers();
       this.#events.opened(link);
     });
-    if (channel.readyState === 'open') opened();
-    else channel.addEventListener('open', opened);
+    channel.addEventListener(opensAt, opened);
     channel.addEventListener('message', ({ data }) => this.#whenAccepted(() => this.#received(data)));
     channel.addEventListener('close', () => this.#closed('the other side has closed'));
   }
