@@ -3,16 +3,16 @@ import { availableParallelism } from 'node:os';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { testsLeftOut } from './scripts/programs.mjs';
-import { inPart, partOfThisRun, ROTATING_FILES } from './test/rotation.js';
+import { ALTERNATING_FILES, filesIn, partOfThisRun, ROTATING_FILES } from './test/rotation.js';
 
 /** Long tests run with `npm test -- --all`, and when one of them is named. */
 const withLong = process.env.OXBOW_TESTS === 'all' || process.argv.some((arg) => arg.includes('.long'));
-const inTurn = inPart(ROTATING_FILES, partOfThisRun());
+const inTurn = filesIn(partOfThisRun());
 const exclude = [
   '**/node_modules/**', '**/dist/**', ...(withLong ? [] : ['**/*.long.test.ts']),
   // Where CI is set, a test that lacks its program runs and fails.
   ...(process.env.CI ? [] : testsLeftOut().map(({ files }) => files)),
-  ...ROTATING_FILES.filter((file) => !inTurn.includes(file)),
+  ...[...ROTATING_FILES, ...ALTERNATING_FILES].filter((file) => !inTurn.includes(file)),
 ];
 /**
  * These must not run beside the browsers. The first ones add network interfaces, which makes

@@ -28,17 +28,37 @@ export function partOfThisRun(): Part {
   return part;
 }
 
-/** All other files, and each new one, run every time. */
+/** For tests that run in every second part. Neighbours in a list, by `place`, run in turn. */
+export const inEverySecond = (place: number, { index, count }: Part): boolean =>
+  count === 1 || (place + index) % 2 === 0;
+
+/** The files that take turns and belong to the part. All others, and new ones, run every time. */
+export const filesIn = (part: Part): string[] => [
+  ...inPart(ROTATING_FILES, part), ...ALTERNATING_FILES.filter((_, place) => inEverySecond(place, part)),
+];
+
+/** Each run has one file of each pair. Shorter tests of their features run every time. */
+export const ALTERNATING_FILES: readonly string[] = [
+  'test/released/accounts.long.test.ts', 'test/released/regrouping.long.test.ts',
+  'test/released/divided.long.test.ts', 'test/released/merged.long.test.ts',
+  'test/mirror/faults.postgres.long.test.ts', 'test/install/creating.postgres.long.test.ts',
+  'test/e2e/inspections.long.test.ts', 'test/e2e/left-pages.browser.long.test.ts',
+  'test/e2e/text.browser.long.test.ts', 'test/e2e/calendar-agenda.long.test.ts',
+  'test/e2e/inspector.long.test.ts', 'test/monitoring/servers.prometheus.long.test.ts',
+  'packages/server/src/store/lmdb/lmdb-rot.long.test.ts', 'test/reports/exact-sum.long.test.ts',
+];
+
+/** Each of these is in one part. */
 export const ROTATING_FILES: readonly string[] = [
   // These spend minutes in the tools of others. test/install/creating.postgres.long.test.ts and
-  // test/phones/sqlite.test.ts cover the usual cases in each run.
+  // test/phones/sqlite.test.ts cover the usual cases.
   'test/install/installing.long.test.ts', 'test/phones/hermes.long.test.ts', 'test/phones/libraries.long.test.ts',
   'test/install/creating.long.test.ts',
   // So do these, in buildah and Next.js. The other tests of test/deploy run each time.
   'test/deploy/servers.containers.long.test.ts', 'test/e2e/recipes.long.test.ts',
   // The calendar on further kinds of links and servers. test/peers and test/ways cover those.
   'test/e2e/by-hand.long.test.ts', 'test/e2e/partitions.long.test.ts', 'test/e2e/cluster.postgres.long.test.ts',
-  // test/released/accounts.long.test.ts updates released clusters node by node in each run.
+  // test/released/accounts.long.test.ts updates released clusters node by node, too.
   'test/cluster/released.long.test.ts',
   // test/docs/pages.test.ts follows the links of the Markdown files in each run.
   'test/e2e/site.long.test.ts',

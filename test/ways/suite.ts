@@ -6,7 +6,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import { isLeftOut } from '../../scripts/programs.mjs';
 import { isAtLength } from '../chance.js';
-import { partOfThisRun } from '../rotation.js';
+import { inEverySecond, partOfThisRun } from '../rotation.js';
 import { Site } from './site.js';
 import { access } from './topics/access.js';
 import { backups } from './topics/backups.js';
@@ -45,9 +45,8 @@ const BRIEF: readonly unknown[] = [metrics, order, transactions, rules, quotas, 
 
 /** In CI, a single server has the slow topics in each run, and the other ways in every second. */
 function hasSlowTopics(way: Way): boolean {
-  const { index, count } = partOfThisRun();
   const place = ways.findIndex(({ name }) => name === way.name);
-  return count === 1 || way.isQuick === true || (place + index) % 2 === 0;
+  return way.isQuick === true || inEverySecond(place, partOfThisRun());
 }
 
 export function suite(way: Way): void {
