@@ -18,7 +18,9 @@ import {
 import { startCluster, statusOf } from './servers.js';
 
 /** What each build calls itself, as a pattern. */
-const VERSIONS: Readonly<Record<string, string>> = { '4166b556': '0\\.1\\.0', c37881b0: '0\\.3\\.0\\+\\w+' };
+const VERSIONS: Readonly<Record<string, string>> = {
+  '4166b556': '0\\.1\\.0', c37881b0: '0\\.3\\.0\\+\\w+', '1311e094': '0\\.4\\.0\\+\\w+',
+};
 
 /** What `oxbow cluster doctor` prints about the first node, whatever its exit code is. */
 const doctor = (nodes: Nodes): Promise<string> => new Promise((resolve) => execFile(process.execPath, [

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { isAtLength } from '../chance.js';
 
-const NEWEST = 'c37881b0';
+const NEWEST = '1311e094';
 
 export const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
   .filter((entry) => entry.isDirectory()).map(({ name }) => name);

@@ -3,16 +3,15 @@
  * from rows, in a data directory and in PostgreSQL. It needs PostgreSQL and Node 24.
  */
 import 'fake-indexeddb/auto';
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { enqueue, feed, lead, work, type Job } from '@oxbow/sdk/backend';
 import { files } from '@oxbow/sdk/files';
 import { file, indexedDb, memory, openReplica, server } from '@oxbow/sdk/node';
 import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
-import { programPath } from '../../packages/server/src/engine/postgres/testing/private-folder.js';
 import { accounts } from './accounts-app.js';
 import { ACCOUNTS_SERVER } from './accounts-servers.js';
+import { dumpOf } from './dump.js';
 import {
   DAY, FEED, JOBS, LEASE_MS, leaveWaiting, NOTES, photoOf, signIn, SITE,
   type Office, type OfficeFacts, type StoredFacts,
@@ -74,9 +73,7 @@ async function writePostgres(folder: string, into: string): Promise<OfficeFacts>
     writeFileSync(join(folder, 'earned-at'), String(await fill(bank)));
     for (const one of [bank, bankNode]) await one.close();
 
-    const dump = execFileSync(programPath('pg_dump'), ['--no-owner', '--rows-per-insert=1000', postgres.url], { encoding: 'utf8' });
-    // Only psql knows the commands with a backslash, and only PostgreSQL 17 and later this setting.
-    writeFileSync(join(folder, 'dump.sql'), dump.replace(/^(\\(un)?restrict |SET transaction_timeout ).*\n/gm, ''));
+    writeFileSync(join(folder, 'dump.sql'), dumpOf(postgres.url));
     packFolder(folder, join(into, 'postgres.gz'));
     return facts;
   } finally {

@@ -1,0 +1,46 @@
+/** A mirror goes on with the schema, the notes and the cursor that a released build has left. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import pg from 'pg';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { PostgresServer, query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { startNode } from './servers.js';
+import { copiesOf, SHOP_SERVER, signIn, today } from './shop.js';
+import { SHOP_MIRROR } from './shop-app.js';
+
+let postgres: PostgresServer;
+beforeAll(async () => void (postgres = await PostgresServer.start()));
+afterAll(() => postgres.close());
+
+describe.each(buildsWith('shop.gz'))('the mirror that build %s has left with unread notes catches up', (build) => {
+  test.each([
+    ['with today\'s backend', { isReleased: false, isInstalledAgain: false }],
+    ['with today\'s backend, after today\'s SQL has run', { isReleased: false, isInstalledAgain: true }],
+    ['with the backend of that build', { isReleased: true, isInstalledAgain: false }],
+  ])('%s', async (_, { isReleased, isInstalledAgain }) => {
+    const scene = new Scene(build);
+    const folder = scene.unpack('shop.gz');
+    const url = await postgres.createDatabase();
+    await query(url, readFileSync(join(folder, 'dump.sql'), 'utf8'));
+    const pool = new pg.Pool({ connectionString: url });
+    scene.atEnd(() => pool.end());
+    const of = isReleased ? await import(scene.stored('client.mjs')) as typeof today : today;
+    if (isInstalledAgain) await pool.query(of.mirrorSql(SHOP_MIRROR));
+    const status = () => of.mirrorStatus(pool, SHOP_MIRROR.name);
+    expect(await status()).toMatchObject({ waitingNotes: 5 });
+
+    const { urls } = await scene.running(startNode(join(folder, 'node'), {}, undefined, SHOP_SERVER));
+    const backend = await scene.running(signIn(urls, of));
+    const stop = new AbortController();
+    const running = of.mirror(backend, pool, { ...SHOP_MIRROR, signal: stop.signal });
+    scene.atEnd(async () => {
+      stop.abort();
+      await running;
+    });
+    await expect.poll(() => copiesOf(backend, pool), WAIT).toEqual([
+      'shop/north 1 long nail', 'shop/north 4 file', 'shop/south 2 saw', 'shop/north copied 1', 'shop/north late 4',
+    ]);
+    await expect.poll(status, WAIT).toMatchObject({ waitingNotes: 0, failed: 0 });
+  });
+});

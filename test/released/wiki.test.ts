@@ -1,0 +1,82 @@
+/**
+ * Today's code opens the workspaces, ranks and texts that released builds have stored, and their
+ * clients go on with them beside today's.
+ */
+// The editors need `globalThis.document`, so this file has a process of its own.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { startNode } from './servers.js';
+import { editRich, rangeOf, shownBy, signIn, synced, today, WIKI_SERVER, type WikiFacts } from './wiki.js';
+
+describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build) => {
+  async function withServer() {
+    const scene = new Scene(build).soonAfter();
+    const facts = JSON.parse(readFileSync(scene.stored('wiki.json'), 'utf8')) as WikiFacts;
+    const folder = scene.unpack('wiki.gz');
+    const { urls } = await scene.running(startNode(join(folder, 'node'), {}, undefined, WIKI_SERVER));
+    const released = await import(scene.stored('client.mjs')) as typeof today;
+    const as = async (user: string, options?: Parameters<typeof signIn>[2]) => {
+      const replica = await scene.running(signIn(urls, user, options));
+      return { replica, pages: () => replica.open(today.workspaceSpace(facts.workspace, 'pages')) };
+    };
+    return { as, facts, released, bobsStore: join(folder, 'bob') };
+  }
+
+  describe.each([['today\'s client', false], ['a client of that build', true]])('%s', (_, isReleased) => {
+    test('shows the stored texts and ranks, and commits the edits that wait on a device', async () => {
+      const { as, facts, released, bobsStore } = await withServer();
+      const of = isReleased ? released : today;
+      const annsPages = await (await as('ann', { of })).pages();
+      await synced(annsPages);
+      expect(shownBy(annsPages, of)).toEqual(facts.onServer);
+
+      const bob = await as('bob', { of, storage: of.file(bobsStore), offline: true });
+      const bobsPages = await bob.pages();
+      expect(shownBy(bobsPages, of)).toEqual(facts.withWaitingEdits);
+      bob.replica.goOnline();
+      for (const pages of [bobsPages, annsPages]) {
+        await synced(pages);
+        expect(shownBy(pages, of)).toEqual(facts.merged);
+      }
+      expect(bobsPages.conflicts).toEqual([]);
+    });
+
+    test('joins by the open invitation, and not by the used one', async () => {
+      const { as, facts, released } = await withServer();
+      const of = isReleased ? released : today;
+      const cem = await as('cem', { of });
+      const home = await cem.replica.open(of.homeSpace('cem'));
+      const accept = (code: string) => of.acceptInvitation(home, { code, memberName: 'Cem' }).receipt.until('committed');
+      expect(await accept(facts.codes.used)).toMatchObject({ kind: 'rejected', code: 'forbidden' });
+      expect(await accept(facts.codes.open)).toEqual({ kind: 'applied' });
+      const pages = await cem.pages();
+      await synced(pages);
+      await expect.poll(() => pages.right, WAIT).toBe('r');
+      expect(shownBy(pages, of)).toEqual(facts.onServer);
+    });
+  });
+
+  test('a client of that build and today\'s client edit one text and one list at the same time', async () => {
+    const { as, facts, released } = await withServer();
+    const [old, fresh] = [await as('ann', { of: released }), await as('bob')];
+    const [oldPages, freshPages] = [await old.pages(), await fresh.pages()];
+    for (const pages of [oldPages, freshPages]) await synced(pages);
+    for (const { replica } of [old, fresh]) replica.goOffline();
+
+    await editRich(oldPages, (view) => view.dispatch(view.state.tr.insertText('old ', rangeOf(view, 'beans')[0])), released);
+    oldPages.mutate.placePage({ id: 'old', after: 'page-20' });
+    await editRich(freshPages, (view) => view.dispatch(view.state.tr.insertText('Then ', rangeOf(view, 'Sow')[0])));
+    freshPages.mutate.placePage({ id: 'fresh', after: 'page-10' });
+    for (const { replica } of [old, fresh]) replica.goOnline();
+    for (const pages of [oldPages, freshPages, oldPages]) await synced(pages);
+
+    const expected = {
+      ...facts.onServer,
+      order: facts.onServer.order.flatMap((id) => ({ 'page-20': [id, 'old'], 'page-10': [id, 'fresh'] })[id] ?? [id]),
+      rich: JSON.parse(JSON.stringify(facts.onServer.rich).replace('Sow the beans', 'Then Sow the old beans')) as unknown,
+    };
+    expect([shownBy(oldPages, released), shownBy(freshPages)]).toEqual([expected, expected]);
+  });
+});
