@@ -195,7 +195,7 @@ describe('an update over several spaces', () => {
     expect([bobs(), ann.reports]).toEqual([1, []]);
   });
 
-  it('reports in development that its inverse has missed a row of the other space', async () => {
+  it('shows its inverse the rows of the other space that it did not write', async () => {
     const app = defineApp({
       name: 'boxes', version: 1, tables: { item: table<{ id: string }>()({ key: 'id' }) },
       mutations: {
@@ -212,9 +212,9 @@ describe('an update over several spaces', () => {
     const hall = await replica.open('hall');
     await replica.open('attic');
     hall.mutate.store('lamp');
-    hall.mutate.store('vase').undo();
+    const { args } = hall.mutate.store('vase').undo();
     await replica.close();
-    expect(reports).toEqual(['inverse-missed-rows']);
+    expect([args, reports]).toEqual(['lamp', []]);
   });
 
   it('is undone without the other space if the inverse needs only the arguments', () => {

@@ -28,6 +28,7 @@ export type { AcrossTx, KeyOf, PresenceIn, PresenceOf, TableName } from './defin
 export type { ReportOf } from './define/inference.js';
 export { inverseOf } from './run/inverse.js';
 export type { Done, DoneThere } from './run/inverse.js';
+export { rowsBefore, type Written } from './run/rows-at.js';
 export { isApp, mustBeApp } from './define/is-app.js';
 export { compareTexts, fieldText, keyText, keyValue, prefixText } from './values/key.js';
 export type { Key } from './values/key.js';

@@ -51,8 +51,8 @@ export interface ServerContext extends MutationContext {
 }
 
 /**
- * What an update did, as an `inverse` gets it. `before` and `after` give access to the rows that
- * the update wrote, as they were before and after it.
+ * What an update did, as an `inverse` gets it. `before` and `after` give access to the rows as
+ * they were just before and after it.
  */
 export interface Deed<Tx = TxCore, Args = Value> extends MutationContext {
   readonly before: Tx;

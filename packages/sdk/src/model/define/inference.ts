@@ -248,11 +248,13 @@ export interface MutationOptions<T, S, Names = string, N = string> {
   /**
    * Returns the mutation call that undoes this one, for `receipt.undo()`; undefined if there is
    * nothing to undo. `args` are the arguments that were applied: for an alternative, its own ones.
-   * `before` and `after` hold only the rows that the update wrote. If `outcome` is `merged`, the
-   * function `merge` has run, so look at these rows to see what was done. `before.in(space)` and
-   * `after.in(space)` have the rows of another space that `spaces` names. They are empty if that
-   * space is not open on the device. A read that passes over a row which the update did not write
-   * is reported in development, as `inverse-missed-rows`.
+   * `before` and `after` have the rows as they were just before and after the update, except that
+   * `all()` and a scan without bounds list only the rows that it wrote. If `outcome` is `merged`,
+   * the function `merge` has run, so list these rows to see what was done. `before.in(space)` and
+   * `after.in(space)` have the rows of another space that `spaces` names.
+   *
+   * The function is first called with the written rows alone. If it returns undefined then, there
+   * is nothing to undo.
    */
   readonly inverse?: (
     args: ArgsOut<S>, deed: Deed<WrittenOf<T>, ArgsOut<S>>,

@@ -9,14 +9,10 @@
  * - The mutation throws. Other replicas see only an ordinary rejection.
  * - The mutation calls `reject`, but does not return the result.
  * - The mutation writes a row that the table's schema would change again.
- * - Its `inverse` takes an existing row for a missing one.
  */
 import { errorMessage, OxbowError } from '../../protocol/index.js';
 import type { Outcome, Row, Update } from '../../protocol/index.js';
-import type { AppDefinition, Inverse } from '../define/definition.js';
-import { inverseOf } from './inverse.js';
-import type { Done } from './inverse.js';
-import { WatchedRows } from './missed-rows.js';
+import type { AppDefinition } from '../define/definition.js';
 import { misfitOfOwn } from './own-output.js';
 import { parseArgs } from './parse-args.js';
 import type { ParsedArgs } from './parse-args.js';
@@ -175,22 +171,6 @@ export class Guard {
    */
   parse({ name, version, args }: Asked): ParsedArgs {
     return this.watch(name, () => parseArgs(this.#app, name, version, args));
-  }
-
-  /**
-   * Like `inverseOf`. Reports a call that was built after a read had passed over a row. Reports
-   * nothing without a call, because an `inverse` may read a row only to see if it was written.
-   */
-  inverse(mutation: string, done: Done): Inverse | undefined {
-    const missed = new Set<string>();
-    const call = inverseOf(this.#app, {
-      ...done, watch: (written, there) => new WatchedRows(written, there, missed),
-    });
-    if (call === undefined || missed.size === 0) return call;
-    const problem = `has an inverse that took rows of '${[...missed].join("', '")}' for missing`;
-    const cure = 'It sees only the rows that the mutation wrote. Pass what else it needs in the arguments.';
-    this.watch(mutation, () => this.#note('inverse-missed-rows', `${problem}. ${cure}`, () => call));
-    return call;
   }
 
   /** Reports the error that the running mutation threw. */

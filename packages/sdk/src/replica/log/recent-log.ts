@@ -3,6 +3,7 @@
  * about one update (a call of a mutation), and which rows that has changed. The entries are passed
  * on to others, and tell which commits caused a conflict. `csn` is the number of a commit.
  */
+import type { Written } from '../../model/index.js';
 import type { CommitEntry, Row, UpdateId } from '../../protocol/index.js';
 import { invariant } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
@@ -35,6 +36,12 @@ export class RecentLog {
   /** The entries after `csn` that are still kept. */
   since(csn: number): readonly RecentEntry[] {
     return this.#kept.slice(Math.max(0, this.#indexOf(csn + 1)));
+  }
+
+  /** What the commits after `csn` have written. */
+  writtenAfter(csn: number): readonly Written[] {
+    const later = this.#kept.slice(this.#kept.findLastIndex(({ entry }) => entry.csn <= csn) + 1);
+    return later.map(({ entry: { effects }, before }) => ({ effects, before }));
   }
 
   find({ replica, seq }: UpdateId): RecentEntry | undefined {

@@ -105,9 +105,8 @@ export class Runner<A extends AppDefinition = AppDefinition> {
   }
 
   /** The call that undoes the update of `entry`, or undefined. Errors: `bad-inverse`. */
-  inverse({ parsed, update }: LogEntry, deed: Omit<Done, 'parsed'>): Inverse | undefined {
-    const done = { ...deed, parsed, space: this.#space ?? '', dev: this.dev };
-    return this.#guard ? this.#guard.inverse(update.name, done) : inverseOf(this.app, done);
+  inverse({ parsed }: LogEntry, deed: Omit<Done, 'parsed'>): Inverse | undefined {
+    return inverseOf(this.app, { ...deed, parsed, space: this.#space ?? '', dev: this.dev });
   }
 
   /** Never throws: an error of `fn` is in the result. */

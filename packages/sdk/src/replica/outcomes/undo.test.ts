@@ -2,15 +2,15 @@
 import { describe, expect, it } from 'vitest';
 import { defineApp, mutation, table, unchecked } from '../../model/index.js';
 import type { ReadTx } from '../../model/index.js';
-import { committed, OneSpace } from '../testing/one-space.js';
+import { committed, foreign, OneSpace, replicaId } from '../testing/one-space.js';
 
-interface Card { readonly id: string; readonly rank: number }
+type Card = Readonly<Record<'id', string> & Record<'rank', number>>;
 const tables = { card: table<Card>()({ key: 'id', indexes: { byRank: ['rank'] } }) };
 type Read = (rows: Record<'before' | 'after', ReadTx<typeof tables>>) => unknown;
 
-/** Moves `b` from between `a` and `c` to the end. The undo passes on the result of `read`. */
-function moved(read: Read, isCommitted: boolean, hasCall = true) {
-  const one = new OneSpace(defineApp({
+/** `move` puts `b` at the end. If `needs` holds, its undo passes on the result of `read`. */
+function board(read: Read, needs: Read = () => true) {
+  return new OneSpace(defineApp({
     name: 'board', version: 1, tables,
     mutations: {
       put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
@@ -19,11 +19,16 @@ function moved(read: Read, isCommitted: boolean, hasCall = true) {
         apply: (tx) => tx.card.update('b', { rank: 9 }),
         inverse: (_, rows) => {
           const args = [read(rows) ?? null];
-          return hasCall ? { name: 'tell', args } : undefined;
+          return needs(rows) ? { name: 'tell', args } : undefined;
         },
       }),
     },
-  }), 'me', true);
+  }));
+}
+
+/** Moves `b` from between `a` and `c`. Returns a function that gives the arguments of the undo. */
+function moved(read: Read, isCommitted: boolean, needs?: Read) {
+  const one = board(read, needs);
   ['a', 'b', 'c'].forEach((id, rank) => one.mutate('put', { id, rank }));
   const { id } = one.mutate('move', undefined);
   if (isCommitted) {
@@ -32,41 +37,48 @@ function moved(read: Read, isCommitted: boolean, hasCall = true) {
       one.commit(committed(i + 1, update, { effects }));
     });
   }
-  const undo = (): unknown => {
-    one.space.undo(id, 0);
-    return one.ownUpdates().at(-1)?.args;
-  };
-  return { undo, errors: one.errors };
+  // The inverse must not see what has happened since.
+  one.mutate('put', { id: 'a', rank: 5 });
+  return (): unknown => one.space.undo(id, 0).args;
 }
 
-describe.each([['waits', false], ['is committed', true]])('the undo of an update that %s', (_, isCommitted) => {
-  it.each<[string, Read]>([
-    ['by its key', ({ before }) => before.card.get('a')],
-    ['as it is afterwards', ({ after }) => after.card.has('c')],
-    ['in an index', ({ before }) => before.card.index('byRank').before([1]).reverse().first()],
-    ['before a written one', ({ before }) => before.card.index('byRank').first()],
-    ['in a range of keys', ({ after }) => after.card.scan().from(['b']).count()],
-  ])('is reported if the inverse has missed another row %s', (_how, read) => {
-    const { undo, errors } = moved(read, isCommitted);
-    expect(undo()).toHaveLength(1);
-    expect(errors).toMatchObject([
-      { code: 'inverse-missed-rows', message: expect.stringMatching(/'move' .* rows of 'card'/) },
-    ]);
-  });
+const ids = (cards: readonly Card[]): string => cards.map(({ id }) => id).join('');
 
+describe.each([['waits', false], ['is committed', true]])('the inverse of an update that %s', (_, isCommitted) => {
   it.each<[string, Read, unknown]>([
-    ['lists the written rows', ({ after }) => after.card.all(), [{ id: 'b', rank: 9 }]],
-    ['asks for a row that does not exist', ({ before }) => before.card.has('z'), false],
-    ['stops before other rows', ({ after }) => after.card.index('byRank').reverse().first()?.id, 'b'],
-    ['reads a range without other rows', ({ before }) => before.card.index('byRank').get(1).count(), 1],
-  ])('is not reported if the inverse %s', (_how, read, answer) => {
-    const { undo, errors } = moved(read, isCommitted);
-    expect([undo(), errors]).toEqual([[answer], []]);
+    ['another row by its key', ({ before }) => before.card.get('a'), { id: 'a', rank: 0 }],
+    ['another row as it is afterwards', ({ after }) => after.card.has('c'), true],
+    ['no row that does not exist', ({ before }) => before.card.has('z'), false],
+    ['the row above in an index', ({ before }) => before.card.index('byRank').before([1]).reverse().first()?.id, 'a'],
+    ['the old order', ({ before }) => ids(before.card.index('byRank').all()), 'abc'],
+    ['the old order backwards', ({ before }) => ids(before.card.index('byRank').reverse().all()), 'cba'],
+    ['the new order', ({ after }) => ids(after.card.index('byRank').all()), 'acb'],
+    ['the new order backwards', ({ after }) => ids(after.card.index('byRank').reverse().all()), 'bca'],
+    ['a range of keys', ({ after }) => after.card.scan().from(['b']).count(), 2],
+    ['a row without which it throws', ({ before }) => before.card.index('byRank').from([2]).all().reduce((card) => card).id, 'c'],
+    ['only the written rows with `all`', ({ after }) => after.card.all(), [{ id: 'b', rank: 9 }]],
+  ])('finds %s', (_what, read, answer) => {
+    expect(moved(read, isCommitted)()).toEqual([answer]);
   });
 
-  it('reports nothing if the inverse only finds that there is nothing to undo', () => {
-    const { undo, errors } = moved(({ after }) => after.card.has('a'), isCommitted, false);
+  it('undoes nothing if it asks whether a row was written, and that row was there before', () => {
+    const undo = moved(() => null, isCommitted, ({ after }) => after.card.has('a'));
     expect(undo).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
-    expect(errors).toEqual([]);
   });
+});
+
+it('an inverse finds the rows of the first commit if the update is committed again under a new id', () => {
+  const one = board(({ before }) => ids(before.card.index('byRank').all()));
+  const put = (csn: number, row: Card) =>
+    committed(csn, foreign(['bob', csn, csn], ['put', row]), { effects: [{ table: 'card', key: row.id, row }] });
+  one.commit(put(1, { id: 'a', rank: 0 }), put(2, { id: 'b', rank: 1 }));
+  const receipt = one.mutate('move', undefined);
+  const [first] = one.space.tentative;
+  const effects = one.space.pending()[0]?.effects ?? [];
+  one.space.reissue(replicaId('new'));
+  const [again] = one.space.tentative;
+  if (first === undefined || again === undefined) throw new Error('the update waits');
+  const later = [5, 7].map((rank, i) => ({ ...put(3 + i, { id: 'a', rank }), csn: 4 + i }));
+  one.commit(committed(3, first, { effects }), ...later, committed(6, again));
+  expect(one.space.undo(receipt.id, 0).args).toEqual(['ab']);
 });

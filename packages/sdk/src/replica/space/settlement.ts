@@ -4,7 +4,7 @@
  * save.
  */
 import type { AppDefinition } from '../../model/index.js';
-import { NO_READS, TRANSACT } from '../../model/index.js';
+import { NO_READS, rowsBefore, TRANSACT } from '../../model/index.js';
 import {
   byReplica, isDroppedHistory, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, realHistory,
 } from '../../protocol/index.js';
@@ -398,7 +398,8 @@ export class Settler<A extends AppDefinition> {
     try {
       const { effects, parts = {} } = entry;
       const others = ground.neighbours?.done(ground, held, parts);
-      const inverse = runner.inverse(held, { outcome, effects, before, rows: ground.base, others });
+      const rows = rowsBefore(runner.app, kept.writtenAfter(entry.csn), ground.base);
+      const inverse = runner.inverse(held, { outcome, effects, before, rows, others });
       if (inverse === undefined) return;
       const { name, args } = inverse;
       const version = runner.app.definitions.get(name)?.version ?? 1;

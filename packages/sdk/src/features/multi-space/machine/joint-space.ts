@@ -5,7 +5,6 @@
  */
 import { refusalByPredecessors } from '../../../model/index.js';
 import type { Done, DoneThere, Execution, Reader } from '../../../model/index.js';
-import { tablesWith } from '../../../model/run/inverse.js';
 import { OtherSpaces } from '../../../model/run/other-spaces.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type {
@@ -82,16 +81,14 @@ export class JointSpace implements Neighbours, Joint {
     this.#order.predecessors.add({ home: this.space, entry: whole });
   }
 
-  done({ runner: { app } }: Ground, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
+  done(_ground: Ground, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
     const { parsed } = whole;
     const spaces = parsed?.kind === 'ready' ? parsed.definition.spaces : undefined;
     if (spaces === undefined) return undefined;
-    return (home, args, effectsOf, watch) => {
+    return (home, args, readerOf) => {
       const rowsOf = (space: SpaceId): Reader => {
         const done = this.#doneIn(space, whole, parts);
-        if (done === undefined) return UNKNOWN_ROWS;
-        const written = tablesWith(app, effectsOf(done));
-        return watch?.(written, done) ?? written;
+        return done === undefined ? UNKNOWN_ROWS : readerOf(done);
       };
       const others = new OtherSpaces({ home: this.space, rowsOf });
       others.name(home, spaces, args);
@@ -107,17 +104,19 @@ export class JointSpace implements Neighbours, Joint {
   #doneIn(space: SpaceId, whole: LogEntry, parts: CommitEntry['parts']): DoneThere | undefined {
     const csn = parts?.[space];
     const neighbour = this.find(space);
-    const rows = neighbour?.ground.base;
-    if (parts !== undefined && csn === undefined) return { effects: [], before: [], rows };
+    // A device that has never met a server has no other rows than its own, in any space.
+    const isGuess = neighbour === undefined || neighbour.isForbidden
+      || (!neighbour.isLoaded && this.find(this.space)?.isLoaded === true);
+    if (parts !== undefined && csn === undefined) {
+      return { effects: [], before: [], rows: isGuess ? UNKNOWN_ROWS : neighbour.ground.base };
+    }
     if (neighbour === undefined) return undefined;
     const { entry, before } = neighbour.committed(csn ?? 0) ?? {};
     if (entry !== undefined && before !== undefined) {
-      return { effects: entry.effects, before, rows };
+      return { effects: entry.effects, before, rows: neighbour.rowsAt(entry.csn) };
     }
-    const { joint: { log }, ground: { overlay }, isLoaded, isForbidden } = neighbour;
+    const { joint: { log }, ground: { overlay } } = neighbour;
     const part = log.partOf(whole);
-    // A device that has never met a server has no other rows than its own, in any space.
-    const isGuess = isForbidden || (!isLoaded && this.find(this.space)?.isLoaded === true);
     if (part === undefined || isGuess) return undefined;
     const { rank, execution: { effects } } = part;
     const below = overlay.readerAt(rank);
