@@ -12,6 +12,7 @@ import { freePorts } from '../bench/free-ports.js';
 import { allowConnections, launchConnectable } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
+import { newPinnedContext } from './pinned-date.js';
 import { PageServer, SyncServer } from './processes.js';
 
 export const SECRET = 'a secret that the three nodes of this test share';
@@ -71,7 +72,7 @@ export function calendarCluster(
     const url = new URL(pages.url);
     url.searchParams.set('server', [...nodes.values()].map((node) => node.url).join(','));
     url.searchParams.set('space', space);
-    const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+    const context = await newPinnedContext(browser, { viewport: { width: 1280, height: 900 } });
     await allowConnections(context);
     return Person.arrive(context, name, { url: url.href, day: DAY });
   }

@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { allowConnections, chromiumFor, launchConnectable } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
+import { newPinnedContext } from './pinned-date.js';
 import { freePort, PageServer, SyncServer } from './processes.js';
 
 const chromium = chromiumFor('the demo');
@@ -112,7 +113,7 @@ describe.runIf(chromium !== undefined)('the demo', () => {
   });
 
   async function profile(colorScheme: 'light' | 'dark'): Promise<BrowserContext> {
-    const context = await browser.newContext({
+    const context = await newPinnedContext(browser, {
       viewport: { width: 1280, height: 720 }, locale: 'en-GB', reducedMotion: 'reduce', colorScheme,
     });
     onTestFinished(() => context.close());

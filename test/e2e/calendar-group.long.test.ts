@@ -15,6 +15,7 @@ import { INSIDES } from '../../packages/sdk/src/api/insides.js';
 import { allowConnections, chromiumFor, launchConnectable } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
+import { newPinnedContext } from './pinned-date.js';
 import { freePort, PageServer, SyncServer } from './processes.js';
 
 const chromium = chromiumFor('a calendar without a server');
@@ -151,7 +152,7 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
   });
 
   async function newPage(options: BrowserContextOptions = {}): Promise<Page> {
-    const context = await browser.newContext({
+    const context = await newPinnedContext(browser, {
       viewport: { width: 1000, height: 760 }, locale: 'en-GB', serviceWorkers: 'block',
       reducedMotion: 'reduce', ...options,
     });

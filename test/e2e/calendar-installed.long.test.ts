@@ -12,6 +12,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { chromiumFor, launchBrowser, launchProfile } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
+import { newPinnedContext, pinDate } from './pinned-date.js';
 import { freePort, PageServer, SyncServer } from './processes.js';
 
 const chromium = chromiumFor('the calendar as an installed app');
@@ -48,7 +49,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
   });
 
   async function arrive(name: string, day: string, options: BrowserContextOptions = {}): Promise<Person> {
-    const context = await browser.newContext({
+    const context = await newPinnedContext(browser, {
       viewport: { width: 1440, height: 900 }, locale: 'en-GB', ...options,
     });
     contexts.push(context);
@@ -72,7 +73,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
     await ownServer.start();
     const ownPages = await PageServer.start(pageFolder, '--server', ownServer.url);
     const address = `${ownPages.url}?space=cold`;
-    let context = await launchProfile(chromium ?? '', profile);
+    let context = await pinDate(await launchProfile(chromium ?? '', profile));
     try {
       const ann = await Person.arrive(context, 'ann', { url: address, day: '2027-03-24' });
       await ann.addStarterRooms();
@@ -82,7 +83,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
       await ownPages.stop();
       await ownServer.kill();
 
-      context = await launchProfile(chromium ?? '', profile);
+      context = await pinDate(await launchProfile(chromium ?? '', profile));
       const cold = new Person('ann', await context.newPage(), '2027-03-24');
       await cold.page.goto(address);
       await cold.lookAtTheDay();
@@ -92,7 +93,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
 
       // The icon of the installed app opens an address that does not name the calendar. The page
       // must remember which one it was.
-      context = await launchProfile(chromium ?? '', profile);
+      context = await pinDate(await launchProfile(chromium ?? '', profile));
       const icon = new Person('ann', await context.newPage(), '2027-03-24');
       await icon.page.goto(`${ownPages.url}?app`);
       await icon.lookAtTheDay();
@@ -128,7 +129,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
     const ownPages = await PageServer.start(newer, '--server', server.url);
     try {
       spaces += 1;
-      const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+      const context = await newPinnedContext(browser, { viewport: { width: 1440, height: 900 } });
       contexts.push(context);
       const url = `${ownPages.url}?space=team-${spaces}`;
       const ann = await Person.arrive(context, 'ann', { url, day: '2027-03-24' });
@@ -179,7 +180,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
     await buildCalendarPage(newer, 'newer');
     const ownPages = await PageServer.start(served, '--server', server.url);
     try {
-      const context = await browser.newContext();
+      const context = await newPinnedContext(browser);
       contexts.push(context);
       const tab = await context.newPage();
       await tab.goto(ownPages.url);
@@ -206,7 +207,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
 
   it('works on a page without HTTPS, but only in one tab at a time', async () => {
     spaces += 1;
-    const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+    const context = await newPinnedContext(browser, { viewport: { width: 1440, height: 900 } });
     contexts.push(context);
     await context.addInitScript(() => {
       Reflect.deleteProperty(Crypto.prototype, 'randomUUID');
@@ -277,7 +278,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
     const open = new SyncServer({ port, data });
     await closed.start();
     try {
-      const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+      const context = await newPinnedContext(browser, { viewport: { width: 1440, height: 900 } });
       contexts.push(context);
       const url = `${pages.url}?space=closed&server=${encodeURIComponent(closed.url)}`;
       const ann = await Person.arrive(context, 'ann', { url, day: '2027-03-24' });
@@ -310,7 +311,7 @@ describe.runIf(chromium !== undefined)('the calendar as an installed app', () =>
     await writeFile(file, ['BEGIN:VCALENDAR', ...events, 'END:VCALENDAR'].join('\r\n'));
 
     spaces += 1;
-    const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+    const context = await newPinnedContext(browser, { viewport: { width: 1440, height: 900 } });
     contexts.push(context);
     // Limit the storage before the first write, because Chromium remembers the free space for half
     // a minute.

@@ -12,6 +12,7 @@ import { allowConnections, chromiumFor, launchConnectable } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
 import { FakeCamera } from './fake-camera.js';
+import { newPinnedContext } from './pinned-date.js';
 import { freePort, PageServer, SyncServer } from './processes.js';
 
 const chromium = chromiumFor('connections between devices');
@@ -64,7 +65,7 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
   async function arrive(
     name: string, options: BrowserContextOptions = {}, query = '?space=team',
   ): Promise<Person> {
-    const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, ...options });
+    const context = await newPinnedContext(browser, { viewport: { width: 1280, height: 900 }, ...options });
     contexts.push(context);
     await allowConnections(context);
     return Person.arrive(context, name, { url: pages.url + query, day: DAY });

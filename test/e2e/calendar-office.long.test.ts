@@ -11,6 +11,7 @@ import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.
 import { allowConnections, chromiumFor, launchConnectable } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
+import { newPinnedContext } from './pinned-date.js';
 import { freePort, Office, PageServer, SyncServer } from './processes.js';
 
 const chromium = chromiumFor('a calendar that goes on in the office');
@@ -47,7 +48,7 @@ describe.runIf(chromium !== undefined)('people in an office', () => {
   });
 
   async function arrive(name: string): Promise<Person> {
-    const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+    const context = await newPinnedContext(browser, { viewport: { width: 1280, height: 900 } });
     await allowConnections(context);
     return Person.arrive(context, name, { url: `${pages.url}?space=team`, day: DAY });
   }

@@ -52,12 +52,9 @@ interface Barrier {
 /** A test fails if a change does not reach another person's screen within this time. */
 const PATIENCE_MS = 30_000;
 
-/**
- * Matches dates with and without their year. The calendar shows the year of June 2027 only while
- * the present year is another one.
- */
+/** Matches days of June 2027, with or without the comma that some versions of Chromium write. */
 export const days = (text: string): unknown => expect.stringMatching(
-  new RegExp(`^${text.replaceAll(/(\w+) (\d+ Jun)/g, '$1,? $2( 2027)?')}$`));
+  new RegExp(`^${text.replaceAll(/(\w+) (\d+ Jun)/g, '$1,? $2 2027')}$`));
 
 export class Person {
   readonly name: string;

@@ -12,6 +12,7 @@ import { backupData, restoreData } from '../../packages/server/src/backup/backup
 import { chromiumFor, launchBrowser } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
+import { newPinnedContext } from './pinned-date.js';
 import { freePort, PageServer, SyncServer } from './processes.js';
 
 const chromium = chromiumFor('the calendar of a restored server');
@@ -42,7 +43,7 @@ describe.runIf(chromium !== undefined)('the calendar of a restored server', () =
   });
 
   it('says which bookings are lost, also after a reload, and books them again', async () => {
-    const context = await browser.newContext({
+    const context = await newPinnedContext(browser, {
       viewport: { width: 1280, height: 900 }, locale: 'en-GB',
     });
     const ann = await Person.arrive(context, 'ann', { url: `${pages.url}?space=team`, day: DAY });

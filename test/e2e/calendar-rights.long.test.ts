@@ -12,6 +12,7 @@ import { createServer, silentLogger, type OxbowServer } from '../../packages/ser
 import { chromiumFor, launchBrowser } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
+import { newPinnedContext } from './pinned-date.js';
 import { freePort, PageServer } from './processes.js';
 
 const chromium = chromiumFor('rights in the calendar');
@@ -69,7 +70,7 @@ describe.runIf(chromium !== undefined)('rights in the calendar', () => {
   });
 
   async function arrive(name: string): Promise<Person> {
-    const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, locale: 'en-GB' });
+    const context = await newPinnedContext(browser, { viewport: { width: 1280, height: 900 }, locale: 'en-GB' });
     contexts.push(context);
     return Person.arrive(context, name, { url: `${pages.url}?space=team-${spaces}`, day: DAY });
   }

@@ -10,6 +10,7 @@ import { afterAll, afterEach, beforeAll } from 'vitest';
 import { launchBrowser } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
+import { newPinnedContext } from './pinned-date.js';
 import { freePort, PageServer, SyncServer } from './processes.js';
 
 /** The day on which the tests take place: a Wednesday. */
@@ -58,7 +59,7 @@ export function calendarWorld(chromium: string | undefined): CalendarWorld {
   async function arrive(
     name: string, options: BrowserContextOptions = {}, query = `?space=team-${spaces}`,
   ): Promise<Person> {
-    const context = await browser.newContext({
+    const context = await newPinnedContext(browser, {
       viewport: { width: 1280, height: 900 }, locale: 'en-GB', serviceWorkers: 'block', ...options,
     });
     contexts.push(context);

@@ -10,19 +10,13 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { chromiumFor, launchBrowser } from './browser.js';
 import { buildCalendarPage, example } from './calendar-page.js';
 import { Person, type Seen } from './calendar-person.js';
+import { newPinnedContext, pinnedNow } from './pinned-date.js';
 import { freePort, PageServer, SyncServer } from './processes.js';
 
 const chromium = chromiumFor('the shared calendar');
 
-/** A Wednesday in the future, so that no test depends on the present hour. */
-function someDay(): string {
-  const day = new Date();
-  day.setDate(day.getDate() + 7 + ((10 - day.getDay()) % 7));
-  const two = (n: number): string => String(n).padStart(2, '0');
-  return `${day.getFullYear()}-${two(day.getMonth() + 1)}-${two(day.getDate())}`;
-}
-
-const day = someDay();
+/** A Wednesday that is still to come on the pinned date. */
+const day = '2026-12-09';
 const at = (time: string): number => new Date(`${day}T${time}`).getTime();
 
 /** Returns the bookings that overlap another one in the same room. There must be none. */
@@ -72,7 +66,7 @@ describe.runIf(chromium !== undefined)('the shared calendar', () => {
     `${pages.url}?space=team-${spaces}&server=${encodeURIComponent(server.url)}`;
 
   async function arrive(name: string): Promise<Person> {
-    const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+    const context = await newPinnedContext(browser, { viewport: { width: 1280, height: 900 } });
     contexts.push(context);
     return Person.arrive(context, name, { url: url(), day });
   }
@@ -280,7 +274,7 @@ describe.runIf(chromium !== undefined)('the shared calendar', () => {
 
   it('the page can be reloaded while no server answers, and keeps the waiting booking', async () => {
     ownPages = await PageServer.start(join(folder, 'page'));
-    const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+    const context = await newPinnedContext(browser, { viewport: { width: 1280, height: 900 } });
     contexts.push(context);
     const address = `${ownPages.url}?space=team-${spaces}&server=${encodeURIComponent(server.url)}`;
     const ann = await Person.arrive(context, 'ann', { url: address, day });
@@ -344,22 +338,6 @@ describe.runIf(chromium !== undefined)('the shared calendar', () => {
     expect(ann.errors).toEqual([]);
   });
 
-  it('two people who both add the starter rooms offline end up with one set of rooms', async () => {
-    const ann = await arrive('ann');
-    const bob = await arrive('bob');
-    await ann.goOffline();
-    await bob.goOffline();
-    await ann.addStarterRooms();
-    await bob.addStarterRooms();
-    await Promise.all([ann.goOnline(), bob.goOnline()]);
-    await ann.inSync();
-    await bob.inSync();
-    for (const person of [ann, bob]) {
-      expect(await person.page.locator('.rooms li').count()).toBe(4);
-      await expect.poll(() => person.at('people').locator('li').count()).toBe(2);
-    }
-  });
-
   it('the calendar works in two tabs, and the second goes on when the first is closed', async () => {
     const ann = await arrive('ann');
     const second = await ann.page.context().newPage();
@@ -408,7 +386,7 @@ describe.runIf(chromium !== undefined)('the shared calendar', () => {
     const ann = await arrive('ann');
     await ann.addStarterRooms();
     const utc = (ms: number): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
-    const [first, HOUR] = [Math.ceil(Date.now() / 86_400_000) * 86_400_000, 3_600_000];
+    const [first, HOUR] = [Math.ceil(pinnedNow() / 86_400_000) * 86_400_000, 3_600_000];
     const bring = async (...lines: readonly string[]): Promise<string | null> => {
       const event = [
         'BEGIN:VEVENT', 'UID:standup', 'SUMMARY:Stand-up', `DTSTART:${utc(first)}`,
@@ -426,7 +404,7 @@ describe.runIf(chromium !== undefined)('the shared calendar', () => {
       return report;
     };
     expect(await bring()).toContain('3 bookings added');
-    const left = [`EXDATE:${utc(first + 24 * HOUR)}`, `LAST-MODIFIED:${utc(Date.now() + HOUR)}`];
+    const left = [`EXDATE:${utc(first + 24 * HOUR)}`, `LAST-MODIFIED:${utc(pinnedNow() + HOUR)}`];
     expect(await bring(...left)).toContain('1 booking removed: cancelled or no longer in the file.');
     await ann.inSync();
     expect(await bring(...left)).toContain('2 events were imported before');

@@ -7,6 +7,7 @@ import { forThisTest, temporaryFolder } from '../postgres/accounts.js';
 import { evenlyShared, ownersOf, sql } from '../postgres/tables.js';
 import { chromiumFor, launchBrowser } from './browser.js';
 import { Person } from './calendar-person.js';
+import { newPinnedContext } from './pinned-date.js';
 import { freePort, printed } from './processes.js';
 
 const chromium = chromiumFor('the calendar on PostgreSQL');
@@ -36,7 +37,7 @@ test.runIf(chromium !== undefined)('no booking is lost or doubled when one of tw
   await evenlyShared(database, ['a', 'b']);
   const browser = await forThisTest(launchBrowser(chromium ?? ''));
   const arrive = async (name: string): Promise<Person> => Person.arrive(
-    await browser.newContext({ viewport: { width: 1280, height: 900 } }), name, { url: `${page}?space=${SPACE}`, day: '2031-05-14' });
+    await newPinnedContext(browser, { viewport: { width: 1280, height: 900 } }), name, { url: `${page}?space=${SPACE}`, day: '2031-05-14' });
   const ann = await arrive('ann');
   await ann.addStarterRooms();
   await ann.inSync();

@@ -12,6 +12,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { chromiumFor, launchBrowser } from './browser.js';
 import { buildCalendarPage } from './calendar-page.js';
 import { Person } from './calendar-person.js';
+import { newPinnedContext } from './pinned-date.js';
 import { freePort, PageServer, SyncServer } from './processes.js';
 
 const chromium = chromiumFor('the inspector in a page');
@@ -48,7 +49,7 @@ describe.runIf(chromium !== undefined)('the inspector in the calendar', () => {
   async function annAndBob(): Promise<void> {
     const url = `${pages.url}?space=team-1&server=${encodeURIComponent(server.url)}`;
     const arrive = async (name: string): Promise<Person> => {
-      const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+      const context = await newPinnedContext(browser, { viewport: { width: 1280, height: 900 } });
       return Person.arrive(context, name, { url, day });
     };
     ann = await arrive('ann');
