@@ -70,19 +70,4 @@ describe.runIf(chromium !== undefined)('invitations', () => {
     await eli.meets('Planning');
     await fay.meets();
   });
-
-  it('to a repeated booking count for each of its dates', async () => {
-    const gil = await first('gil');
-    const hal = await arrive('hal');
-    await hal.lookAtTheDay();
-    await gil.knows('hal');
-    await gil.book({
-      title: 'Stand-up', room: 'Kiln', from: '12:00', to: '12:15', invited: ['hal'], repeats: 'day',
-    });
-    await hal.meets('Stand-up');
-    expect(await hal.isTold(1))
-      .toMatchObject([{ headline: 'gil has invited you to “Stand-up” on 10 dates' }]);
-    await hal.at('next').click();
-    await hal.meets('Stand-up');
-  });
 });

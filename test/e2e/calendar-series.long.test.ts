@@ -102,7 +102,7 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     const dates = ann.at('notice-dates');
     await dates.locator('summary').click();
     expect(await dates.locator('li').first().textContent())
-      .toMatch(/Wed,? 16 Jun( 2027)?, 09:00–10:00: Assembly is taken by “Bob’s” \(bob\)/);
+      .toMatch(/Wed,? 16 Jun 2027, 09:00–10:00: Assembly is taken by “Bob’s” \(bob\)/);
     await shoot(ann, 'told');
     await dates.getByTestId('notice-retry').first().click();
     await ann.at('field-room').first().selectOption('room-kiln');
@@ -115,45 +115,6 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     expect([...ann.errors, ...bob.errors]).toEqual([]);
   });
 
-  it('a series can move by a day onto its own dates, except where another booking has the room', async () => {
-    const ann = await annWithSeries();
-    await ann.at('go-to-date').fill('2027-06-19');
-    await ann.at('new-booking').click();
-    await ann.at('field-title').fill('Fair');
-    await ann.at('field-room').first().selectOption('room-assembly');
-    await ann.at('field-from').fill('09:00');
-    await ann.at('save-booking').click();
-    await open(ann, 0);
-    await ann.at('field-date').fill('2027-06-15');
-    await ann.at('save-booking').click();
-    await ann.at('change-following').click();
-    expect(await ann.isTold(1)).toMatchObject([{ headline: '“Stand-up” was not moved' }]);
-    await shoot(ann, 'moved-by-a-day');
-    expect(ann.errors).toEqual([]);
-  });
-
-  it('when two people move a series at once, all dates follow the later change', async () => {
-    const ann = await annWithSeries();
-    const bob = await arrive('bob');
-    await bob.lookAtTheDay();
-    await Promise.all([ann.goOffline(), bob.goOffline()]);
-    // Ann opens Monday’s date and moves the series to one day later. Bob opens Wednesday’s date,
-    // and with the same clicks he moves the series to one day earlier.
-    for (const [who, choice] of [[ann, 'change-following'], [bob, 'change-coming']] as const) {
-      await open(who, 0);
-      await who.at('field-date').fill('2027-06-15');
-      await who.at('save-booking').click();
-      await who.at(choice).click();
-    }
-    for (const who of [ann, bob]) {
-      await who.goOnline();
-      await who.inSync();
-    }
-    await shows(ann, ['Mon', 'Tue', 'Wed', 'Thu'].map((day) => `${day} 9 Stand-up`));
-    expect(await bob.isTold(0)).toEqual([]);
-    expect([...ann.errors, ...bob.errors]).toEqual([]);
-  });
-
   it('the form stays open if no date can move, and says which booking is in the way', async () => {
     const ann = await annWithSeries();
     await open(ann, 3);
@@ -163,28 +124,6 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     expect(await ann.at('booking-dialog').locator('[role=alert]').textContent())
       .toBe('Taken: “Stand-up”, ann, until 10:00 on Mon 14 Jun. Choose another time or room.');
     expect(ann.errors).toEqual([]);
-  });
-
-  it('undo does not change dates that a colleague has changed since', async () => {
-    const ann = await annWithSeries();
-    const bob = await arrive('bob');
-    await bob.lookAtTheDay();
-    await open(ann, 0);
-    await ann.at('field-from').fill('14:00');
-    await ann.at('save-booking').click();
-    await ann.at('change-following').click();
-    await ann.inSync();
-    await shows(bob, ['Wed 14 Stand-up']);
-    for (let i = 0; i < 4; i++) await bob.press('Stand-up', 'Alt+ArrowDown');
-    const moved = ['Mon 14', 'Tue 14', 'Wed 15', 'Thu 14', 'Fri 14'];
-    await shows(ann, moved.map((at) => `${at} Stand-up`));
-    await ann.goOffline();
-    await ann.page.keyboard.press('Control+z');
-    await says(ann, 'Undone: “Stand-up” changed on 5 dates. Some of it may be refused: bob has changed it since.');
-    await ann.goOnline();
-    await ann.inSync();
-    await shows(ann, ['Mon 9', 'Tue 9', 'Wed 15', 'Thu 9', 'Fri 9'].map((at) => `${at} Stand-up`));
-    expect([...ann.errors, ...bob.errors]).toEqual([]);
   });
 
   it('the owner of a series that a colleague moves gets one notice, and can move it back', async () => {

@@ -89,27 +89,6 @@ describe.runIf(chromium !== undefined)('two people who change the same booking',
     expect(ann.errors).toEqual([]);
   });
 
-  it('a title and notes that two people write offline are both kept', async () => {
-    const [ann, bob] = await annAndBob();
-    await ann.goOffline();
-    await bob.goOffline();
-    await ann.press('Sync', 'Enter');
-    await ann.at('field-title').fill('Planning');
-    await ann.at('save-booking').click();
-    await bob.press('Sync', 'Enter');
-    await bob.at('field-notes').fill('Bring maps');
-    await bob.at('save-booking').click();
-    await ann.goOnline();
-    await ann.seesBooking('Planning', 'committed');
-    await bob.goOnline();
-    for (const person of [ann, bob]) {
-      await person.inSync();
-      await person.seesBooking('Planning', 'committed');
-    }
-    await expect.poll(() => reads(ann, 'Planning')).toEqual(['09:00', '10:00', 'Bring maps']);
-    expect([...ann.errors, ...bob.errors]).toEqual([]);
-  });
-
   it('cancelling another person’s booking needs a confirmation, and its owner is told and can book it again', async () => {
     const [ann, bob] = await annAndBob();
     await bob.press('Sync', 'Enter');
@@ -302,20 +281,6 @@ describe.runIf(chromium !== undefined)('two people who change the same booking',
     const empty = await edges(ann.at('board-empty'));
     expect(toasts.bottom).toBeLessThanOrEqual(word.top);
     expect(empty.bottom).toBeLessThanOrEqual(toasts.top);
-  });
-
-  it('a person who gets an alternative is told which booking has their first choice, even if it is their own', async () => {
-    const [ann, bob] = await annAndBob();
-    const late = { title: 'Late', ...nine, orElse: [{ room: 'Kiln', from: '09:00' }] };
-    await bob.book(late);
-    const [told] = await bob.isTold(1);
-    expect(told?.text).toMatch(/^Your first choice, Harbour, .* 2027, .* to “Sync” \(ann\)\.$/);
-    await bob.seesBooking('Late', 'committed');
-    await ann.seesBooking('Late', 'committed');
-    await ann.book({ ...late, title: 'Later', orElse: [{ room: 'Assembly', from: '09:00' }] });
-    const [own] = await ann.isTold(1);
-    expect(own?.text).toMatch(/went to your own “Sync”\.$/);
-    expect([...ann.errors, ...bob.errors]).toEqual([]);
   });
 
   it('notices fade out by themselves, but stay in the list until they are dismissed', async () => {

@@ -191,7 +191,7 @@ describe.runIf(chromium !== undefined)('undo in the calendar', () => {
     await ann.at('field-repeat').selectOption('weekday');
     await ann.at('field-times').fill('4');
     await expect.poll(() => ann.at('dates').textContent())
-      .toMatch(/^4 dates from Tue,? 15 Jun( 2027)? until Fri,? 18 Jun( 2027)?$/);
+      .toMatch(/^4 dates from Tue,? 15 Jun 2027 until Fri,? 18 Jun 2027$/);
     await ann.at('save-booking').click();
     await says(ann, '“Stand-up” booked on 4 dates.');
     await ann.at('view-week').click();
@@ -199,7 +199,7 @@ describe.runIf(chromium !== undefined)('undo in the calendar', () => {
     await ann.page.locator('[data-testid=booking]').nth(1).press('Enter');
     await ann.at('cancel-booking').click();
     expect(await ann.at('booking-dialog').textContent())
-      .toMatch(/\(2 more until Fri,? 18 Jun( 2027)?\)\./);
+      .toMatch(/\(2 more until Fri,? 18 Jun 2027\)\./);
     await ann.at('cancel-following').click();
     await says(ann, '“Stand-up” cancelled on 3 dates.');
     await expect.poll(async () => (await ann.sees()).length).toBe(1);
@@ -208,22 +208,6 @@ describe.runIf(chromium !== undefined)('undo in the calendar', () => {
     await ann.inSync();
     expect(await ann.isTold(0)).toEqual([]);
     expect(ann.errors).toEqual([]);
-  });
-
-  it('a booking that was undone before the server refused it gives no notice', async () => {
-    const ann = await first();
-    const bob = await arrive('bob');
-    await bob.lookAtTheDay();
-    await ann.goOffline();
-    await bob.book({ title: 'Bob’s', ...ten });
-    await bob.seesBooking('Bob’s', 'committed');
-    await ann.book({ title: 'Ann’s', ...ten });
-    await ann.page.keyboard.press('Control+z');
-    await says(ann, 'Undone: “Ann’s” booked.');
-    await ann.goOnline();
-    await ann.inSync();
-    await shows(ann, ['Bob’s 10']);
-    expect(await ann.isTold(0)).toEqual([]);
   });
 
   it.each([

@@ -1,0 +1,167 @@
+/**
+ * What happens when two people use the calendar at once, through its real session, forms, notices
+ * and server, but without a browser. The tests in test/e2e check that the page shows such results.
+ */
+// React needs `globalThis.document`, so this file has a process of its own.
+import '../text/dom.js';
+import { createElement } from 'react';
+import { flushSync } from 'react-dom';
+import { createRoot } from 'react-dom/client';
+import { describe, expect, it } from 'vitest';
+import type { Notice } from '../../packages/examples/calendar/src/session/notices.js';
+import type { Session } from '../../packages/examples/calendar/src/session/session.js';
+import { STARTER_ROOMS } from '../../packages/examples/calendar/src/starter.js';
+import { bookingAt, clock, settle, useTeams } from '../../packages/examples/calendar/src/testing/team.js';
+import { formOf, submissionOf, type BookingForm, type Draft } from '../../packages/examples/calendar/src/view/form.js';
+import { useNotices } from '../../packages/examples/calendar/src/view/hooks.js';
+import { saveForm } from '../../packages/examples/calendar/src/view/save-form.js';
+
+const newTeam = useTeams();
+const MONDAY = Date.UTC(2031, 4, 12);
+const HOUR_MS = 3_600_000;
+const slotOn = (day: number, hour: number) => {
+  const start = MONDAY + (24 * day + hour) * HOUR_MS;
+  return { room: 'room-harbour', start, end: start + HOUR_MS };
+};
+
+function noticesOf(session: Session): Notice[] {
+  let notices: Notice[] = [];
+  const root = createRoot(document.createElement('div'));
+  flushSync(() => root.render(createElement(() => {
+    notices = useNotices(session).map(({ notice }) => notice);
+    return null;
+  })));
+  root.unmount();
+  return notices;
+}
+
+function goOffline(...people: readonly Session[]): void {
+  for (const { replica } of people) replica.goOffline();
+}
+
+/** The bookings of the week, such as `Mon 9 Stand-up`. */
+const weekOf = (session: Session): string[] =>
+  session.bookingsBetween(MONDAY, slotOn(7, 0).start).map(({ start, title }) =>
+    `${new Date(start).toUTCString().slice(0, 3)} ${new Date(start).getUTCHours()} ${title}`);
+
+/** Fills in the form and saves it. With `since`, the whole series changes from that time on. */
+function save(session: Session, draft: Draft, type: (form: BookingForm) => Partial<BookingForm>, since?: number): void {
+  const shown = formOf(draft, clock);
+  const form = { ...shown, ...type(shown) };
+  const submission = submissionOf(form, clock);
+  if (typeof submission === 'string') throw new Error(submission);
+  const together = since === undefined ? [] : session.series(draft.bookingId ?? '', since);
+  session.steps.group({ words: 'Saved' }, () =>
+    saveForm(session, { open: { draft, form }, submission, newId: 'new', together, clock }));
+}
+
+function draftOn(session: Session, day: number): Draft {
+  const [booking] = session.bookingsBetween(slotOn(day, 0).start, slotOn(day + 1, 0).start);
+  if (booking === undefined) throw new Error(`Day ${day} has no booking.`);
+  const { id, title, notes, room, start, end } = booking;
+  return { bookingId: id, title, notes, slot: { room, start, end }, wishes: [] };
+}
+
+const FIVE_DAYS = { every: 'day', times: '5', until: '' } as const;
+const STAND_UP: Draft = { title: 'Stand-up', notes: '', slot: slotOn(0, 9), wishes: [] };
+
+describe('two people', () => {
+  it('who both add a starter room offline end up with one such room', async () => {
+    const { ann, ben } = await newTeam();
+    for (const { id } of STARTER_ROOMS) ann.removeRoom(id);
+    await settle(ann, ben);
+    goOffline(ann, ben);
+    for (const room of STARTER_ROOMS) for (const person of [ann, ben]) person.addRoom(room);
+    await settle(ann, ben);
+    expect([ann, ben].map((person) => [person.rooms().length, person.people().length])).toEqual([[4, 2], [4, 2]]);
+  });
+
+  it('who write the title and the notes of one booking offline keep both', async () => {
+    const { ann, ben } = await newTeam();
+    save(ann, STAND_UP, () => ({}));
+    await settle(ann, ben);
+    goOffline(ann, ben);
+    save(ann, draftOn(ann, 0), () => ({ title: 'Planning' }));
+    save(ben, draftOn(ben, 0), () => ({ notes: 'Bring maps' }));
+    await settle(ann, ben);
+    for (const person of [ann, ben]) {
+      expect(draftOn(person, 0)).toMatchObject({ title: 'Planning', notes: 'Bring maps', slot: STAND_UP.slot });
+    }
+  });
+});
+
+describe('a notice', () => {
+  it('about an alternative names the booking that has the first choice, even if it is the user\'s own', async () => {
+    const { ann, ben } = await newTeam();
+    ann.book(bookingAt('Sync', 9, ann.me));
+    await settle(ann, ben);
+    for (const [person, room] of [[ben, 'room-kiln'], [ann, 'room-assembly']] as const) {
+      const wanted = bookingAt(`Late in ${room}`, 9, person.me);
+      person.book({ ...wanted, orElse: [{ room, start: wanted.start, end: wanted.end }] });
+    }
+    await settle(ann, ben);
+    expect(noticesOf(ben)).toMatchObject([{ text: expect.stringMatching(/^Your first choice, Harbour, .* to “Sync” \(Ann\)\.$/) }]);
+    expect(noticesOf(ann)).toMatchObject([{ text: expect.stringMatching(/went to your own “Sync”\.$/) }]);
+  });
+
+  it('is left out if the user has undone the booking before the server refused it', async () => {
+    const { ann, ben } = await newTeam();
+    goOffline(ann);
+    ben.book({ ...bookingAt('Ben’s', 0, ben.me), ...STAND_UP.slot });
+    await settle(ben);
+    save(ann, STAND_UP, () => ({}));
+    expect(ann.undo()).toMatchObject({ refused: undefined });
+    await settle(ann);
+    expect([weekOf(ann), noticesOf(ann)]).toEqual([['Mon 9 Ben’s'], []]);
+  });
+
+  it('about an invitation to a series counts its dates', async () => {
+    const { ann, ben } = await newTeam();
+    save(ann, STAND_UP, () => ({ repeat: FIVE_DAYS, invited: [ben.me] }));
+    await settle(ann, ben);
+    expect(await ben.own.read((tx) => tx.engagement.all())).toHaveLength(5);
+    expect(noticesOf(ben)).toMatchObject([{ headline: 'Ann has invited you to “Stand-up” on 5 dates' }]);
+  });
+});
+
+describe('a series from Monday to Friday', () => {
+  async function withSeries() {
+    const { ann, ben } = await newTeam();
+    save(ann, STAND_UP, () => ({ repeat: FIVE_DAYS }));
+    await settle(ann, ben);
+    return { ann, ben };
+  }
+  const onTuesday = ({ slot }: BookingForm) => ({ slot: { ...slot, date: '2031-05-13' } });
+
+  it('can move by a day onto its own dates, except where another booking has the room', async () => {
+    const { ann } = await withSeries();
+    ann.book({ ...bookingAt('Fair', 0, ann.me), ...slotOn(5, 9) });
+    save(ann, draftOn(ann, 0), onTuesday, MONDAY);
+    await settle(ann);
+    expect(weekOf(ann)).toEqual([...['Mon', 'Tue', 'Wed', 'Thu', 'Fri'].map((day) => `${day} 9 Stand-up`), 'Sat 9 Fair']);
+    expect(noticesOf(ann)).toMatchObject([{ headline: '“Stand-up” was not moved' }]);
+  });
+
+  it('follows the later change if two people move it at once', async () => {
+    const { ann, ben } = await withSeries();
+    goOffline(ann, ben);
+    // Ann moves Monday’s date to one day later, and Ben moves Wednesday’s to one day earlier.
+    save(ann, draftOn(ann, 0), onTuesday, MONDAY);
+    save(ben, draftOn(ben, 2), onTuesday, MONDAY);
+    await settle(ann, ben);
+    expect(weekOf(ann)).toEqual(['Mon', 'Tue', 'Wed', 'Thu'].map((day) => `${day} 9 Stand-up`));
+    expect(noticesOf(ben)).toEqual([]);
+  });
+
+  it('keeps the date that a colleague has changed when its move is undone', async () => {
+    const { ann, ben } = await withSeries();
+    save(ann, draftOn(ann, 0), ({ slot }) => ({ slot: { ...slot, from: '14:00', to: '15:00' } }), MONDAY);
+    await settle(ann, ben);
+    save(ben, draftOn(ben, 2), ({ slot }) => ({ slot: { ...slot, from: '15:00', to: '16:00' } }));
+    await settle(ben, ann);
+    goOffline(ann);
+    expect(ann.undo()).toMatchObject({ refused: undefined, except: 'Ben has changed it since.' });
+    await settle(ann);
+    expect(weekOf(ann)).toEqual(['Mon 9', 'Tue 9', 'Wed 15', 'Thu 9', 'Fri 9'].map((time) => `${time} Stand-up`));
+  });
+});
