@@ -105,6 +105,7 @@ export default defineConfig({
     // Without this, each project transforms all sources again.
     experimental: { fsModuleCache: true },
     setupFiles: ['test/setup.ts'],
+    globalSetup: ['test/start-postgres.ts'],
     sequence: { sequencer: SlowFirst },
     projects: [
       { extends: true, test: { name: 'simulation', include: simulated, exclude, ...computing } },

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { onTestFinished, test } from 'vitest';
-import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { fuzzWithoutCheck, makeShoppingList, mustWork, newWorkplace, produceOn } from './made-app.js';
 import { INSTALL_MS, root } from './programs.js';
 
@@ -14,7 +14,7 @@ test('the command in the README makes an app that works with npm and on PostgreS
   await bench.run(root, 'npm', 'run', 'create', app.folder);
   await mustWork(app, 'package-lock.json');
 
-  const database = await PostgresServer.start();
+  const database = await SharedPostgres.join();
   onTestFinished(() => database.close());
   await produceOn(database.url, app);
   await fuzzWithoutCheck(app);

@@ -8,7 +8,8 @@ import { promisify } from 'node:util';
 import { files } from '@oxbow/sdk/files';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
-import { PostgresServer, query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { Nodes } from '../cluster/nodes.js';
 import { app } from '../spaces/cards-app.js';
@@ -25,7 +26,7 @@ async function open(url: string) {
 test('files in the database are served by each node, move to a folder by a backup, and are erased', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-files-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const database = await PostgresServer.start();
+  const database = await SharedPostgres.join();
   onTestFinished(() => database.close());
   const path = (name: string) => join(folder, name);
   writeFileSync(path('token'), 't'.repeat(32));

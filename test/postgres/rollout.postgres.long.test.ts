@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
-import { PostgresServer } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { bundledVersion } from '../cluster/bundled-app.js';
 import { nameOf, Nodes } from '../cluster/nodes.js';
 import { apps } from '../e2e/upgrade-app.js';
@@ -19,7 +19,7 @@ async function scene(isOnDatabase: boolean) {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, 'new'));
   const [old, next] = [await bundledVersion(folder, 1), await bundledVersion(join(folder, 'new'), 2)];
-  const database = isOnDatabase ? await PostgresServer.start() : undefined;
+  const database = isOnDatabase ? await SharedPostgres.join() : undefined;
   onTestFinished(() => database?.close());
   writeFileSync(join(folder, 'token'), 't'.repeat(32));
   const flags = ['--admin-token-file', join(folder, 'token')];

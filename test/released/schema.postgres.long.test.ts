@@ -5,7 +5,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { PostgresServer, query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { Scene, WAIT } from './accounts-scene.js';
 import { ACCOUNTS_SERVER } from './accounts-servers.js';
 import { NOTES, notesAt, signIn, today } from './office.js';
@@ -14,8 +15,8 @@ import { OFFICE_SERVER } from './office-servers.js';
 import { balancesAfter, balancesAt, commit, COMMITTED, EARNED, grant, round } from './payments.js';
 import { startOnDatabase } from './servers.js';
 
-let postgres: PostgresServer;
-beforeAll(async () => void (postgres = await PostgresServer.start()));
+let postgres: SharedPostgres;
+beforeAll(async () => void (postgres = await SharedPostgres.join()));
 afterAll(() => postgres.close());
 
 /**

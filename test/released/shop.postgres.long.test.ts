@@ -3,14 +3,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { PostgresServer, query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { query } from '../../packages/server/src/engine/postgres/testing/postgres-server.js';
+import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import { startNode } from './servers.js';
 import { copiesOf, SHOP_SERVER, signIn, today } from './shop.js';
 import { SHOP_MIRROR } from './shop-app.js';
 
-let postgres: PostgresServer;
-beforeAll(async () => void (postgres = await PostgresServer.start()));
+let postgres: SharedPostgres;
+beforeAll(async () => void (postgres = await SharedPostgres.join()));
 afterAll(() => postgres.close());
 
 describe.each(buildsWith('shop.gz'))('the mirror that build %s has left with unread notes catches up', (build) => {

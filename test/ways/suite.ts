@@ -40,6 +40,11 @@ const topics = {
 };
 /** These restart their nodes so often that they take as long as all others together. */
 const SLOW: readonly unknown[] = [erasure, damage, backups];
+/**
+ * These run the same code on every kind of server, once the request has reached the space's leader.
+ * So three ways are enough: one without routing, one with partitions, and one on a database.
+ */
+const ALIKE_EVERYWHERE: readonly unknown[] = [order, rules, quotas, listing, importing, jobs, changeFeed, reports, bytes];
 /** A brief run has these. The other features have short tests in their own folders. */
 const BRIEF: readonly unknown[] = [metrics, order, transactions, rules, quotas, access, reauthorize, filesInRows, runaway];
 
@@ -47,6 +52,12 @@ const BRIEF: readonly unknown[] = [metrics, order, transactions, rules, quotas, 
 function hasSlowTopics(way: Way): boolean {
   const place = ways.findIndex(({ name }) => name === way.name);
   return way.isQuick === true || inEverySecond(place, partOfThisRun());
+}
+
+function isInRun(topic: unknown, way: Way): boolean {
+  if (!isAtLength) return BRIEF.includes(topic);
+  if (ALIKE_EVERYWHERE.includes(topic)) return way.hasAllTopics === true;
+  return hasSlowTopics(way) || !SLOW.includes(topic);
 }
 
 export function suite(way: Way): void {
@@ -60,8 +71,7 @@ export function suite(way: Way): void {
     afterEach(() => site.endTest());
     afterAll(() => site.remove());
     for (const [name, topic] of Object.entries(topics)) {
-      const isInRun = isAtLength ? hasSlowTopics(way) || !SLOW.includes(topic) : BRIEF.includes(topic);
-      if (isInRun) describe(name, () => topic(site));
+      if (isInRun(topic, way)) describe(name, () => topic(site));
     }
   });
 }

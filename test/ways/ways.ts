@@ -16,13 +16,15 @@ export interface Way {
   readonly partitionedOver?: number;
   /** True: it runs in `npm test`. The others are long tests. */
   readonly isQuick?: boolean;
+  /** True: it also runs the topics that do not depend on the kind of server. */
+  readonly hasAllTopics?: boolean;
 }
 
 export const ways: readonly Way[] = [
-  { name: 'a single server', nodes: 1, flags: [], copies: 1, isQuick: true },
+  { name: 'a single server', nodes: 1, flags: [], copies: 1, isQuick: true, hasAllTopics: true },
   { name: 'several processes', nodes: 1, flags: ['--processes', '2'], copies: 1, partitionedOver: 2 },
   { name: 'a cluster', nodes: 3, flags: [], copies: 3 },
-  { name: 'partitions', nodes: 3, flags: ['--partitions'], copies: 3, partitionedOver: 3 },
+  { name: 'partitions', nodes: 3, flags: ['--partitions'], copies: 3, partitionedOver: 3, hasAllTopics: true },
   { name: 'PostgreSQL', nodes: 1, flags: [], copies: 1, database: 'directly' },
-  { name: 'PgBouncer', nodes: 3, flags: [], copies: 1, database: 'through PgBouncer' },
+  { name: 'PgBouncer', nodes: 3, flags: [], copies: 1, database: 'through PgBouncer', hasAllTopics: true },
 ];

@@ -8,15 +8,15 @@ import { S3Owner } from '../../drivers/files/s3-owner.js';
 import { S3Store } from '../../drivers/files/s3-store.js';
 import { S3Server } from '../../drivers/files/testing/s3-server.js';
 import { refusalOf } from '../../drivers/testing/file-client.js';
-import { PostgresServer } from '../../engine/postgres/testing/postgres-server.js';
+import { SharedPostgres } from '../../engine/postgres/testing/shared-postgres.js';
 import { spaceKey } from '../../files/chunk-store.js';
 import { chunkStoreLaws, folderOf, promised } from '../../files/testing/chunk-store-laws.js';
 import { ends, newFile, newSite } from './testing/files-site.js';
 
 let s3: S3Server;
-let database: PostgresServer;
+let database: SharedPostgres;
 beforeAll(async () => {
-  [s3, database] = await Promise.all([S3Server.start(), PostgresServer.start()]);
+  [s3, database] = await Promise.all([S3Server.start(), SharedPostgres.join()]);
   await s3.untilWritable();
 });
 afterAll(() => Promise.all([s3.close(), database.close()]));

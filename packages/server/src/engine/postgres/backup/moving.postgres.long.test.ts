@@ -20,7 +20,8 @@ import { apply, close, entry, gone, put, space } from '../../../space/testing/st
 import { openLmdbStore } from '../../../store/lmdb/state-file.js';
 import { SqlDatabase } from '../sql/sql-database.js';
 import { readDatabaseUrl, type DatabaseUrl } from '../sql/url.js';
-import { PostgresServer, query } from '../testing/postgres-server.js';
+import { query } from '../testing/postgres-server.js';
+import { SharedPostgres } from '../testing/shared-postgres.js';
 import { DatabaseData } from './database-data.js';
 import { restoreDatabase } from './restore.js';
 
@@ -29,14 +30,14 @@ const TOKEN = 'a-token-of-more-than-thirty-two-characters';
 const WAIT = { timeout: 20_000, interval: 20 };
 const RELEASED = join(import.meta.dirname, '../../../../../../test/released');
 
-let postgres: PostgresServer;
+let postgres: SharedPostgres;
 let folder = '';
 let url: DatabaseUrl;
 let count = 0;
 let open: { close(): Promise<void> }[] = [];
 
 beforeAll(async () => {
-  postgres = await PostgresServer.start();
+  postgres = await SharedPostgres.join();
 }, 60_000);
 afterAll(() => postgres.close());
 beforeEach(() => {
@@ -267,5 +268,5 @@ test('a node reads only a few snapshots at once, and frees their connections', a
   first.snapshot.close();
   expect(await data.listSpaces()).not.toEqual([]);
   data.close();
-  await expect.poll(() => sql("select 1 from pg_stat_activity where state = 'idle in transaction'"), WAIT).toEqual([]);
+  await expect.poll(() => sql("select 1 from pg_stat_activity where datname = current_database() and state = 'idle in transaction'"), WAIT).toEqual([]);
 });

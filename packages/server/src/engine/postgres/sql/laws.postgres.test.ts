@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { databaseLaws } from '../laws/laws.js';
-import { PostgresServer, query } from '../testing/postgres-server.js';
+import { query } from '../testing/postgres-server.js';
+import { SharedPostgres } from '../testing/shared-postgres.js';
 import { checkDatabase } from './check.js';
 import { readDatabaseUrl } from './url.js';
 
-let server: PostgresServer;
-beforeAll(async () => { server = await PostgresServer.start(); });
+let server: SharedPostgres;
+beforeAll(async () => { server = await SharedPostgres.join(); });
 afterAll(() => server.close());
 
 test('PostgreSQL keeps all laws, and the check leaves no schema behind', async () => {

@@ -1,14 +1,15 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeRow } from '@oxbow/sdk/protocol';
 import { rowOf } from '../laws/trial.js';
-import { PostgresServer, query } from '../testing/postgres-server.js';
+import { query } from '../testing/postgres-server.js';
+import { SharedPostgres } from '../testing/shared-postgres.js';
 import { joined, metaOf, open, refusal, SPACE, write } from '../testing/sql-nodes.js';
 import { Connection } from './connection.js';
 import { createTables, finishSchema } from './schema.js';
 import { readDatabaseUrl } from './url.js';
 
-let server: PostgresServer;
-beforeAll(async () => { server = await PostgresServer.start(); });
+let server: SharedPostgres;
+beforeAll(async () => { server = await SharedPostgres.join(); });
 afterAll(() => server.close());
 
 const inSchema = (schema: string): string => `${server.url}?schema=${encodeURIComponent(schema)}`;
