@@ -4,7 +4,7 @@ import { history, undo } from '@codemirror/commands';
 import { EditorView } from '@codemirror/view';
 import { bindTextarea } from '@oxbow/sdk/text';
 import { codeMirrorText } from '@oxbow/sdk/text/codemirror';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { expectAll, part, settle, storedOf, type, useServer, type Person } from './world.js';
 
 const newTeam = useServer();
@@ -15,6 +15,20 @@ async function pair(text: string): Promise<[Person, Person]> {
   ann.text.splice(0, 0, text);
   await settle(ann, bob);
   return [ann, bob];
+}
+
+/** The next edit throws after its deletion. */
+function failOnce({ text }: Person): void {
+  vi.spyOn(text.editor, 'insert').mockImplementationOnce(() => {
+    throw new Error('broken');
+  });
+}
+
+async function asReader(user: string, isReadOnly: () => boolean): Promise<void> {
+  for (const right of ['r', 'rw'] as const) {
+    await newTeam.setRight(user, right);
+    await expect.poll(isReadOnly).toBe(right === 'r');
+  }
 }
 
 describe('a textarea', () => {
@@ -52,6 +66,15 @@ describe('a textarea', () => {
     input('😁|🐀');
     input('😁🀀|');
     expect(inserts).toEqual(['😁', '🀀']);
+  });
+
+  it('shows the text again if an edit fails, and is read-only for a reader', async () => {
+    const [, bob] = await pair('one');
+    const { element, input } = bound(bob);
+    failOnce(bob);
+    input('two|');
+    expect([element.value, bob.text.toString(), bob.reports.length]).toEqual(['one', 'one', 1]);
+    await asReader('bob', () => element.readOnly);
   });
 
   it('lets changes of others wait while an input method composes, and writes on blur', async () => {
@@ -93,6 +116,31 @@ describe('CodeMirror', () => {
     await settle(bob, ann);
     expectAll([ann, bob], 'one\nor two\nthree!');
     expect(view.state.doc.toString()).toBe('one\nor two\nthree!');
+  });
+
+  it('gives words their ids back when it undoes their replacement', async () => {
+    const [ann, bob] = await pair('one two three');
+    const view = await bound(bob);
+    const anchors = [ann.text.anchorAt(4, 'right'), ann.text.anchorAt(7)];
+    view.dispatch({ changes: { from: 2, to: 9, insert: 'X' } });
+    await settle(bob, ann);
+    undo(view);
+    await settle(bob, ann);
+    expectAll([ann, bob], 'one two three');
+    expect(anchors.map((anchor) => ann.text.positionOf(anchor))).toEqual([4, 7]);
+  });
+
+  it('shows the text again if an edit fails, goes on, and is read-only for a reader', async () => {
+    const [ann, bob] = await pair('one two');
+    const view = await bound(bob);
+    failOnce(bob);
+    view.dispatch({ changes: { from: 0, to: 3, insert: 'a lot of' } });
+    await Promise.resolve();
+    expect([view.state.doc.toString(), bob.reports.splice(0).length]).toEqual(['one two', 1]);
+    view.dispatch({ changes: { from: 4, to: 7, insert: '2' } });
+    await settle(bob, ann);
+    expectAll([ann, bob], 'one 2');
+    await asReader('bob', () => view.state.readOnly);
   });
 
   it('draws the selection of another user, and takes no edit when the text is closed', async () => {

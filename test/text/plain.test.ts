@@ -1,5 +1,5 @@
 import { memory, tabs } from '@oxbow/sdk';
-import { openText, passagesOf, type SharedText, type TextChange, type TextEdit } from '@oxbow/sdk/text';
+import { contentOf, openText, passagesOf, type SharedText, type TextChange, type TextEdit } from '@oxbow/sdk/text';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { randomFor, runs, seeds } from '../chance.js';
@@ -94,22 +94,48 @@ describe('edits that are refused', () => {
     expect(bob.space.conflicts).toEqual([]);
   });
 
-  it('in the middle of a bunch leave the rest in its place, and can be repeated there', async () => {
+  it('take along what was typed on from them, in the same passage', async () => {
     const [ann, bob] = await pair('<>');
     type(bob, 1, 'ab#cd');
     await settle(bob, ann);
-    expectAll([ann, bob], '<abcd>');
-    expect(passages(bob).map(({ kind, text }) => [kind, text])).toEqual([['refused', '#'], ['displaced', 'c']]);
-    expect(bob.space.conflicts[1]?.retry().outcome).toMatchObject({ code: 'text-id-taken' });
+    expectAll([ann, bob], '<ab>');
+    expect(passages(bob)).toMatchObject([{ kind: 'refused', code: 'rude', text: '#cd' }]);
   });
 
-  it('at the start of a bunch leave the rest behind the nearest committed character', async () => {
-    const [ann, bob] = await pair('<>');
-    bob.text.splice(1, 0, '##');
-    bob.text.flush();
-    type(bob, 2, 'in');
+  it('can be retried in any order, because an edit waits for the characters that it names', async () => {
+    const [ann, bob] = await pair('Start. End.');
+    ann.space.mutate.put({ id: 'n', isSigned: true });
+    for (const [at, count, words] of [[6, 0, ' We pay 900 euros.'], [14, 3, '500'], [7, 3, '']] as const) {
+      bob.text.splice(at, count, words);
+      bob.text.flush();
+    }
+    await settle(ann, bob);
+    ann.space.mutate.put({ id: 'n' });
+    await settle(ann, bob);
+    const retried = bob.space.conflicts.toReversed().map((conflict) => conflict.retry());
     await settle(bob, ann);
-    expectAll([ann, bob], '<in>');
+    expect(retried.map(({ outcome }) => outcome)).toMatchObject([{ code: 'text-missing' }, { code: 'text-missing' }, { kind: 'applied' }]);
+    expectAll([ann, bob], 'Start. We pay 900 euros. End.');
+    expect(passages(bob).map(({ text }) => text).join('')).toBe('500');
+    for (const conflict of bob.space.conflicts) conflict.retry();
+    await settle(bob, ann);
+    expectAll([ann, bob], 'Start. pay 500 euros. End.');
+  });
+
+  it.each([['nobody', ''], ['another person', '!']])('include edits of an initial content that has changed, after %s has edited the new one', async (_, added) => {
+    const [ann, bob] = await pair('');
+    ann.space.mutate.put({ id: 'n', draft: 'Pay 100 euros' });
+    await settle(ann, bob);
+    part(bob);
+    bob.text.splice(4, 3, '250');
+    bob.text.flush();
+    bob.text.splice(0, 3);
+    ann.space.mutate.put({ id: 'n', draft: 'Do not pay 100 euros' });
+    await settle(ann);
+    type(ann, 20, added);
+    await settle(ann, bob);
+    expect([ann.text.toString(), bob.text.toString()]).toEqual(Array(2).fill(`Do not pay 100 euros${added}`));
+    expect(passages(bob)).toMatchObject([{ kind: 'refused', code: 'text-initial-changed', text: '250' }]);
   });
 
   it('on this device are taken back at once', async () => {
@@ -181,6 +207,7 @@ describe('an edit with bad arguments', () => {
     ['a range that ends before it begins', { id: 'bunch/005', drop: -2 }],
     ['an endless range', { id: 'bunch/000', count: 1e15, marks: {} }],
     ['marks that are none', { id: 'bunch/000', count: 1, marks: { strong: true } }],
+    ['nothing to bring back', { id: 'bunch/000', revive: '' }],
     ['a block without a type', { id: 'bunch/000', set: { block: [], keep: 0 } }],
   ])('is refused: %s', async (_, op) => {
     const ann = await newTeam()('ann');
@@ -207,7 +234,11 @@ describe('an edit with bad arguments', () => {
       () => ({ block: [{ type: 'p' }], keep: 0 }), () => ({ inline: { type: 'img' } }), () => [], () => '\ud83d\ude00'];
     const outcomes = new Set<string>();
     for (let round = 0; round < runs(20_000); round++) {
-      const fields = random.pick([['add', 'after'], ['add', 'after', 'or', 'marks'], ['drop'], ['set'], ['count', 'marks']]);
+      if (round % 512 === 0) {
+        const ops = [{ id: 'aaaa/000', after: null, add: 'x'.repeat(80) }, { id: 'aaaa/000', drop: 40 }];
+        ann.space.mutate.write({ text: `t${round >> 9}`, ops });
+      }
+      const fields = random.pick([['add', 'after'], ['add', 'after', 'marks'], ['drop'], ['revive'], ['set'], ['count', 'marks']]);
       const op = Object.fromEntries([['id', id()], ...fields.map((name) => [name, random.pick(values)()])]);
       try {
         const { outcome } = ann.space.mutate.write({ text: `t${round >> 9}`, ops: [op] } as TextEdit);
@@ -216,7 +247,7 @@ describe('an edit with bad arguments', () => {
         expect(error).toEqual(failing('args-invalid'));
       }
     }
-    expect([...outcomes].sort()).toEqual(['applied', 'merged', 'text-id-taken']);
+    expect([...outcomes].sort()).toEqual(['applied', 'merged', 'text-id-taken', 'text-missing']);
     const rows = ann.space.query((tx) => tx.body.all());
     const named = rows.flatMap(({ id, next }) => (next === null ? [] : `${id.split('/')[0]}/${next}`));
     expect(named.sort()).toEqual(rows.map(({ id }) => id).filter((id) => !id.endsWith('/')).sort());
@@ -261,6 +292,57 @@ describe('an open text', () => {
     await settle(ann, bob);
     expectAll([ann, bob], text);
     expect(bob.space.query((tx) => tx.body.all()).flatMap(({ parts }) => parts).filter((part) => /\p{Surrogate}/u.test(String(part)))).toEqual([]);
+  });
+
+  it.each<[number, number, string, string]>([
+    [2, 0, 'x', 'a😀xb'], [2, 1, '', 'ab'], [0, 2, 'x', 'xb'], [2, 1, '\ude01', 'a😁b'], [1, 1, '\ud83e', 'a\ud83e\ude00b'],
+  ])('cuts no surrogate pair in splice(%i, %i, %j)', async (at, count, words, result) => {
+    const [ann] = await pair('a😀b');
+    ann.text.splice(at, count, words);
+    ann.text.flush();
+    expectAll([ann], result);
+    expect(ann.space.query((tx) => tx.body.all()).flatMap(({ parts }) => parts).filter((part) => /\p{Surrogate}/u.test(String(part)))).toEqual([]);
+  });
+
+  it('goes on typing when another writer has taken its next ids', async () => {
+    const [ann, bob] = await pair('ab');
+    const bunch = ann.text.anchorAt(1).slice(0, -4);
+    const ids = [`${bunch}/002`, `${bunch.slice(0, -1)}1/000`];
+    bob.space.mutate.write({ text: 'n', ops: ids.map((id) => ({ id, add: '>', after: null })) });
+    await settle(bob, ann);
+    type(ann, 4, 'cd');
+    await settle(ann, bob);
+    expectAll([ann, bob], '>>abcd');
+  });
+
+  it('restores a version that another device has read, and anchors find their words again', async () => {
+    const [ann, bob] = await pair(`One ${'two '.repeat(30)}three. Four.`);
+    const [before, version] = [ann.text.toString(), JSON.stringify(ann.space.query((tx) => contentOf(tx.body, 'n')))];
+    const anchors = [ann.text.anchorAt(124, 'right'), ann.text.anchorAt(129)];
+    ann.text.splice(2, 128, 'ly');
+    ann.text.splice(0, 0, 'New ');
+    await settle(ann, bob);
+    part(ann, bob);
+    for (const { text } of [ann, bob]) text.restore(JSON.parse(version) as never);
+    await settle(bob, ann);
+    expectAll([ann, bob], before);
+    expect(anchors.map((anchor) => ann.text.positionOf(anchor))).toEqual([124, 129]);
+
+    const other = openText(ann.space, 'write', 'other');
+    other.splice(0, 0, 'Gone');
+    other.restore(JSON.parse(version) as never);
+    expect(other.toString()).toBe(before);
+    expect(() => other.restore([{ piece: 7 }] as never)).toThrow(failing('bad-argument'));
+  });
+
+  it('takes back an edit that no update can carry, and keeps the keystrokes before it', async () => {
+    const [ann, bob] = await pair('Fine');
+    ann.text.splice(4, 0, '!');
+    const picture = { inline: { type: 'image', attrs: { src: 'A'.repeat(1_200_000) } } };
+    expect(() => ann.text.restore([{ piece: 'x'.repeat(100_000) }, { piece: picture }])).toThrow(failing('value-too-large'));
+    ann.text.splice(5, 0, '?');
+    await settle(ann, bob);
+    expectAll([ann, bob], 'Fine!?');
   });
 
   it('splits a large paste over several updates, and `deleteText` says when rows are left', async () => {

@@ -1,6 +1,6 @@
 /** Text that several people edit: docs/text.md. */
 export {
-  deleteText, paragraphsOf, textMutation, textOf, textTable,
+  contentOf, deleteText, paragraphsOf, textMutation, textOf, textTable,
 } from './features/text/machine/definition.js';
 export type { TextOptions, TextTable } from './features/text/machine/definition.js';
 export type { InitialText } from './features/text/machine/apply.js';
@@ -8,7 +8,7 @@ export type { TextChange, TextRange } from './features/text/machine/changes.js';
 export type { EditSchema, TextEdit } from './features/text/machine/edit.js';
 export { passagesOf } from './features/text/machine/passages.js';
 export type { EditConflict, Passage } from './features/text/machine/passages.js';
-export type { TextRow } from './features/text/machine/rows.js';
+export type { TextContent, TextRow } from './features/text/machine/rows.js';
 export type { CursorOptions, TextCursor } from './features/text/cursors.js';
 export { openText } from './features/text/open-text.js';
 export type { OpenTextOptions, TextMutationName } from './features/text/open-text.js';

@@ -9,7 +9,7 @@ export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, p
     name: 'insert-behind-the-row',
     what: 'an insert in the middle of a row lands behind the row',
     file: `${text}/apply.ts`,
-    find: 'return split(rows, row, offsetOf(id) + 1)[0];',
+    find: 'return row && split(rows, row, offsetOf(after) + 1)[0];',
     put: 'return row;',
   },
   {

@@ -9,7 +9,7 @@ import { canonical, rowsAfter, Violation, type RowsByTable, type Truth } from '.
 interface Char {
   readonly id: string;
   /** Empty if it is deleted. */
-  text: string;
+  readonly text: string;
 }
 
 const idsFrom = (id: string, count: number): string[] => Array.from({ length: count }, (_, at) =>
@@ -58,18 +58,23 @@ export function checkText(truth: Truth, space: string): void {
 /** Returns true if the author has typed behind a character that was not visible before the edit. */
 function applyEdit(chars: Char[], { ops }: TextEdit): boolean {
   const visible = new Set(chars.flatMap(({ id, text }) => (text === '' ? [] : id)));
-  const nearest = (id: string | null | undefined): Char | undefined => chars
-    .filter((char) => typeof id === 'string' && char.id.slice(0, -3) === id.slice(0, -3) && char.id <= id)
-    .sort((a, b) => (a.id < b.id ? 1 : -1))[0];
+  const indexOf = (id: string): number => {
+    const at = chars.findIndex((char) => char.id === id);
+    if (at < 0) throw new Violation('an applied edit names only characters that the text has', id);
+    return at;
+  };
   let isDisplaced = false;
   for (const op of ops) {
     if ('drop' in op) {
-      const ids = idsFrom(op.id, op.drop);
-      for (const char of chars) if (ids.includes(char.id)) char.text = '';
+      for (const id of idsFrom(op.id, op.drop)) chars[indexOf(id)] = { id, text: '' };
+    } else if ('revive' in op) {
+      for (const char of charsFrom(op.id, [...op.revive as string])) {
+        chars[indexOf(char.id)] = char;
+      }
     } else if ('add' in op) {
       const [added, seen] = [charsFrom(op.id, [...op.add as string]), op.seen ?? op.after];
       isDisplaced ||= seen !== null && !visible.has(seen);
-      chars.splice(chars.indexOf(nearest(op.after) ?? nearest(op.or) as Char) + 1, 0, ...added);
+      chars.splice(op.after === null ? 0 : indexOf(op.after) + 1, 0, ...added);
       for (const { id } of added) visible.add(id);
     }
   }

@@ -1,7 +1,6 @@
 /** Binds a shared text to CodeMirror 6. */
 import {
   Annotation, EditorState, StateEffect, StateField, Transaction, type Extension,
-  type TransactionSpec,
 } from '@codemirror/state';
 import {
   Decoration, EditorView, ViewPlugin, WidgetType, type DecorationSet, type PluginValue,
@@ -9,7 +8,7 @@ import {
 } from '@codemirror/view';
 import { cursorElement, selectionAttributes } from './cursor-look.js';
 import type { TextCursor } from './cursors.js';
-import type { TextChange, TextUpdate } from './machine/changes.js';
+import { changeOf, type TextChange, type TextUpdate } from './machine/changes.js';
 import type { Binding, SharedText } from './shared-text.js';
 
 /**
@@ -30,34 +29,36 @@ export function codeMirrorText(text: SharedText): Extension {
     provide: (field) => EditorView.decorations.from(field),
   });
 
+  /** Follows `text.isEditable` with each transaction, and `refresh` makes one. */
+  const isLocked = StateField.define<boolean>({
+    create: () => !text.isEditable,
+    update: () => !text.isEditable,
+    provide: (field) =>
+      EditorState.readOnly.computeN([field], (state) => (state.field(field) ? [true] : [])),
+  });
+
   class Bound implements PluginValue, Binding {
     readonly #view: EditorView;
     #unbind: (() => void) | undefined;
     #isDestroyed = false;
+    /**
+     * False while the editor has other content than the text, so that its positions are useless.
+     */
+    #isInStep = false;
 
     constructor(view: EditorView) {
       this.#view = view;
-      // An editor takes no transaction while it is being made.
-      queueMicrotask(() => {
-        if (this.#isDestroyed) return;
-        const [{ doc }, insert] = [view.state, text.toString()];
-        this.#unbind = text.bind(this);
-        this.#show(doc.toString() === insert ? [] : [{ from: 0, to: doc.length, insert }]);
-      });
+      this.#showAllSoon();
     }
 
     update(update: ViewUpdate): void {
       const { transactions, view, state, selectionSet, focusChanged, docChanged } = update;
-      if (this.#unbind === undefined || !text.isOpen) return;
+      if (!text.isOpen) return;
       for (const transaction of transactions) {
         if (!transaction.docChanged || transaction.annotation(shared)) continue;
-        const changes: TextChange[] = [];
-        transaction.changes.iterChanges((...[from, to, , , insert]) => {
-          changes.push({ from, to, insert: insert.toString() });
-        });
-        text.replace(changes, this);
+        if (!this.#isInStep || !text.isEditable || !this.#write(transaction)) this.#showAllSoon();
       }
-      if (selectionSet || focusChanged || docChanged) {
+      if (this.#isInStep && (selectionSet || focusChanged || docChanged)) {
         text.select(view.hasFocus ? state.selection.main : undefined);
       }
       // Writing may bring changes of others, which the editor cannot take during its update.
@@ -76,14 +77,57 @@ export function codeMirrorText(text: SharedText): Extension {
     }
 
     changed({ changes }: TextUpdate, isLatest: boolean): void {
-      this.#show(changes, isLatest);
+      if (this.#isInStep) this.#show(changes, isLatest);
+      else this.#showAllSoon();
     }
 
     refresh(): void {
-      if (!this.isComposing()) this.#show([]);
+      if (this.#isInStep && !this.isComposing()) this.#show([]);
     }
 
-    #show(changes: TransactionSpec['changes'] & object, hasCursors = true): void {
+    /** Returns false if the text has not taken the changes. */
+    #write(transaction: Transaction): boolean {
+      const changes: TextChange[] = [];
+      transaction.changes.iterChanges((...[from, to, , , insert]) => {
+        changes.push({ from, to, insert: insert.toString() });
+      });
+      const isUndo = transaction.isUserEvent('undo') || transaction.isUserEvent('redo');
+      try {
+        text.replace(changes, { binding: this, isUndo });
+        return true;
+      } catch (error) {
+        text.report(error);
+        return false;
+      }
+    }
+
+    /** An editor takes no transaction while it is being made or updated. */
+    #showAllSoon(): void {
+      this.#isInStep = false;
+      queueMicrotask(() => {
+        if (this.#isDestroyed || this.#isInStep) return;
+        const [shown, stored] = [this.#view.state.doc.toString(), text.toString()];
+        this.#unbind ??= text.bind(this);
+        this.#isInStep = true;
+        try {
+          this.#dispatch(shown === stored ? [] : [changeOf(shown, stored, stored.length)], true);
+        } catch (error) {
+          this.#isInStep = false;
+          text.report(error);
+        }
+      });
+    }
+
+    #show(changes: readonly TextChange[], hasCursors = true): void {
+      try {
+        this.#dispatch(changes, hasCursors);
+      } catch (error) {
+        this.#showAllSoon();
+        throw error;
+      }
+    }
+
+    #dispatch(changes: readonly TextChange[], hasCursors: boolean): void {
       this.#view.dispatch({
         changes, filter: false,
         effects: hasCursors ? setCursors.of(decorationsOf(text.cursors)) : [],
@@ -94,7 +138,8 @@ export function codeMirrorText(text: SharedText): Extension {
     }
   }
 
-  return [cursors, ViewPlugin.fromClass(Bound), EditorState.changeFilter.of(() => text.isOpen)];
+  const filter = EditorState.changeFilter.of(() => text.isEditable);
+  return [cursors, isLocked, ViewPlugin.fromClass(Bound), filter];
 }
 
 class Caret extends WidgetType {

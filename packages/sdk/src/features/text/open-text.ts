@@ -24,6 +24,8 @@ export interface OpenTextOptions<A> {
    * blur, on `close` and when the page ends. Call a mutation here that reads the whole text.
    */
   readonly onRest?: (() => void) | undefined;
+  /** Replaces the random start of new ids, so that the fuzzer can repeat a history. @hidden */
+  readonly session?: string;
 }
 
 /** The characters of a bunch's name. Eight of them have 48 random bits. */
@@ -55,7 +57,6 @@ export function openText<A extends AppDefinition>(
   const { clock, closing, report } = parts;
   const cursors = options.cursors ? cursorsOf(space, `${name} ${id}`, options.cursors) : undefined;
   const prefix = prefixOf(id);
-  const rows = (view: 'tentative' | 'committed') => parts.replica.rows(view);
 
   // The editor reads the rows itself, and needs only the keys of those that have changed.
   const changed = new ChangedRows({
@@ -71,8 +72,10 @@ export function openText<A extends AppDefinition>(
   let editor: TextEditor<Receipt>;
   try {
     editor = new TextEditor({
-      text: id, table, changed, rows, initial: () => first?.get(),
-      session: Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => DIGITS[byte & 63]).join(''),
+      text: id, table, changed, rows: (view) => parts.replica.rows(view),
+      initial: () => first?.get(),
+      session: options.session
+        ?? Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => DIGITS[byte & 63]).join(''),
       mutate: Object(space.mutate)[name],
     });
   } catch (error) {
@@ -84,14 +87,22 @@ export function openText<A extends AppDefinition>(
     id, editor, clock, report, cursors, onRest: options.onRest,
     isOnline: () => space.health.online,
     isWritable: () => closing.isOpen && parts.isOpen(),
+    isReader: () => space.right === 'r',
     release: () => {
       release();
+      stopWatching();
       closing.drafts.delete(text.rest);
       forget();
     },
   });
   const forget = untilClosed(() => text.close());
   closing.drafts.add(text.rest);
+  let { right } = space;
+  const stopWatching = space.health.subscribe(() => {
+    if (space.right === right) return;
+    ({ right } = space);
+    text.refresh();
+  });
   for (const source of [changed, first]) source?.subscribe(() => text.pull());
   return text;
 }

@@ -11,7 +11,10 @@ import { Cursors, type CursorParts, type TextCursor } from './cursors.js';
 import type { TextChange, TextRange, TextUpdate } from './machine/changes.js';
 import { isCharId } from './machine/edit.js';
 import { BEFORE, type Passage } from './machine/passages.js';
-import { BUNCH_CHARS_MAX, bunchOf, idAt, withLineFeeds } from './machine/rows.js';
+import { isContent, restore } from './machine/restore.js';
+import {
+  BUNCH_CHARS_MAX, bunchOf, idAt, isHighSurrogate, isLowSurrogate, withLineFeeds, type TextContent,
+} from './machine/rows.js';
 import { INHERITED, type TextEditor } from './machine/text-editor.js';
 
 /** The least time between two updates of one text. Offline, fewer updates make the return quick. */
@@ -33,6 +36,8 @@ export interface SharedTextParts {
   isOnline(): boolean;
   /** False when the space or the replica is closed. */
   isWritable(): boolean;
+  /** True if the server has said that the user may only read the space. */
+  isReader(): boolean;
   release(): void;
 }
 
@@ -40,10 +45,18 @@ export interface SharedTextParts {
 export interface Binding {
   /** Its own edits are not told. `isLatest`: false if the text has changed again already. */
   changed(update: TextUpdate, isLatest: boolean): void;
-  /** The cursors of others have moved, or the text was closed. */
+  /** The cursors of others have moved, or `isEditable` has changed. */
   refresh?(): void;
   /** Changes of others would break off the composition of an input method. */
   isComposing?(): boolean;
+}
+
+/** Who makes an edit. */
+export interface Author {
+  /** It shows the edit already, and is not told of it. */
+  readonly binding?: Binding;
+  /** True for an undo or a redo of the editor. */
+  readonly isUndo?: boolean;
 }
 
 /** What `openText` returns. Positions count UTF-16 code units, as in JavaScript strings. */
@@ -68,7 +81,7 @@ export class SharedText {
     this.id = parts.id;
     this.editor = parts.editor;
     this.#parts = parts;
-    this.#cursors = new Cursors(this, parts.cursors, () => this.#refresh());
+    this.#cursors = new Cursors(this, parts.cursors, () => this.refresh());
   }
 
   get length(): number {
@@ -78,6 +91,11 @@ export class SharedText {
   /** False after `close`, also that of the space or the replica. */
   get isOpen(): boolean {
     return !this.#isClosed && this.#parts.isWritable();
+  }
+
+  /** False while the user's right is `r`, and after `close`. The bindings are read-only then. */
+  get isEditable(): boolean {
+    return this.isOpen && !this.#parts.isReader();
   }
 
   /** Where the others are in this text. Empty without the option `cursors`. */
@@ -96,8 +114,8 @@ export class SharedText {
 
   /**
    * Replaces `count` characters at a position by `text`. This object shows that at once, and the
-   * space within 250 ms, or a second if it is offline. `\r\n` becomes `\n`. Errors: `bad-argument`,
-   * `live-closed`.
+   * space within 250 ms, or a second if it is offline. `\r\n` becomes `\n`. A range that covers
+   * half of a surrogate pair covers all of it. Errors: `bad-argument`, `live-closed`.
    */
   splice(at: number, count: number, text = ''): void {
     const isWithin = Number.isInteger(at) && Number.isInteger(count)
@@ -107,12 +125,25 @@ export class SharedText {
         'bad-argument', `Cannot splice ${count} at ${at}: give a text, and a range within 0 to ${this.length}.`,
       );
     }
-    this.replace([{ from: at, to: at + count, insert: withLineFeeds(text) }]);
+    this.replace([this.#withWholePairs({ from: at, to: at + count, insert: withLineFeeds(text) })]);
+  }
+
+  /**
+   * Makes the text equal to what `contentOf` has read from it earlier. This is an ordinary edit.
+   * Characters that were deleted since then get their ids back, so anchors find them again. Errors:
+   * `bad-argument`, `live-closed`, `value-too-large`.
+   */
+  restore(content: TextContent): void {
+    if (!isContent(content)) {
+      throw new OxbowError('bad-argument', 'restore takes what contentOf(tx.body, id) has returned.');
+    }
+    this.edit(() => restore(this.editor, content));
   }
 
   /**
    * Writes the collected edits now. Returns the receipt of their update, or undefined if there were
-   * none. A very long paste has made further updates before. Errors: those of `mutate`.
+   * none. A very long paste makes several updates, and the receipt is that of the last. Errors:
+   * those of `mutate`.
    */
   flush(): Receipt | undefined {
     this.#cancelFlush?.();
@@ -135,6 +166,7 @@ export class SharedText {
   /**
    * A short text that names a position on all devices, whatever is edited later. It sticks to the
    * character on its left, or with `side` to the one on its right. Put it into a row for a comment.
+   * The position counts in `toString()`. For one of ProseMirror or Tiptap, use `anchorAtPos`.
    */
   anchorAt(position: number, side: 'left' | 'right' = 'left'): string {
     const at = Math.min(position, this.length);
@@ -173,7 +205,7 @@ export class SharedText {
     this.#cursors.close();
     this.#isClosed = true;
     this.#parts.release();
-    this.#refresh();
+    this.refresh();
     this.#bindings.clear();
   }
 
@@ -184,22 +216,27 @@ export class SharedText {
   }
 
   /** Edits plain text. @internal */
-  replace(changes: readonly TextChange[], by?: Binding): void {
+  replace(changes: readonly TextChange[], author: Author = {}): void {
     this.edit(() => {
       let shift = 0;
       for (const { from, to, insert } of changes) {
-        this.editor.delete(from + shift, to + shift);
-        this.editor.insert(from + shift, insert.replaceAll('\r', '\n'), INHERITED);
+        const [at, piece] = [from + shift, insert.replaceAll('\r', '\n')];
+        this.editor.delete(at, to + shift);
+        if (piece !== '' && !this.editor.undelete(at, [{ piece }])) this.editor.insert(at, piece, INHERITED);
         shift += insert.length - (to - from);
       }
       return { changes, touched: changes };
-    }, by);
+    }, author);
   }
 
-  /** `change` uses `editor`, and returns what it has done. @internal */
-  edit(change: () => TextUpdate, by: Binding | undefined): void {
+  /**
+   * `change` uses `editor`, and returns what it has done. If it throws, the text is unchanged, and
+   * a binding that shows the edit must show the text anew. @internal
+   */
+  edit(change: () => TextUpdate, { binding, isUndo = false }: Author = {}): void {
     if (!this.isOpen) throw new OxbowError('live-closed', 'This text was closed. Open it again.');
-    const update = change();
+    this.editor.isUndoing = isUndo;
+    const update = this.editor.atomically(change);
     if (this.#cancelFlush === undefined) {
       const { clock, isOnline } = this.#parts;
       const pauseMs = isOnline() ? ONLINE_PAUSE_MS : OFFLINE_PAUSE_MS;
@@ -211,7 +248,7 @@ export class SharedText {
       this.#listenToPage(globalThis.addEventListener);
       this.#restAfter(REST_MS);
     }
-    this.#tell(update, by);
+    this.#tell(update, binding);
   }
 
   /** Takes over the changes of the replica, unless they must wait. @internal */
@@ -242,7 +279,28 @@ export class SharedText {
   /** @internal */
   report(cause: unknown): void {
     this.#parts.report(cause instanceof OxbowError ? cause
-      : new OxbowError('listener-failed', `A subscriber threw: ${errorMessage(cause)}.`, { cause }));
+      : new OxbowError('listener-failed', `An editor or a subscriber of a text threw: ${errorMessage(cause)}.`, { cause }));
+  }
+
+  /** @internal */
+  refresh(): void {
+    for (const binding of this.#bindings) this.#reporting(() => binding.refresh?.());
+  }
+
+  /**
+   * Keeps a half only if the inserted text brings the other one, as a comparison of strings does.
+   */
+  #withWholePairs({ from, to, insert }: TextChange): TextChange {
+    const charAt = (at: number): string => this.slice(at, at + 1);
+    const cuts = (at: number): boolean =>
+      isLowSurrogate(charAt(at)) && isHighSurrogate(charAt(at - 1));
+    const [cutsStart, cutsEnd] = [cuts(from), cuts(to)];
+    const start = cutsStart && isLowSurrogate(insert) ? charAt(from - 1) : '';
+    const end = cutsEnd && isHighSurrogate(insert.at(-1)) ? charAt(to) : '';
+    if (cutsStart && from === to && start + end === '') return { from: to + 1, to: to + 1, insert };
+    return {
+      from: from - Number(cutsStart), to: to + Number(cutsEnd), insert: start + insert + end,
+    };
   }
 
   #restAfter(delayMs: number): void {
@@ -272,10 +330,6 @@ export class SharedText {
         if (binding !== author) this.#reporting(() => binding.changed(told, untold.length === 1));
       }
     }
-  }
-
-  #refresh(): void {
-    for (const binding of this.#bindings) this.#reporting(() => binding.refresh?.());
   }
 
   #reporting(task: () => unknown): void {

@@ -1,6 +1,5 @@
 /** Binds a shared text to a `<textarea>`. */
-import { positionAfter, type TextChange } from './machine/changes.js';
-import { isHighSurrogate } from './machine/rows.js';
+import { changeOf, positionAfter } from './machine/changes.js';
 import type { Binding, SharedText } from './shared-text.js';
 
 /** What the binding needs of an `HTMLTextAreaElement`. Programs in Node lack that type. */
@@ -12,8 +11,8 @@ export interface TextField {
   readonly selectionEnd: number;
   readonly selectionDirection: 'forward' | 'backward' | 'none';
   setSelectionRange(start: number, end: number, direction: 'forward' | 'backward' | 'none'): void;
-  addEventListener(type: string, listener: () => void): void;
-  removeEventListener(type: string, listener: () => void): void;
+  addEventListener(type: string, listener: (event?: unknown) => void): void;
+  removeEventListener(type: string, listener: (event?: unknown) => void): void;
 }
 
 /**
@@ -26,11 +25,14 @@ export interface TextField {
 export function bindTextarea(text: SharedText, element: TextField): () => void {
   let shown = element.value = text.toString();
   let isComposing = false;
+  /** True if this binding has made the element read-only, and not the app. */
+  let isLocked = false;
+  const lock = (mustLock: boolean): void => {
+    if (mustLock ? !element.readOnly : isLocked) element.readOnly = isLocked = mustLock;
+  };
   const binding: Binding = {
     isComposing: () => isComposing,
-    refresh: () => {
-      if (!text.isOpen) element.readOnly = true;
-    },
+    refresh: () => lock(!text.isEditable),
     changed: ({ changes }) => {
       if (changes.length === 0) return;
       const { selectionStart, selectionEnd, selectionDirection, scrollTop } = element;
@@ -47,13 +49,19 @@ export function bindTextarea(text: SharedText, element: TextField): () => void {
     text.select({ anchor, head });
   };
   let hasFocus = false;
-  const listeners = Object.entries<() => void>({
-    input: () => {
+  const listeners = Object.entries<(event?: unknown) => void>({
+    input: (event) => {
       const [before, { value, selectionEnd }] = [shown, element];
-      if (!text.isOpen) element.value = shown;
+      const isUndo = String(Object(event).inputType).startsWith('history');
+      if (!text.isEditable) element.value = shown;
       else if (value !== before) {
         shown = value;
-        text.replace([changeOf(before, value, selectionEnd)], binding);
+        try {
+          text.replace([changeOf(before, value, selectionEnd)], { binding, isUndo });
+        } catch (error) {
+          element.value = shown = text.toString();
+          text.report(error);
+        }
       }
       select();
     },
@@ -71,25 +79,13 @@ export function bindTextarea(text: SharedText, element: TextField): () => void {
     },
   });
   const unbind = text.bind(binding);
+  lock(!text.isEditable);
   for (const [type, listener] of listeners) element.addEventListener(type, listener);
   return () => {
     for (const [type, listener] of listeners) element.removeEventListener(type, listener);
     unbind();
+    lock(false);
     text.rest();
     text.select(undefined);
   };
-}
-
-/** An input ends at the cursor. That tells which of several equal letters is the new one. */
-function changeOf(before: string, now: string, cursor: number): TextChange {
-  const shared = Math.min(before.length, now.length);
-  let [start, rest] = [0, 0];
-  const isSameEnd = (): boolean => before.at(-1 - rest) === now.at(-1 - rest);
-  while (rest < Math.min(shared, now.length - cursor) && isSameEnd()) rest++;
-  while (start < shared - rest && before[start] === now[start]) start++;
-  while (rest < shared - start && isSameEnd()) rest++;
-  // Two emoji may differ in only one half.
-  if (isHighSurrogate(before[start - 1])) start--;
-  if (rest > 0 && [before, now].some((one) => isHighSurrogate(one.at(-1 - rest)))) rest--;
-  return { from: start, to: before.length - rest, insert: now.slice(start, now.length - rest) };
 }

@@ -3,12 +3,13 @@
  * the same code on its own copy of the rows, to show a keystroke before it calls the mutation.
  */
 import { reject, sameValue, type Rejection } from '../../../model/index.js';
-import { isInsert, type Insert, type MarksChange, type Operation } from './edit.js';
+import { checksum } from '../../../protocol/wire/page.js';
+import { isInsert, type Insert, type MarksChange, type Operation, type Revive } from './edit.js';
 import {
-  bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, joined, offsetOf, partsBetween, ROW_CHARS_MAX,
-  shownIn, sizeOf, withLineFeeds,
+  bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, joined, offsetOf, partsBetween, plainOf,
+  ROW_CHARS_MAX, shownIn, sizeOf, withLineFeeds,
 } from './rows.js';
-import type { Attrs, CharId, Marks, Part, Piece, TextRow } from './rows.js';
+import type { Attrs, CharId, Marks, Part, Piece, Run, TextRow } from './rows.js';
 
 /** The rows of one text. */
 export interface TextRows {
@@ -21,7 +22,7 @@ export interface TextRows {
 }
 
 /** What a text has before its first edit. */
-export type InitialText = string | readonly Piece[];
+export type InitialText = string | readonly (Piece | Run)[];
 
 /** The bunches of the initial text are numbered, so that all devices give it the same ids. */
 export const isInitial = (bunch: string): boolean => bunch.length < 4;
@@ -29,21 +30,27 @@ const ROWS_PER_INITIAL_BUNCH = 512;
 
 /** The head, and the rows of the initial text. */
 export function firstRows(prefix: string, initial: InitialText): TextRow[] {
-  const pieces = [initial].flat().flatMap((piece): Piece[] =>
-    (typeof piece === 'string' ? chunksOf(withLineFeeds(piece), ROW_CHARS_MAX) : [piece]));
+  const runs = [initial].flat().flatMap((one): Run[] => {
+    const { piece, marks }: Run = typeof one === 'object' && 'piece' in one ? one : { piece: one };
+    const pieces = typeof piece === 'string' ? chunksOf(withLineFeeds(piece), ROW_CHARS_MAX) : [piece];
+    return pieces.map((part) => ({ piece: part, marks }));
+  });
   let offset = 0;
-  const ids = pieces.map((piece, at) => {
+  const ids = runs.map(({ piece }, at) => {
     if (at % ROWS_PER_INITIAL_BUNCH === 0) offset = 0;
     offset += sizeOf(piece);
     return idAt(String(Math.floor(at / ROWS_PER_INITIAL_BUNCH)), offset - sizeOf(piece));
   });
+  const head = { id: prefix, parts: [], next: ids[0] ?? null };
+  if (runs.length === 0) return [head];
   return [
-    { id: prefix, parts: [], next: ids[0] ?? null },
-    ...pieces.map((one, at) => ({ id: prefix + ids[at], parts: [one], next: ids[at + 1] ?? null })),
+    { ...head, initial: checksum(runs.map(({ piece }, at) => ids[at] + plainOf(piece)).join('')) },
+    ...runs.map(({ piece, marks }, at) =>
+      rowOf(prefix + ids[at], [piece], ids[at + 1] ?? null, marks)),
   ];
 }
 
-/** False if the author has typed behind a character that is deleted now, or has never arrived. */
+/** False if the author has typed behind a character that is deleted now, or is missing. */
 export function fits(rows: TextRows, ops: readonly Operation[]): boolean {
   /** Where the characters of this edit begin in each bunch. */
   const added = new Map<string, number>();
@@ -64,8 +71,10 @@ function isVisible(rows: TextRows, id: CharId): boolean {
   return typeof part !== 'number';
 }
 
-/** The text must have its head. Ids that the text lacks are skipped: their edit was refused. */
+/** The text must have its head. */
 export function applyOperation(rows: TextRows, op: Operation): Rejection | undefined {
+  const missing = missingIn(rows, op);
+  if (missing !== undefined) return reject('text-missing', { id: missing });
   if (isInsert(op)) return insert(rows, op);
   if ('drop' in op) {
     eachRow(rows, op.id, op.drop, (row, from, to) => {
@@ -77,7 +86,7 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
       if (typeof row.parts[0] !== 'object') return;
       rows.put(rowOf(row.id, [op.set], row.next, isMarker(op.set) ? undefined : row.marks));
     });
-  } else {
+  } else if ('count' in op) {
     eachRow(rows, op.id, op.count, (row, from, to) => {
       const marks = changed(row.marks, op.marks);
       if (isMarker(row.parts[0]) || sameValue(marks, row.marks)) return;
@@ -85,8 +94,46 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
       const [, middle = left] = split(rows, left, from);
       rows.put(rowOf(middle.id, middle.parts, middle.next, marks));
     });
+  } else {
+    revive(rows, op);
   }
   return undefined;
+}
+
+/**
+ * A character that the operation names and the text has never had, because the edit that typed it
+ * was refused or rolled back. Any guess of what the author meant would garble the text, whereas a
+ * rejected edit can be retried once the character has arrived.
+ */
+function missingIn(rows: TextRows, op: Operation): CharId | undefined {
+  const id = isInsert(op) ? op.after : op.id;
+  if (id === null) return undefined;
+  const count = 'drop' in op ? op.drop : 'set' in op ? 1 : 'count' in op ? op.count
+    : 'revive' in op ? sizeOf(op.revive) : 1;
+  for (let end = offsetOf(id) + count; end > offsetOf(id);) {
+    const last = idAt(bunchOf(id), end - 1);
+    const row = rows.last(last);
+    if (row === undefined || endOf(row) < end) return last;
+    end = offsetOf(row.id);
+  }
+  return undefined;
+}
+
+function revive(rows: TextRows, { id, revive: content, marks }: Revive): void {
+  let end = offsetOf(id);
+  for (const piece of typeof content === 'string' ? chunksOf(content, ROW_CHARS_MAX) : [content]) {
+    const start = end;
+    end += sizeOf(piece);
+    eachRow(rows, idAt(bunchOf(id), start), sizeOf(piece), (row, from, to) => {
+      // Another person has brought them back already.
+      if (partsBetween(row, from, to).every((part) => typeof part !== 'number')) return;
+      const [left] = split(rows, row, to);
+      const [, middle = left] = split(rows, left, from);
+      const part = typeof piece === 'string' ? piece.slice(from - start, to - start) : piece;
+      const own = isMarker(part) ? undefined : changed(undefined, marks);
+      rows.put(rowOf(middle.id, [part], middle.next, own));
+    });
+  }
 }
 
 function insert(rows: TextRows, op: Insert): Rejection | undefined {
@@ -95,7 +142,7 @@ function insert(rows: TextRows, op: Insert): Rejection | undefined {
   const last = rows.last(idAt(bunch, start + sizeOf(add) - 1));
   if (last !== undefined && endOf(last) > start) return reject('text-id-taken', { id });
   const isNext = last !== undefined && endOf(last) === start && after === idAt(bunch, start - 1);
-  const left = isNext ? last : rowBehind(rows, op);
+  const left = isNext ? last : rowBehind(rows, after);
   if (left === undefined) return reject('text-deleted');
   const marks = isMarker(add) ? undefined : changed(left.marks, op.marks);
 
@@ -117,16 +164,11 @@ function insert(rows: TextRows, op: Insert): Rejection | undefined {
   return undefined;
 }
 
-/**
- * The row behind which the insert goes. If `after` has never arrived, that is the row with the
- * nearest earlier character of its bunch. Otherwise `or` decides, and at last the start.
- */
-function rowBehind(rows: TextRows, { after, or }: Insert): TextRow | undefined {
-  for (const id of after === null ? [] : [after, or ?? after]) {
-    const row = rows.last(id);
-    if (row !== undefined) return split(rows, row, offsetOf(id) + 1)[0];
-  }
-  return rows.get(HEAD);
+/** The row that ends with `after`. It is split off if that character lies within a row. */
+function rowBehind(rows: TextRows, after: CharId | null): TextRow | undefined {
+  if (after === null) return rows.get(HEAD);
+  const row = rows.last(after);
+  return row && split(rows, row, offsetOf(after) + 1)[0];
 }
 
 /** Calls `change` for each row that has some of the characters, from the last one to the first. */

@@ -2,7 +2,9 @@
  * Tells an editor how a text has changed. Characters are compared by their ids. A comparison of the
  * letters could not say which of two equal ones is new, and cursors would jump.
  */
-import { BUNCH_CHARS_MAX, bunchOf, offsetOf, plainOf, sizeOf, type TextRow } from './rows.js';
+import {
+  BUNCH_CHARS_MAX, bunchOf, isHighSurrogate, offsetOf, plainOf, sizeOf, type TextRow,
+} from './rows.js';
 
 /** Positions count UTF-16 code units, as in JavaScript strings. */
 export interface TextRange {
@@ -31,6 +33,23 @@ export function positionAfter(changes: readonly TextChange[], position: number, 
     shift += insert.length - (to - from);
   }
   return position + shift;
+}
+
+/**
+ * The one change that turns a string into another. An input ends at the cursor, which tells which
+ * of several equal letters is the new one.
+ */
+export function changeOf(before: string, now: string, cursor: number): TextChange {
+  const shared = Math.min(before.length, now.length);
+  let [start, rest] = [0, 0];
+  const isSameEnd = (): boolean => before.at(-1 - rest) === now.at(-1 - rest);
+  while (rest < Math.min(shared, now.length - cursor) && isSameEnd()) rest++;
+  while (start < shared - rest && before[start] === now[start]) start++;
+  while (rest < shared - start && isSameEnd()) rest++;
+  // Two emoji may differ in only one half.
+  if (isHighSurrogate(before[start - 1])) start--;
+  if (rest > 0 && [before, now].some((one) => isHighSurrogate(one.at(-1 - rest)))) rest--;
+  return { from: start, to: before.length - rest, insert: now.slice(start, now.length - rest) };
 }
 
 /** `start` is the position of the first row. */

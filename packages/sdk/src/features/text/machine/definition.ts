@@ -9,8 +9,8 @@ import type { ServerRulesOf } from '../../../model/define/inference.js';
 import { OxbowError } from '../../../protocol/index.js';
 import { applyOperation, firstRows, fits, type InitialText, type TextRows } from './apply.js';
 import { editSchema, type EditSchema, type TextEdit } from './edit.js';
-import { bunchOf, HEAD, isMarker, plainOf, prefixOf } from './rows.js';
-import type { Piece, TextRow } from './rows.js';
+import { bunchOf, HEAD, idAt, isMarker, offsetOf, plainOf, prefixOf, sizeOf } from './rows.js';
+import type { Piece, Run, TextContent, TextRow } from './rows.js';
 
 export type TextTable = TableOf<TextRow, TextRow, 'id', NoIndexes>;
 type Reading = TableReadTx<TextRow, 'id', NoIndexes>;
@@ -25,9 +25,11 @@ export interface TextOptions<T> {
   readonly table: { [N in keyof T]: T[N] extends TextTable ? N : never }[keyof T] & string;
   /** Whether the text with this id takes edits. `false` rejects them with `forbidden`. */
   readonly allow: (tx: CheckTx<T>, id: string, context: MutationContext) => boolean | Rejection;
+  /** The other spaces that `allow` and the `server` rules read through `tx.in(space)`. */
+  readonly spaces?: (id: string, context: MutationContext) => readonly string[];
   /**
-   * The content before the first edit, such as a field that the app has used so far. It must not
-   * change any more.
+   * The content before the first edit, such as a template, or a field that the app has used so far.
+   * If it changes, waiting edits of the former content are rejected with `text-initial-changed`.
    */
   readonly initial?: (tx: ReadTx<T>, id: string) => InitialText | undefined;
   /** There is no `check`, because an edit that fails a check is merged. */
@@ -55,7 +57,7 @@ export interface TextDefinition extends MutationDefinition {
  */
 export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, EditSchema> {
   return (text) => {
-    const { table: name, allow, initial, server } = text;
+    const { table: name, allow, spaces, initial, server } = text;
     if (typeof name !== 'string' || typeof allow !== 'function' || 'check' in (server ?? {})) {
       throw new OxbowError('bad-app', 'textMutation takes `table` and `allow`, and no `server.check`.');
     }
@@ -66,13 +68,19 @@ export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, Ed
       if (verdict === true) return undefined;
       return verdict instanceof Rejection ? verdict : reject('forbidden');
     };
-    const apply = (tx: Tx<T>, { text: id, ops }: TextEdit): Rejection | undefined => {
+    const apply = (tx: Tx<T>, edit: TextEdit): Rejection | undefined => {
+      const { text: id, ops } = edit;
       const rows = rowsIn(Object(tx)[name], id);
       const head = rows.get(HEAD);
       if (head?.isDeleted === true) return reject('text-deleted');
       if (head === undefined) {
         // reason: a transaction that writes can also read.
         firstRows(rows.prefix, initial?.(tx as ReadTx<T>, id) ?? '').forEach(rows.put);
+      }
+      // Any initial content has the same ids, so in another one they would name other words.
+      const stored = (head ?? rows.get(HEAD))?.initial;
+      if (edit.initial !== undefined && stored !== undefined && edit.initial !== stored) {
+        return reject('text-initial-changed');
       }
       for (const op of ops) {
         const rejection = applyOperation(rows, op);
@@ -84,6 +92,7 @@ export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, Ed
       fits(rowsIn(Object(tx)[name], id), ops);
     const options = {
       text, server, args: editSchema(), apply,
+      spaces: spaces && ((edit: TextEdit, context: MutationContext) => spaces(edit.text, context)),
       check: (tx: CheckTx<T>, edit: TextEdit, context: MutationContext) =>
         refusal(tx, edit.text, context) ?? fitsText(tx, edit),
       // If the edit fits, a `check` of `withServerRules` has refused it.
@@ -106,24 +115,39 @@ function rowsIn(rows: Writing, text: string): TextRows {
 }
 
 /**
- * The plain content of a text, in a query or a mutation. It reads all rows of the text. In a rich
- * text, each block is a line. Undefined if the text was never edited, or is deleted.
+ * The content of a text with its blocks and marks, in a query or a mutation. It reads all rows of
+ * the text. Give it to `docOf` to render it, or keep it as a version for `SharedText.restore`.
+ * Undefined if the text was never edited, or is deleted.
  */
-export function textOf(rows: Reading, id: string): string | undefined {
+export function contentOf(rows: Reading, id: string): TextContent | undefined {
   const prefix = prefixOf(id);
   const byKey = new Map(rows.scan().startsWith(prefix).all().map((row) => [row.id, row]));
   let row = byKey.get(prefix);
   if (row === undefined || row.isDeleted === true) return undefined;
-  let text: string | undefined;
+  const runs: Run[] = [];
   // Each row is used once, so that damaged rows cause no endless loop.
   for (; row !== undefined && byKey.delete(row.id); row = byKey.get(`${prefix}${row.next}`)) {
-    for (const part of row.parts) {
-      if (typeof part === 'string') text = (text ?? '') + part;
-      else if (isMarker(part)) text = text === undefined ? '' : text + plainOf(part);
-      else if (typeof part === 'object') text = (text ?? '') + (/break/i.test(part.inline.type) ? '\n' : ' ');
+    const { parts, marks } = row;
+    const bunch = bunchOf(row.id.slice(prefix.length));
+    let offset = offsetOf(row.id);
+    for (const piece of parts) {
+      if (typeof piece !== 'number') runs.push({ id: idAt(bunch, offset), piece, ...(marks && { marks }) });
+      offset += sizeOf(piece);
     }
   }
-  return text ?? '';
+  return runs;
+}
+
+/**
+ * The plain content of a text, in a query or a mutation. It reads all rows of the text. In a rich
+ * text, each block is a line. Undefined if the text was never edited, or is deleted.
+ */
+export function textOf(rows: Reading, id: string): string | undefined {
+  return contentOf(rows, id)?.map(({ piece }, at) => {
+    if (typeof piece === 'string') return piece;
+    if (isMarker(piece)) return at === 0 ? '' : plainOf(piece);
+    return /break/i.test(piece.inline.type) ? '\n' : ' ';
+  }).join('');
 }
 
 /** Half of what one update may write. */

@@ -18,8 +18,6 @@ export interface Insert {
   readonly after: CharId | null;
   /** The visible character that the author typed behind, if `after` is a deleted one. */
   readonly seen?: CharId;
-  /** The nearest character that the author saw committed, in case `after` never arrives. */
-  readonly or?: CharId;
   readonly marks?: MarksChange;
 }
 
@@ -42,13 +40,25 @@ export interface Replace {
   readonly set: Atom;
 }
 
-export type Operation = Insert | Drop | Format | Replace;
+/**
+ * Brings deleted characters back under their old ids, so that anchors find them again. The rows no
+ * longer have their content, so the operation carries it, with all its marks.
+ */
+export interface Revive {
+  readonly id: CharId;
+  readonly revive: Piece;
+  readonly marks?: MarksChange;
+}
+
+export type Operation = Insert | Drop | Format | Replace | Revive;
 
 /** The arguments of a `textMutation`. `openText` makes them. */
 export interface TextEdit {
   /** The id of the text. */
   readonly text: string;
   readonly ops: readonly Operation[];
+  /** The checksum of the initial content that the author saw, if an operation names part of it. */
+  readonly initial?: string;
 }
 
 export const TEXT_ID_CHARS_MAX = 100;
@@ -79,29 +89,32 @@ function isAtom(value: unknown): boolean {
     && isWhole(keep, 0, block.length - 1);
 }
 
-const isMarksChange = (value: unknown): boolean =>
+export const isPiece = (value: unknown, charsMax: number): boolean => (typeof value === 'string'
+  ? isWhole(value.length, 1, charsMax) && !value.includes('\r') : isAtom(value));
+
+export const isMarksChange = (value: unknown): boolean =>
   isFields(value) && Object.values(value).every((attrs) => attrs === null || isFields(attrs));
 
 /** The name of the first wrong field. */
 function mistakeIn(op: unknown): string | undefined {
   if (!isFields(op) || !isCharId(op['id'])) return 'id';
-  const { id, add, after, seen, or, drop, count, marks, set } = op;
+  const { id, add, after, seen, drop, count, marks, set, revive } = op;
   const room = BUNCH_CHARS_MAX - offsetOf(id);
   if ('drop' in op) return isWhole(drop, 1, room) ? undefined : 'drop';
   if ('set' in op) return isAtom(set) ? undefined : 'set';
   if ((marks !== undefined || 'count' in op) && !isMarksChange(marks)) return 'marks';
   if ('count' in op) return isWhole(count, 1, room) ? undefined : 'count';
-  if (typeof add === 'string' ? !isWhole(add.length, 1, room) || add.includes('\r') : !isAtom(add)) {
-    return 'add';
-  }
+  if ('revive' in op) return isPiece(revive, room) ? undefined : 'revive';
+  if (!isPiece(add, room)) return 'add';
   if (after !== null && !isCharId(after)) return 'after';
-  return [seen, or].every((one) => one === undefined || isCharId(one)) ? undefined : 'seen';
+  return seen === undefined || isCharId(seen) ? undefined : 'seen';
 }
 
 /** The path to the first wrong value. Empty if the value is an edit. */
 export function mistakeInEdit(value: unknown): (string | number)[] {
   if (!isFields(value) || !isTextId(value['text'])) return ['text'];
-  const { ops } = value;
+  const { ops, initial = '' } = value;
+  if (typeof initial !== 'string') return ['initial'];
   if (!Array.isArray(ops)) return ['ops'];
   for (const [at, op] of ops.entries()) {
     const field = mistakeIn(op);
@@ -126,4 +139,4 @@ export const editSchema = (): EditSchema => ({
 
 /** An operation with several of these fields is of the first kind, as in `mistakeIn`. */
 export const isInsert = (op: Operation): op is Insert =>
-  !('drop' in op || 'set' in op || 'count' in op);
+  !('drop' in op || 'set' in op || 'count' in op || 'revive' in op);

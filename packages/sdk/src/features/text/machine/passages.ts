@@ -24,7 +24,7 @@ export interface Passage<C = EditConflict> {
   readonly id: string;
   /**
    * `refused`: the words are not in the text. `displaced`: they are, but what they followed is
-   * deleted, or has never arrived.
+   * deleted.
    */
   readonly kind: 'refused' | 'displaced';
   /** The code of the rejection, or `rolled-back` after a restore of the server. */
@@ -61,14 +61,14 @@ interface Typed<C> {
  */
 export function passagesOf<C extends EditConflict>(conflicts: readonly C[]): Passage<C>[] {
   const all: Typed<C>[] = [];
-  /** For each text and outcome: its passages by their bunches, and under '' the latest one. */
+  /** For each text and kind: its passages by their bunches, and under '' the latest one. */
   const groups = new Map<string, Map<string, Typed<C>>>();
   for (const conflict of conflicts) {
     const { name, args, outcome } = conflict;
     if (!isEdit(args)) continue;
     const kind = outcome.kind === 'merged' ? 'displaced' : 'refused';
     const code = outcome.kind === 'rejected' ? outcome.code : kind === 'refused' ? outcome.kind : undefined;
-    const key = JSON.stringify([name, args.text, code]);
+    const key = JSON.stringify([name, args.text, kind]);
     const group = groups.get(key) ?? new Map<string, Typed<C>>();
     groups.set(key, group);
     const begin = (): Typed<C> => {
@@ -77,15 +77,21 @@ export function passagesOf<C extends EditConflict>(conflicts: readonly C[]): Pas
       all.push(typed);
       return typed;
     };
-    for (const op of args.ops) {
-      let typed = group.get(bunchOf(op.id));
-      if (isInsert(op)) typed ??= group.get(bunchOf(op.after ?? op.id)) ?? begin();
+    // What was typed on from refused words is refused because those are missing.
+    const known = (bunch: string): Typed<C> | undefined => {
+      const typed = group.get(bunch);
+      return typed?.about.code === code || code === 'text-missing' ? typed : undefined;
+    };
+    for (const one of args.ops) {
+      const op = 'revive' in one ? { id: one.id, add: one.revive, after: null } : one;
+      let typed = known(bunchOf(op.id));
+      if (isInsert(op)) typed ??= known(bunchOf(op.after ?? op.id)) ?? begin();
       if (typed === undefined) continue;
       group.set(bunchOf(op.id), typed).set('', typed);
       typed.conflicts.add(conflict);
       retype(typed, op);
     }
-    const latest = group.get('') ?? begin();
+    const latest = known('') ?? begin();
     group.set('', latest);
     latest.conflicts.add(conflict);
   }

@@ -47,6 +47,17 @@ export type Piece = string | Atom;
 
 export type Part = Piece | number;
 
+/** Characters with the same marks, or one atom. */
+export interface Run {
+  readonly piece: Piece;
+  readonly marks?: Marks | undefined;
+  /** That of the first character, if the run was read from a text. */
+  readonly id?: CharId;
+}
+
+/** All that a text shows, as plain data. It can be stored in a row or sent as JSON. */
+export type TextContent = readonly Run[];
+
 /** A row of a `textTable`. */
 export interface TextRow {
   readonly id: string;
@@ -55,6 +66,8 @@ export interface TextRow {
   readonly marks?: Marks;
   /** Only in the head, while `deleteText` has left rows. */
   readonly isDeleted?: true;
+  /** Only in the head: the checksum of the initial content, if there was any. */
+  readonly initial?: string;
 }
 
 export const HEAD: CharId = '';
@@ -128,6 +141,9 @@ export function joined(parts: readonly Part[]): Part[] {
 
 export const isHighSurrogate = (char: unknown): boolean =>
   typeof char === 'string' && (char.charCodeAt(0) & 0xfc00) === 0xd800;
+
+export const isLowSurrogate = (char: unknown): boolean =>
+  typeof char === 'string' && (char.charCodeAt(0) & 0xfc00) === 0xdc00;
 
 /**
  * Cuts the text into chunks of at most `max` chars, and never within a surrogate pair. The first

@@ -7,7 +7,7 @@ import { sameValue } from '../../../model/index.js';
 import type { TextRows } from './apply.js';
 import { changesBetween, type TextChange, type TextRange, type TextUpdate } from './changes.js';
 import { RowNode, RowTree } from './row-tree.js';
-import { bunchOf, HEAD, offsetOf, partsBetween, plainOf, sizeOf } from './rows.js';
+import { bunchOf, HEAD, idAt, offsetOf, partsBetween, plainOf, sizeOf } from './rows.js';
 import type { CharId, Marks, Piece, TextRow } from './rows.js';
 
 export type RowLookup = (id: CharId) => TextRow | undefined;
@@ -61,6 +61,37 @@ export class ShownText implements TextRows {
     this.#written.add(id);
     if (node !== undefined) this.#tree.update(node, row);
     this.#lastPut = node ?? this.#insert(row, this.#lastPut);
+  }
+
+  /** Takes back a `put`. `before` is undefined if that has added the row. */
+  revert(id: CharId, before: TextRow | undefined): void {
+    const node = this.#node(id);
+    if (node === undefined) return;
+    if (before === undefined) this.#remove(node);
+    else this.#tree.update(node, before);
+  }
+
+  /** All rows in their order. */
+  rows(): TextRow[] {
+    const rows: TextRow[] = [];
+    for (let node: RowNode | undefined = this.#tree.head; node; node = node.next) {
+      rows.push(node.row);
+    }
+    return rows;
+  }
+
+  /** The ids of the deleted characters at a position, in their order. */
+  deletedAt(position: number): CharId[] {
+    const [left] = position === 0 ? [] : this.spans(position - 1, position);
+    const ids: CharId[] = [];
+    for (let node: RowNode | undefined = left?.node ?? this.#tree.head; node; node = node.next) {
+      let offset = node === left?.node ? left.offset + 1 : offsetOf(node.id);
+      for (const part of partsBetween(node.row, offset, Infinity)) {
+        if (typeof part !== 'number') return ids;
+        for (let count = part; count > 0; count--) ids.push(idAt(bunchOf(node.id), offset++));
+      }
+    }
+    return ids;
   }
 
   /** The visible content between two positions. */
@@ -130,10 +161,7 @@ export class ShownText implements TextRows {
   /** Takes over all rows. That takes as long as the text is. */
   compareAll(lookup: RowLookup): TextUpdate {
     const { length } = this;
-    const before: TextRow[] = [];
-    for (let node: RowNode | undefined = this.#tree.head; node; node = node.next) {
-      before.push(node.row);
-    }
+    const before = this.rows();
     // A set, so that damaged rows cause no endless loop.
     const chain = new Set<TextRow>();
     for (let row = lookup(HEAD); row && !chain.has(row);) {

@@ -1,23 +1,22 @@
 /**
  * One person's editing of a text. Each change goes into the shown rows at once, and into a draft.
- * `write` turns the draft into one update. Changes of others are taken over only while the draft is
+ * `write` turns the draft into an update. Changes of others are taken over only while the draft is
  * empty. So the shown rows are always a state of the replica plus the draft, and no position has to
  * be mapped through edits that the replica does not know yet.
  */
-import { keyText, type Reader } from '../../../model/index.js';
-import { invariant } from '../../../protocol/index.js';
-import type { View } from '../../../replica/space/live.js';
+import { copyValue, keyText, type Reader } from '../../../model/index.js';
+import { invariant, OxbowError } from '../../../protocol/index.js';
 import { applyOperation, firstRows, isInitial, marksChange } from './apply.js';
 import type { InitialText, TextRows } from './apply.js';
 import type { TextUpdate } from './changes.js';
-import { isInsert, type Insert, type MarksChange, type Operation, type TextEdit } from './edit.js';
-import type { RowNode } from './row-tree.js';
+import { DeletedChars } from './deleted-chars.js';
+import { isInsert, type MarksChange, type Operation, type TextEdit } from './edit.js';
 import {
   BUNCH_CHARS_MAX, bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, offsetOf, partsBetween, prefixOf,
   sizeOf,
 } from './rows.js';
-import type { Atom, CharId, Marks, Piece, TextRow } from './rows.js';
-import { ShownText, type RowLookup } from './shown-text.js';
+import type { Atom, CharId, Marks, Piece, Run, TextRow } from './rows.js';
+import { ShownText, type RowLookup, type Span } from './shown-text.js';
 
 export interface EditorParts<R> {
   readonly text: string;
@@ -26,7 +25,7 @@ export interface EditorParts<R> {
   readonly changed: {
     take(): { kind: 'all' } | { kind: 'changes'; changes: readonly { readonly key: unknown }[] };
   };
-  rows(view: View): Reader;
+  rows(view: 'tentative'): Reader;
   /** What the text shows while it has no rows. The same value while it is equal. */
   initial(): InitialText | undefined;
   /** At least eight random characters of an id. */
@@ -36,11 +35,14 @@ export interface EditorParts<R> {
 }
 
 /**
- * A draft is written when its rows have about this many chars. That is far below the limits of an
- * update, even if others have cut the text into more rows meanwhile.
+ * A draft is cut into updates whose rows have about this many chars. That is far below the limits
+ * of an update, even if others have cut the text into more rows meanwhile.
  */
 const DRAFT_UNITS_MAX = 200_000;
 const ROW_UNITS = 200;
+/** No update could carry a longer operation, or write more for one. */
+const OPERATION_TEXT_MAX = 1_000_000;
+const OPERATION_UNITS_MAX = 1_500_000;
 /** How many characters one operation adds, deletes or formats at most. */
 const OPERATION_CHARS_MAX = 2_048;
 
@@ -49,15 +51,21 @@ export const INHERITED = 'inherited';
 
 export class TextEditor<R> {
   readonly shown: ShownText;
+  /** Set during an undo or a redo. What it inserts may be what this editor has deleted there. */
+  isUndoing = false;
   readonly #parts: EditorParts<R>;
   /** `shown`, but it weighs what is written. */
   readonly #rows: TextRows;
-  #draft: Operation[] = [];
+  /** The operations of each update that the draft will become. */
+  #draft: Operation[][] = [];
+  /** The weight of the last of these updates. */
   #units = 0;
+  /** What `atomically` must do if its change fails, the last step first. */
+  #rollback: (() => void)[] | undefined;
+  readonly #deleted = new DeletedChars();
   /** The next offset of each own bunch. */
   readonly #ends = new Map<string, number>();
-  /** For bunches that were not committed: the nearest committed character on their left. */
-  readonly #grounds = new Map<string, CharId | undefined>();
+  #bunchCount = 0;
   /** Set while the replica has no rows of the text. */
   #unborn: { readonly initial: InitialText | undefined } | undefined;
 
@@ -70,7 +78,10 @@ export class TextEditor<R> {
       put: (row) => {
         const isPlain = row.marks === undefined && typeof row.parts[0] !== 'object';
         this.#units += ROW_UNITS + row.id.length + (isPlain ? 0 : JSON.stringify(row).length);
+        const id = row.id.slice(shown.prefix.length);
+        const before = shown.get(id);
         shown.put(row);
+        this.#rollback?.push(() => shown.revert(id, before));
       },
     };
     this.pull();
@@ -78,6 +89,42 @@ export class TextEditor<R> {
 
   get hasDraft(): boolean {
     return this.#draft.length > 0;
+  }
+
+  /** If `change` throws, the shown rows and the draft are as they were before it. */
+  atomically<T>(change: () => T): T {
+    const units = this.#units;
+    const rollback: (() => void)[] = this.#rollback = [];
+    this.#deleted.beginEdit();
+    try {
+      return change();
+    } catch (error) {
+      for (const step of rollback.reverse()) step();
+      this.#units = units;
+      throw error;
+    } finally {
+      this.#rollback = undefined;
+    }
+  }
+
+  /**
+   * During an undo, brings back the characters that this editor has deleted last at the position,
+   * if they are what the runs say. Otherwise it does nothing and returns false.
+   */
+  undelete(at: number, runs: readonly Run[]): boolean {
+    if (!this.isUndoing || runs.length === 0) return false;
+    const found = this.#deleted.find(this.shown.deletedAt(at), runs);
+    for (const { id, piece, marks } of found ?? []) this.revive(id, piece, marks);
+    return found !== undefined;
+  }
+
+  /** Gives deleted characters of one bunch their content again. */
+  revive(id: CharId, piece: Piece, marks: Marks | undefined): void {
+    let offset = offsetOf(id);
+    for (const revive of typeof piece === 'string' ? chunksOf(piece, OPERATION_CHARS_MAX) : [piece]) {
+      this.#run({ id: idAt(bunchOf(id), offset), revive, ...(marks && { marks }) });
+      offset += sizeOf(revive);
+    }
   }
 
   /** `piece` has no `\r`. */
@@ -90,8 +137,10 @@ export class TextEditor<R> {
   }
 
   delete(from: number, to: number): void {
-    for (const { id, count } of this.#ranges(from, to)) {
-      const last = this.#draft.at(-1);
+    const spans = this.shown.spans(from, to);
+    this.#deleted.add(spans);
+    for (const { id, count } of rangesOf(spans)) {
+      const last = this.#draft.at(-1)?.at(-1);
       const op = { id, drop: count };
       // Backspace and Delete extend the range of the keystroke before.
       const both = last && 'drop' in last && union({ id: last.id, count: last.drop }, { id, count });
@@ -100,18 +149,25 @@ export class TextEditor<R> {
   }
 
   format(from: number, to: number, marks: MarksChange): void {
-    for (const range of this.#ranges(from, to)) this.#run({ ...range, marks });
+    for (const range of rangesOf(this.shown.spans(from, to))) this.#run({ ...range, marks });
   }
 
   replaceAtom(at: number, set: Atom): void {
-    for (const { id } of this.#ranges(at, at + 1)) this.#run({ id, set });
+    for (const { id } of rangesOf(this.shown.spans(at, at + 1))) this.#run({ id, set });
   }
 
-  /** Calls the mutation with the draft, if there is one. If that throws, the draft is gone. */
+  /**
+   * Calls the mutation with the draft, if there is one, and several times if it is long. Returns
+   * the last result. If a call throws, the rest of the draft is gone.
+   */
   write(): R | undefined {
-    const ops = this.#draft;
+    const { text, mutate } = this.#parts;
+    const draft = this.#draft;
+    const initial = this.shown.get(HEAD)?.initial;
     [this.#draft, this.#units] = [[], 0];
-    return ops.length === 0 ? undefined : this.#parts.mutate({ text: this.#parts.text, ops });
+    const results = draft.map((ops) =>
+      mutate({ text, ops, ...(initial && ops.some(namesInitial) && { initial }) }));
+    return results.at(-1);
   }
 
   /** Takes over what has changed in the replica, also by the rejection of own edits. */
@@ -119,7 +175,7 @@ export class TextEditor<R> {
     invariant(!this.hasDraft, 'the draft is written before a pull');
     const { shown } = this;
     const news = this.#parts.changed.take();
-    const stored = this.#lookup('tentative');
+    const stored = this.#lookup();
     const unborn = this.#unborn;
     if (stored(HEAD) === undefined) {
       const initial = this.#parts.initial();
@@ -145,64 +201,57 @@ export class TextEditor<R> {
     const end = left && this.#ends.get(bunchOf(left.node.id));
     const isContinued = left !== undefined && end === endOf(left.node.row)
       && end + sizeOf(add) <= BUNCH_CHARS_MAX
+      && this.#lastRowOf(bunchOf(left.node.id)) === left.node.row
       && partsBetween(left.node.row, left.offset + 1, end).every((part) => typeof part === 'number');
     const [bunch, offset] = isContinued
-      ? [bunchOf(left.node.id), end] : [this.#parts.session + this.#ends.size.toString(36), 0];
+      ? [bunchOf(left.node.id), end] : [this.#newBunch(), 0];
     const [id, after] = [idAt(bunch, offset), isContinued ? idAt(bunch, offset - 1) : seen];
     this.#ends.set(bunch, offset + sizeOf(add));
 
-    const last = this.#draft.at(-1);
+    const last = this.#draft.at(-1)?.at(-1);
     if (isContinued && after === seen && marks === undefined && last && isInsert(last)
       && typeof add === 'string' && typeof last.add === 'string'
       && idAt(bunchOf(last.id), offsetOf(last.id) + last.add.length) === id) {
       return this.#run({ id, add, after }, { ...last, add: last.add + add });
     }
-    const ground = left && after !== null ? this.#groundOf(left.node, after) : undefined;
-    if (!isContinued) this.#grounds.set(bunch, ground);
-    const op: Insert = {
+    this.#run({
       id, add, after, ...(marks && { marks }),
       ...(seen !== null && seen !== after && { seen }),
-      ...(ground !== undefined && ground !== after && { or: ground }),
-    };
-    this.#run(op);
+    });
   }
 
-  /** The nearest committed character at or before `id`, which lies in `start`. */
-  #groundOf(start: RowNode, id: CharId): CharId | undefined {
-    const committed = this.#lookup('committed');
-    for (let node = start; node.previous !== undefined; node = node.previous) {
-      const bunch = bunchOf(node.id);
-      if (isInitial(bunch) || committed(idAt(bunch, 0)) !== undefined) {
-        return node === start ? id : idAt(bunch, endOf(node.row) - 1);
-      }
-      if (this.#grounds.has(bunch)) return this.#grounds.get(bunch);
+  /** Any writer can use any id, including those that this editor would take next. */
+  #newBunch(): string {
+    for (;;) {
+      const bunch = this.#parts.session + (this.#bunchCount++).toString(36);
+      if (this.#lastRowOf(bunch) === undefined) return bunch;
     }
-    return undefined;
+  }
+
+  #lastRowOf(bunch: string): TextRow | undefined {
+    return this.shown.last(idAt(bunch, BUNCH_CHARS_MAX - 1));
   }
 
   /** `joined`: replaces the last operation of the draft, and does both. */
   #run(op: Operation, joined?: Operation): void {
+    const before = this.#units;
     invariant(applyOperation(this.#rows, op) === undefined, 'an editor makes valid operations');
-    if (joined !== undefined) this.#draft.pop();
-    this.#draft.push(joined ?? op);
-    if (this.#units > DRAFT_UNITS_MAX) this.write();
-  }
-
-  #ranges(from: number, to: number): IdRange[] {
-    const ranges: IdRange[] = [];
-    for (const { node, offset, piece } of this.shown.spans(from, to)) {
-      const range = { id: idAt(bunchOf(node.id), offset), count: sizeOf(piece) };
-      const last = ranges.at(-1);
-      const both = last && union(last, range);
-      if (both !== undefined) ranges.pop();
-      ranges.push(both ?? range);
+    mustFitUpdate(op, this.#units - before);
+    const ops = this.#draft.at(-1);
+    if (ops === undefined || this.#units > DRAFT_UNITS_MAX) {
+      this.#units -= before;
+      this.#draft.push([op]);
+      this.#rollback?.push(() => this.#draft.pop());
+      return;
     }
-    return ranges;
+    const replaced = joined === undefined ? [] : ops.splice(-1);
+    ops.push(joined ?? op);
+    this.#rollback?.push(() => ops.splice(-1, 1, ...replaced));
   }
 
-  #lookup(view: View): RowLookup {
+  #lookup(): RowLookup {
     const { table } = this.#parts;
-    const rows = this.#parts.rows(view);
+    const rows = this.#parts.rows('tentative');
     // reason: only the text's mutation writes rows with such keys.
     return (id) => rows.row(table, keyText(this.shown.prefix + id)) as TextRow | undefined;
   }
@@ -211,6 +260,35 @@ export class TextEditor<R> {
 interface IdRange {
   readonly id: CharId;
   readonly count: number;
+}
+
+function rangesOf(spans: readonly Span[]): IdRange[] {
+  const ranges: IdRange[] = [];
+  for (const { node, offset, piece } of spans) {
+    const range = { id: idAt(bunchOf(node.id), offset), count: sizeOf(piece) };
+    const last = ranges.at(-1);
+    const both = last && union(last, range);
+    if (both !== undefined) ranges.pop();
+    ranges.push(both ?? range);
+  }
+  return ranges;
+}
+
+function namesInitial(op: Operation): boolean {
+  const id = isInsert(op) ? op.after : op.id;
+  return id !== null && isInitial(bunchOf(id));
+}
+
+/** `units`: the weight of the rows that it has written. Errors: `bad-value`, `value-too-large`. */
+function mustFitUpdate(op: Operation, units: number): void {
+  if (units > OPERATION_UNITS_MAX || JSON.stringify(op).length > OPERATION_TEXT_MAX) {
+    throw new OxbowError(
+      'value-too-large',
+      'An edit was taken back, because a node or a mark in it is too large. Store pictures as files.',
+    );
+  }
+  // reason: this checks whether it is a value.
+  copyValue(op as never);
 }
 
 /** Undefined unless the ranges touch each other. */

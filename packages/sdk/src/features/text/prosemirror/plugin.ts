@@ -139,8 +139,8 @@ class Bound implements PluginView, Binding {
       }
       const mapping = new Mapping(transactions.flatMap((tr) => tr.mapping.maps));
       this.#shown = { doc: state.doc, forced: [], isExact: true, isKnown: true };
-      if (!isExact) text.edit(() => writeRepairs(text.editor, doc), this);
-      text.edit(() => writeChange(text.editor, doc, state.doc, mapping), this);
+      if (!isExact) text.edit(() => writeRepairs(text.editor, doc), { binding: this });
+      text.edit(() => writeChange(text.editor, doc, state.doc, mapping), { binding: this });
     }
     if (state.doc !== before.doc || !state.selection.eq(before.selection)) this.select();
   }

@@ -118,6 +118,7 @@ function rewrite(editor: Editor, { at, old, fresh, pairing }: Rewrite): TextUpda
 }
 
 function insert(editor: Editor, at: number, tokens: readonly Token[]): void {
+  if (editor.undelete(at, tokens)) return;
   let text = '';
   tokens.forEach(({ piece, marks }, i) => {
     if (typeof piece !== 'string') return editor.insert(at + i, piece, marks);
