@@ -6,6 +6,7 @@
 import { expect, test } from 'vitest';
 import { ALL_BUGS } from '../sim/bugs/all.js';
 import { patchesOf, placesOf } from '../sim/bugs/planted.js';
+import { isBreachOf } from '../sim/bugs/quarry.js';
 
 test('the source text that each planted bug replaces still exists exactly once', () => {
   const places = ALL_BUGS.flatMap((bug) => patchesOf(bug).map((patch) => ({ bug, patch })));
@@ -18,4 +19,14 @@ test('the source text that each planted bug replaces still exists exactly once',
 test('no two planted bugs have the same name', () => {
   const names = ALL_BUGS.map(({ name }) => name);
   expect(new Set(names).size).toBe(names.length);
+});
+
+test('only a breach of the promise that a bug names counts as finding it', () => {
+  const violations = [
+    'the view of client2 is whole (always): a row is missing',
+    'OxbowError: A subscriber threw: the view of p1+3 is whole (always): a row is missing\n    at run',
+    'everything settles once the faults are over: the view of client2 is whole (always) so far',
+    'TypeError: rows is not iterable\n    at the view of client2 is whole (always):',
+  ];
+  expect(violations.map((one) => isBreachOf('the view of … is whole (always)', one))).toEqual([true, true, false, false]);
 });

@@ -11,6 +11,6 @@ afterAll(endHunts);
 describe('the simulation catches a program in which', () => {
   test.each(QUICK_BUGS)('$what ($name)', async (bug) => {
     const found = await hunt(bug, seedsByBug()[bug.name]);
-    expect(found, `not caught by seeds 1..${SEEDS_TO_CATCH}`).toBeDefined();
+    expect(found, `no seed up to ${SEEDS_TO_CATCH} breaks the promise '${bug.breaks}'`).toBeDefined();
   });
 });

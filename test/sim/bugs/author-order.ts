@@ -29,6 +29,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'no-predecessors',
     what: 'an update does not record which updates of other spaces it follows',
+    breaks: "an author's updates take effect in their order in every space",
     file: `${order}/predecessors.ts`,
     find: '...others.map(nameOf), ',
     put: '',
@@ -36,6 +37,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'predecessors-of-the-home-only',
     what: 'two updates that meet only in a third space may change places there',
+    breaks: "an author's updates take effect in their order in every space",
     file: `${order}/predecessors.ts`,
     find: 'return [home, ...run.parts.keys()];',
     put: 'return [home];',
@@ -43,6 +45,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'need-elsewhere-unrecorded',
     what: 'an update is applied although it needs a rejected update of another space',
+    breaks: 'an update that depends on a rejected one of another space is rejected, and no other',
     file: `${order}/predecessors.ts`,
     find: '({ ...nameOf(one), isNeeded: true })',
     put: 'nameOf(one)',
@@ -50,6 +53,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'predecessor-always-stands',
     what: 'the server takes a rejected update of another space for an applied one',
+    breaks: 'an update that depends on a rejected one of another space is rejected, and no other',
     file: atServer,
     find: "(one) => standings.get(one) ?? 'unknown'",
     put: "() => 'stands'",
@@ -57,6 +61,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'lost-right-blocks-all',
     what: 'updates wait for ever behind one in a space to which their author has lost the right',
+    breaks: 'everything settles once the faults are over',
     faults: RIGHTS_END,
     file: `${order}/send-order.ts`,
     find: 'const FORBIDDEN_MS = 5_000;',
@@ -65,6 +70,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'overtaken-is-applied',
     what: 'an update that later ones have overtaken is applied when the right to its space returns',
+    breaks: "an author's updates take effect in their order in every space",
     faults: RIGHTS_END,
     file: atServer,
     find: 'refusalByPredecessors(update, ',
@@ -76,6 +82,7 @@ const bugsBetweenGroups: readonly ListedBug[] = [
   {
     name: 'other-group-not-asked',
     what: 'a leader executes an update before another group has committed the one that it follows',
+    breaks: "an author's updates take effect in their order in every space",
     file: atServer,
     find: 'else if (!isHere) elsewhere.push({ ...one, readers });',
     put: 'else if (!isHere) continue;',

@@ -26,6 +26,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'lease-from-answer',
     what: 'a lease begins when the renewal is answered, and not when it is called',
+    breaks: 'no two valid leases overlap',
     faults: onlyBackends({ partitionEveryMs: 3_000 }, 80),
     file: `${folder}/locks/ticket.ts`,
     find: 'this.#term = term;',
@@ -34,6 +35,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'evict-any-count',
     what: 'the server evicts a ticket that was renewed meanwhile',
+    breaks: 'no two valid leases overlap',
     faults: onlyBackends({ partitionEveryMs: 3_000 }),
     file: `${folder}/rows/tickets.ts`,
     find: 'if (count !== undefined && tx.oxbowCount.get(id)?.count !== count) return;',
@@ -42,6 +44,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'lease-without-margin',
     what: 'a holder uses its whole lease, although clocks differ in speed',
+    breaks: 'no two valid leases overlap',
     faults: onlyBackends({ partitionEveryMs: 5_000, leaseMs: 2_000, drift: 0.009 }),
     file: `${folder}/locks/ticket.ts`,
     find: 'const LEASE_USED = 0.99;',
@@ -50,6 +53,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'lease-not-checked-again',
     what: 'a waiter that comes first does not look at its own lease',
+    breaks: 'no two valid leases overlap',
     faults: onlyBackends({ freezeEveryMs: 2_000 }),
     file: `${folder}/locks/ticket.ts`,
     find: '} else if (this.#hasLease) {',
@@ -58,6 +62,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'expiry-too-early',
     what: 'the server evicts a ticket before its lease is over',
+    breaks: 'no two valid leases overlap',
     faults: onlyBackends({ partitionEveryMs: 3_000 }),
     file: `${folder}/rows/tickets.ts`,
     find: 'const LEASES_TO_EXPIRE = 1.1;',
@@ -66,6 +71,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'write-not-fenced',
     what: 'the server accepts a guarded write whose ticket is gone',
+    breaks: 'a guarded write comes from the first ticket',
     faults: onlyBackends({ freezeEveryMs: 2_000 }),
     file: `${folder}/rows/tickets.ts`,
     find: 'ticket.user !== tx.user) return false;',
@@ -74,6 +80,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'token-from-clock',
     what: 'a token is the date of its caller',
+    breaks: 'tokens grow',
     faults: onlyBackends({ skewMs: 2_000 }),
     file: `${folder}/rows/tickets.ts`,
     find: 'Math.max(serverNow, (tx.oxbowCount.get(LAST_TOKEN)?.count ?? 0) + 1)',
@@ -82,6 +89,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'nobody-evicts',
     what: 'nobody evicts the ticket of a dead process',
+    breaks: 'backends work once the faults are over',
     faults: { ...onlyBackends({ crashEveryMs: 2_000, leaseMs: 4_000 }), turmoilMs: 3_000 },
     file: `${folder}/locks/ticket.ts`,
     find: 'this.#maybeEvict(before);',
@@ -90,6 +98,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'job-deleted-first',
     what: 'the row of a job is deleted before its handler has ended',
+    breaks: 'backends work once the faults are over',
     faults: { ...onlyBackends({ roles: ['jobs'], leaseMs: 4_000 }), turmoilMs: 2_000 },
     file: `${folder}/jobs/worker.ts`,
     find: 'this.#running.set(key, abort);',
@@ -98,6 +107,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'key-for-each-attempt',
     what: 'each attempt of a job gets a new key',
+    breaks: 'a job has one key, which no other job has',
     faults: onlyBackends({ roles: ['jobs'] }),
     file: `${folder}/jobs/worker.ts`,
     find: 'run({ key, kind,',
@@ -106,6 +116,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'key-without-home',
     what: 'jobs from two spaces get the same key',
+    breaks: 'backends work once the faults are over',
     faults: onlyBackends({ roles: ['jobs'] }, 80),
     file: `${folder}/rows/jobs.ts`,
     find: 'do key = keyOf(nameJob?.(kind) ?? `${space} ${tx.id()}`); while (tx.oxbowJob.has(key));',
@@ -114,6 +125,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'key-from-time',
     what: 'a job of `transact` gets another key when the work is done again after a restore',
+    breaks: 'a job has one key, which no other job has',
     faults: { ...onlyBackends({ roles: ['jobs'] }), turmoilMs: 8_000, restore: { backupAtMs: 1_500, restoreAfterMs: 3_000, deaf: 0 } },
     file: `${folder}/rows/jobs.ts`,
     find: 'nameJob?.(kind) ?? ',

@@ -17,6 +17,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = inScene(CLOSING, [
   {
     name: 'close-drops-waiting-updates',
     what: 'a closed space leaves the memory although updates wait in it',
+    breaks: 'a closed space stays until it is saved and its updates are settled',
     file: `${replica}/space/unasked-spaces.ts`,
     find: 'open.hasWork || isNeeded(open)',
     put: 'isNeeded(open)',
@@ -24,6 +25,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = inScene(CLOSING, [
   {
     name: 'close-drops-waiting-part',
     what: 'a closed space leaves the memory although a waiting update of another space writes to it',
+    breaks: 'a closed space stays until it is saved and its updates are settled',
     file: `${replica}/machine.ts`,
     find: 'this.joint?.isNeeded(open.space) === true',
     put: 'false',
@@ -31,6 +33,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = inScene(CLOSING, [
   {
     name: 'close-does-not-save',
     what: 'a closed space leaves the memory before the disk has what the app saw in it',
+    breaks: 'a closed space stays until it is saved and its updates are settled',
     file: `${replica}/space/unasked-spaces.ts`,
     find: 'if (isSaved(open) && !open.needsCheckpoint) drop(open);',
     put: 'drop(open);',
@@ -38,6 +41,7 @@ export const CLOSING_BUGS: readonly PlantedBug[] = inScene(CLOSING, [
   {
     name: 'reopened-space-stays-detached',
     what: 'a space that is opened again while it is being closed does not return to its links',
+    breaks: 'everything settles once the faults are over',
     file: `${replica}/space/unasked-spaces.ts`,
     find: 'if (isLinked) this.#config.attach(open);',
     put: 'if (isLinked) open.isDetached = true;',

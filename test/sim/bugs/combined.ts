@@ -14,6 +14,7 @@ const bugs: readonly CombinedBug[] = [
   {
     name: 'own-commits-go-with-the-right',
     what: 'a device deletes its own commits when a restore has taken back its right',
+    breaks: 'users hear what a restored server has forgotten',
     features: ['rights from rows', 'several spaces', 'restore'],
     faults: { ...KEEPS_ALL, restore: { backupAtMs: 2_000, restoreAfterMs: 2_500, deaf: 0 } },
     file: `${sdk}/replica/machine.ts`,
@@ -23,6 +24,7 @@ const bugs: readonly CombinedBug[] = [
   {
     name: 'feed-skips-new-table',
     what: 'a feed trusts its cursors when its app has got another table',
+    breaks: 'backends work once the faults are over',
     features: ['feed'],
     faults: { backends: { newTableAtMs: 4_000 } },
     file: feed,
@@ -32,6 +34,7 @@ const bugs: readonly CombinedBug[] = [
   {
     name: 'feed-drops-refused-space',
     what: 'a feed gives up a space that a new token lists, and an older one cannot read',
+    breaks: 'backends work once the faults are over',
     features: ['feed'],
     faults: { backends: { lateSpace: 'other' } },
     file: feed,
@@ -41,6 +44,7 @@ const bugs: readonly CombinedBug[] = [
   {
     name: 'closed-space-not-erased',
     what: 'only an app with an access rule asks the server about closed spaces',
+    breaks: 'no device keeps erased data',
     features: ['closed spaces', 'erasure'],
     faults: { sharing: { unopened: 0.5 } },
     file: `${sdk}/features/stored-spaces/closed-check.ts`,
@@ -50,6 +54,7 @@ const bugs: readonly CombinedBug[] = [
   {
     name: 'history-stays-on-reader',
     what: 'a device that is up to date keeps the commits whose history was erased',
+    breaks: 'no device keeps erased data',
     features: ['erasure'],
     faults: KEEPS_ALL,
     file: `${sdk}/replica/space/settlement.ts`,
@@ -59,6 +64,7 @@ const bugs: readonly CombinedBug[] = [
   {
     name: 'erased-space-takes-strangers',
     what: 'a deleted space takes older updates of a device that never had it',
+    breaks: 'a deleted space gets no rows from older updates',
     features: ['several spaces', 'closed spaces', 'erasure'],
     faults: { programs: { skewMs: 0, offlineEveryMs: 500 }, sharing: { unopened: 0.5, eraseEveryMs: 1_500 } },
     file: 'packages/server/src/space/admission.ts',

@@ -19,6 +19,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'list-first',
     what: 'a leader lists the heads before it begins to watch',
+    breaks: 'a mark comes after all earlier heads',
     faults: SLOW_STORE,
     file: `${server}/group/reads/head-changes.ts`,
     find: '{ ...question.cursor, listFrom: found.until }',
@@ -27,6 +28,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'list-once',
     what: 'a leader with a new journal only watches, and does not list the heads again',
+    breaks: 'a mark comes after all earlier heads',
     faults: { ...BUSY, servers: only({ count: 2, handOverEveryMs: 300 }) },
     file: `${server}/group/reads/head-changes.ts`,
     find: "listFrom: '' }",
@@ -35,6 +37,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'last-head-wins',
     what: 'a head from the list replaces a higher one that came before',
+    breaks: 'a mark comes after all earlier heads',
     faults: SLOW_STORE,
     file: `${server}/host/head-watch.ts`,
     find: 'Math.max(csn, this.#untold.get(space) ?? 0)',
@@ -48,6 +51,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'heads-ignore-rights',
     what: 'a client gets the heads of spaces that it may not read',
+    breaks: 'heads name only readable spaces',
     faults: BUSY,
     file: `${server}/host/head-watch.ts`,
     find: 'if (readable.has(space)) this.#untold',
@@ -56,6 +60,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'deletion-has-no-head',
     what: 'the head of a space stays as it is when the space is deleted',
+    breaks: 'a mark comes after all earlier heads',
     faults: { ...BUSY, mutateEveryMs: 1_000, servers: { ...BUSY.servers, eraseEveryMs: 1_000 } },
     file: `${server}/group/group.ts`,
     find: '    this.heads.changedInStore(space);\n',
@@ -64,6 +69,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'cursor-first',
     what: 'the cursor of a feed moves before the handler has run',
+    breaks: "the feed's copy is equal to the spaces",
     faults: BUSY,
     file: `${sdk}/backend/feed/delivery.ts`,
     find: 'const { handlers } = this.#parts;',
@@ -72,6 +78,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'skip-deleted',
     what: 'a feed skips commits that are no longer kept',
+    breaks: "the feed's copy is equal to the spaces",
     faults: { ...BUSY, mutateEveryMs: 60, keptEntries: 4 },
     file: `${sdk}/backend/feed/delivery.ts`,
     find: "if (rows === 'newer')",
@@ -80,6 +87,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'cursor-without-history',
     what: 'a feed trusts its cursors in another history',
+    breaks: 'backends work once the faults are over',
     faults: { ...BUSY, turmoilMs: 6_000, restore: { backupAtMs: 2_500, restoreAfterMs: 2_500, deaf: 0 } },
     file: `${sdk}/backend/feed/delivery.ts`,
     find: 'round?.history === history && ',

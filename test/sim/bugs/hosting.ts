@@ -9,6 +9,7 @@ export const HOSTING_BUGS: readonly PlantedBug[] = [
   ...inScene({ servers: 1, browsers: 0, faults: { indexUnits: 1 } }, [{
     name: 'half-built-index-is-read',
     what: 'a check reads an index that still lacks rows',
+    breaks: 'no room is booked twice',
     file: 'packages/server/src/space/indexed-rows.ts',
     find: 'if (!index.isWhole) this.#code.need(index);',
     put: '',
@@ -16,6 +17,7 @@ export const HOSTING_BUGS: readonly PlantedBug[] = [
   {
     name: 'unknown-batch-goes-back-into-the-queue',
     what: 'a batch that may have been written goes back into the queue when the disk is full',
+    breaks: 'no fault of its database stops a node',
     file: batches,
     find: 'flight.isUnwritten ? this.#putBack(flight) : this.#giveUp(flight)',
     put: 'this.#putBack(flight)',
@@ -24,6 +26,7 @@ export const HOSTING_BUGS: readonly PlantedBug[] = [
   {
     name: 'locked-batch-keeps-its-number',
     what: 'the next batch gets the number of a locked one, of which an attempt may still arrive',
+    breaks: 'a node loads a space as it was after one commit',
     file: batches,
     find: 'this.#write({ ...flight, queued: [forget], batch: EMPTY_BATCH }, EMPTY_BATCH, []);',
     put: 'forget.then(); this.#isWriting = false; this.#maybeBegin();',

@@ -37,6 +37,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     {
       name: 'right-only-at-open',
       what: 'the access rule runs only when a link opens the space',
+      breaks: 'a link gets data only while its user has the right',
       file: watches,
       find: 'for (const watch of touched) watch.runRule();',
       put: '',
@@ -44,6 +45,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     {
       name: 'right-granted-at-once',
       what: 'a new right counts before its commit is chosen',
+      breaks: 'a member has all rows',
       file: watches,
       find: waits,
       put: 'this.#waiting.push({ right, csn: includesRead(right) ? 0 : actor.nextCsn - 1 });',
@@ -51,6 +53,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     {
       name: 'right-ended-at-once',
       what: 'a device is told to delete its rows before the commit is chosen',
+      breaks: 'no member is told that the right has ended',
       file: watches,
       find: waits,
       put: 'this.#waiting.push({ right, csn: includesRead(right) ? actor.nextCsn - 1 : 0 });',
@@ -58,6 +61,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     {
       name: 'right-after-telling',
       what: 'chosen commits are sent before the new answers of the access rule take effect',
+      breaks: 'a link gets data only while its user has the right',
       file: watches,
       find: 'this.#takeEffect(due.right);',
       put: 'this.#watches.prove(() => this.#ruleSpace && this.#takeEffect(due.right));',
@@ -65,6 +69,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     {
       name: 'right-of-the-link-writes',
       what: 'an update is checked against the right with which its link reads',
+      breaks: 'an applied update had the right at its place',
       file: 'packages/server/src/group/served-client.ts',
       find: 'this.#rightTo(other, ask)',
       put: '(other === space ? this.#rightInEffect(space) : this.#rightTo(other, ask))',
@@ -77,6 +82,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     {
       name: 'right-keeps-one-answer',
       what: 'only the newest waiting answer of the access rule is remembered',
+      breaks: 'a link gets data only while its user has the right',
       file: watches,
       find: waits,
       put: 'this.#waiting = [{ right, csn: actor.nextCsn - 1 }];',
@@ -84,6 +90,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     {
       name: 'forget-drops-last-number',
       what: '`forget` deletes the number of the last own update',
+      breaks: 'no replica is taken for a copy',
       file: `${sdk}/replica/space/space.ts`,
       find: 'ids.wasOurs(replica) || log.lastSeq(replica) !== undefined',
       put: '(!mayReset && ids.wasOurs(replica)) || log.lastSeq(replica) !== undefined',
@@ -96,6 +103,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     {
       name: 'across-misses-arrival',
       what: 'a space that arrives later marks no query across spaces',
+      breaks: 'a copy that is built from a watch equals the query',
       file: `${sdk}/features/across/listed-spaces.ts`,
       find: 'this.#look(true);',
       put: 'this.missing = this.missing.filter((name) => name !== member.name);',
@@ -103,6 +111,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
     {
       name: 'across-reverse-merges-forwards',
       what: 'a reversed scan across spaces merges their rows forwards',
+      breaks: '`across` equals the query on the union of the rows',
       file: `${sdk}/features/across/machine/merged-reader.ts`,
       find: 'return isLower !== this.#reverse;',
       put: 'return isLower;',
@@ -111,6 +120,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
   ...inScene(PARTITIONS, [{
     name: 'right-elsewhere-unchecked',
     what: 'the access rule of a space in another partition is not checked again at the commit',
+    breaks: 'an applied update had the right at its place',
     file: 'packages/server/src/space/decision.ts',
     find: 'this.#alsoReading(decision, reads)',
     put: 'decision',
@@ -118,6 +128,7 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
   ...inScene(TOKENS, [{
     name: 'forbidden-deletes-rows',
     what: 'a device deletes its rows when its token lacks the right',
+    breaks: 'only `access-ended` and `forget` delete rows',
     file: `${sdk}/replica/links/sync-link.ts`,
     find: "if (code === 'forbidden') this.#renewSoon(talk);",
     put: `if (code === 'forbidden') this.#renewSoon(talk);

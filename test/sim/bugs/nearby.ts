@@ -31,6 +31,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-carrier-is-author',
     what: 'an update that one program brings for another is executed in the name of the first one',
+    breaks: 'everything settles once the faults are over',
     file: 'packages/server/src/group/peers/certified-client.ts',
     find: 'replica, user, isCertified: true,',
     put: 'replica, user: this.#client.claims.user, isCertified: true,',
@@ -38,6 +39,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-space-unsigned',
     what: 'the signature of an update does not cover its space',
+    breaks: 'nobody accepts what a liar has forged',
     file: 'packages/sdk/src/protocol/wire/signed.ts',
     find: "signable('update', [app, space, of, user,",
     put: "signable('update', [app, of, user,",
@@ -46,6 +48,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-peer-believed',
     what: 'a replica believes what a peer says about the numbers of its updates',
+    breaks: 'only a signature makes a replica doubt its id',
     file: 'packages/sdk/src/features/peers/machine/talk.ts',
     find: 'receiveBase: () => NO_BASE,',
     put: 'receiveBase: () => NO_BASE, learned: (told) => replica.learned(told),',
@@ -54,6 +57,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-context-forgotten',
     what: 'an update does not name the updates of others that its author has seen',
+    breaks: 'an update is committed after those that its author had seen',
     file: 'packages/sdk/src/replica/log/log.ts',
     find: 'if (held.signed > held.named) vector[replica] = held.signed;',
     put: '',
@@ -66,6 +70,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-carried-refused',
     what: 'the server refuses a carried update of a revoked user instead of rejecting it',
+    breaks: 'no replica is refused for what it carries',
     file: 'packages/server/src/space/admission.ts',
     find: ' || author.isCertified === true;',
     put: ';',
@@ -74,6 +79,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-unsigned-commit',
     what: 'a replica accepts a commit without a signature from a peer',
+    breaks: 'nobody accepts what a liar has forged',
     file: 'packages/sdk/src/features/peers/machine/peer-machine.ts',
     find: "new Set(['updates', 'commits', 'transfer',",
     put: "new Set(['updates', 'transfer',",
@@ -82,6 +88,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-body-unsigned',
     what: 'the signature of a commit leaves out the update',
+    breaks: 'nobody accepts what a liar has forged',
     file: 'packages/sdk/src/protocol/wire/signed.ts',
     find: "signable('commit', [app, space, of], content);",
     put: "signable('commit', [app, space, of], content.split('\"body\":')[0]);",
@@ -90,6 +97,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-carrier-adopts',
     what: 'after a restore, a replica sends the updates that it has carried in its own name',
+    breaks: 'no request is applied twice',
     file: 'packages/sdk/src/replica/space/settlement.ts',
     find: 'return isVoid && isLeaderTab && rescued;',
     put: 'return isVoid && isLeaderTab;',
@@ -101,6 +109,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-revoked-served',
     what: 'a replica goes on sending data to a user whose certificate is revoked',
+    breaks: 'nothing leaves towards a replica without the right',
     file: 'packages/sdk/src/features/peers/machine/space/certificates.ts',
     find: 'return this.#revoked !== undefined && isRevokedBy(this.#revoked.list, certificate);',
     put: 'return false;',
@@ -109,6 +118,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-done-twice',
     what: 'an update is done twice if a peer brings it after its author has sent it under a new id',
+    breaks: 'no request is applied twice',
     file: 'packages/server/src/space/decision.ts',
     find: 'if (outcome !== undefined) return { outcome, effects: NO_EFFECTS, isUnentitled };',
     put: '',
@@ -117,6 +127,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-rivals-shown',
     what: 'peers do not compare the updates that both have, so each shows another of two rivals',
+    breaks: 'honest peers show the same rows without a server',
     file: 'packages/sdk/src/features/peers/machine/space/rivals.ts',
     find: 'else if (areDifferent(ours, their)) {',
     put: 'else if (false) {',
@@ -125,6 +136,7 @@ export const NEARBY_BUGS: readonly PlantedBug[] = inScene(SCENE, [
   {
     name: 'nearby-newcomer-served',
     what: 'a replica sends data to a device for which it has only vouched',
+    breaks: 'nothing leaves towards a replica without the right',
     file: 'packages/sdk/src/features/peers/machine/space/certificates.ts',
     find: " && certificate.vouched === undefined\n",
     put: '\n',
@@ -136,6 +148,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = inScene({ ...SCENE, snapshot
   {
     name: 'snapshot-counts-memory',
     what: 'the snapshot counts updates that a peer has only in memory',
+    breaks: 'the snapshot counts only copies that are on disk',
     file: 'packages/sdk/src/features/peers/machine/markers.ts',
     find: 'else whenSaved(signed, saved);',
     put: 'else saved();',
@@ -143,6 +156,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = inScene({ ...SCENE, snapshot
   {
     name: 'snapshot-waits-for-ever',
     what: 'a snapshot waits for a device that never answers',
+    breaks: 'a snapshot ends, and only once',
     file: 'packages/sdk/src/features/peers/machine/snapshot/taking.ts',
     find: 'this.#endsAtMs = endsAtMs;',
     put: 'this.#endsAtMs = Infinity;',
@@ -151,6 +165,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = inScene({ ...SCENE, snapshot
   {
     name: 'shared-before-saved',
     what: 'a peer confirms an update before it has saved it',
+    breaks: 'an update is shared only when a peer has it on disk',
     file: 'packages/sdk/src/features/peers/machine/talk.ts',
     find: 'const { whenSaved, hasDisk } = this.#parts;',
     put: 'const { hasDisk } = this.#parts; const whenSaved = (_: unknown, then: () => void): void => then();',

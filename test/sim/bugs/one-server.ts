@@ -41,6 +41,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'skip-the-fsync',
     what: 'the log reports records as durable when it has written them without a sync',
+    breaks: 'no acknowledged commit is lost',
     file: `${server}/log/wal/segment-row.ts`,
     find: 'this.#sync(current.file, () => {',
     put: '((_file: unknown, done: () => void) => done())(current.file, () => {',
@@ -48,6 +49,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'acknowledge-before-durable',
     what: 'the log reports records as durable while their sync is running',
+    breaks: 'no acknowledged commit is lost',
     file: `${server}/log/wal/segment-log.ts`,
     find: `    this.#writeAndSync(bytes, () => {
       this.#durableLinks = upTo;`,
@@ -58,6 +60,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'drop-the-dedupe',
     what: 'the server forgets at a restart which updates it has settled',
+    breaks: 'an update is committed once',
     file: `${server}/space/ledger.ts`,
     find: 'for (const line of stored) {',
     put: 'for (const line of stored.slice(0, 0)) {',
@@ -65,6 +68,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'retired-and-forgotten',
     what: 'the server forgets which updates of a replica are settled as soon as many other replicas have written',
+    breaks: 'updates are chosen in sequence',
     file: `${server}/space/ledger.ts`,
     find: 'if (oldest !== undefined) active.delete(oldest[0]);',
     put: `if (oldest !== undefined) {
@@ -75,6 +79,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'replay-without-checks',
     what: 'a client replays an update without its check',
+    breaks: 'tentative outcomes are those of a replay',
     file: `${sdk}/replica/log/runner.ts`,
     find: `    const parsed = (entry.parsed ??= this.parse(update));`,
     put: `    let parsed = (entry.parsed ??= this.parse(update));
@@ -86,6 +91,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'hole-in-the-vector',
     what: 'a replica sends its newest update and leaves out the one before',
+    breaks: 'everything settles once the faults are over',
     file: `${sdk}/replica/space/space.ts`,
     find: 'const updates = run.filter(({ own }) => !(own && isWithheld)).map(({ update }) => update);',
     put: 'const updates = run.filter(({ own }) => !(own && isWithheld)).map(({ update }) => update).filter((u) => u.id.seq % 5 !== 0);',
@@ -93,6 +99,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'notice-for-an-unknown-update',
     what: 'the server sends a commit without its update to a replica that does not have the update',
+    breaks: 'everything settles once the faults are over',
     file: `${sdk}/protocol/exchange/commit-sender.ts`,
     find: 'const entry = isHeld ? bareEntry(full) : full;',
     put: 'const entry = isHeld || full.csn % 2 === 0 ? bareEntry(full) : full;',
@@ -100,6 +107,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'overlay-ignores-ranges',
     what: 'a rebase looks only at the keys that an update has read, and not at the ranges',
+    breaks: 'the tentative view of … is a replay of its log',
     file: `${sdk}/replica/log/touch.ts`,
     find: 'if (touches !== undefined && this.#meetsRange(touches, range, rank)) return true;',
     put: 'if (touches?.size === 0 && this.#meetsRange(touches, range, rank)) return true;',
@@ -107,6 +115,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'feed-skips-on-reconnect',
     what: 'after a reconnect, the server continues with its newest commit, and not with the first one that the client lacks',
+    breaks: 'everything settles once the faults are over',
     file: `${sdk}/protocol/exchange/exchange-sender.ts`,
     find: '    this.#peer.csn = open.summary.csn;',
     put: `    this.#peer.csn = open.summary.csn > 0
@@ -115,6 +124,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'saved-too-early',
     what: 'a receipt says saved when the write has only been started',
+    breaks: 'no saved update is lost',
     file: `${sdk}/replica/saving.ts`,
     find: '    this.#config.out.persist(this.#batch.flatMap((change) => change.ops), this.#token);',
     put: `    this.#config.out.persist(this.#batch.flatMap((change) => change.ops), this.#token);
@@ -123,6 +133,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'trimmed-taken-for-empty',
     what: 'the server sends a client only the commits that it still has, although the client also lacks earlier ones',
+    breaks: 'a server throws nothing while it serves a client',
     file: `${server}/space/recent-log.ts`,
     find: `if (csn + 1 < this.#first) return 'trimmed';`,
     put: '',
@@ -130,6 +141,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'snapshot-of-the-future',
     what: 'a client that receives all rows at once also gets commits that are not chosen yet',
+    breaks: "the committed view of … is the server's order",
     file: `${server}/space/client-snapshots.ts`,
     find: 'return this.#held.head.csn <= this.#source.chosenCsn() ? this.#held : undefined;',
     put: 'return this.#held;',
@@ -137,6 +149,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'issued-anew-too-early',
     what: 'a replica gives its updates new ids before it knows which of them are settled',
+    breaks: 'no request is applied twice',
     faults: POWER_LOSS,
     file: `${sdk}/replica/machine.ts`,
     find: "if (open.isReissueForced || (!open.isWaiting && lost !== 'base-lost')) return true;",
@@ -151,6 +164,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'rival-taken-for-ours',
     what: 'a replica takes an update that a copy of it has written for its own, because both have the same sequence number',
+    breaks: 'a receipt tells the truth',
     file: `${sdk}/replica/log/recent-log.ts`,
     find: 'return lamport === update.lamport\n',
     put: 'return true || lamport === update.lamport\n',
@@ -158,6 +172,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'deleted-store-half-restored',
     what: 'a replica whose open store was deleted writes it anew without the pending updates',
+    breaks: 'no saved update is lost',
     faults: { programs: { isCopied: false, offlineEveryMs: 2_000, store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 1_500, evicted: 0 } } },
     file: `${sdk}/replica/disk/layout.ts`,
     find: '    for (const update of held.tentative) this.updateAdded({ update });\n',
@@ -166,6 +181,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'blind-to-own-commit-order',
     what: 'a replica does not run later updates again when an own update is committed',
+    breaks: 'tentative outcomes are those of a replay',
     file: `${sdk}/replica/log/touch.ts`,
     find: 'return touch !== undefined && this.before(touch, rank) !== this.now(touch, rank);',
     put: 'return touch !== undefined && touch.oldBase !== this.now(touch, rank) && rank > 3;',
@@ -173,6 +189,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'needs-decided-by-the-author-alone',
     what: 'the server executes an update although it depends on a rejected one',
+    breaks: 'an update that depends on a rejected one is rejected, and no other',
     file: `${server}/space/decision.ts`,
     find: 'refusalByNeeds(update.needs, ',
     put: 'refusalByNeeds(undefined, ',
@@ -180,6 +197,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'needs-forgotten-at-a-restart',
     what: 'the server takes an update for applied that it rejected before its restart',
+    breaks: 'tentative outcomes are those of a replay',
     faults: { ...DEPENDENT, servers: { crashEveryMs: 1_000 } },
     file: `${sdk}/model/run/needs.ts`,
     find: 'if (!this.#hasLooked) this.#look();',
@@ -188,6 +206,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'needs-asked-once',
     what: 'a replica does not reject a pending update when the update on which it depends is rejected',
+    breaks: 'tentative outcomes are those of a replay',
     faults: DEPENDENT,
     file: `${sdk}/replica/log/ground.ts`,
     find: 'return entry.update.needs !== undefined && !sameValue(refusalOf(ground, entry), entry.refusal);',
@@ -196,6 +215,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'upgrader-skipped',
     what: 'a mutation gets arguments of an older version without conversion',
+    breaks: 'each update is applied once',
     file: `${sdk}/model/run/parse-args.ts`,
     find: 'lifted = mustBeDone(lift(copyValue(lifted)));',
     put: 'lifted = copyValue(lifted);',
@@ -203,6 +223,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'rows-lifted-twice',
     what: 'a new leader migrates rows again that were migrated before',
+    breaks: 'a row is migrated once',
     file: `${server}/space/lift.ts`,
     find: '.filter(([key]) => formAt(form, name, key) !== to)',
     put: '',
@@ -210,6 +231,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'lifted-rows-kept',
     what: 'a client that is newer than the server stores the rows that it has migrated to show them, and migrates them again',
+    breaks: 'no acknowledged commit is lost',
     file: `${sdk}/replica/space/settlement.ts`,
     find: 'shown === entry.effects ? effects : entry.effects, body);',
     put: 'effects, body);',
@@ -217,6 +239,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'outcomes-not-kept',
     what: 'the server keeps no outcomes, so a rejected update counts as applied when its commit is deleted',
+    breaks: 'a receipt tells the truth',
     file: `${server}/space/outcomes.ts`,
     find: "if (outcome.kind === 'applied' && madeAt === undefined) return;",
     put: 'return;',
@@ -224,6 +247,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'outcomes-not-believed',
     what: 'a replica ignores the outcomes that it receives together with all rows, and asks its user instead',
+    breaks: 'an author learns the outcome of each update',
     file: `${sdk}/replica/space/settlement.ts`,
     find: 'isComplete: outcomesSince <= state.csn,',
     put: 'isComplete: false,',
@@ -231,6 +255,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'inbox-in-memory',
     what: 'a replica shows a conflict and does not save it',
+    breaks: 'users hear what a restored server has forgotten',
     file: `${sdk}/replica/space/settlement.ts`,
     find: '    changes.conflictPut(record);\n',
     put: '',
@@ -238,6 +263,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'rolled-back-unsaid',
     what: 'a replica silently drops updates that a restored server has forgotten',
+    breaks: 'users hear what a restored server has forgotten',
     file: `${sdk}/replica/space/settlement.ts`,
     find: 'if (gone !== undefined) this.#rollBack(gone);',
     put: 'void gone;',
@@ -245,6 +271,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'rolled-back-uncounted',
     what: 'a replica reports only those forgotten updates whose commits it still has',
+    breaks: 'users hear what a restored server has forgotten',
     faults: { ...RESTORED, keptEntries: 4 },
     file: `${sdk}/replica/identity/rolled-back.ts`,
     find: 'if (isOwn(replica)) forgotten += Math.max(0, seq - after.seqOf(replica));',
@@ -253,6 +280,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'restored-and-issued-anew',
     what: 'a replica sends an update again that the restored server has',
+    breaks: 'no request is applied twice',
     faults: RESTORED,
     file: `${sdk}/replica/space/settlement.ts`,
     find: 'const isSettled = id.seq <= ledger.seqOf(id.replica);',
@@ -266,6 +294,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'bundle-brought',
     what: 'everybody who looks at a bundle sends the updates that its author had read from a file',
+    breaks: 'no request is applied twice',
     faults: FILES,
     file: `${sdk}/protocol/exchange/bundle.ts`,
     find: 'message.updates.map(({ rescued: _, ...update }) =>',
@@ -274,6 +303,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'resumed-at-the-wrong-row',
     what: 'a transfer of all rows that was cut off continues one row too late',
+    breaks: "the committed view of … is the server's order",
     file: `${sdk}/protocol/exchange/transfer-sender.ts`,
     find: 'let from = held < rows.length ? held : 0;',
     put: 'let from = held < rows.length ? held : 0; if (from > 0) lines.splice(from, 1);',
@@ -286,6 +316,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'forgotten-by-its-author',
     what: 'updates from a file keep their ids although their author has used these for other updates',
+    breaks: 'an update from a file is committed',
     file: `${sdk}/features/export/rescued-space.ts`,
     find: '    adoptUnknown(updates, replica);\n    adoptUnknown(dropped, replica);\n',
     put: '    void dropped;\n',
@@ -293,6 +324,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'newer-update-refused-for-good',
     what: 'a server that went back to an older version of the app executes an update of the newer version',
+    breaks: 'no update is rejected because of its version',
     file: `${server}/space/admission.ts`,
     find: 'if (isNewer(update, this.#parts.app)) {',
     put: 'if (isNewer(update, this.#parts.app) && false) {',
@@ -300,6 +332,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'issued-anew-in-the-present-version',
     what: 'an update of an older version gets a new id and the present version, but keeps its old arguments',
+    breaks: 'each update is applied once',
     file: `${sdk}/replica/identity/reissue.ts`,
     find: 'const { name, version, args, at, needs, app, order } = old.update;',
     put: `const { name, args, at, needs, app, order } = old.update;
@@ -308,6 +341,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'undo-in-memory',
     what: 'a replica does not save how an update can be undone',
+    breaks: 'an applied update can be undone',
     faults: DEPENDENT,
     file: `${sdk}/replica/space/settlement.ts`,
     find: 'changes.undoPut(record);',
@@ -316,6 +350,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'undo-not-lifted',
     what: 'a newer version of the app uses an inverse that an older version has saved, without conversion',
+    breaks: 'each update is applied once',
     faults: { ...DEPENDENT, turmoilMs: 10_000, app: { pins: 0.4, upgradeAtMs: 4_000, newer: 1, serverAtMs: 4_000, changed: 0.5, restarts: 2 } },
     file: `${sdk}/replica/space/taking-back.ts`,
     find: 'space.write(record.name, space.state.runner.lift(record), { id });',
@@ -324,6 +359,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'undo-done-twice',
     what: 'undoing one update twice writes two undos',
+    breaks: 'an update is undone once',
     file: `${sdk}/replica/space/taking-back.ts`,
     find: 'if (done !== undefined) return done;',
     put: 'if (done !== undefined && log.get(id) === undefined) return done;',

@@ -123,6 +123,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'trim-of-one-group',
     what: 'the shared log deletes records that one group no longer needs, although another group does',
+    breaks: 'a server keeps the votes of all its groups',
     faults: SMALL_FILES,
     file: `${server}/log/wal/log-share.ts`,
     find: '    this.#keepFrom = index;\n    this.#share.trimmed();',
@@ -131,6 +132,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'records-of-another-group',
     what: 'the shared log looks at a part of the number when it decides which group gets a record',
+    breaks: 'a server keeps the votes of all its groups',
     faults: SMALL_FILES,
     file: `${server}/log/wal/log-share.ts`,
     find: 'this.#viewOf(this.#options.groupOf(record.payload)).found(record);',
@@ -139,6 +141,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'begun-with-present-members',
     what: 'a member of a group begins with itself in the list of members, and not with the first list',
+    breaks: 'a group has one list of members at a time',
     faults: LOST_DISKS,
     file: `${server}/engine/embedded/groups/groups.ts`,
     find: 'configuration: first, epoch: undefined },',
@@ -149,6 +152,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'rests-without-a-leader',
     what: 'the members of a resting group go on resting when the node of their leader is lost',
+    breaks: 'a group goes on without a lost server',
     faults: RESTING,
     file: `${server}/log/paxos-log.ts`,
     find: '  #memberLinked(member: MemberId, isUp: boolean): void {\n    this.wake();',
@@ -157,6 +161,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'read-by-a-resting-leader',
     what: 'a leader that rests answers reads by its old lease',
+    breaks: 'reads and updates are linearizable',
     faults: LEFT_BEHIND,
     file: `${server}/log/paxos-log.ts`,
     find: '    this.wake();\n    if (this.#parts.clock.hasSlept?.() === true)',
@@ -165,6 +170,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'barrier-without-the-log',
     what: 'a server answers a linearizable read from its own state',
+    breaks: 'reads and updates are linearizable',
     faults: CUT_OFF,
     file: `${server}/host/group-host.ts`,
     find: 'barrier: (tag, byQuorum) => log.barrier((slot) =>',
@@ -173,6 +179,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'read-during-a-hold',
     what: 'a read does not wait for the commit of an update that other groups have committed already',
+    breaks: 'a read shows one moment',
     faults: LATE_COMMITS,
     file: `${server}/group/group-transactions.ts`,
     find: 'return this.#leader?.transactions.readWaitsFor(space);',
@@ -181,6 +188,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'lost-leader-of-another-group',
     what: 'a router forgets all leaders of a client when one group loses its leader',
+    breaks: 'acknowledgements arrive once the faults are over',
     file: `${server}/clients/router/routed-client.ts`,
     find: '    this.#forget(route);\n    route.retryMs =',
     put: '    for (const other of this.#routes.values()) this.#forget(other);\n    route.retryMs =',
@@ -188,6 +196,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'member-id-used-again',
     what: 'a server comes back to a group under its old id, although it has deleted its promises',
+    breaks: 'everything settles once the faults are over',
     faults: MOVING,
     file: `${server}/cluster/placement/partition-map.ts`,
     find: 'joins[name] = (joins[name] ?? 0) + 1;',
@@ -196,6 +205,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'learner-promoted-too-early',
     what: 'a learner votes before it has the log',
+    breaks: 'a new voter has the log',
     faults: SLOW_COPIES,
     file: `${server}/engine/embedded/groups/next-members.ts`,
     find: 'present.has(name) && isReady(id));',
@@ -204,6 +214,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'state-not-checked',
     what: 'a state from another server is used, although a part of it is missing',
+    breaks: 'entries continue where the stored space ends',
     faults: FETCHED_STATES,
     file: `${server}/drivers/testing/memory-store.ts`,
     find: "      if (this.#records.digest(true) !== digest) throw badSnapshot('its digest does not match');\n",
@@ -212,6 +223,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'acks-for-the-last-leader',
     what: 'a router passes all acks of a client to the leader that has sent last',
+    breaks: 'acknowledgements arrive once the faults are over',
     faults: LONG,
     file: `${server}/clients/router/forwarded-flow.ts`,
     find: '    if (last?.forwarded === forwarded) last.chars += chars;',
@@ -223,6 +235,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'left-said-once',
     what: 'a router does not repeat that a client has left, if the link to the leader was full',
+    breaks: 'both ends of a passed link end',
     faults: FULL_LINKS,
     file: `${server}/host/forwarded-connections.ts`,
     find: 'else if (!this.#parts.send(node, encodeForwarded(frame))) this.#owed.set(node, [frame]);',
@@ -231,6 +244,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'passed-link-outlives-its-token',
     what: 'a router passes frames on after the token of the client has expired',
+    breaks: 'a link ends when its token expires',
     faults: SHORT_TOKENS,
     file: `${server}/clients/rights.ts`,
     find: 'expiresAtMs !== undefined && expiresAtMs <= now;',
@@ -239,6 +253,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'deleted-data-in-the-log',
     what: 'the log keeps the commits of a deleted space',
+    breaks: 'no file keeps deleted data',
     faults: ERASING,
     file: `${server}/engine/embedded/member/purging.ts`,
     find: 'if (error === undefined) purgeLog((failure) => this.#ended(slot, failure));',

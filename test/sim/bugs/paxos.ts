@@ -10,6 +10,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'promise-not-synced',
     what: 'a member sends a promise before it is on disk',
+    breaks: 'a slot has one value for ever',
     file: `${paxos}/following/voter.ts`,
     find: 'outputs.afterPersist(from, part);',
     put: 'outputs.send(from, part);',
@@ -17,6 +18,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'accepted-before-durable',
     what: 'a follower reports a slot as accepted before it is on its disk',
+    breaks: 'a slot has one value for ever',
     file: `${paxos}/following/follower.ts`,
     find: `    outputs.afterPersist(leader, {
       kind: 'accepted',`,
@@ -26,6 +28,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'own-vote-before-durable',
     what: 'a leader counts its own vote before its disk has the slot',
+    breaks: 'a slot has one value for ever',
     file: `${paxos}/leading/proposer.ts`,
     find: `    outputs.afterPersist(self, {
       kind: 'accepted', ballot: this.ballot, upTo: this.#lastSlot, chosenUpTo: learner.chosenSlot,
@@ -37,6 +40,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'hole-filled-with-a-command',
     what: 'a new leader fills a hole in the log with a command instead of a no-op',
+    breaks: 'commands take effect once and in order',
     file: `${paxos}/leading/candidacy.ts`,
     find: `best.get(slot)?.value ?? { kind: 'no-op', origin: this.ballot };`,
     put: `best.get(slot)?.value ?? best.get(last)?.value ?? { kind: 'no-op', origin: this.ballot };`,
@@ -44,6 +48,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'lower-ballot-accepted',
     what: 'a member accepts values under a lower ballot than the one that it promised',
+    breaks: 'a slot has one value for ever',
     file: `${paxos}/group.ts`,
     find: `    if (acceptor.refuses(ballot)) {
       this.#voter.refuse(from, ballot);
@@ -54,6 +59,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'read-without-a-quorum',
     what: 'a server answers reads because it believes that it leads',
+    breaks: 'a read sees all that was acknowledged',
     file: `${paxos}/leading/leadership.ts`,
     find: 'if (this.#isServing && !byQuorum && this.#rounds.holdsLease(now)) {',
     put: 'if (this.#isServing) {',
@@ -61,6 +67,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'lease-from-the-answer',
     what: "a leader's lease does not end while it goes on asking for answers",
+    breaks: 'a read sees all that was acknowledged',
     file: `${paxos}/leading/rounds.ts`,
     find: 'now < this.#answeredAt + leaseMs * (1 - driftPpm / 1_000_000);',
     put: 'now < (this.#sentAt[this.#round % REMEMBERED] ?? 0) + leaseMs;',
@@ -68,6 +75,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'lease-granted-too-short',
     what: 'a follower forgets a lease before its leader does',
+    breaks: 'a read sees all that was acknowledged',
     file: `${paxos}/following/patience.ts`,
     find: '    this.#leaseUntil = now + this.#limits.leaseMs;',
     put: '    this.#leaseUntil = now;',
@@ -75,6 +83,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'trimmed-slots-taken-for-empty',
     what: 'a new leader takes slots for empty that a member has deleted because they are chosen',
+    breaks: 'a read sees all that was acknowledged',
     file: `${paxos}/leading/candidacy.ts`,
     find: `    if (ahead !== undefined) return { kind: 'behind', ...ahead };\n`,
     put: '',
@@ -82,6 +91,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'overlapping-membership-change',
     what: 'a leader goes on proposing under the old configuration after it has proposed the next one',
+    breaks: 'commands take effect once and in order',
     file: `${paxos}/leading/leadership.ts`,
     find: `    this.#stage = { kind: 'stopping' };\n    this.#proposer.propose(`,
     put: '    this.#proposer.propose(',
@@ -89,6 +99,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'old-quorum-for-new-configuration',
     what: 'a new leader proposes without the promises of the new voters',
+    breaks: 'a slot has one value for ever',
     file: `${paxos}/leading/candidacy.ts`,
     find: `    if (promised < quorumSize(configuration)) return { kind: 'waiting' };\n`,
     put: '',
@@ -96,6 +107,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'commit-index-beyond-the-log',
     what: 'a follower treats the value in its log as chosen, although the leader that reported the slot as chosen has another value',
+    breaks: 'a slot has one value for ever',
     file: `${paxos}/slots/learner.ts`,
     find: 'if (entry === undefined || !isSameBallot(entry.ballot, ballot)) return false;',
     put: 'if (entry === undefined) return false;',
@@ -103,6 +115,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'void-command-applied',
     what: 'a command takes effect although an earlier one of the same leader was lost',
+    breaks: 'commands take effect once and in order',
     file: `${paxos}/slots/chain.ts`,
     find: `        if (this.#isContinued(value.origin)) return true;
         this.#epoch = undefined;
@@ -112,6 +125,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'state-not-atomic-with-slot',
     what: 'the applied slot reaches the disk before the state',
+    breaks: 'all members have the same state in the end',
     file: `${paxos}/testing/node.ts`,
     find: 'this.#savedState = { slot: this.#state.slot, commands: [...this.#state.commands] };',
     put: 'this.#savedState = { slot: this.#state.slot, commands: this.#savedState.commands };',
@@ -119,6 +133,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'snapshot-installed-backwards',
     what: 'a state that arrives late replaces a newer one',
+    breaks: 'a state never goes backwards',
     file: `${paxos}/testing/random-cluster.ts`,
     find: 'slot >= (member?.chosenSlot ?? 0);',
     put: 'slot >= 0 || member === undefined;',
@@ -126,6 +141,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
   {
     name: 'trimmed-before-it-is-noted',
     what: 'a member deletes slots from its log before it has saved that they may be deleted',
+    breaks: 'Slot … is missing in the log, which should hold …',
     file: `${paxos}/testing/node.ts`,
     find: 'const base = recover(this.#durable)?.base;',
     put: `const written = this.#pending.flatMap((one) => (one.kind === 'record' ? [one.record] : []));

@@ -21,6 +21,12 @@ export interface PlantedBug extends Patch {
    */
   readonly what: string;
   /**
+   * The promise that the bug breaks, in the words with which its check or invariant fails. An
+   * ellipsis stands for a part that varies. No other failure counts as finding the bug, because a
+   * run that merely crashes or hangs would not show that this check works.
+   */
+  readonly breaks: string;
+  /**
    * A second change, which removes code that would otherwise repair the damage of the first one.
    */
   readonly without?: Patch;

@@ -1,6 +1,7 @@
 /**
  * Tests whether the simulation finds planted bugs. It builds our code with one planted bug, and
- * runs it with up to `SEEDS_TO_CATCH` random seeds. One of them must show a broken guarantee.
+ * runs it with up to `SEEDS_TO_CATCH` random seeds. One of them must break the promise that the bug
+ * names.
  */
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -43,13 +44,13 @@ export async function hunt(bug: PlantedBug, known?: number): Promise<Catch | und
   const others = Array.from({ length: SEEDS_TO_CATCH }, (_, index) => index + 1).filter((seed) => seed !== known);
   const hunter = await start(entryOf(bug.home), patchesOf(bug));
   const search = async (): Promise<Catch | undefined> => {
-    const again = known === undefined ? undefined : await ask(hunter, bug.home, [known]);
+    const again = known === undefined ? undefined : await ask(hunter, bug, [known]);
     if (again !== undefined) return again;
     process.stderr.write(
       `seeds.json has no seed that catches ${bug.name}, so up to ${SEEDS_TO_CATCH} are tried. ` +
       `To note one: npm run sim -- --bug ${bug.name}\n`,
     );
-    return ask(hunter, bug.home, others);
+    return ask(hunter, bug, others);
   };
   const found = await search().finally(() => hunter.terminate());
   const other = found && await searchUnchanged(bug.home, [found.seed]);
@@ -65,7 +66,7 @@ export async function searchUnchanged(home: Home, seeds: readonly number[]): Pro
   const entry = entryOf(home);
   const hunter = unchanged.get(entry) ?? await start(entry, []);
   unchanged.set(entry, hunter);
-  return ask(hunter, home, seeds);
+  return ask(hunter, { home }, seeds);
 }
 
 const entryOf = (home: Home): string => (typeof home === 'object' ? 'hunter.ts' : HUNTERS[home]);
@@ -74,8 +75,10 @@ const entryOf = (home: Home): string => (typeof home === 'object' ? 'hunter.ts' 
 const start = async (entry: string, changes: readonly Patch[]): Promise<Worker> =>
   new Worker(await build(entry, changes), { resourceLimits: { maxYoungGenerationSizeMb: 192 } });
 
-async function ask(hunter: Worker, home: Home, seeds: readonly number[]): Promise<Catch | undefined> {
-  hunter.postMessage({ scene: typeof home === 'object' ? home : undefined, seeds } satisfies Quarry);
+async function ask(
+  hunter: Worker, { home, breaks }: { readonly home: Home; readonly breaks?: string }, seeds: readonly number[],
+): Promise<Catch | undefined> {
+  hunter.postMessage({ scene: typeof home === 'object' ? home : undefined, seeds, breaks } satisfies Quarry);
   // reason: this is what `huntWith` answers.
   const [found] = await once(hunter, 'message') as [Catch | undefined];
   return found;

@@ -51,6 +51,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     {
       name: 'unknown-result-settled-by-reading',
       what: 'a node reads its fence to learn whether a failed batch is committed',
+      breaks: 'no fault of its database stops a node',
       file: `${engine}/batches.ts`,
       find: 'database.write(guard, batch, done)',
       put: `database.write(guard, batch, (answer) => answer.kind !== 'passing' ? done(answer)
@@ -61,6 +62,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     {
       name: 'new-commits-in-a-repeated-batch',
       what: 'a batch that is sent again takes along the commits that have arrived meanwhile',
+      breaks: 'no acknowledged commit is lost',
       file: `${engine}/batches.ts`,
       find: 'flight.attempts += 1;',
       put: `if (flight.attempts++ > 0 && batch === flight.batch) {
@@ -72,6 +74,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
   ...inOnly({ statements: { runMs: 30 }, database: { crashEveryMs: 1_000 }, mutateEveryMs: 200 }, [{
     name: 'told-before-the-standby-has-it',
     what: 'a node reports a batch that a crashed primary has, without waiting for the standby',
+    breaks: 'no acknowledged commit is lost',
     file: `${engine}/batches.ts`,
     find: 'return this.#write(flight, EMPTY_BATCH, []);',
     put: 'return this.#tellWhenPassed(flight, guard.highestUs);',
@@ -82,6 +85,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
   }, [{
     name: 'new-history-for-an-untold-batch',
     what: 'a node begins a new history when a failover loses a batch of which nobody was told',
+    breaks: 'a database that loses nothing keeps its history',
     file: `${engine}/batches.ts`,
     find: 'if (count < this.#sureCount)',
     put: 'if (count < guard.batch)',
@@ -92,6 +96,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     {
       name: 'no-fence-in-an-empty-batch',
       what: 'an empty batch succeeds without its fence',
+      breaks: 'everything settles once the faults are over',
       file: `${engine}/batches.ts`,
       find: "if (written.kind === 'fenced') return this.#settle(flight, guard);",
       put: `if (written.kind === 'fenced') {
@@ -101,6 +106,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     {
       name: 'barrier-by-an-earlier-batch',
       what: 'a barrier is answered by a batch that began before it',
+      breaks: 'no fault of its database stops a node',
       file: `${engine}/batches.ts`,
       find: 'for (const queued of flight.queued) {',
       put: `const barriers = this.#queue.filter((queued) => !isSlot(queued));
@@ -114,6 +120,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
   }, [{
     name: 'load-without-its-barrier',
     what: 'a node uses what it has loaded without proving that it still owns the space',
+    breaks: 'a node loads a space as it was after one commit',
     file: `${engine}/database-store.ts`,
     find: '(finish) => afterProof(() => {',
     put: '(finish) => ((then) => then())(() => {',
@@ -125,6 +132,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     {
       name: 'ledger-loaded-before-the-commits',
       what: 'a node loads the ledger of a space before its commits',
+      breaks: 'a node loads a space as it was after one commit',
       file: `${engine}/database-store.ts`,
       find: 'const { database, calls } = this.#parts;\n    calls.persist<SpaceLog',
       put: `const { database, calls } = this.#parts;
@@ -135,6 +143,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
     {
       name: 'trim-without-the-ledger',
       what: 'old commits are deleted with their lines of the ledger',
+      breaks: 'a node loads a space as it was after one commit',
       file: tables,
       find: 'this.#put(ledger, replica, line);',
       put: '',
@@ -143,6 +152,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
   ...inOnly({ statements: { late: 0.3, lateMs: 8_000 }, servers: { stopEveryMs: 700, downMs: 300 } }, [{
     name: 'late-release-ends-a-later-tenure',
     what: 'a late `release` frees a partition that its node has taken again',
+    breaks: 'no fault of its database stops a node',
     file: tables,
     find: ' || partition.turn !== turn',
     put: '',
@@ -150,6 +160,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
   ...inOnly({ database: { isSynchronous: false } }, [{
     name: 'no-timeline-check',
     what: 'a batch is written on another timeline than its term began on',
+    breaks: 'no acknowledged commit is lost',
     file: `${engine}/batches.ts`,
     find: 'term, loans, timeline, batch',
     put: 'term, loans, timeline: undefined, batch',
@@ -160,6 +171,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
   }, [{
     name: 'timestamps-of-take-ignored',
     what: 'the heir of a partition ignores the highest timestamp of the former owner',
+    breaks: 'the past does not change',
     file: `${engine}/owners.ts`,
     find: 'time.raise(highestUs);',
     put: '',
@@ -167,6 +179,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
   ...inOnly({ money: GIFTS, statements: { slow: 0.03, slowMs: 8_000 }, turmoilMs: 25_000 }, [{
     name: 'lender-lets-go-by-timer',
     what: 'a lender frees its space after a time, without taking the loan back',
+    breaks: 'no fault of its database stops a node',
     file: `${transactions}/lender.ts`,
     find: '>= patienceMs) this.#takeBack(loan);',
     put: '>= patienceMs) this.#free(loan.vote.space, loan.vote.transaction);',
@@ -176,6 +189,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
   }, [{
     name: 'no-fence-for-a-space-that-was-read',
     what: 'a home needs no fence for a space that its update has only read',
+    breaks: 'an update is committed only if what it has read is still there',
     file: `${transactions}/home.ts`,
     find: 'if (fence !== undefined) borrowed.push',
     put: 'if (fence !== undefined && entry !== undefined) borrowed.push',
@@ -183,6 +197,7 @@ export const POSTGRES_BUGS: readonly PlantedBug[] = [
   ...inOnly({ money: GIFTS, database: { hitsLoans: 0.2, loanFaults: ['taken-over'] } }, [{
     name: 'take-before-close-lent',
     what: 'an heir takes partitions while the fences that their owner has lent still exist',
+    breaks: 'no fault of its database stops a node',
     file: `${engine}/owners.ts`,
     find: 'database.closeLent(term, done)',
     put: 'database.free(term, done)',

@@ -9,10 +9,11 @@ export const PRESENCE_BUGS: readonly PlantedBug[] = [
   ...inScene({ ...calm, servers: 3, partitions: 4, programs: 2, browsers: 0 }, [{
     name: 'presence-not-sent-again',
     what: 'a client does not send its presence again to a new leader',
+    breaks: 'at rest, presence lists exactly the connected tabs',
     faults: { ...soundClients({}), servers: only({}) },
     file: `${machine}/space-presence.ts`,
     find: 'if (syncLinks.get(link)?.servedRound(this.#space) === round) continue;',
-    put: 'if (peers.has(link)) continue;',
+    put: 'if (syncLinks.has(link)) continue;',
     without: {
       file: `${machine}/subscription.ts`,
       find: 'if (has !== undefined) this.#askAtMs = now + repeatMs;',
@@ -22,6 +23,7 @@ export const PRESENCE_BUGS: readonly PlantedBug[] = [
   ...inScene({ ...calm, servers: 1, programs: 0, browsers: 2 }, [{
     name: 'closed-tab-stays',
     what: 'the leader tab goes on showing the presence of a tab that has closed',
+    breaks: 'at rest, presence lists exactly the connected tabs',
     faults: { browsers: { alone: 0, openEveryMs: 1_000, closeEveryMs: 2_000 } },
     file: `${machine}/space-presence.ts`,
     find: 'if (!extensions.some((one) => one.serves?.(link, this.#space))) this.#endServing(link);',
@@ -30,6 +32,7 @@ export const PRESENCE_BUGS: readonly PlantedBug[] = [
   ...inScene({ ...calm, servers: 1, programs: 4, browsers: 0, peers: 1 }, [{
     name: 'peer-names-the-user',
     what: 'a replica believes a peer about the author of a presence value',
+    breaks: 'an entry of presence names its author',
     faults: { mesh: { liars: 1, aloneFromMs: 1_000, hasNewcomer: false, skewMs: 0 } },
     file: `${machine}/gossip.ts`,
     find: 'members.check(link, check, () => {',

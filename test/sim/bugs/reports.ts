@@ -15,6 +15,7 @@ const onOneServer: readonly ListedBug[] = [
   {
     name: 'mark-before-list',
     what: 'a mark does not wait for the list of heads',
+    breaks: 'a report shows the rows of its moment',
     faults: BUSY,
     file: `${server}/group/reads/head-changes.ts`,
     find: 'if (cursor.listFrom !== undefined) this.#list(',
@@ -23,6 +24,7 @@ const onOneServer: readonly ListedBug[] = [
   {
     name: 'clean-too-early',
     what: 'a live report keeps a result although its space has commits after the moment',
+    breaks: 'backends work once the faults are over',
     faults: BUSY,
     file: `${server}/group/tasks/report-tasks.ts`,
     find: 'isUnchanged ? actor.chosenCsn : undefined',
@@ -31,6 +33,7 @@ const onOneServer: readonly ListedBug[] = [
   {
     name: 'map-on-present-rows',
     what: 'a report maps the rows in memory although they are newer than its moment',
+    breaks: 'a report shows the rows of its moment',
     faults: BUSY,
     file: `${server}/group/tasks/report-tasks.ts`,
     find: 'lastUs !== undefined && lastUs <= atUs',
@@ -39,6 +42,7 @@ const onOneServer: readonly ListedBug[] = [
   {
     name: 'results-outlive-history',
     what: 'a live report keeps its results when the server is restored from a backup',
+    breaks: 'backends work once the faults are over',
     faults: { ...BUSY, turmoilMs: 4_000, restore: { backupAtMs: 1_000, restoreAfterMs: 2_000, deaf: 0 } },
     file: 'packages/sdk/src/features/backend/reports/reporter.ts',
     find: 'history !== this.#history || !heads.has(space)',
@@ -50,6 +54,7 @@ const onPartitions: readonly ListedBug[] = [
   {
     name: 'mark-ignores-holds',
     what: 'a mark does not name the spaces that a transaction holds',
+    breaks: 'a report shows the rows of its moment',
     faults: {
       ...BUSY, mutateEveryMs: 200, money: { ...NO_MONEY, gifts: 1 },
       servers: only({ count: 4 }, { disk: { meanMs: 20, slow: 0, tears: false } }),

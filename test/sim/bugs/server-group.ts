@@ -15,6 +15,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'votes-leave-before-the-disk',
     what: 'messages that must wait for the disk are sent while the disk is still writing',
+    breaks: 'a slot has one value for ever',
     faults: { servers: { powerLoss: 1, crashEveryMs: 500, crashMany: 0.6, crashInSync: 0.05 } },
     file: `${server}/log/member-run.ts`,
     find: 'this.#options.wal.flushed(this.#onFlushed);',
@@ -23,6 +24,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'damage-taken-for-a-torn-tail',
     what: 'a log that is damaged in the middle goes on from the last record before the damage',
+    breaks: 'a server notices damage of its log',
     faults: LOST_DISKS,
     file: `${server}/log/wal/scan.ts`,
     find: 'return { links, last, offset, isDamaged: proves(segment, offset, last) };',
@@ -31,6 +33,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'marks-prove-nothing',
     what: 'damaged records at the end of the log count as half-written, although the log itself says that they were on disk',
+    breaks: 'a server notices damage of its log',
     faults: { servers: { ...LOST_DISKS?.servers, stopEveryMs: 1_000 } },
     file: `${server}/log/wal/scan.ts`,
     find: 'if (link !== undefined && (last === undefined || link.durable >= missing)) return true;',
@@ -40,6 +43,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'lost-log-taken-for-a-new-one',
     what: 'a server that lost its log goes on under its old id',
+    breaks: 'a server notices damage of its log',
     faults: LOST_DISKS,
     file: `${server}/engine/embedded/system/cluster-host.ts`,
     find: 'return this.#isNoted({ kind: \'forgetful\', id, cluster });',
@@ -50,6 +54,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'ledger-left-behind',
     what: 'a state that one server sends to another does not say which updates are settled',
+    breaks: 'all replicas are equal in the end',
     faults: LOST_DISKS,
     file: `${server}/store/records/store-keys.ts`,
     find: 'if (kind !== KIND.meta) return kind <= KIND.word;',
@@ -58,6 +63,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'deletion-forgotten',
     what: 'the server accepts updates that were written to a space before it was deleted',
+    breaks: 'no row of a deleted space comes back',
     faults: ERASURES,
     file: `${server}/store/records/store-writes.ts`,
     find: 'deleted: this.#before?.deleted,',
@@ -66,6 +72,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'deletion-skips-no-commit',
     what: 'a replica with the rows of a deleted space receives only the next commit, and so keeps these rows',
+    breaks: 'an entry is chosen in one slot',
     faults: ERASURES,
     file: `${server}/space/erasure.ts`,
     find: "before.csn + (what === 'space' ? 2 : 1)",
@@ -74,6 +81,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'older-server-leads-on',
     what: 'a server that went back to an older version of the app executes updates on rows of the newer version',
+    breaks: "the committed view of … is the server's order",
     faults: {
       turmoilMs: 6_000, mutateEveryMs: 100,
       app: { upgradeAtMs: 1_500, serverAtMs: 1_500, newer: 0.5, changed: 0.6, restarts: 1 },

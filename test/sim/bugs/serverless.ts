@@ -14,6 +14,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'any-view-followed',
     what: 'a device follows any view that the group has signed',
+    breaks: 'a device never goes back to an earlier view',
     faults: { serverless: { ...TAKE_OVERS, falseViewEveryMs: 500 } },
     file: `${group}/machine/views.ts`,
     find: 'if (isKnown(views, met)) return views;',
@@ -27,6 +28,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'view-not-checked',
     what: 'a device follows a view without checking its signature',
+    breaks: 'nobody accepts a forged view',
     faults: { serverless: { ...QUIET, falseViewEveryMs: 500 } },
     file: `${group}/machine/group-link.ts`,
     find: 'this.#out.check(viewCheck(key, met.signed), () => {',
@@ -35,6 +37,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'deputy-keeps-history',
     what: 'a deputy goes on in the history of the former primary',
+    breaks: 'one history has one primary',
     faults: { serverless: TAKE_OVERS },
     file: `${group}/succession.ts`,
     find: 'const history = this.#parts.newId();\n      const made = { id: history,',
@@ -43,6 +46,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'deputy-without-ledger',
     what: 'a deputy takes over the rows, but not the ledger',
+    breaks: 'an update is committed once',
     faults: { serverless: TAKE_OVERS },
     file: `${group}/take-over.ts`,
     find: 'rows, ledger, entries };',
@@ -51,6 +55,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'deputy-keeps-half-an-update',
     what: 'a deputy takes over with the commit of an update in one space, and without that in another',
+    breaks: 'an update happens in all its spaces or in none',
     faults: { serverless: TAKE_OVERS, spaces: ['team', 'other'], money: { ...GROUP_MONEY, few: 1 }, mutateEveryMs: 400 },
     file: `${group}/take-over.ts`,
     find: '[space, copyOf(replica)]',
@@ -59,6 +64,7 @@ export const SERVERLESS_BUGS: readonly PlantedBug[] = inScene({
   {
     name: 'invitation-works-twice',
     what: 'a second device can join with an invitation that was used',
+    breaks: 'an invitation admits one device',
     faults: { serverless: { ...QUIET, reuseEveryMs: 500 } },
     file: `${group}/roster.ts`,
     find: "if (invitation.usedBy !== null) return 'invitation-used';",

@@ -35,12 +35,14 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     {
       name: 'cut-off-node-keeps-its-clients',
       what: 'clients stay with a node that is cut off from the others',
+      breaks: 'a client that reaches a majority commits',
       ...NODE_KEEPS_CLIENTS,
       without: CLIENTS_STAY,
     },
     {
       name: 'cut-off-node-is-ready',
       what: 'a node that is cut off from the others says that it is ready',
+      breaks: 'the readiness of a node tells the truth',
       file: `${server}/engine/embedded/engine.ts`,
       find: 'const ready = hasLeader ||',
       put: 'const ready = true ||',
@@ -49,6 +51,7 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
   ...during('link', [{
     name: 'broken-link-not-relayed',
     what: 'a node does not serve the spaces whose leader is at the other end of a broken link',
+    breaks: 'a client that reaches a majority commits',
     file: `${server}/cluster/relayed-links.ts`,
     find: 'if (via === undefined) return;',
     put: 'return;',
@@ -57,6 +60,7 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
   ...during('damage', [{
     name: 'damaged-partition-kept',
     what: 'a node keeps the damaged state of a partition, although other nodes have whole copies',
+    breaks: 'a damaged state is replaced',
     file: `${server}/engine/embedded/engine.ts`,
     find: 'if (hasCopies) this.#fail(error, folder);',
     put: '',
@@ -64,6 +68,7 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
   ...during('majority', [{
     name: 'alone-only-without-a-link',
     what: 'peers do not sync a space without a leader as long as their link to a node is up',
+    breaks: 'linked devices sync a space that has lost its majority',
     file: `${sdk}/features/peers/machine/server-links.ts`,
     find: 'return isRefused || this.areGone;',
     put: 'return this.areGone;',
@@ -72,6 +77,7 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
   ...during('majority', [{
     name: 'online-without-a-leader',
     what: '`health.online` is true in a space that has no leader',
+    breaks: '`health.online` tells the truth',
     file: `${sdk}/api/health.ts`,
     find: ' && !leaderless);',
     put: ');',
@@ -80,6 +86,7 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
   ...inScene({ servers: 3, programs: 2, browsers: 0, outage: 'proxy', faults: { turmoilMs: 1_000 } }, [{
     name: 'unreachable-leader-stays',
     what: 'a leader that no client can reach does not hand over',
+    breaks: 'a client that reaches a majority commits',
     file: `${server}/cluster/complaints.ts`,
     find: 'if (handOver(follower)) this.#handedOverMs = now;',
     put: '',
@@ -90,6 +97,7 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
   }, [{
     name: 'resting-link-outlives-its-token',
     what: 'an idle connection rests beyond the end of its token',
+    breaks: 'a link ends when its token expires',
     file: `${server}/clients/connection.ts`,
     find: 'Math.min(restsUntilMs, silentAtMs, expiresAtMs)',
     put: 'Math.min(restsUntilMs, silentAtMs)',

@@ -58,6 +58,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'parts-in-several-slots',
     what: 'the server logs the commits of an update over several spaces one after the other, and not together',
+    breaks: 'an update happens in all its spaces or in none',
     file: `${server}/group/spaces/pipeline.ts`,
     find: 'for (const commit of commits) this.#addTo(bundle, commit);',
     put: 'commits.forEach((commit, i) => this.#addTo(i === 0 ? bundle : this.#newBundle(now), commit));',
@@ -65,6 +66,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'gift-into-nothing',
     what: 'the server applies an update over several spaces only in the space where it was made',
+    breaks: 'gifts neither make nor lose money',
     file: `${server}/space/decision.ts`,
     find: 'const written = visited.filter(({ effects }) => effects.length > 0);',
     put: 'const written = visited.slice(0, 0);',
@@ -72,6 +74,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'change-below-a-part',
     what: 'a replica does not run an update again when something changes in another space',
+    breaks: 'the tentative views of all spaces are one replay',
     faults: SLOW,
     file: `${sdk}/features/multi-space/machine/joint-rebase.ts`,
     find: 'if (lane.above.meets(part.execution.reads, part.rank)) return true;',
@@ -80,6 +83,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'part-stays-behind',
     what: 'a replica removes an update from one of its spaces, but still shows its effects in the other one',
+    breaks: 'the tentative views of all spaces are one replay',
     file: `${sdk}/features/multi-space/machine/joint-rebase.ts`,
     find: 'else this.#removePart(this.#reach(space, part), part);',
     put: '',
@@ -87,6 +91,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'old-rows-below-a-part',
     what: 'a replica does not run an update again when all rows of another space are replaced',
+    breaks: 'the tentative views of all spaces are one replay',
     faults: LATE_AND_FORGETFUL,
     file: `${sdk}/features/multi-space/machine/joint-space.ts`,
     find: 'this.rerun([...log.entries.filter(isOverSpaces), ...parts], change);',
@@ -95,6 +100,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'issued-anew-below-a-part',
     what: 'an update that gets a new id is ordered before an update of another space that it should follow',
+    breaks: 'an own update is above all parts',
     faults: RESTORED,
     file: `${sdk}/replica/identity/reissue.ts`,
     find: 'const top = ground.log.all.findLast(',
@@ -103,6 +109,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'parts-shown-apart',
     what: 'a replica shows what an update did in one space before it has the commit of the other space',
+    breaks: 'an update appears in all open spaces together',
     file: `${sdk}/features/multi-space/machine/commits-together.ts`,
     find: 'return needed.filter(([space, csn]) => (this.#csnOf(space) ?? Infinity) < csn);',
     put: 'return [];',
@@ -110,6 +117,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'moment-asked-once',
     what: 'a read of several spaces sees each of them at a different moment',
+    breaks: 'gifts neither make nor lose money',
     faults: { ...BACKENDS, spaces: ['team', 'other'] },
     file: `${sdk}/features/multi-space/cut.ts`,
     find: 'if (haveStood(replicas, second))',
@@ -118,6 +126,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'work-done-twice',
     what: 'the server executes a `transact` call of a backend again if the backend repeats it with the same id',
+    breaks: 'the work of an id is done once',
     faults: BACKENDS,
     file: `${sdk}/model/run/transacted-ids.ts`,
     find: '.some(({ number }) => reader.row(TRANSACTED_TABLE, keyIn(number, id)) !== undefined);',
@@ -126,6 +135,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'changed-rows-overwritten',
     what: 'a backend overwrites rows that have changed since it read them',
+    breaks: 'gifts neither make nor lose money',
     faults: BACKENDS,
     file: `${sdk}/model/run/transact.ts`,
     find: 'return isSame ? undefined : reject(ROWS_CHANGED);',
@@ -147,6 +157,7 @@ const bugsBetweenGroups: readonly ListedBug[] = [
   {
     name: 'work-elsewhere-unchecked',
     what: 'a backend overwrites rows of another group that have changed since it read them',
+    breaks: 'gifts neither make nor lose money',
     // With slow disks, gifts arrive between the first comparison of the rows and the commit.
     faults: {
       turmoilMs: 4_000, mutateEveryMs: 300, ...soundClients({}),
@@ -160,6 +171,7 @@ const bugsBetweenGroups: readonly ListedBug[] = [
   {
     name: 'update-during-a-hold',
     what: 'a space commits the updates of clients while it waits for the decision of another group',
+    breaks: 'an entry is chosen in one slot',
     file: `${server}/group/group-transactions.ts`,
     find: 'return this.isHeld(space) ? this.#whileHeld([space], update) : undefined;',
     put: 'return void [space, update];',
@@ -176,6 +188,7 @@ const bugsWithDeletions: readonly ListedBug[] = [
   {
     name: 'deleted-space-written-from-elsewhere',
     what: 'an update writes to another space that was deleted after the update was made',
+    breaks: 'a deleted space gets no rows from older updates',
     file: `${server}/space/actor.ts`,
     find: "isMadeBefore(this.#deleted, made, now)) return 'deleted';",
     put: 'isMadeBefore(this.#deleted, made, now)) void made;',
@@ -183,6 +196,7 @@ const bugsWithDeletions: readonly ListedBug[] = [
   {
     name: 'deletion-unknown-without-commits',
     what: 'an update writes to a deleted space if its author had no commit of that space',
+    breaks: 'a deleted space gets no rows from older updates',
     file: `${server}/space/erasure.ts`,
     find: 'at < deleted.at && isPast(deleted.at)',
     put: 'at < 0',
@@ -190,6 +204,7 @@ const bugsWithDeletions: readonly ListedBug[] = [
   {
     name: 'deletion-unknown-with-commits',
     what: 'an update writes to a deleted space whose old rows its author still had',
+    breaks: 'a deleted space gets no rows from older updates',
     file: `${server}/space/erasure.ts`,
     find: ': csn < deleted.csn;',
     put: ': false;',
@@ -197,6 +212,7 @@ const bugsWithDeletions: readonly ListedBug[] = [
   {
     name: 'detail-sent-to-all',
     what: 'all readers of a space get the detail of a rejection',
+    breaks: 'only its author gets the detail of a rejection',
     file: `${server}/space/private-details.ts`,
     find: 'return entry.user === to.user ? entry : withoutDetails(entry);',
     put: 'return entry;',

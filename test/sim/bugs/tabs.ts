@@ -18,6 +18,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-no-fence',
     what: 'a tab that was frozen writes over the store although another tab has taken the store over',
+    breaks: 'a tab writes no more after another has taken the store over',
     file: `${sdk}/drivers/storage/fenced-store.ts`,
     find: '    }, keyOf(this.#epoch + 1));',
     put: '    });',
@@ -25,6 +26,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-seat-shared',
     what: 'a tab writes under the id of another tab that is still open',
+    breaks: 'an update that is reported as saved is on disk',
     file: `${sdk}/features/tabs/machine/election.ts`,
     find: '    this.#seat += 1;\n',
     put: '    this.#seat += 1;\n    if (this.#seat === 2) {\n      this.#seat = 1;\n      return this.seatHeld();\n    }\n',
@@ -32,6 +34,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-own-dropped-at-takeover',
     what: 'a tab that takes the store over does not save its own unsent updates in it',
+    breaks: 'an update that is reported as saved is on disk',
     file: `${sdk}/features/tabs/machine/bring-together.ts`,
     find: '  const given = give(memory, disk);',
     put: '  const given = [...memory.tentative].slice(0, 0);',
@@ -39,6 +42,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-unsaved-forgotten',
     what: 'a tab that was frozen forgets the updates that it had not saved when another tab took the store over',
+    breaks: 'a replica shows its own updates',
     file: `${sdk}/features/tabs/machine/tab-side.ts`,
     find: "own && stage === 'local' && id.replica !== state.ids.replica));",
     put: "own && stage === 'local'));",
@@ -46,6 +50,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-seat-goes-on-too-early',
     what: 'a tab takes over the id of a closed tab, and writes before it knows all updates of that tab',
+    breaks: 'a receipt tells the truth',
     file: `${sdk}/features/tabs/machine/tab-side.ts`,
     find: '  return state.history === history && state.csn >= csn\n',
     put: '  return state.csn >= 0 || state.history === history && state.csn >= csn\n',
@@ -53,6 +58,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-told-saved-before-the-disk',
     what: 'a tab reports its update as saved when the tab that writes the store has it, but the disk does not',
+    breaks: 'an update that is reported as saved is on disk',
     file: `${sdk}/features/tabs/machine/tab-side.ts`,
     find: "if (!own || stage === 'local') continue;",
     put: 'if (!own) continue;',
@@ -60,6 +66,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-deleted-not-rewritten',
     what: 'a tab whose store was deleted writes only new data to the new store',
+    breaks: 'no saved update is lost',
     file: `${sdk}/replica/machine.ts`,
     find: '      for (const open of this.spaces.values()) open.startOver();\n',
     put: '',
@@ -67,6 +74,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-in-the-leader-tabs-version',
     what: 'an update of a tab with another version of the app is saved with the version of the tab that writes the store',
+    breaks: 'each update is applied once',
     file: `${sdk}/replica/space/settlement.ts`,
     find: '    const entry = new LogEntry(update, own, state.userOf(update.id.replica));',
     put: `    const version = state.runner.app.definitions.get(update.name)?.version ?? 1;
@@ -76,6 +84,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-loss-not-noted',
     what: 'only the first page that opens a new store learns that the old one is lost',
+    breaks: 'a browser reports what it loses',
     file: `${sdk}/drivers/storage/store-witness.ts`,
     find: '    if (isFresh) spaces?.add(GONE);\n    this.#become(spaces ?? []);',
     put: '    if (isFresh || spaces === undefined) this.#become([]);\n    if (isFresh) spaces?.add(GONE);',
@@ -83,6 +92,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-issued-anew-twice',
     what: 'a tab gives an update a new id although the tab that writes the store has done so, too',
+    breaks: 'no request is applied twice',
     file: `${sdk}/features/tabs/machine/tab-side.ts`,
     find: 'own && (id.replica !== replica || isKept(entry))',
     put: 'own && id.replica !== replica',
@@ -95,6 +105,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-taken-back-twice',
     what: 'the server applies each undo of one update when several tabs ask for it',
+    breaks: 'an update is undone once',
     faults: {
       keptEntries: 1_000, titleChars: 0, restore: undefined,
       browsers: { undos: 1, freezeEveryMs: 1_500, frozenMs: 4_000, alone: 0 },
@@ -106,6 +117,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-receipt-left-behind',
     what: 'a receipt waits for ever when another tab has given its update a new id and seen it settled',
+    breaks: 'everything settles once the faults are over',
     file: `${sdk}/features/tabs/machine/tab-side.ts`,
     find: 'for (const { update, receipt } of gone) {',
     put: 'for (const { update, receipt } of gone.slice(0, 0)) {',
@@ -113,6 +125,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-rename-not-followed',
     what: 'a tab goes on writing under the former id of its profile',
+    breaks: 'everything settles once the faults are over',
     file: `${sdk}/features/tabs/machine/tab-machine.ts`,
     find: '        return rename(open.replica, profile);',
     put: '        return open.replica.insides.state.ids.seat === undefined ? rename(open.replica, profile) : undefined;',
@@ -120,6 +133,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'page-returns-as-it-left',
     what: 'a page that the user comes back to writes on as if no other page had used its store meanwhile',
+    breaks: 'only the page that has the store writes to it',
     file: `${sdk}/host/replica-host.ts`,
     find: '    const { phase, store } = this;\n',
     put: '    const { phase, store } = this;\n    if (phase !== \'new\') return;\n',
@@ -132,6 +146,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'page-returns-without-its-unsaved',
     what: 'a page that the user comes back to forgets the updates that it had not saved',
+    breaks: 'a replica shows its own updates',
     file: `${sdk}/features/page-cache/page-return.ts`,
     find: '  bring(now.insides, unknown);',
     put: '  bring(now.insides, unknown.slice(0, 0));',
@@ -139,6 +154,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'page-returns-and-repeats',
     what: 'a page that the user comes back to repeats an update that had reached the disk',
+    breaks: 'no request is applied twice',
     faults: PAGES_WITHOUT_TABS,
     file: `${sdk}/features/page-cache/page-return.ts`,
     find: '[state.settledMark(replica), ...ends]',
@@ -147,6 +163,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'loaded-counter-too-low',
     what: 'a server that starts again sends all rows with a Lamport counter that is too low',
+    breaks: 'each tab keeps its own id',
     faults: { ...PAGES_WITHOUT_TABS, servers: { crashEveryMs: 800 } },
     file: `${server}/store/records/store-load.ts`,
     find: 'lamport: highestCounter(record, ledger)',
@@ -160,6 +177,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-unopened-never-sent',
     what: 'updates of a space that no tab opens again are never sent',
+    breaks: 'everything settles once the faults are over',
     file: `${sdk}/features/tabs/tab-host.ts`,
     find: 'this.openUnsettled(() => this.#startedWith(succeeded(undefined)));',
     put: 'this.#startedWith(succeeded(undefined));',

@@ -8,6 +8,7 @@ export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, p
   {
     name: 'insert-behind-the-row',
     what: 'an insert in the middle of a row lands behind the row',
+    breaks: 'an editor shows the text of its replica',
     file: `${text}/apply.ts`,
     find: 'return row && split(rows, row, offsetOf(after) + 1)[0];',
     put: 'return row;',
@@ -15,6 +16,7 @@ export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, p
   {
     name: 'insert-cuts-the-chain',
     what: 'new rows of a text do not name the row behind them',
+    breaks: 'the chain of a text reaches each row once',
     file: `${text}/apply.ts`,
     find: 'idAt(bunch, offset) : left.next',
     put: 'idAt(bunch, offset) : pieces.length > 1 ? null : left.next',
@@ -22,6 +24,7 @@ export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, p
   {
     name: 'displaced-in-silence',
     what: 'an author is not told that the passage in which they typed was deleted',
+    breaks: 'an author is told exactly if the place of an insert is gone',
     file: `${text}/apply.ts`,
     find: "return typeof part !== 'number';",
     put: 'return part !== undefined;',
@@ -29,6 +32,7 @@ export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, p
   {
     name: 'editor-keeps-refused-words',
     what: 'an editor goes on showing an edit that its replica has rejected',
+    breaks: 'an editor shows the text of its replica',
     file: `${text}/shown-text.ts`,
     find: 'for (const id of [...ids, ...this.#written]) {',
     put: 'for (const id of ids) {',
@@ -36,6 +40,7 @@ export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, p
   {
     name: 'watch-misses-a-transfer',
     what: 'a watch does not give all rows after they were replaced',
+    breaks: 'a copy that is built from a watch equals the query',
     faults: { keptEntries: 2 },
     file: watch,
     find: 'this.#revision += 1;\n    this.#changed = undefined;',
@@ -44,6 +49,7 @@ export const TEXT_BUGS: readonly PlantedBug[] = inScene({ text: 1, servers: 1, p
   {
     name: 'watch-mixes-the-views',
     what: 'a watch of the committed view shows own tentative writes',
+    breaks: 'a copy that is built from a watch equals the query',
     file: watch,
     find: "this.#of.view === 'tentative' && this.#isWatched(change)",
     put: 'this.#isWatched(change)',

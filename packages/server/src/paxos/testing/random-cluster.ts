@@ -585,7 +585,7 @@ export class RandomCluster {
       this.#meaning.set(slot, meaning);
       this.#checkOrder(meaning);
     } else if (known !== meaning) {
-      throw new Error(`Slot ${slot} is ${known}, and ${meaning} at ${node.id}`);
+      throw new Error(`a slot has one value for ever: slot ${slot} is ${known}, and ${meaning} at ${node.id}`);
     }
     this.#mix(`${node.id}=${slot}`);
     const { member } = node;
@@ -601,7 +601,7 @@ export class RandomCluster {
     if (meaning === 'nothing') return;
     const count = Number.parseInt(rest, 10);
     const before = this.#lastCommandOf.get(origin) ?? 0;
-    if (count !== before + 1) throw new Error(`${meaning} takes effect after ${origin}#${before}`);
+    if (count !== before + 1) throw new Error(`commands take effect once and in order: ${meaning} takes effect after ${origin}#${before}`);
     this.#lastCommandOf.set(origin, count);
   }
 
@@ -611,7 +611,7 @@ export class RandomCluster {
     this.#reads.delete(tag);
     this.#counts.reads += 1;
     if (slot < read.floor) {
-      throw new Error(`A read at ${read.node} sees slot ${slot} when ${read.floor} was acknowledged`);
+      throw new Error(`a read sees all that was acknowledged: a read at ${read.node} sees slot ${slot} when ${read.floor} was acknowledged`);
     }
   }
 
@@ -645,7 +645,7 @@ export class RandomCluster {
     if (slowest < this.#acknowledged - 10) return false;
     const shortest = Math.min(...members.map(({ commands }) => commands.length));
     const prefixes = new Set(members.map(({ commands }) => commands.slice(0, shortest).join()));
-    if (prefixes.size > 1) throw new Error('The states differ');
+    if (prefixes.size > 1) throw new Error('all members have the same state in the end');
     return true;
   }
 

@@ -390,7 +390,7 @@ export class RandomClocks {
       }
       const { timestampUs = 0, submittedAt, isStampBound } = commit;
       if (!isStampBound || highest?.timestampUs === undefined || timestampUs > highest.timestampUs) continue;
-      return `a commit submitted at ${submittedAt} has timestamp ${timestampUs}, ` +
+      return `timestamps follow real time: a commit submitted at ${submittedAt} has timestamp ${timestampUs}, ` +
         `but one told at ${highest.toldAt} has ${highest.timestampUs}`;
     }
     return undefined;

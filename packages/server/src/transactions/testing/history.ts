@@ -55,24 +55,24 @@ function committedOf({ commits }: History, submitted: Submitted): Committed | st
   for (const [space, entries] of commits) {
     for (const one of entries) {
       if (updateKey(one.of?.id ?? one.id) !== updateKey(id)) continue;
-      if (places.has(space)) return `${id.seq} is in ${space} twice`;
+      if (places.has(space)) return `an update is committed once: ${id.seq} is in ${space} twice`;
       places.set(space, one.csn);
       if (space === home) entry = one;
     }
   }
   if (entry === undefined) {
-    if (places.size > 0) return `${id.seq} is in ${[...places.keys()].join()}, but not in its home`;
+    if (places.size > 0) return `an update happens in all its spaces or in none: ${id.seq} is in ${[...places.keys()].join()}, but not in its home`;
     return toldMs === undefined ? undefined : `${id.seq} was acknowledged and is lost`;
   }
   const isWritten = entry.outcome.kind === 'applied';
   const due = new Set(isWritten ? [home, ...writes] : [home]);
   const [is, must] = [[...places.keys()], [...due]].map((spaces) => spaces.sort().join());
-  if (is !== must) return `${id.seq} is in ${is} instead of ${must}`;
+  if (is !== must) return `an update happens in all its spaces or in none: ${id.seq} is in ${is} instead of ${must}`;
   for (const [space, csn] of places) {
     const part = commits.get(space)?.[csn - 1];
     if (part?.at !== entry.at) return `the commits of ${id.seq} have different timestamps`;
     const isNamed = space === home || (part.of?.csn === entry.csn && entry.parts?.[space] === csn);
-    if (!isNamed) return `the commits of ${id.seq} in ${home} and ${space} do not name each other`;
+    if (!isNamed) return `the commits of an update name each other: the commits of ${id.seq} in ${home} and ${space} do not name each other`;
   }
   return { submitted, entry, places };
 }
@@ -80,7 +80,7 @@ function committedOf({ commits }: History, submitted: Submitted): Committed | st
 function faultInTimes({ commits }: History): string | undefined {
   for (const [space, entries] of commits) {
     for (const [i, { at }] of entries.entries()) {
-      if (at <= (entries[i - 1]?.at ?? 0)) return `the timestamps in ${space} do not rise at commit ${i + 1}`;
+      if (at <= (entries[i - 1]?.at ?? 0)) return `the timestamps of a space rise: the timestamps in ${space} do not rise at commit ${i + 1}`;
     }
   }
   return undefined;
@@ -105,7 +105,7 @@ function faultInSeen(committed: readonly Committed[]): string | undefined {
     for (const space of how === 'post' ? [] : [...writes, ...reads]) {
       const place = `${space} ${key}`;
       const due = how === 'append' ? lasts.get(place) ?? '' : counts.get(place) ?? 0;
-      if (seen[space] !== due) return `${id.seq} saw ${seen[space]} in ${space} instead of ${due}`;
+      if (seen[space] !== due) return `updates are serializable: ${id.seq} saw ${seen[space]} in ${space} instead of ${due}`;
     }
     if (entry.outcome.kind !== 'applied') continue;
     for (const space of writes) {
@@ -134,7 +134,7 @@ function faultInReads({ reads }: History, committed: readonly Committed[]): stri
     for (const one of missed) {
       const { submitted: { toldMs = Infinity, update: { id } } } = one;
       if (toldMs < sinceMs) return `a read of ${spaces} lacks ${id.seq}, which was acknowledged before`;
-      if (included.includes(one)) return `a read of ${spaces} has only a part of ${id.seq}`;
+      if (included.includes(one)) return `a read shows one moment: a read of ${spaces} has only a part of ${id.seq}`;
       const later = included.find(({ submitted }) => submitted.sinceMs > toldMs);
       if (later !== undefined) return `a read of ${spaces} has ${later.entry.id.seq}, but lacks ${id.seq}, which was acknowledged before that was made`;
     }

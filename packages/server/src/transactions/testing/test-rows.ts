@@ -50,7 +50,7 @@ export class TestRows {
       const { tables, commits } = this.space(space);
       for (const entry of entries) {
         commits.push(entry);
-        if (entry.csn !== commits.length) throw new Error(`${space} has ${entry.csn} as commit ${commits.length}`);
+        if (entry.csn !== commits.length) throw new Error(`the commits of a space have no gaps and no doubles: ${space} has ${entry.csn} as commit ${commits.length}`);
         tables.apply(entry.effects);
         this.timestamp = Math.max(this.timestamp, entry.at);
         if (entry.of === undefined) this.done.add(updateKey(entry.id));
