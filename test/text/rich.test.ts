@@ -149,7 +149,7 @@ describe('a rich text', () => {
     ['a mark', (tr) => tr.addMark(1, 3, mark('code'))],
     ['an inline node', (tr) => tr.insert(2, node('hard_break'))],
     ['an attribute', (tr) => tr.setBlockType(1, 1, nodeType('heading'), { level: 2 })],
-  ])('is read-only for an editor whose schema lacks %s, and stays whole', async (_, change) => {
+  ])('takes edits from an editor whose schema lacks %s, and stays whole', async (_, change) => {
     const older = new Schema({
       nodes: schema.spec.nodes.remove('code_block').remove('hard_break').update('heading', { content: 'inline*', group: 'block', toDOM: () => ['h1', 0] }),
       marks: schema.spec.marks.remove('code'),
@@ -158,11 +158,11 @@ describe('a rich text', () => {
     const [ann, bob] = [await writer(await person('ann')), await writer(await person('bob'), { schema: older, onUnknown: (is) => told.push(is) })];
     ann.change((tr) => tr.insertText('words').setMeta('addToHistory', false));
     ann.change(change);
-    const { doc } = ann.view.state;
+    const { doc } = ann.view.state.tr.insertText('x', ann.view.state.doc.content.size - 1);
     await settle(ann, bob);
-    bob.change((tr) => tr.insertText('x', 1));
+    bob.change((tr) => tr.insertText('x', tr.doc.content.size - 1));
     await settle(bob, ann);
-    expect([bob.view.editable, bob.view.state.doc.textContent.replace('\ufffc', ''), ann.view.state.doc]).toEqual([false, 'words', doc]);
+    expect([bob.view.editable, bob.view.state.doc.textContent.replace('\ufffc', ''), ann.view.state.doc.toJSON()]).toEqual([true, 'wordsx', doc.toJSON()]);
     ann.run(undo);
     await settle(ann, bob);
     expect([bob.view.editable, told]).toEqual([true, [true, false]]);

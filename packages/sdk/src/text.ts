@@ -4,6 +4,7 @@ export {
 } from './features/text/machine/definition.js';
 export type { TextOptions, TextTable } from './features/text/machine/definition.js';
 export type { InitialText } from './features/text/machine/apply.js';
+export { cleanText } from './features/text/machine/clean.js';
 export type { TextChange, TextRange } from './features/text/machine/changes.js';
 export type { EditSchema, TextEdit } from './features/text/machine/edit.js';
 export { passagesOf } from './features/text/machine/passages.js';

@@ -4,22 +4,14 @@
  */
 import { reject, sameValue, type Rejection } from '../../../model/index.js';
 import { checksum } from '../../../protocol/wire/page.js';
-import { isInsert, type Insert, type MarksChange, type Operation, type Revive } from './edit.js';
+import { handOnOpening, mergeAtoms, placeBlock, updateOpeners } from './blocks.js';
+import { isInsert } from './edit.js';
+import type { Drop, Insert, MarksChange, Operation, Revive } from './edit.js';
 import {
   bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, joined, offsetOf, partsBetween, plainOf,
-  ROW_CHARS_MAX, shownIn, sizeOf, withLineFeeds,
+  ROW_CHARS_MAX, rowOf, rowsBehind, shownIn, sizeOf, withLineFeeds,
 } from './rows.js';
-import type { Attrs, CharId, Marks, Part, Piece, Run, TextRow } from './rows.js';
-
-/** The rows of one text. */
-export interface TextRows {
-  readonly prefix: string;
-  get(id: CharId): TextRow | undefined;
-  /** The last row of the id's bunch that begins at or before the id. It may end before the id. */
-  last(id: CharId): TextRow | undefined;
-  /** A new row is put directly after the row whose `next` names it. */
-  put(row: TextRow): void;
-}
+import type { Attrs, CharId, Marks, Piece, Run, TextRow, TextRows } from './rows.js';
 
 /** What a text has before its first edit. */
 export type InitialText = string | readonly (Piece | Run)[];
@@ -77,19 +69,19 @@ export function applyOperation(rows: TextRows, op: Operation): Rejection | undef
   if (missing !== undefined) return reject('text-missing', { id: missing });
   if (isInsert(op)) return insert(rows, op);
   if ('drop' in op) {
-    eachRow(rows, op.id, op.drop, (row, from, to) => {
-      const [before, after] = [partsBetween(row, 0, from), partsBetween(row, to, Infinity)];
-      rows.put({ ...row, parts: joined([...before, to - from, ...after]) });
-    });
+    drop(rows, op);
   } else if ('set' in op) {
     eachRow(rows, op.id, 1, (row) => {
-      if (typeof row.parts[0] !== 'object') return;
-      rows.put(rowOf(row.id, [op.set], row.next, isMarker(op.set) ? undefined : row.marks));
+      const [now] = row.parts;
+      if (typeof now !== 'object') return;
+      const atom = mergeAtoms(op.was ?? now, op.set, now);
+      updateOpeners(rows, row, op);
+      rows.put(rowOf(row.id, [atom], row.next, isMarker(atom) ? undefined : row.marks));
     });
   } else if ('count' in op) {
     eachRow(rows, op.id, op.count, (row, from, to) => {
       const marks = changed(row.marks, op.marks);
-      if (isMarker(row.parts[0]) || sameValue(marks, row.marks)) return;
+      if (isMarker(row.parts[0]) || shownIn(row) === 0 || sameValue(marks, row.marks)) return;
       const [left] = split(rows, row, to);
       const [, middle = left] = split(rows, left, from);
       rows.put(rowOf(middle.id, middle.parts, middle.next, marks));
@@ -136,15 +128,29 @@ function revive(rows: TextRows, { id, revive: content, marks }: Revive): void {
   }
 }
 
+function drop(rows: TextRows, op: Drop): void {
+  const found: [row: TextRow, from: number, to: number][] = [];
+  eachRow(rows, op.id, op.drop, (...part) => found.push(part));
+  // From left to right, so that each marker finds the next one nearby. That may change its row.
+  for (const [first, from, to] of found.reverse()) {
+    const row = op.isWhole ? rows.get(first.id.slice(rows.prefix.length)) ?? first : first;
+    const [before, after] = [partsBetween(row, 0, from), partsBetween(row, to, Infinity)];
+    rows.put(rowOf(row.id, joined([...before, to - from, ...after]), row.next, row.marks));
+    if (op.isWhole && isMarker(row.parts[0])) handOnOpening(rows, row, row.parts[0]);
+  }
+}
+
 function insert(rows: TextRows, op: Insert): Rejection | undefined {
-  const { id, add, after } = op;
+  const { id, after } = op;
   const [bunch, start] = [bunchOf(id), offsetOf(id)];
-  const last = rows.last(idAt(bunch, start + sizeOf(add) - 1));
+  const last = rows.last(idAt(bunch, start + sizeOf(op.add) - 1));
   if (last !== undefined && endOf(last) > start) return reject('text-id-taken', { id });
   const isNext = last !== undefined && endOf(last) === start && after === idAt(bunch, start - 1);
-  const left = isNext ? last : rowBehind(rows, after);
-  if (left === undefined) return reject('text-deleted');
-  const marks = isMarker(add) ? undefined : changed(left.marks, op.marks);
+  const named = isNext ? last : rowBehind(rows, after);
+  if (named === undefined) return reject('text-deleted');
+  const { left, add } = isMarker(op.add) && op.before !== undefined
+    ? placeBlock(rows, named, op.add, op) : { left: named, add: op.add };
+  const marks = isMarker(add) ? undefined : marksBehind(rows, left, op);
 
   // Typing fills up the row on the left, and then begins new ones.
   const isFilled = isNext && typeof add === 'string' && typeof left.parts[0] !== 'object'
@@ -162,6 +168,25 @@ function insert(rows: TextRows, op: Insert): Rejection | undefined {
     rows.put(rowOf(key, [piece], nextAt(at + 1), marks));
   });
   return undefined;
+}
+
+/**
+ * The marks of new characters. They follow what others have done to the marks on their left, except
+ * that they get a new mark only inside of it. So a link does not grow beyond its last word.
+ */
+function marksBehind(rows: TextRows, left: TextRow, { marks, wants }: Insert): Marks | undefined {
+  const inherited = changed(left.marks, marks);
+  if (wants === undefined) return inherited;
+  if (shownIn(left) === 0) return changed(undefined, wants);
+  const added = Object.keys(inherited ?? {}).filter((name) => !Object.hasOwn(wants, name));
+  if (added.length === 0) return inherited;
+  let right: Marks | undefined;
+  for (const row of rowsBehind(rows, left)) {
+    right = row.marks;
+    if (shownIn(row) > 0) break;
+  }
+  const ended = added.filter((name) => !sameValue(right?.[name], inherited?.[name]));
+  return changed(inherited, Object.fromEntries(ended.map((name) => [name, null])));
 }
 
 /** The row that ends with `after`. It is split off if that character lies within a row. */
@@ -190,16 +215,12 @@ function eachRow(
 function split(rows: TextRows, row: TextRow, offset: number): [left: TextRow, right?: TextRow] {
   if (offset <= offsetOf(row.id) || offset >= endOf(row)) return [row];
   const next = idAt(bunchOf(row.id.slice(rows.prefix.length)), offset);
-  const left = { ...row, parts: partsBetween(row, 0, offset), next };
-  const right = { ...row, id: rows.prefix + next, parts: partsBetween(row, offset, Infinity) };
+  const left = rowOf(row.id, partsBetween(row, 0, offset), next, row.marks);
+  const right = rowOf(rows.prefix + next, partsBetween(row, offset, Infinity), row.next, row.marks);
   rows.put(left);
   rows.put(right);
   return [left, right];
 }
-
-const rowOf = (
-  id: string, parts: readonly Part[], next: CharId | null, marks: Marks | undefined,
-): TextRow => (marks === undefined ? { id, parts, next } : { id, parts, next, marks });
 
 /** Undefined if no mark is left. */
 function changed(marks: Marks | undefined, change: MarksChange | undefined): Marks | undefined {

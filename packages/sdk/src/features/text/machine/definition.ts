@@ -7,10 +7,10 @@ import type {
 import { table } from '../../../model/define/table.js';
 import type { ServerRulesOf } from '../../../model/define/inference.js';
 import { OxbowError } from '../../../protocol/index.js';
-import { applyOperation, firstRows, fits, type InitialText, type TextRows } from './apply.js';
+import { applyOperation, firstRows, fits, type InitialText } from './apply.js';
 import { editSchema, type EditSchema, type TextEdit } from './edit.js';
 import { bunchOf, HEAD, idAt, isMarker, offsetOf, plainOf, prefixOf, sizeOf } from './rows.js';
-import type { Piece, Run, TextContent, TextRow } from './rows.js';
+import type { Piece, Run, TextContent, TextRow, TextRows } from './rows.js';
 
 export type TextTable = TableOf<TextRow, TextRow, 'id', NoIndexes>;
 type Reading = TableReadTx<TextRow, 'id', NoIndexes>;

@@ -5,7 +5,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { isRecord } from '../../../protocol/data/any-realm.js';
 import { BUNCH_CHARS_MAX, offsetOf } from './rows.js';
-import type { Atom, Attrs, CharId, Piece } from './rows.js';
+import type { Atom, Attrs, CharId, Marks, Piece } from './rows.js';
 
 /** Null removes a mark. */
 export type MarksChange = Readonly<Record<string, Attrs | null>>;
@@ -19,12 +19,20 @@ export interface Insert {
   /** The visible character that the author typed behind, if `after` is a deleted one. */
   readonly seen?: CharId;
   readonly marks?: MarksChange;
+  /** In a rich text: all marks that the author saw on the new characters. */
+  readonly wants?: Marks;
+  /** For a marker that splits no block: the marker that followed it, or null at the end. */
+  readonly before?: CharId | null;
+  /** How many ancestors the new block shares with `before`, if that is its later sibling. */
+  readonly shares?: number;
 }
 
 /** Deletes `drop` characters of one bunch. */
 export interface Drop {
   readonly id: CharId;
   readonly drop: number;
+  /** The markers among them go with their whole blocks, so no blocks are joined. */
+  readonly isWhole?: true;
 }
 
 /** Changes the marks of `count` characters of one bunch. */
@@ -34,10 +42,14 @@ export interface Format {
   readonly marks: MarksChange;
 }
 
-/** Replaces a marker or an inline node, as when a paragraph becomes a heading. */
+/** Changes a marker or an inline node, as when a paragraph becomes a heading. */
 export interface Replace {
   readonly id: CharId;
   readonly set: Atom;
+  /** What the author saw. Only the difference to it is applied. */
+  readonly was?: Atom;
+  /** The character that the author saw before a marker, unless that was the first one. */
+  readonly after?: CharId;
 }
 
 /**
@@ -98,15 +110,22 @@ export const isMarksChange = (value: unknown): boolean =>
 /** The name of the first wrong field. */
 function mistakeIn(op: unknown): string | undefined {
   if (!isFields(op) || !isCharId(op['id'])) return 'id';
-  const { id, add, after, seen, drop, count, marks, set, revive } = op;
+  const { id, add, after, seen, drop, count, marks, set, revive, was, wants, before, shares } = op;
   const room = BUNCH_CHARS_MAX - offsetOf(id);
   if ('drop' in op) return isWhole(drop, 1, room) ? undefined : 'drop';
-  if ('set' in op) return isAtom(set) ? undefined : 'set';
+  if ('set' in op) {
+    if (was !== undefined && !isAtom(was)) return 'was';
+    if (after !== undefined && !isCharId(after)) return 'after';
+    return isAtom(set) ? undefined : 'set';
+  }
   if ((marks !== undefined || 'count' in op) && !isMarksChange(marks)) return 'marks';
   if ('count' in op) return isWhole(count, 1, room) ? undefined : 'count';
   if ('revive' in op) return isPiece(revive, room) ? undefined : 'revive';
   if (!isPiece(add, room)) return 'add';
   if (after !== null && !isCharId(after)) return 'after';
+  if (wants !== undefined && !(isFields(wants) && Object.values(wants).every(isFields))) return 'wants';
+  if (before !== undefined && before !== null && !isCharId(before)) return 'before';
+  if (shares !== undefined && !isWhole(shares, 0, BLOCK_DEPTH_MAX)) return 'shares';
   return seen === undefined || isCharId(seen) ? undefined : 'seen';
 }
 

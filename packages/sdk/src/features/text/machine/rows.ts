@@ -70,6 +70,16 @@ export interface TextRow {
   readonly initial?: string;
 }
 
+/** The rows of one text. */
+export interface TextRows {
+  readonly prefix: string;
+  get(id: CharId): TextRow | undefined;
+  /** The last row of the id's bunch that begins at or before the id. It may end before the id. */
+  last(id: CharId): TextRow | undefined;
+  /** A new row is put directly after the row whose `next` names it. */
+  put(row: TextRow): void;
+}
+
 export const HEAD: CharId = '';
 /** How many visible characters a row has at most. Each keystroke sends its row to all readers. */
 export const ROW_CHARS_MAX = 64;
@@ -98,6 +108,28 @@ export function shownIn({ parts }: TextRow): number {
   let shown = 0;
   for (const part of parts) if (typeof part !== 'number') shown += sizeOf(part);
   return shown;
+}
+
+/** A row without visible characters has no marks, because a link or a comment is content, too. */
+export function rowOf(
+  id: string, parts: readonly Part[], next: CharId | null, marks: Marks | undefined,
+): TextRow {
+  const row = { id, parts, next };
+  return marks === undefined || shownIn(row) === 0 ? row : { ...row, marks };
+}
+
+/** How far an operation looks ahead. That bounds what it reads, also in a chain with a loop. */
+const ROWS_AHEAD_MAX = 1_000;
+
+/** The rows that follow `start` in the text. */
+export function* rowsBehind(rows: TextRows, start: TextRow): Generator<TextRow> {
+  let { next } = start;
+  for (let count = 0; count < ROWS_AHEAD_MAX && next !== null; count++) {
+    const row = rows.get(next);
+    if (row === undefined) return;
+    yield row;
+    next = row.next;
+  }
 }
 
 /** The offset after the row's last character. */

@@ -4,11 +4,10 @@
  * rows of the replica again, and the editor is told the difference.
  */
 import { sameValue } from '../../../model/index.js';
-import type { TextRows } from './apply.js';
 import { changesBetween, type TextChange, type TextRange, type TextUpdate } from './changes.js';
 import { RowNode, RowTree } from './row-tree.js';
 import { bunchOf, HEAD, idAt, offsetOf, partsBetween, plainOf, sizeOf } from './rows.js';
-import type { CharId, Marks, Piece, TextRow } from './rows.js';
+import type { CharId, Marks, Piece, TextRow, TextRows } from './rows.js';
 
 export type RowLookup = (id: CharId) => TextRow | undefined;
 

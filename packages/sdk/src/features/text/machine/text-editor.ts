@@ -7,15 +7,15 @@
 import { copyValue, keyText, type Reader } from '../../../model/index.js';
 import { invariant, OxbowError } from '../../../protocol/index.js';
 import { applyOperation, firstRows, isInitial, marksChange } from './apply.js';
-import type { InitialText, TextRows } from './apply.js';
+import type { InitialText } from './apply.js';
 import type { TextUpdate } from './changes.js';
 import { DeletedChars } from './deleted-chars.js';
-import { isInsert, type MarksChange, type Operation, type TextEdit } from './edit.js';
+import { isInsert, type Insert, type MarksChange, type Operation, type TextEdit } from './edit.js';
 import {
   BUNCH_CHARS_MAX, bunchOf, chunksOf, endOf, HEAD, idAt, isMarker, offsetOf, partsBetween, prefixOf,
   sizeOf,
 } from './rows.js';
-import type { Atom, CharId, Marks, Piece, Run, TextRow } from './rows.js';
+import type { Atom, BlockMarker, CharId, Marks, Piece, Run, TextRow, TextRows } from './rows.js';
 import { ShownText, type RowLookup, type Span } from './shown-text.js';
 
 export interface EditorParts<R> {
@@ -136,14 +136,27 @@ export class TextEditor<R> {
     }
   }
 
-  delete(from: number, to: number): void {
+  /** `shares`: how many ancestors the new block will share with the one that follows it. */
+  insertBlock(at: number, marker: BlockMarker, shares: number): void {
+    const [next] = this.shown.spans(at, at + 1);
+    if (next === undefined) return this.#insert(at, marker, undefined, { before: null });
+    if (!isMarker(next.piece)) return this.#insert(at, marker, undefined);
+    // The new block is a first child only if the next one was that so far.
+    const most = next.piece.keep < shares ? shares : Math.min(shares, marker.keep);
+    const isSibling = most > 0 && most >= marker.keep;
+    this.#insert(at, marker, undefined, { before: idOf(next), ...(isSibling && { shares: most }) });
+  }
+
+  /** `isWhole`: the range has markers, and their blocks go with them. */
+  delete(from: number, to: number, isWhole = false): void {
     const spans = this.shown.spans(from, to);
     this.#deleted.add(spans);
     for (const { id, count } of rangesOf(spans)) {
       const last = this.#draft.at(-1)?.at(-1);
-      const op = { id, drop: count };
+      const op = { id, drop: count, ...(isWhole && { isWhole }) };
       // Backspace and Delete extend the range of the keystroke before.
-      const both = last && 'drop' in last && union({ id: last.id, count: last.drop }, { id, count });
+      const both = last && 'drop' in last && !isWhole && !last.isWhole
+        && union({ id: last.id, count: last.drop }, { id, count });
       this.#run(op, both ? { id: both.id, drop: both.count } : undefined);
     }
   }
@@ -153,7 +166,10 @@ export class TextEditor<R> {
   }
 
   replaceAtom(at: number, set: Atom): void {
-    for (const { id } of rangesOf(this.shown.spans(at, at + 1))) this.#run({ id, set });
+    const [span] = this.shown.spans(at, at + 1);
+    if (typeof span?.piece !== 'object') return;
+    const [left] = at > 0 && isMarker(set) ? this.shown.spans(at - 1, at) : [];
+    this.#run({ id: idOf(span), set, was: span.piece, ...(left && { after: idOf(left) }) });
   }
 
   /**
@@ -191,11 +207,14 @@ export class TextEditor<R> {
     return shown.compare(ids, stored);
   }
 
-  #insert(at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED): void {
+  #insert(
+    at: number, add: Piece, wanted: Marks | undefined | typeof INHERITED,
+    place?: Pick<Insert, 'before' | 'shares'>,
+  ): void {
     const [left] = at === 0 ? [] : this.shown.spans(at - 1, at);
-    const marks = wanted === INHERITED || isMarker(add)
-      ? undefined : marksChange(left?.marks, wanted);
-    const seen = left === undefined ? null : idAt(bunchOf(left.node.id), left.offset);
+    const wants = wanted === INHERITED || isMarker(add) ? undefined : wanted ?? {};
+    const marks = wants && marksChange(left?.marks, wants);
+    const seen = left === undefined ? null : idOf(left);
 
     // Typing goes on in an own bunch, also behind characters that Backspace has deleted.
     const end = left && this.#ends.get(bunchOf(left.node.id));
@@ -215,7 +234,7 @@ export class TextEditor<R> {
       return this.#run({ id, add, after }, { ...last, add: last.add + add });
     }
     this.#run({
-      id, add, after, ...(marks && { marks }),
+      id, add, after, ...(marks && { marks }), ...(wants && { wants }), ...place,
       ...(seen !== null && seen !== after && { seen }),
     });
   }
@@ -256,6 +275,8 @@ export class TextEditor<R> {
     return (id) => rows.row(table, keyText(this.shown.prefix + id)) as TextRow | undefined;
   }
 }
+
+const idOf = ({ node, offset }: Span): CharId => idAt(bunchOf(node.id), offset);
 
 interface IdRange {
   readonly id: CharId;

@@ -1,18 +1,20 @@
 /**
  * Builds a document from the flat sequence (tokens.ts). Edits of several people can give a sequence
- * that no valid document has, such as a list item that begins with a heading. So the builder asks
- * the schema at each step, and adds the blocks that it demands. It drops no token.
+ * that no valid document has, such as a list item that begins with a heading, or two titles. So the
+ * builder asks the schema at each step. It adds the blocks that the schema demands, and turns a
+ * block for which there is no room into the default one.
+ *
+ * Each token of the text becomes one token of the document, in the same order. Only if the schema
+ * has no room for any more text does the document end early.
  */
 import {
-  Fragment, Mark, type ContentMatch, type MarkType, type Node, type NodeType, type Schema,
+  Fragment, Mark, type ContentMatch, type Node, type NodeType, type Schema,
 } from 'prosemirror-model';
-import { isMarker, type BlockMarker, type Marks, type NodeSpec } from '../machine/rows.js';
-import type { Span } from '../machine/shown-text.js';
+import { isMarker, type BlockMarker, type Marks, type Run } from '../machine/rows.js';
+import { PLACEHOLDER, readable, type Readable } from './read.js';
 
-export interface Built {
+export interface Built extends Readable {
   readonly content: Fragment;
-  /** False if the schema lacks a node, a mark or an attribute, which is then not shown. */
-  readonly isKnown: boolean;
 }
 
 /** A node that still takes children. */
@@ -22,11 +24,17 @@ interface Open {
   match: ContentMatch;
 }
 
-/** Children for `doc` that follow its first `index` ones. Without `index`: all, and enough. */
-export function build(spans: readonly Span[], doc: Node, index?: number): Built {
-  const builder = new Builder(doc, index ?? 0);
-  for (const span of spans) builder.add(span);
-  return builder.finish(index === undefined);
+/**
+ * Children for `parent` that follow its first `index` ones. Without `index`: all, and enough.
+ * `depth` says how many nodes of each marker's path lead to `parent`.
+ */
+export function build(given: readonly Run[], parent: Node, index?: number, depth = 0): Built {
+  const { spans, isKnown } = readable(given, parent.type.schema);
+  const builder = new Builder(parent, index ?? 0);
+  const isComplete = spans.every(({ piece, marks }) => (isMarker(piece)
+    ? builder.begin({ block: piece.block.slice(depth), keep: piece.keep - depth })
+    : builder.add({ piece, marks })));
+  return { content: builder.finish(index === undefined), spans, isKnown: isKnown && isComplete };
 }
 
 class Builder {
@@ -34,49 +42,59 @@ class Builder {
   readonly #root: Open;
   /** The open nodes below the root, the outermost first. */
   readonly #stack: Open[] = [];
-  #isKnown = true;
 
-  constructor(doc: Node, index: number) {
-    this.#schema = doc.type.schema;
-    this.#root = { node: doc, children: [], match: doc.contentMatchAt(index) };
+  constructor(parent: Node, index: number) {
+    this.#schema = parent.type.schema;
+    this.#root = { node: parent, children: [], match: parent.contentMatchAt(index) };
   }
 
-  add({ piece, marks }: Span): void {
-    if (isMarker(piece)) return this.#begin(piece);
-    const known = typeof piece === 'string' ? this.#schema.text(piece) : this.#node(piece.inline);
-    const node = known?.isInline === true ? known : this.#unknown(this.#schema.text('\ufffc'));
-    if (this.#makeRoom(node)) this.#append(node.mark(this.#marks(marks, this.#top.node.type)));
+  /** Adds inline content. False if there is no room for it. */
+  add({ piece, marks }: Run): boolean {
+    const schema = this.#schema;
+    const given = typeof piece === 'object' && !isMarker(piece)
+      ? schema.nodeFromJSON(piece.inline) : schema.text(String(piece));
+    const node = this.#makeRoom(given) ? given : schema.text(PLACEHOLDER);
+    if (node !== given && !this.#makeRoom(node)) return false;
+    this.#append(node.mark(this.#marks(marks, this.#top.node.type)));
+    return true;
   }
 
-  finish(isWhole: boolean): Built {
+  /** Begins a block. False if there is room neither for that nor for text. */
+  begin({ block, keep }: BlockMarker): boolean {
+    const schema = this.#schema;
+    const most = Math.min(keep, this.#stack.length - 1);
+    let depth = 0;
+    while (depth < most && this.#stack[depth]?.node.type.name === block[depth]?.type) depth++;
+    let isBegun = false;
+    for (const { type, attrs } of block.slice(depth)) {
+      const node = schema.nodes[type]?.create(attrs);
+      isBegun = node !== undefined && this.#makeRoom(node, depth);
+      if (node === undefined || !isBegun) continue;
+      this.#open(node);
+      depth = this.#stack.length;
+    }
+    if (isBegun) return true;
+    // The words get the default block. If no block fits any more, they join the one before.
+    const isInText = (this.#stack[depth - 1] ?? this.#root).node.inlineContent;
+    return this.#makeRoom(schema.text(' '), isInText ? depth - 1 : depth)
+      || this.add({ piece: ' ', marks: undefined });
+  }
+
+  finish(isWhole: boolean): Fragment {
     this.#closeTo(0);
-    const content = isWhole ? filled(this.#root) : Fragment.fromArray(this.#root.children);
-    return { content, isKnown: this.#isKnown };
+    return isWhole ? filled(this.#root) : Fragment.fromArray(this.#root.children);
   }
 
   get #top(): Open {
     return this.#stack.at(-1) ?? this.#root;
   }
 
-  #begin({ block, keep }: BlockMarker): void {
-    let kept = 0;
-    while (kept < keep && this.#stack[kept]?.node.type.name === block[kept]?.type) kept++;
-    this.#closeTo(kept);
-    let isBegun = false;
-    for (const { type, attrs } of block.slice(kept)) {
-      const node = this.#node({ type, attrs });
-      isBegun = (node?.isBlock === true || this.#unknown(false)) && this.#makeRoom(node);
-      if (isBegun && node !== undefined) this.#open(node);
-    }
-    if (isBegun) return;
-    // The text of a block that cannot be shown gets the default block.
-    if (this.#top.node.inlineContent) this.#closeTo(this.#stack.length - 1);
-    this.#makeRoom(this.#schema.text(' '));
-  }
-
-  /** Closes, adds or opens nodes until the innermost open one takes this child. */
-  #makeRoom(child: Node | undefined): boolean {
-    for (let depth = this.#stack.length; child !== undefined && depth >= 0; depth--) {
+  /**
+   * Closes, adds or opens nodes until the innermost open one takes this child. At most `deepest`
+   * of the open nodes stay open. If there is no room, nothing changes.
+   */
+  #makeRoom(child: Node, deepest = this.#stack.length): boolean {
+    for (let depth = deepest; depth >= 0; depth--) {
       const { node, match } = this.#stack[depth - 1] ?? this.#root;
       const fill = match.matchType(child.type) ? Fragment.empty
         : node.inlineContent ? null : match.fillBefore(Fragment.from(child));
@@ -87,7 +105,7 @@ class Builder {
       for (const type of wrappers) this.#open(type.create());
       return true;
     }
-    return this.#unknown(false);
+    return false;
   }
 
   #append(child: Node): void {
@@ -102,7 +120,7 @@ class Builder {
   }
 
   #closeTo(depth: number): void {
-    while (this.#stack.length > Math.max(depth, 0)) {
+    while (this.#stack.length > depth) {
       const open = this.#top;
       this.#stack.pop();
       const { children } = this.#top;
@@ -110,41 +128,14 @@ class Builder {
     }
   }
 
-  #node(spec: NodeSpec): Node | undefined {
-    const schema = this.#schema;
-    return this.#checked(spec, schema.nodes[spec.type], () => schema.nodeFromJSON(spec));
-  }
-
   #marks(marks: Marks | undefined, parent: NodeType): readonly Mark[] {
-    const schema = this.#schema;
     let set = Mark.none;
     for (const [name, attrs] of Object.entries(marks ?? {})) {
       const [type = ''] = name.split(' ', 1);
-      const spec = { type, attrs };
-      const mark = this.#checked(spec, schema.marks[type], () => schema.markFromJSON(spec));
-      if (mark !== undefined && parent.allowsMarkType(mark.type)) set = mark.addToSet(set);
+      const mark = this.#schema.mark(type, attrs);
+      if (parent.allowsMarkType(mark.type)) set = mark.addToSet(set);
     }
     return set;
-  }
-
-  /** Undefined if the schema lacks the type, or refuses the attributes. */
-  #checked<T>(
-    { attrs = {} }: NodeSpec, type: NodeType | MarkType | undefined, make: () => T,
-  ): T | undefined {
-    // ProseMirror would drop an attribute that it does not know, and the next edit would erase it.
-    const declared = type?.spec.attrs ?? {};
-    if (Object.keys(attrs).some((name) => !Object.hasOwn(declared, name))) this.#isKnown = false;
-    try {
-      return make();
-    } catch {
-      // Any writer can store any node, and the schema's `validate` may throw anything.
-      return this.#unknown(undefined);
-    }
-  }
-
-  #unknown<T>(instead: T): T {
-    this.#isKnown = false;
-    return instead;
   }
 }
 

@@ -12,6 +12,7 @@ import { build } from './build.js';
 import { imageProps, type ImageFiles } from './images.js';
 import { show, type Shown } from './show.js';
 import { countOf, indexAt, posAt } from './tokens.js';
+import { spareOthersInUndo } from './undo.js';
 import { writeChange, writeRepairs } from './write.js';
 
 export interface RichTextOptions {
@@ -22,7 +23,7 @@ export interface RichTextOptions {
   readonly files?: ImageFiles | undefined;
   /**
    * Called with true when the text has a node, a mark or an attribute that the schema lacks, and
-   * with false when that is gone. The editor is read-only meanwhile. Ask the user to reload.
+   * with false when that is gone. The editor shows the rest. Ask the user to reload.
    */
   readonly onUnknown?: ((isUnknown: boolean) => void) | undefined;
 }
@@ -52,8 +53,10 @@ export function proseMirrorText(text: SharedText, options: RichTextOptions = {})
         return tr.getMeta(key) ?? cursors.map(tr.mapping, tr.doc);
       },
     },
-    filterTransaction: (tr) =>
-      !tr.docChanged || tr.getMeta(key) !== undefined || shared.bound?.takesEdits !== false,
+    filterTransaction: (tr) => {
+      spareOthersInUndo(tr);
+      return !tr.docChanged || tr.getMeta(key) !== undefined || shared.bound?.takesEdits !== false;
+    },
     props: {
       ...(options.files && imageProps(options.files, (error) => text.report(error))),
       editable: () => shared.bound?.isEditable !== false,
@@ -112,7 +115,7 @@ class Bound implements PluginView, Binding {
   }
 
   get isEditable(): boolean {
-    return this.#shown.isKnown && this.#shared.text.isOpen;
+    return this.#shared.text.isOpen;
   }
 
   /**
@@ -138,7 +141,7 @@ class Bound implements PluginView, Binding {
         transactions.unshift(tr);
       }
       const mapping = new Mapping(transactions.flatMap((tr) => tr.mapping.maps));
-      this.#shown = { doc: state.doc, forced: [], isExact: true, isKnown: true };
+      this.#shown = { ...this.#shown, doc: state.doc, forced: [], isExact: true };
       if (!isExact) text.edit(() => writeRepairs(text.editor, doc), { binding: this });
       text.edit(() => writeChange(text.editor, doc, state.doc, mapping), { binding: this });
     }

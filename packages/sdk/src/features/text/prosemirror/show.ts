@@ -6,13 +6,14 @@
  */
 import { Fragment, type Node } from 'prosemirror-model';
 import { Step, StepMap, StepResult } from 'prosemirror-transform';
-import { sameValue } from '../../../model/index.js';
 import { positionAfter, type TextChange, type TextUpdate } from '../machine/changes.js';
 import { isMarker } from '../machine/rows.js';
 import type { ShownText } from '../machine/shown-text.js';
 import { build } from './build.js';
-import { countOf, eachGap, pairWithin, tokensOf, tokensOfSpans, TOP } from './tokens.js';
-import type { Pairing, Token } from './tokens.js';
+import {
+  countOf, eachGap, isShownAs, pairBuilt, specOf, tokensOf, tokensOfSpans, TOP,
+} from './tokens.js';
+import type { Pairing, Place, Token } from './tokens.js';
 import { pairEnds } from './write.js';
 
 /** A document, and how it differs from the shared text that it shows. */
@@ -22,7 +23,7 @@ export interface Shown {
   readonly forced: readonly number[];
   /** True if both have exactly the same tokens. */
   readonly isExact: boolean;
-  /** False if the text has something that the schema lacks. An edit could destroy that. */
+  /** False if the text has something that the schema lacks, which is then not shown. */
   readonly isKnown: boolean;
 }
 
@@ -41,25 +42,26 @@ interface Section {
 
 /** Without `update`, it is not known how the text has changed since `before`. */
 export function show(text: ShownText, before: Shown, update?: TextUpdate): Showing {
-  const isPartial = update !== undefined && before.isExact && !before.doc.inlineContent;
+  const isPartial = update !== undefined && before.isExact && before.isKnown
+    && !before.doc.inlineContent;
   const partly = isPartial ? showBlocks(text, before, update) : undefined;
   return partly ?? showAll(text, before, update);
 }
 
 function showAll(text: ShownText, before: Shown, update: TextUpdate | undefined): Showing {
-  const spans = text.spans(0, text.length);
-  const { content, isKnown } = build(spans, before.doc);
+  const { content, spans, isKnown } = build(text.spans(0, text.length), before.doc);
   const doc = before.doc.copy(content);
   const [stored, all] = [tokensOfSpans(spans), tokensOf(doc)];
-  const within = pairWithin(stored, all);
-  const isStored = new Set(within);
-  const forced = within === undefined ? [] : [...all.keys()].filter((at) => !isStored.has(at));
-  const isExact = isKnown && areEqual(stored, all);
-  const shown = { doc, forced, isExact, isKnown: isKnown && within !== undefined };
+  const isStored = new Set(pairBuilt(stored, all));
+  const forced = [...all.keys()].filter((at) => !isStored.has(at));
+  const shown = { doc, forced, isExact: areEqual(stored, all), isKnown };
   if (doc.eq(before.doc)) return { shown: { ...shown, doc: before.doc }, step: undefined };
 
   const [old, fresh] = [sectionOf(before), sectionOf(shown)];
-  const pairing = update !== undefined && before.isKnown && shown.isKnown
+  // The changes count the tokens of the text, and a document that ends early has fewer.
+  const isComplete = update !== undefined && fresh.tokens.length === stored.length
+    && positionAfter(update.changes, old.tokens.length, 1) === stored.length;
+  const pairing = isComplete
     ? pairByChanges(update.changes, 0, old.tokens.length)
     : pairEnds(old.tokens, fresh.tokens, old.tokens.map(() => -1));
   return { shown, step: new ShowStep(before.doc, doc, new StepMap(rangesOf(old, fresh, pairing))) };
@@ -71,55 +73,90 @@ function sectionOf({ doc, forced }: Shown): Section {
   return { tokens, from: 0, to: doc.content.size };
 }
 
-/** Builds only the top-level blocks that were touched. Undefined if the schema must mend them. */
-function showBlocks(
-  text: ShownText, before: Shown, { changes, touched }: TextUpdate,
-): Showing | undefined {
+/** Builds only the blocks that were touched. Undefined if the schema must mend them. */
+function showBlocks(text: ShownText, before: Shown, update: TextUpdate): Showing | undefined {
   const old = before.doc;
+  const patched = patch(text, update, old, { ...TOP, start: 0 });
+  if (patched === undefined) return undefined;
+  const doc = old.copy(patched.content);
+  if (doc.eq(old)) return { shown: before, step: undefined };
+  return { shown: { ...before, doc }, step: new ShowStep(old, doc, new StepMap(patched.ranges)) };
+}
+
+/** New children of a node, and the ranges of their position map. */
+interface Patch {
+  readonly content: Fragment;
+  readonly ranges: readonly number[];
+}
+
+/**
+ * The children of `parent` after the update. `place` is that of its first child, and `start` counts
+ * the tokens before it. What is inserted between two children belongs to the earlier one. Undefined
+ * if the update has changed more than the content of `parent`, or has made that invalid.
+ */
+function patch(
+  text: ShownText, update: TextUpdate, parent: Node, place: Place & { readonly start: number },
+): Patch | undefined {
+  const { changes, touched } = update;
+  const depth = place.path.length;
   const children: Node[] = [];
   const ranges: number[] = [];
-  let [index, count, pos, next] = [0, 0, 0, 0];
-  const isTouched = (): boolean => {
-    while ((touched[next]?.to ?? Infinity) < count) next++;
-    const from = touched[next]?.from ?? Infinity;
-    return index < old.childCount && from <= count + countOf(old.child(index));
+  const moved = (position: number): number =>
+    (position === 0 ? 0 : positionAfter(changes, position, 1));
+  /** True if the marker at this old position is still there, and still begins a child. */
+  const beginsChild = (position: number): boolean => {
+    if (changes.some(({ from, to }) => from <= position && position < to)) return false;
+    const piece = text.spans(moved(position), moved(position) + 1)[0]?.piece;
+    return isMarker(piece) && piece.keep <= depth;
   };
-  const pass = (): Node => {
-    const child = old.child(index++);
-    [count, pos] = [count + countOf(child), pos + child.nodeSize];
-    return child;
-  };
-  while (index < old.childCount) {
-    if (!isTouched()) {
-      children.push(pass());
+  let [index, count, pos, next] = [0, place.start, place.pos, 0];
+  while (index < parent.childCount) {
+    const first = { index, count, pos };
+    const child = parent.child(index);
+    while ((touched[next]?.to ?? Infinity) < count + Number(count > 0)) next++;
+    const isTouched = (touched[next]?.from ?? Infinity) <= count + countOf(child);
+    do {
+      const passed = parent.child(index++);
+      [count, pos] = [count + countOf(passed), pos + passed.nodeSize];
+    } while (isTouched && index < parent.childCount && !beginsChild(count));
+    if (!isTouched) {
+      // The marker of a child says whether that is the first one.
+      if ((children.length === 0) !== (first.index === 0)) return undefined;
+      children.push(child);
       continue;
     }
-    const first = { index, count, pos };
-    while (isTouched()) pass();
-    const from = first.index === 0 ? 0 : positionAfter(changes, first.count);
-    const to = index === old.childCount ? text.length : positionAfter(changes, count);
-    const spans = text.spans(from, to);
-    const { content, isKnown } = build(spans, old, first.index);
-    const tokens = tokensOf(old.copy(content));
+
+    const keep = children.length === 0 ? place.keep : depth;
+    const its = { pos: first.pos, path: place.path, keep };
+    const path = [...place.path, specOf(child)];
+    const inner = { pos: first.pos + 1, path, keep, start: first.count };
+    const isInside = index === first.index + 1 && child.firstChild?.isBlock === true
+      && (children.length === 0) === (first.index === 0);
+    const within = isInside ? patch(text, update, child, inner) : undefined;
+    if (within !== undefined) {
+      children.push(child.copy(within.content));
+      for (const number of within.ranges) ranges.push(number);
+      continue;
+    }
+    const given = text.spans(moved(first.count), moved(count));
+    const { content, spans, isKnown } = build(given, parent, first.index, depth);
+    const tokens = tokensOf(parent.copy(content), { ...its, pos: 0 });
     if (!isKnown || !areEqual(tokensOfSpans(spans), tokens)) return undefined;
-    content.forEach((child) => children.push(child));
-    const replaced = tokensOf(old, { ...TOP, pos: first.pos }, first.index, index);
-    const its = changes.filter((change) => first.count <= change.from && change.to <= count);
+    content.forEach((node) => children.push(node));
+    const replaced = tokensOf(parent, its, first.index, index);
+    const own = changes.filter(({ from, to }) => first.count <= from && to <= count
+      && (to > first.count || first.count === 0));
     for (const number of rangesOf(
       { tokens: replaced, from: first.pos, to: pos }, { tokens, from: 0, to: content.size },
-      pairByChanges(its, first.count, replaced.length),
+      pairByChanges(own, first.count, replaced.length),
     )) ranges.push(number);
   }
   const content = Fragment.fromArray(children);
-  if (old.childCount === 0 || !old.type.validContent(content)) return undefined;
-  const doc = old.copy(content);
-  if (doc.eq(old)) return { shown: before, step: undefined };
-  return { shown: { ...before, doc }, step: new ShowStep(old, doc, new StepMap(ranges)) };
+  return children.length > 0 && parent.type.validContent(content) ? { content, ranges } : undefined;
 }
 
-const areEqual = (a: readonly Token[], b: readonly Token[]): boolean => a.length === b.length
-  && a.every(({ piece, marks }, at) =>
-    sameValue(piece, b[at]?.piece) && sameValue(marks, b[at]?.marks));
+const areEqual = (stored: readonly Token[], shown: readonly Token[]): boolean =>
+  stored.length === shown.length && stored.every((token, at) => isShownAs(token, shown[at]));
 
 /** For `count` tokens from the position `start` on, which contain all the changes. */
 function pairByChanges(changes: readonly TextChange[], start: number, count: number): Pairing {

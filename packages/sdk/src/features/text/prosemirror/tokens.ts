@@ -5,8 +5,7 @@
  */
 import type { Mark, Node } from 'prosemirror-model';
 import { sameValue } from '../../../model/index.js';
-import { isMarker, type Marks, type NodeSpec, type Piece } from '../machine/rows.js';
-import type { Span } from '../machine/shown-text.js';
+import { isMarker, type Marks, type NodeSpec, type Piece, type Run } from '../machine/rows.js';
 
 export interface Token {
   /** One code unit, a marker, or an inline node. */
@@ -63,7 +62,7 @@ function addInline(tokens: Token[], node: Node, pos: number): void {
   }
 }
 
-export function tokensOfSpans(spans: readonly Span[]): Token[] {
+export function tokensOfSpans(spans: readonly Run[]): Token[] {
   const tokens: Token[] = [];
   for (const { piece, marks } of spans) {
     for (const one of typeof piece === 'string' ? piece.split('') : [piece]) {
@@ -87,6 +86,17 @@ function marksOf(marks: readonly Mark[]): Marks | undefined {
     const { type, attrs = {} } = specOf(mark);
     return [mark.type.excludes(mark.type) ? type : `${type} ${JSON.stringify(attrs)}`, attrs];
   }));
+}
+
+/** The type of an innermost block that the schema lacks. It is shown as the default block. */
+export const UNKNOWN_BLOCK = '';
+
+/** True if the document's token `shown` says all that the schema can read of the `stored` one. */
+export function isShownAs(stored: Token, shown: Token | undefined): boolean {
+  if (isMarker(stored.piece) && stored.piece.block.at(-1)?.type === UNKNOWN_BLOCK) {
+    return isMarker(shown?.piece);
+  }
+  return sameValue(stored.piece, shown?.piece) && sameValue(stored.marks, shown?.marks);
 }
 
 /** True if one can become the other and keep its id. */
@@ -121,12 +131,40 @@ export function eachGap(pairing: Pairing, newLength: number, use: (gap: Gap) => 
 }
 
 /**
- * Pairs each token of `some` with the next one of `all` that is alike. Undefined if one is left.
+ * Lets each marker stay with the first character of its block. After Enter at the start of a task,
+ * ProseMirror regards the empty task as the old one, but what others do to the task is meant for
+ * the one with the words.
  */
-export function pairWithin(some: readonly Token[], all: readonly Token[]): Pairing | undefined {
+export function followContent(
+  old: readonly Token[], fresh: readonly Token[], known: Pairing,
+): Pairing {
+  const pairing = [...known];
+  let last = -1;
+  known.forEach((partner, at) => {
+    if (partner < 0) return;
+    const beginsBoth = isMarker(old[at - 1]?.piece) && isMarker(fresh[partner - 1]?.piece);
+    if (beginsBoth && !isMarker(old[at]?.piece)) {
+      if (pairing[last] === partner - 1) pairing[last] = -1;
+      pairing[at - 1] = partner - 1;
+    }
+    last = at;
+  });
+  return pairing;
+}
+
+/**
+ * Pairs the tokens of a text with those of the document that was built from it (build.ts), which
+ * has additional markers. A marker for which the schema has no room is a space there.
+ */
+export function pairBuilt(stored: readonly Token[], built: readonly Token[]): Pairing {
   const pairing: number[] = [];
-  all.forEach((token, at) => areAlike(some[pairing.length], token) && pairing.push(at));
-  return pairing.length === some.length ? pairing : undefined;
+  built.forEach((token, at) => {
+    const next = stored[pairing.length];
+    const isGiven = next !== undefined && (isMarker(next.piece) || !isMarker(token.piece));
+    if (isGiven) pairing.push(at);
+  });
+  while (pairing.length < stored.length) pairing.push(-1);
+  return followContent(stored, built, pairing);
 }
 
 const sizes = new WeakMap<Node, number>();

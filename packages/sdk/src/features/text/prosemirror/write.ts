@@ -3,12 +3,15 @@ import type { Node } from 'prosemirror-model';
 import type { Mappable } from 'prosemirror-transform';
 import { sameValue } from '../../../model/index.js';
 import { marksChange } from '../machine/apply.js';
+import { mergeAtoms } from '../machine/blocks.js';
 import type { TextChange, TextUpdate } from '../machine/changes.js';
 import type { MarksChange } from '../machine/edit.js';
-import { isHighSurrogate, plainOf } from '../machine/rows.js';
+import { isHighSurrogate, isMarker, plainOf, type Atom } from '../machine/rows.js';
 import type { TextEditor } from '../machine/text-editor.js';
+import { readable } from './read.js';
 import {
-  areAlike, countBefore, eachGap, pairWithin, specOf, tokensOf, tokensOfSpans, TOP,
+  areAlike, countBefore, eachGap, followContent, isShownAs, pairBuilt, specOf, tokensOf,
+  tokensOfSpans, TOP,
 } from './tokens.js';
 import type { Pairing, Token } from './tokens.js';
 
@@ -24,13 +27,21 @@ interface Rewrite {
 
 /** Stores what the schema has added to the shown document, or changed in it (build.ts). */
 export function writeRepairs(editor: Editor, doc: Node): TextUpdate {
-  const old = tokensOfSpans(editor.shown.spans(0, editor.shown.length));
-  const fresh = tokensOf(doc);
-  const pairing = pairWithin(old, fresh) ?? pairEnds(old, fresh, old.map(() => -1));
+  const { spans } = readable(editor.shown.spans(0, editor.shown.length), doc.type.schema);
+  const [stored, fresh] = [tokensOfSpans(spans), tokensOf(doc)];
+  const pairs = pairBuilt(stored, fresh);
+  // The document lacks only tokens at the end, and those stay in the text.
+  const old = stored.slice(0, pairs.findLastIndex((at) => at >= 0) + 1).map((token, at) => {
+    const shown = fresh[pairs[at] ?? -1];
+    const isKept = isShownAs(token, shown) || (!isMarker(token.piece) && !areAlike(token, shown));
+    return (isKept && shown) || token;
+  });
+  const pairing = pairs.slice(0, old.length)
+    .map((partner, at) => (areAlike(old[at], fresh[partner]) ? partner : -1));
   return rewrite(editor, { at: 0, old, fresh, pairing });
 }
 
-/** The shared text must have exactly the tokens of `before`. */
+/** The shared text must have one token for each token of `before`. */
 export function writeChange(
   editor: Editor, before: Node, now: Node, mapping: Mappable,
 ): TextUpdate {
@@ -41,7 +52,8 @@ export function writeChange(
     while (!deleted && (fresh[next]?.pos ?? Infinity) < pos) next++;
     return !deleted && fresh[next]?.pos === pos && areAlike(token, fresh[next]) ? next++ : -1;
   });
-  return rewrite(editor, { at, old, fresh, pairing: pairEnds(old, fresh, pairing) });
+  const paired = followContent(old, fresh, pairEnds(old, fresh, pairing));
+  return rewrite(editor, { at, old, fresh, pairing: paired });
 }
 
 /** The tokens of the fewest neighbouring blocks that contain all differences. */
@@ -90,7 +102,10 @@ export function pairEnds(old: readonly Token[], fresh: readonly Token[], known: 
   return pairing;
 }
 
-/** Goes from left to right, so the text before the present token is final. */
+/**
+ * Goes from left to right, so the text before the present token is final. It writes only the
+ * differences between the tokens, which leaves alone what the schema cannot read of the text.
+ */
 function rewrite(editor: Editor, { at, old, fresh, pairing }: Rewrite): TextUpdate {
   const changes: TextChange[] = [];
   let format: { readonly from: number; to: number; readonly marks: MarksChange } | undefined;
@@ -99,16 +114,23 @@ function rewrite(editor: Editor, { at, old, fresh, pairing }: Rewrite): TextUpda
     format = undefined;
   };
   eachGap(pairing, fresh.length, ({ from, to, start, end }) => {
+    const [was, is] = [old[to], fresh[end]];
+    // Adding or deleting blocks may change the marker behind them, so it is read first.
+    const stored = typeof is?.piece === 'string' ? undefined : atomAt(editor, at + start + to - from);
+    const wanted = stored && typeof was?.piece === 'object' && typeof is?.piece === 'object'
+      ? mergeAtoms(was.piece, is.piece, stored) : stored;
     if (from < to || start < end) {
       endFormat();
       const added = fresh.slice(start, end);
-      editor.delete(at + start, at + start + to - from);
-      insert(editor, at + start, added);
+      const isWhole = isMarker(wanted) && old.slice(from, to).some(({ piece }) => isMarker(piece));
+      editor.delete(at + start, at + start + to - from, isWhole);
+      insert(editor, at + start, added, isMarker(wanted) ? wanted.keep : 0);
       changes.push({ from: at + from, to: at + to, insert: added.map(({ piece }) => plainOf(piece)).join('') });
     }
-    const [was, is] = [old[to], fresh[end]];
+    // Also if the other operations have done it already, because a replica of 0.4 needs this one.
+    if (wanted !== undefined && !sameValue(wanted, stored)) editor.replaceAtom(at + end, wanted);
+    else if (wanted !== undefined) ensureAtom(editor, at + end, wanted);
     if (was === undefined || is === undefined) return;
-    if (typeof is.piece === 'object' && !sameValue(was.piece, is.piece)) editor.replaceAtom(at + end, is.piece);
     const marks = was.marks === is.marks ? undefined : marksChange(was.marks, is.marks);
     if (!sameValue(marks, format?.marks)) endFormat();
     if (marks !== undefined) (format ??= { from: at + end, to: 0, marks }).to = at + end + 1;
@@ -117,10 +139,31 @@ function rewrite(editor: Editor, { at, old, fresh, pairing }: Rewrite): TextUpda
   return { changes, touched: [{ from: at, to: at + old.length }] };
 }
 
-function insert(editor: Editor, at: number, tokens: readonly Token[]): void {
+function atomAt(editor: Editor, at: number): Atom | undefined {
+  const piece = editor.shown.spans(at, at + 1)[0]?.piece;
+  return typeof piece === 'object' ? piece : undefined;
+}
+
+function ensureAtom(editor: Editor, at: number, atom: Atom): void {
+  if (!sameValue(atomAt(editor, at), atom)) editor.replaceAtom(at, atom);
+}
+
+/** `nextKeep`: the `keep` that the marker behind the tokens will have. */
+function insert(editor: Editor, at: number, tokens: readonly Token[], nextKeep: number): void {
   if (editor.undelete(at, tokens)) return;
+  const shares = new Map<number, number>();
+  for (let i = tokens.length - 1, least = nextKeep; i >= 0; i--) {
+    const piece = tokens[i]?.piece;
+    if (!isMarker(piece)) continue;
+    shares.set(i, least);
+    least = Math.min(least, piece.keep);
+  }
   let text = '';
   tokens.forEach(({ piece, marks }, i) => {
+    if (isMarker(piece)) {
+      editor.insertBlock(at + i, piece, shares.get(i) ?? 0);
+      return ensureAtom(editor, at + i, piece);
+    }
     if (typeof piece !== 'string') return editor.insert(at + i, piece, marks);
     text += piece;
     const next = tokens[i + 1];

@@ -1,0 +1,224 @@
+/**
+ * Keeps undo away from the work of others. ProseMirror's history stores the inverse of each step,
+ * and maps it through all later changes. The inverse of typing is "delete this range", and mapping
+ * lets the range grow around whatever others have put into it.
+ *
+ * The history has no option for this, but it leaves inverting and mapping to the steps. So the
+ * user's steps are exchanged for ones that do the same, and whose inverses fall into parts when
+ * they are mapped over an insertion. Undo and redo thus remain the editor's own commands.
+ */
+import { Slice, type Node } from 'prosemirror-model';
+import type { Transaction } from 'prosemirror-state';
+import {
+  Mapping, ReplaceAroundStep, ReplaceStep, Step, StepMap, StepResult, type Mappable,
+} from 'prosemirror-transform';
+import type { TextRange } from '../machine/changes.js';
+
+/** Call this before the history sees the transaction. */
+export function spareOthersInUndo({ steps }: Transaction): void {
+  steps.forEach((step, at) => {
+    // An app's own subclass stays as it is.
+    const kind: unknown = step.constructor;
+    if (step instanceof ReplaceStep && kind === ReplaceStep) steps[at] = sparing(step);
+    if (step instanceof ReplaceAroundStep && kind === ReplaceAroundStep) {
+      steps[at] = sparingAround(step);
+    }
+  });
+}
+
+const sparing = (step: ReplaceStep): SparingStep =>
+  new SparingStep(step.from, step.to, step.slice, isStructure(step));
+
+const sparingAround = (step: ReplaceAroundStep): SparingAroundStep => new SparingAroundStep(
+  step.from, step.to, step.gapFrom, step.gapTo, step.slice, step.insert, isStructure(step),
+);
+
+/** Such a step fails rather than delete content. The field is not in ProseMirror's types. */
+const isStructure = (step: Step): boolean => Object(step).structure === true;
+
+class SparingStep extends ReplaceStep {
+  override invert(doc: Node): ReplaceStep {
+    return sparing(super.invert(doc));
+  }
+
+  override merge(other: Step): ReplaceStep | null {
+    const merged = super.merge(other);
+    return merged && sparing(merged);
+  }
+
+  override map(mapping: Mappable): ReplaceStep | null {
+    const mapped = super.map(mapping);
+    if (mapped === null || mapped.from === mapped.to) return mapped && sparing(mapped);
+    const around = { from: mapping.map(this.from, -1), to: mapping.map(this.to, 1) };
+    const own = remainsOf(this, mapping);
+    const isAlone = sizeOf(own) === around.to - around.from;
+    if (isAlone) return sparing(mapped);
+    // reason: the history takes any step, and only the types of the subclass ask for this kind.
+    return new PartsStep((doc) => partsOf(doc, mapped, own, around)) as Step as ReplaceStep;
+  }
+}
+
+/** Pasting blocks into a paragraph can be such a step, whose gap is the rest of the paragraph. */
+class SparingAroundStep extends ReplaceAroundStep {
+  override invert(doc: Node): ReplaceAroundStep {
+    return sparingAround(super.invert(doc));
+  }
+
+  override map(mapping: Mappable): ReplaceAroundStep | null {
+    const mapped = super.map(mapping);
+    if (mapped === null) return null;
+    const own = [{ from: this.from, to: this.gapFrom }, { from: this.gapTo, to: this.to }]
+      .flatMap((range) => remainsOf(range, mapping));
+    const deleted = mapped.to - mapped.from - (mapped.gapTo - mapped.gapFrom);
+    if (isStructure(this) || deleted <= sizeOf(own)) return sparingAround(mapped);
+    const parts = new PartsStep((doc) => own.flatMap((range) => contentIn(doc, range)));
+    // reason: as in `SparingStep`.
+    return parts as Step as ReplaceAroundStep;
+  }
+}
+
+const sizeOf = (ranges: readonly TextRange[]): number =>
+  ranges.reduce((size, { from, to }) => size + to - from, 0);
+
+/** Where the content of the range is after the mapping, without what was inserted into it. */
+function remainsOf({ from, to }: TextRange, mapping: Mappable): TextRange[] {
+  const whole = mapping instanceof Mapping ? untouched({ from, to }, mapping) : undefined;
+  if (whole !== undefined) return from < to ? [whole] : [];
+  const ranges: { from: number; to: number }[] = [];
+  for (let old = from; old < to; old++) {
+    const { pos, deleted } = mapping.mapResult(old, 1);
+    const last = ranges.at(-1);
+    if (deleted || pos < (last?.to ?? 0)) continue;
+    if (last?.to === pos) last.to++;
+    else ranges.push({ from: pos, to: pos + 1 });
+  }
+  return ranges;
+}
+
+/** The quick case: where the range is after the mapping, if nothing has changed inside it. */
+function untouched(range: TextRange, mapping: Mapping): TextRange | undefined {
+  let { from, to } = range;
+  for (const map of mapping.maps.slice(mapping.from, mapping.to)) {
+    let isTouched = false;
+    map.forEach((start, end) => (isTouched ||= start < to && end > from));
+    if (isTouched) return undefined;
+    [from, to] = [map.map(from, 1), map.map(to, -1)];
+  }
+  return { from, to };
+}
+
+/**
+ * The steps that do what `step` would do, but delete only the ranges `own`. `around` also covers
+ * what others have put directly before and behind the step's range.
+ */
+function partsOf(
+  doc: Node, step: ReplaceStep, own: readonly TextRange[], around: TextRange,
+): ReplaceStep[] {
+  const [$from, $to] = [doc.resolve(step.from), doc.resolve(step.to)];
+  // A block that has only the words of others is theirs now, and is not joined with its neighbour.
+  const isOthersFirst = $from.parent.inlineContent && $from.parentOffset > 0
+    && around.from <= $from.start();
+  const isOthersLast = $to.parent.inlineContent && step.to < $to.end() && around.to >= $to.end();
+  const isJoining = !$from.sameParent($to) && (isOthersFirst || isOthersLast);
+  if (sizeOf(own) === step.to - step.from && !isJoining) return [step];
+
+  const parts = own.flatMap(({ from, to }) => {
+    // The last range ends where the user's edit ended, so what follows it can move up again.
+    const whole = new ReplaceStep(from, to, Slice.empty);
+    const isTail = to === step.to && from > step.from && !isOthersLast && step.slice.size === 0
+      && doc.resolve(from).sharedDepth(to) >= $to.depth - 1;
+    return isTail && whole.apply(doc).doc !== null ? [whole] : contentIn(doc, { from, to });
+  });
+  const [first, ...rest] = parts;
+  if (step.slice.size === 0) return parts;
+  const both = first?.from === step.from && new ReplaceStep(step.from, first.to, step.slice);
+  if (both && both.apply(doc).doc !== null) return [both, ...rest];
+  return [new ReplaceStep(step.from, step.from, step.slice), ...parts];
+}
+
+/** Steps that delete the text and the whole nodes in the range. A table's row keeps its cells. */
+function contentIn(doc: Node, { from, to }: TextRange): ReplaceStep[] {
+  const steps: ReplaceStep[] = [];
+  const visit = (parent: Node, start: number): void => {
+    let left = parent.childCount;
+    parent.forEach((node, offset) => {
+      const [begin, end] = [start + offset, start + offset + node.nodeSize];
+      if (end <= from || begin >= to) return;
+      const isWhole = from <= begin && end <= to && !/cell/.test(node.type.spec['tableRole'] ?? '');
+      const step = new ReplaceStep(Math.max(begin, from), Math.min(end, to), Slice.empty);
+      if (node.isInline || (isWhole && left > 1 && step.apply(doc).doc !== null)) {
+        steps.push(step);
+        left--;
+      } else {
+        visit(node, begin + 1);
+      }
+    });
+  };
+  visit(doc, 0);
+  return steps;
+}
+
+type Plan = readonly Step[] | ((doc: Node) => readonly Step[]);
+
+/**
+ * Several replacements that do not overlap, in the order of the document. Which ones they are
+ * depends on the document, so `apply` must come first. Like the history, it skips those that fail.
+ */
+class PartsStep extends Step {
+  readonly #plan: Plan;
+  /** The parts that were applied, and the document that each has changed. */
+  #done: { readonly part: ReplaceStep; readonly doc: Node }[] = [];
+
+  constructor(plan: Plan) {
+    super();
+    this.#plan = plan;
+  }
+
+  apply(before: Node): StepResult {
+    let doc = before;
+    this.#done = [];
+    // From the last to the first, so that the positions of the others stay right.
+    for (const part of this.#partsIn(before).reverse()) {
+      const after = part.apply(doc).doc;
+      if (after !== null) this.#done.push({ part, doc });
+      doc = after ?? doc;
+    }
+    this.#done.reverse();
+    return this.#done.length > 0 ? StepResult.ok(doc) : StepResult.fail('Nothing is left to change');
+  }
+
+  override getMap(): StepMap {
+    const parts = this.#done.map(({ part }) => part);
+    return new StepMap(parts.flatMap(({ from, to, slice }) => [from, to - from, slice.size]));
+  }
+
+  invert(): Step {
+    let shift = 0;
+    const inverses = this.#done.map(({ part: { from, to, slice }, doc }) => {
+      const inverse = new SparingStep(from + shift, from + shift + slice.size, doc.slice(from, to));
+      shift += slice.size - (to - from);
+      return inverse;
+    });
+    return new PartsStep(inverses);
+  }
+
+  map(mapping: Mappable): Step | null {
+    // The history maps only inverses, whose parts are fixed.
+    if (typeof this.#plan === 'function') return null;
+    return new PartsStep(this.#plan.flatMap((part) => part.map(mapping) ?? []));
+  }
+
+  toJSON(): unknown {
+    const [first, last] = [this.#done[0], this.#done.at(-1)];
+    if (!first || !last) return new ReplaceStep(0, 0, Slice.empty).toJSON();
+    const [from, to] = [first.part.from, last.part.to];
+    const slice = first.part.apply(first.doc).doc?.slice(from, this.getMap().map(to));
+    return new ReplaceStep(from, to, slice ?? Slice.empty).toJSON();
+  }
+
+  #partsIn(doc: Node): ReplaceStep[] {
+    const parts = typeof this.#plan === 'function' ? this.#plan(doc) : this.#plan;
+    return parts.flatMap((part) =>
+      (part instanceof PartsStep ? part.#partsIn(doc) : part instanceof ReplaceStep ? [part] : []));
+  }
+}
