@@ -41,7 +41,8 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'skip-the-fsync',
     what: 'the log reports records as durable when it has written them without a sync',
-    breaks: 'no acknowledged commit is lost',
+    // The log has marked the lost records as synced, so it refuses to start without them.
+    breaks: 'Segment … is damaged at byte …',
     file: `${server}/log/wal/segment-row.ts`,
     find: 'this.#sync(current.file, () => {',
     put: '((_file: unknown, done: () => void) => done())(current.file, () => {',
@@ -49,7 +50,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'acknowledge-before-durable',
     what: 'the log reports records as durable while their sync is running',
-    breaks: 'no acknowledged commit is lost',
+    breaks: 'Segment … is damaged at byte …',
     file: `${server}/log/wal/segment-log.ts`,
     find: `    this.#writeAndSync(bytes, () => {
       this.#durableLinks = upTo;`,
