@@ -1,4 +1,4 @@
 /** Runs the command `oxbow` from the sources. In the built package, bin/oxbow.js does this. */
-import { main } from '../../packages/server/src/cli/main.js';
+import { runAndExit } from '../../packages/server/src/cli/main.js';
 
-await main(process.argv);
+await runAndExit(process.argv);

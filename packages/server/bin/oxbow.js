@@ -13,7 +13,7 @@ try {
   const guide = fileURLToPath(new URL('../docs/installing.md', import.meta.url));
   fail(`@oxbow/sdk is not installed. Install it from the same commit as the server: see ${guide}`);
 }
-await (await import(main)).main(process.argv);
+await (await import(main)).runAndExit(process.argv);
 
 /** @param {string} message */
 function fail(message) {

@@ -4,7 +4,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { memory, openReplica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';
 import { silentLogger } from '../drivers/process/log.js';
@@ -12,7 +12,7 @@ import { app } from '../drivers/testing/test-app.js';
 import { createServer } from '../host/create-server.js';
 import { backupCommand } from './backup.js';
 import { spaceCommand } from './space.js';
-import { serveCommand } from './testing/server-process.js';
+import { runCommand, serveCommand } from './testing/server-process.js';
 
 const TOKEN = 't'.repeat(40);
 let folder = '';
@@ -85,3 +85,22 @@ test('nothing is written if an older server ignores --at and sends the present',
   older.closeAllConnections();
   await new Promise((done) => older.close(done));
 });
+
+test('a command that fails exits, although a server keeps its answer open', async () => {
+  const endless = createHttpServer((_request, response) => void response.write('{"oxbow":'));
+  await new Promise<void>((done) => endless.listen(0, '127.0.0.1', done));
+  onTestFinished(() => endless.close().closeAllConnections());
+  const address = endless.address();
+  const yesterday = join(folder, 'yesterday.backup');
+  fs.writeFileSync(yesterday, 'old');
+  const ended = await runCommand(['backup', '--to', yesterday, ...door(typeof address === 'object' ? address?.port ?? 0 : 0)]);
+  expect(ended).toMatchObject({ code: 1, err: expect.stringContaining('backup-exists') as string });
+  expect(fs.readFileSync(yesterday, 'utf8')).toBe('old');
+}, 60_000);
+
+test('a command that fails exits, although the module of the app has started a timer', async () => {
+  const ticking = join(folder, 'ticking.mjs');
+  fs.writeFileSync(ticking, 'setInterval(() => {}, 1000);');
+  const ended = await runCommand(['serve', '--app', ticking, '--data', join(folder, 'never'), '--dev-auth']);
+  expect(ended).toMatchObject({ code: 1, err: expect.stringContaining('app-invalid') as string });
+}, 60_000);

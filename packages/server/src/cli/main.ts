@@ -29,6 +29,23 @@ export const oxbowCommand = (): Command => withVariables(new Command('oxbow')
   .addCommand(filesCommand()).addCommand(reauthorizeCommand()).addCommand(peersKeyCommand())
   .addCommand(mirrorCommand()));
 
+/**
+ * Runs a command and ends the process. Node would wait for whatever the command has left open, such
+ * as an answer that it did not read after an error, or a timer in the app's module.
+ */
+export async function runAndExit(argv: readonly string[]): Promise<never> {
+  await main(argv);
+  await Promise.all([process.stdout, process.stderr].map(drained));
+  process.exit();
+}
+
+/** A pipe takes output only as fast as its reader, and `process.exit` would drop the rest. */
+async function drained(stream: NodeJS.WriteStream): Promise<void> {
+  if (stream.writableLength === 0) return;
+  await new Promise((done) => stream.once('error', done).write('', done));
+}
+
+/** Runs a command, and sets `process.exitCode` if it fails. */
 export async function main(argv: readonly string[]): Promise<void> {
   const command = spoken(oxbowCommand());
   try {

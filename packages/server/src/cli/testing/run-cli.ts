@@ -1,4 +1,4 @@
 /** Runs the command from the sources, as a separate process. */
-import { main } from '../main.js';
+import { runAndExit } from '../main.js';
 
-await main(process.argv);
+await runAndExit(process.argv);
