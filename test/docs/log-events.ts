@@ -28,6 +28,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   // Clients and operators.
   'client-connected': 'A client was let in. The line names its user and address.',
   'link-ended': 'The connection of a client has ended, with this `code`.',
+  'request-answered-twice': 'Your own HTTP server has answered a request for a file after `handleRequest` took it. Mount the server before all middleware.',
   'reauthorized': 'The connections of a user were checked again. `unanswered` names the nodes that did not confirm it.',
   'names-not-read': 'The store could not be read for `replica.spaces`. The client asks again.',
   'rights-changed': 'A user came back with other rights than before.',

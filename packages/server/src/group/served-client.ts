@@ -5,8 +5,8 @@
  */
 import { ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
-  BARRIERS_SINCE, LinkExchanges, ROWS_FIRST, decodePeerMessage, encodeMessage, encodePastPage,
-  encodePeerMessage, isReportTask, isTicketQuestion, limits as protocolLimits,
+  BARRIERS_SINCE, LinkExchanges, ROWS_FIRST, SMALL_MESSAGES, decodePeerMessage, encodeMessage,
+  encodePastPage, encodePeerMessage, isReportTask, isTicketQuestion, limits as protocolLimits,
   readPastQuestion, decodePresence,
 } from '@oxbow/sdk/protocol';
 import type {
@@ -113,6 +113,8 @@ export class ServedClient implements ClientHandler, PastReader {
     this.#exchanges = new LinkExchanges({
       send: (frame) => connection.send(frame),
       encode: (message) => this.#certified?.encode(message) ?? encodeMessage(message),
+      messageChars: features?.includes(SMALL_MESSAGES) === true
+        ? protocolLimits.smallMessageChars : undefined,
       wanted: (space) => this.#onWanted(space),
       failed: ({ code, space }) => this.#onFailed(space, code),
       refused: ({ code, space }) => this.#onRefused(space, code),

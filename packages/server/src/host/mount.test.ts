@@ -7,14 +7,15 @@ import { connect, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { createAdaptorServer, type HttpBindings } from '@hono/node-server';
+import { createAdaptorServer } from '@hono/node-server';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { files } from '@oxbow/sdk/files';
 import { defineApp, memory, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
 import express from 'express';
-import Fastify from 'fastify';
+import Fastify, { type FastifyInstance } from 'fastify';
 import { Hono } from 'hono';
-import { expect, onTestFinished, test } from 'vitest';
+import { cors } from 'hono/cors';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { silentLogger } from '../drivers/process/log.js';
 import { createServer } from './create-server.js';
 import type { OxbowServer } from './server-options.js';
@@ -23,6 +24,14 @@ const app = defineApp({
   name: 'photos', version: 1, files: {}, tables: { photo: table<{ id: string }>()({ key: 'id' }) },
   mutations: { put: mutation({ args: unchecked<{ id: string }>(), apply: (tx, row) => tx.photo.put(row) }) },
 });
+
+function withHooks(web: FastifyInstance, sync: OxbowServer): FastifyInstance {
+  web.addHook('onRequest', (request, reply, done) => {
+    if (sync.handleRequest(request.raw, reply.raw)) reply.hijack();
+    else done();
+  });
+  return web.addHook('preClose', () => sync.close());
+}
 
 const HOSTS: Readonly<Record<string, (sync: OxbowServer) => Server | Promise<Server>>> = {
   'node:http': (sync) => createWebServer((request, response) =>
@@ -34,30 +43,29 @@ const HOSTS: Readonly<Record<string, (sync: OxbowServer) => Server | Promise<Ser
     return createWebServer(web);
   },
   async Fastify(sync) {
-    const web = Fastify();
-    web.addHook('onRequest', (request, reply, done) => {
-      if (sync.handleRequest(request.raw, reply.raw)) reply.hijack();
-      else done();
-    });
+    const web = withHooks(Fastify(), sync);
     await web.get('/*', () => 'own').ready();
     return web.server;
   },
   Hono(sync) {
-    const web = new Hono<{ Bindings: HttpBindings }>();
-    web.use(async ({ env }, next) => (sync.handleRequest(env.incoming, env.outgoing) ? RESPONSE_ALREADY_SENT : next()));
-    web.get('*', (context) => context.text('own'));
-    return createAdaptorServer({ fetch: web.fetch, overrideGlobalObjects: false }) as Server;
+    // Hono replaces these globals, and its middleware behaves differently without that.
+    vi.stubGlobal('Request', Request).stubGlobal('Response', Response);
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const web = new Hono().use(cors()).get('*', (context) => context.text('own'));
+    return createAdaptorServer({
+      fetch: (request, env) => (sync.handleRequest(env.incoming, env.outgoing) ? RESPONSE_ALREADY_SENT : web.fetch(request, env)),
+    }) as Server;
   },
 };
 
-async function mounted(host: (sync: OxbowServer) => Server | Promise<Server>) {
+async function mounted(host: (sync: OxbowServer) => Server | Promise<Server>, logger = silentLogger) {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-mount-'));
   onTestFinished(() => rmSync(data, { recursive: true }));
-  const sync = createServer({ app, data, port: 0, auth: { devAuth: true }, logger: silentLogger });
+  const sync = createServer({ app, data, port: 0, auth: { devAuth: true }, logger });
   onTestFinished(() => sync.close());
   const web = await host(sync);
   web.on('upgrade', (request, socket, head) => sync.handleUpgrade(request, socket, head) || socket.destroy());
-  await once(web.listen(0, '127.0.0.1'), 'listening');
+  if (!web.listening) await once(web.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void web.close().closeAllConnections());
   const { port } = web.address() as AddressInfo;
   const open = async (user: string) => {
@@ -84,6 +92,32 @@ test.each(Object.entries(HOSTS))('in %s it syncs rows and files, and leaves all 
   const odd = connect(port, '127.0.0.1').end('GET /sync/files/a HTTP/1.1\r\nHost: a\r\nTrailer: X-Checksum\r\nConnection: close\r\n\r\n');
   expect(await text(odd)).toMatch(/^HTTP\/1.1 400/);
   for (const path of ['/', '/metrics', '/readyz', '/cluster/status']) expect(await (await get(path)).text()).toBe('own');
+});
+
+test('Fastify closes while a device is connected', async () => {
+  const web = Fastify();
+  const { sync, open } = await mounted(async (made) => {
+    await withHooks(web, made).listen({ port: 0, host: '127.0.0.1' });
+    return web.server;
+  });
+  await sync.listen();
+  const ann = await open('ann');
+  await ann.mutate.put({ id: 'roof' }).until('committed');
+  await web.close();
+  await expect.poll(() => ann.health.links[0]?.state).not.toBe('live');
+});
+
+test('if a framework answers a request for a file, too, the log says how to mount the server', async () => {
+  const lines: unknown[] = [];
+  const { sync, open } = await mounted((made) => createWebServer((request, response) => {
+    made.handleRequest(request, response);
+    response.end();
+  }), { log: (_level, event, fields) => lines.push({ event, ...fields }) });
+  await sync.listen();
+  const ann = await open('ann');
+  ann.mutate.put({ id: await files(ann).add(new Uint8Array(100)) });
+  await expect.poll(() => lines, { timeout: 20_000 })
+    .toContainEqual(expect.objectContaining({ event: 'request-answered-twice' }));
 });
 
 test('over HTTP/2 it sends a range of a file', async () => {

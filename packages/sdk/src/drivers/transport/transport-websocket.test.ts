@@ -89,6 +89,21 @@ describe('a link over WebSocket', () => {
     expect(await story(url, () => undefined)).toEqual(['opened', expect.stringMatching(/^closed: code 4003/)]);
   });
 
+  it.each([['long', 'a'.repeat(2 ** 20), 30], ['empty', '', 100_000]])('ends if too many %s frames wait behind an inflation', (_what, data, count) => {
+    // reason: the driver uses only this part of a browser's socket.
+    const socket = { close: () => undefined } as unknown as WebSocket;
+    const told: string[] = [];
+    socketTransport('wss://a.example', {}, () => socket, () => new Promise(() => undefined))
+      .connect({ opened: () => undefined, received: () => told.push('frame'), closed: (reason) => told.push(reason) });
+    // reason: the driver reads only this property of the event.
+    const arrive = (frame: unknown): unknown => socket.onmessage?.({ data: frame } as never);
+    arrive(new ArrayBuffer(1));
+    for (let at = 0; at < count / 2; at++) arrive(data);
+    expect(told).toEqual([]);
+    for (let at = 0; at < count / 2; at++) arrive(data);
+    expect(told).toEqual([expect.stringMatching(/^code 4003/)]);
+  });
+
   it('asks for compressed frames only if it can inflate them', () => {
     expect(viaWs('ws://a.example/').features).toEqual(['deflate']);
     expect(socketTransport('ws://a.example/', {}, () => ({})).features).toBeUndefined();

@@ -4,7 +4,7 @@
  * may take, when to try again, and what to send. It also limits how much unsent data can wait in
  * the socket's buffer.
  */
-import { DEFLATE, errorMessage, OxbowError } from '../../protocol/index.js';
+import { CLOSE_UNREADABLE, DEFLATE, errorMessage, OxbowError } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { Inflate } from './inflate.js';
 import type { LinkEvents, Transport } from './transport.js';
@@ -13,7 +13,7 @@ import type { LinkEvents, Transport } from './transport.js';
 interface Socket {
   binaryType: string;
   onopen: ((event: never) => void) | null;
-  onmessage: ((event: { readonly data: unknown }) => void) | null;
+  onmessage: ((event: { readonly data: string | ArrayBuffer }) => void) | null;
   onclose: ((event: { readonly code: number; readonly reason: string }) => void) | null;
   onerror: ((event: { readonly message?: unknown }) => void) | null;
   send(text: string): void;
@@ -34,10 +34,12 @@ const ADDRESS = /^((ws|http)s?:\/)?\//i;
 
 const CLOSE_NORMAL = 1000;
 /**
- * Closes the socket after a binary frame that cannot be read. The standard code would be 1003, but
- * browsers let a page use only 1000 and 3000 to 4999.
+ * How many bytes or chars may wait behind a frame that is being inflated. A server sends far less
+ * before it needs an acknowledgement.
  */
-const CLOSE_UNSUPPORTED = 4003;
+const WAITING_MAX = 2 * limits.frameBytesMax;
+/** A waiting frame counts as larger by this much, so that empty frames are bounded, too. */
+const FRAME_COST = 256;
 
 export interface ServerOptions {
   /**
@@ -120,23 +122,32 @@ function connect(open: () => Socket, events: LinkEvents, inflate?: Inflate): () 
   const inOrder = newOrder();
   const received = (frame: string): void => listener?.received(frame);
   const refuse = (error: unknown): void => {
-    quietly(() => socket.close(CLOSE_UNSUPPORTED, 'a binary frame cannot be read'));
-    closed(`code ${CLOSE_UNSUPPORTED}: a binary frame cannot be read: ${errorMessage(error)}`);
+    quietly(() => socket.close(CLOSE_UNREADABLE, 'a binary frame cannot be read'));
+    closed(`code ${CLOSE_UNREADABLE}: a binary frame cannot be read: ${errorMessage(error)}`);
   };
   socket.binaryType = 'arraybuffer';
-  socket.onmessage = ({ data }) => inOrder(() => {
+  const read = (data: string | ArrayBuffer): void | Promise<void> => {
     if (typeof data === 'string') return received(data);
     if (listener === undefined) return undefined;
     let frame: ReturnType<Inflate>;
     try {
       if (inflate === undefined) throw new TypeError('none was asked for');
-      // reason: see `binaryType`.
-      frame = inflate(data as ArrayBuffer);
+      frame = inflate(data);
     } catch (error) {
       return refuse(error);
     }
     return typeof frame === 'string' ? received(frame) : frame.then(received, refuse);
-  });
+  };
+  let waiting = 0;
+  socket.onmessage = ({ data }) => {
+    const size = FRAME_COST + (typeof data === 'string' ? data.length : data.byteLength);
+    if (waiting > WAITING_MAX) return refuse('too much waits behind it');
+    waiting += size;
+    inOrder(() => {
+      waiting -= size;
+      return read(data);
+    });
+  };
   let failure = '';
   socket.onclose = ({ code, reason }) =>
     inOrder(() => closed(`code ${code}${reason === '' ? failure : `: ${reason}`}`));
@@ -154,7 +165,7 @@ type Step = () => void | Promise<void>;
 
 /**
  * Returns a function that runs steps in order: at once, or when the promise of an earlier one has
- * settled. Few steps wait, because a server sends only a limited amount before an acknowledgement.
+ * settled.
  */
 function newOrder(): (step: Step) => void {
   let last: Promise<void> | undefined;

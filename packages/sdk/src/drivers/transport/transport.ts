@@ -14,7 +14,10 @@ export interface Link {
 export interface LinkEvents {
   opened(link: Link): void;
   received(frame: string): void;
-  /** Called exactly once. No other event comes after it. */
+  /**
+   * Called exactly once. No other event comes after it. If a WebSocket was closed, the reason
+   * begins with its close code, as in `code 1009`, and the session adapts the next link to it.
+   */
   closed(reason: string): void;
 }
 

@@ -40,6 +40,8 @@ export const spacesPerBatchMax = 64 * KI;
 export const effectsPerEntryMax = 10_240;
 /** Messages of a stream end when they reach this size, so that spaces can take turns on a link. */
 export const messageCharsTarget = 64 * KI;
+/** The same with `SMALL_MESSAGES`. Such a message takes less than 32 KiB in any language. */
+export const smallMessageChars = 8 * KI;
 
 /** How many replicas with tentative updates one summary or one update can name. */
 export const vectorReplicasMax = 10_000;

@@ -117,6 +117,7 @@ function streamFrom(
     return line.length;
   };
   const sender = new ExchangeSender({
+    messageChars: limits.messageCharsTarget,
     space, holder, self: undefined, peer: undefined, isAuthority: true, feed: () => 'none', out,
     Commits: CommitSender,
   });

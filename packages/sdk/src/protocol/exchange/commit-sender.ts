@@ -27,6 +27,7 @@ interface From {
   readonly space: SpaceId;
   readonly holder: HolderSource;
   readonly isAuthority: boolean;
+  readonly messageChars: number;
   readonly out: (message: SpaceMessage) => number;
 }
 
@@ -103,23 +104,23 @@ export class CommitSender {
    * calls `changed` when it can.
    */
   #beginTransfer(): number {
-    const { space, holder, out } = this.#from;
+    const { space, holder, out, messageChars } = this.#from;
     const snapshot = holder.snapshot(this.#peer.history);
     if (snapshot === undefined) return 0;
-    this.#transfer = new TransferSender(space, snapshot, out);
+    this.#transfer = new TransferSender(space, snapshot, out, messageChars);
     return this.#transfer.offer();
   }
 
   #sendCommits(history: string, kept: readonly CommitEntry[]): number {
     const { seqs, csn } = this.#peer;
-    const { holder } = this.#from;
+    const { holder, messageChars } = this.#from;
     const entries: CommitEntry[] = [];
     let chars = 0;
     for (const full of kept) {
       const isHeld = holder.givesWhole !== true && (seqs.get(full.id.replica) ?? 0) >= full.id.seq;
       const entry = isHeld ? bareEntry(full) : full;
       chars += encodeEntry(entry).length + 1;
-      if (entries.length > 0 && chars > limits.messageCharsTarget) break;
+      if (entries.length > 0 && chars > messageChars) break;
       entries.push(entry);
     }
     const last = entries.at(-1);

@@ -40,6 +40,8 @@ export interface SenderConfig {
   readonly feed: () => Feed;
   /** Undefined: the link has no other spaces. */
   readonly hasSent?: Sending['hasSent'] | undefined;
+  /** A message ends at this size, unless it has only one update, commit or row. */
+  readonly messageChars: number;
   /** Sends the message and returns the length of its frame in chars. */
   readonly out: (message: SpaceMessage) => number;
 }
@@ -219,7 +221,7 @@ export class ExchangeSender {
         const sent = this.#delays?.toSend(update) ?? update;
         const updateChars = encodeUpdate(sent).length + 1;
         chars += updateChars;
-        if (updates.length > 0 && chars > limits.messageCharsTarget) break;
+        if (updates.length > 0 && chars > this.#config.messageChars) break;
         updates.push(sent);
         this.#raise(update.id.replica, update.id.seq);
         if (isPaced) this.#bring({ id: update.id, chars: updateChars });

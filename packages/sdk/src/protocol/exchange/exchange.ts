@@ -11,6 +11,7 @@ import { ExchangeReceiver, type Wants } from './exchange-receiver.js';
 import { ExchangeSender } from './exchange-sender.js';
 import type { Holder, Sending } from '../wire/holder.js';
 import type { ReplicaId, SpaceId, UpdateId } from '../data/ids.js';
+import * as limits from '../data/limits.js';
 import type { Fail, Opened, SpaceMessage } from '../wire/message.js';
 import { PageStaging } from './page-staging.js';
 import type { CommitSender } from './commit-sender.js';
@@ -42,6 +43,8 @@ export interface ExchangeConfig {
   readonly round?: number;
   /** Undefined: the link has no other spaces. */
   readonly hasSent?: Sending['hasSent'] | undefined;
+  /** See `SenderConfig.messageChars`. Default: `limits.messageCharsTarget`. */
+  readonly messageChars?: number | undefined;
   /** Sends the message now and returns the length of its frame in chars. */
   out(message: SpaceMessage): number;
   /**
@@ -73,13 +76,13 @@ export class Exchange {
    * send.
    */
   constructor(config: ExchangeConfig, Commits?: typeof CommitSender) {
-    const { space, holder, wants, self, peer } = config;
+    const { space, holder, wants, self, peer, messageChars = limits.messageCharsTarget } = config;
     const out = (message: SpaceMessage): number => config.out(message);
     this.space = space;
     this.#config = config;
     this.#sender = new ExchangeSender({
       space, holder, self, peer, out, isAuthority: wants !== 'all',
-      Commits, hasSent: config.hasSent,
+      Commits, messageChars, hasSent: config.hasSent,
       feed: () => this.#receiver.feed,
     });
     this.#receiver = new ExchangeReceiver({

@@ -22,6 +22,8 @@ export interface LinkExchangesConfig {
    * `onMessage`. Default: `encodeMessage`.
    */
   readonly encode?: ((message: Message) => string) | undefined;
+  /** See `SenderConfig.messageChars`. */
+  readonly messageChars?: number | undefined;
   /** The peer opens a space that is not open here. Answer now or later with `open` or `refuse`. */
   wanted(space: SpaceId): void;
   /** The peer refused something in a space; see `Fail`. */
@@ -90,6 +92,7 @@ export class LinkExchanges {
       ...offer,
       space,
       round: this.#leftRound,
+      messageChars: this.#config.messageChars,
       hasSent: (other, id) => {
         if (this.#exchanges.get(other)?.hasSent(id) === true) return true;
         this.#behind.set(other, (this.#behind.get(other) ?? new Set<SpaceId>()).add(space));

@@ -16,6 +16,7 @@ export class TransferSender {
   readonly snapshot: BaseSnapshot;
   readonly #space: SpaceId;
   readonly #out: (message: SpaceMessage) => number;
+  readonly #messageChars: number;
   readonly #pages: Iterator<SnapshotPage>;
   /**
    * The hashes of the pages that the receiver has. Undefined until it has answered. They stay in
@@ -34,7 +35,9 @@ export class TransferSender {
 
   constructor(
     space: SpaceId, snapshot: BaseSnapshot, out: (message: SpaceMessage) => number,
+    messageChars: number = limits.messageCharsTarget,
   ) {
+    this.#messageChars = messageChars;
     this.snapshot = snapshot;
     this.#space = space;
     this.#out = out;
@@ -100,6 +103,7 @@ export class TransferSender {
       let to = from;
       for (let chars = 0; chars < limits.partCharsTarget && to < rows.length; to++) {
         chars += lines[to]?.length ?? 0;
+        if (to > from && chars > this.#messageChars) break;
       }
       const part = rows.slice(from, to);
       rememberRowLines(part, lines.slice(from, to).join('\n'));

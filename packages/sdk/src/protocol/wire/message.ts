@@ -15,6 +15,19 @@ export const DEFLATE = 'deflate';
  * reader of the feed does not announce it.
  */
 export const ROWS_FIRST = 'rows-first';
+/**
+ * A feature of `Hello`: a proxy has refused a message as too large, so both sides put at most
+ * `limits.smallMessageChars` of updates, commits or rows into one message.
+ */
+export const SMALL_MESSAGES = 'small-messages';
+
+/** The close code of a WebSocket whose proxy refuses a message as too large (RFC 6455). */
+export const CLOSE_TOO_LARGE = 1009;
+/**
+ * The close code after a compressed frame that cannot be read. The standard code would be 1003, but
+ * browsers let a page use only 1000 and 3000 to 4999.
+ */
+export const CLOSE_UNREADABLE = 4003;
 
 /** The first message, from the side that opened the link. */
 export interface Hello {

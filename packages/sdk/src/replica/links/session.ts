@@ -8,7 +8,8 @@
  * proof: a socket can stay "open" for minutes after its network has gone.
  */
 import {
-  encodeMessage, OxbowError, protocolVersions,
+  CLOSE_TOO_LARGE, CLOSE_UNREADABLE, DEFLATE, encodeMessage, OxbowError, protocolVersions,
+  SMALL_MESSAGES,
   type Fail, type Hello, type Message, type ReplicaId, type SpaceId, type Welcome,
 } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
@@ -185,10 +186,13 @@ export class Session {
   #renewal: number | undefined;
   /** See `LinkHealth.renewing`. */
   #isRenewing = false;
+  /** What the hello announces. It changes if the network turns out not to carry some frames. */
+  #features: readonly string[] | undefined;
   #nowMs = 0;
 
   constructor(config: SessionConfig) {
     this.#config = config;
+    this.#features = config.way.features;
     const bounds = {
       baseMs: limits.reconnectMsMin,
       maxMs: limits.reconnectMsMax,
@@ -229,6 +233,11 @@ export class Session {
   /** See `Welcome.features`. False while no link is live. */
   has(feature: string): boolean {
     return this.#state.kind === 'live' && this.#state.welcome.features?.includes(feature) === true;
+  }
+
+  /** Set after a proxy has refused a message as too large. */
+  get messageChars(): number | undefined {
+    return this.#features?.includes(SMALL_MESSAGES) ? limits.smallMessageChars : undefined;
   }
 
   /** Time from the latest greeting or ping to its answer, ms. Undefined before the first answer. */
@@ -328,7 +337,20 @@ export class Session {
    * addresses have been tried, it follows after a pause.
    */
   cut(reason: string, now: number, how: Loss = {}): void {
-    if (this.link !== undefined) this.#lost(reason, now, how);
+    if (this.link === undefined) return;
+    this.#adaptTo(reason);
+    this.#lost(reason, now, how);
+  }
+
+  /** If the next link carried the same frames, it would end in the same way. */
+  #adaptTo(reason: string): void {
+    const features = this.#features ?? [];
+    if (reason.startsWith(`code ${CLOSE_UNREADABLE}`)) {
+      this.#features = features.filter((feature) => feature !== DEFLATE);
+    } else if (reason.startsWith(`code ${CLOSE_TOO_LARGE}`)) {
+      if (this.messageChars === undefined) this.#features = [...features, SMALL_MESSAGES];
+      else this.#config.out.report(tooLargeForProxy());
+    }
   }
 
   /** The server has refused a space in `leaderless` once more. Another server may do better. */
@@ -395,7 +417,8 @@ export class Session {
   }
 
   #sayHello(token: string | undefined, more: Pick<Hello, 'unreachable' | 'renewal'>): void {
-    const { app, replica, way: { features } } = this.#config;
+    const { app, replica } = this.#config;
+    const features = this.#features;
     this.send({
       kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
       ...(token === undefined ? {} : { token }), ...(features && { features }), ...more,
@@ -698,6 +721,10 @@ export interface Loss {
   /** True if the other side did not answer at all. */
   readonly isSilent?: boolean;
 }
+
+const tooLargeForProxy = (): OxbowError => new OxbowError(
+  'message-too-large', 'A proxy refuses a single update or row (close code 1009). Let it pass larger messages.',
+);
 
 const unexpected = (problem: string): OxbowError =>
   new OxbowError('unexpected-message', `${problem} Update the other side.`);

@@ -68,6 +68,8 @@ export interface Connection {
   readonly replica: ReplicaId;
   /** The version of the protocol, as soon as both sides have agreed on one. */
   readonly version: number | undefined;
+  /** See `SenderConfig.messageChars`. */
+  readonly messageChars?: number | undefined;
   send(message: Message): void;
   cut(reason: string, now: number, how?: Loss): void;
   rest(reason: string, now: number): void;
@@ -177,7 +179,7 @@ export class SyncLink {
     this.#nowMs = now;
     this.#beatAtMs = now + limits.pingIntervalMs;
     this.#exchanges = new LinkExchanges({
-      send, encode,
+      send, encode, messageChars: session.messageChars,
       wanted: (space) => {
         const talk = this.#talks.get(space);
         // If the space is not open here and `wanted` does nothing, the answer follows when the app

@@ -46,6 +46,10 @@ const READ_BEFORE: FileRefusal = {
   code: 'files-unavailable',
   message: 'Other code has read the body of this request. Call handleRequest before any body parser.',
 };
+/** The codes of Node's errors for a second answer to a request. */
+const ANSWERED = new Set<unknown>(['ERR_HTTP_HEADERS_SENT', 'ERR_HTTP2_HEADERS_SENT']);
+const ANSWERED_TWICE = 'Other code has answered a request for a file, so the file was not stored or sent. ' +
+  'Call handleRequest before all middleware, and leave the request alone if it returns true.';
 const FOREIGN: FileRefusal =
   { code: 'origin-refused', message: 'Pages of this origin may not use this server (--origin).' };
 
@@ -95,7 +99,9 @@ export class FilesHttp {
     if (!isRoom) return refuseEarly(request, response, BUSY);
     this.#count(user, 1);
     this.#serve(routes, admitted, request, response).catch((error: unknown) => {
-      logger.log('error', 'internal-error', { error });
+      const isTaken = error instanceof Error && 'code' in error && ANSWERED.has(error.code);
+      if (isTaken) logger.log('error', 'request-answered-twice', { message: ANSWERED_TWICE });
+      else logger.log('error', 'internal-error', { error });
       response.destroy();
     }).finally(() => this.#count(user, -1));
   }
