@@ -64,7 +64,10 @@ export function whenAllCurrent<A extends AppDefinition>(
 ): () => void {
   let awaited = spaces.length;
   let isAnyUnbound = false;
-  const stops = spaces.map((space) => whenCurrent(space, (isUnbound) => {
+  const stops: (() => void)[] = spaces.map((space, at) => whenCurrent(space, (isUnbound) => {
+    // Until it is stopped, the page keeps the question, to ask it again after a return from the
+    // back/forward cache.
+    stops[at]?.();
     awaited -= 1;
     isAnyUnbound ||= isUnbound === true;
     if (awaited === 0) ready(isAnyUnbound);
