@@ -93,6 +93,22 @@ groups:
           summary: A space on {{ $labels.instance }} will soon reject updates. Delete rows, or raise --space-quota.
           description: It is {{ $value | humanizePercentage }} full. The log event space-nearly-full names it.
 
+      - alert: OxbowSpaceDamaged
+        expr: oxbow_spaces_damaged > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot read a space, because its data is damaged. Run `oxbow cluster doctor`.'
+          description: >-
+            Clients cannot open {{ $value }} spaces, and backups fail or are not whole. Keep your older backups.
+            A server without other nodes will refuse its next start.
+
+      - alert: OxbowCommitDamaged
+        expr: oxbow_spaces_with_damaged_commits > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has found a damaged commit. Check its disk or database, and make a backup.'
+          description: No row is lost. `oxbow cluster doctor` names the spaces. The alert ends after a day.
+
       - alert: OxbowSpacesStuck
         expr: oxbow_spaces_stuck > 0
         for: 1m

@@ -70,6 +70,8 @@ const cases: Readonly<Record<string, Case>> = {
     severity: 'warning', labels: JOB,
   },
   OxbowSpaceNearlyFull: { ...level('oxbow_space_fullest_ratio', 0.79, 0.8), severity: 'warning' },
+  OxbowSpaceDamaged: { ...level('oxbow_spaces_damaged', 0, 1), severity: 'critical' },
+  OxbowCommitDamaged: { ...level('oxbow_spaces_with_damaged_commits', 0, 1), severity: 'warning' },
   OxbowSpacesStuck: { ...level('oxbow_spaces_stuck', 0, 1), severity: 'critical' },
   OxbowTransactionsGivenUp: {
     fires: { oxbow_two_phase_given_up_total: '0+1x20' },

@@ -60,7 +60,66 @@ export function damage(site: Site): void {
     expect(await titlesIn(bob, spared)).toEqual(['more', 'whole']);
   }
 
+  const metric = async (name: string): Promise<number> => {
+    const texts = await Promise.all(site.nodes.numbers.map((node) => site.get('/metrics', node)));
+    return [...texts.join('').matchAll(new RegExp(`^oxbow_${name}\\b.* (\\d+)$`, 'gmu'))]
+      .reduce((sum, [, value]) => sum + Number(value), 0);
+  };
+  const backUp = (name: string) => site.oxbow('backup', '--to', site.path(`${site.own(name)}.backup`), ...site.door());
+
+  /** Asks the last node, which need not be the one that has found the damage. */
+  async function expectReported(code: string, gauge: string, space: string): Promise<void> {
+    const doctor = await site.oxbow('cluster', 'doctor', ...site.door(site.nodes.numbers.at(-1)));
+    expect(doctor).toMatchObject({ code: 1, out: expect.stringMatching(new RegExp(`^ERROR .*'${space}.*\\(${code}\\)$`, 'mu')) as string });
+    await expect.poll(() => metric(gauge), PATIENT).toBeGreaterThan(0);
+  }
+
+  it.each([['small', 1], ['large', 300]])('a space whose old %s commit is damaged keeps its rows, and the operator is told', async (_size, repeats) => {
+    const [space, old] = [site.own('ledger'), site.own('outdated')];
+    const ann = await site.device('ann');
+    // With `--history`, the old text of a row would be stored a second time. A rejection has none.
+    const first = site.engine === undefined ? 'rename' : 'put';
+    await (await ann.open(space)).mutate[first]({ id: 'card', title: old.repeat(repeats) }).until('committed');
+    await put(ann, space, 'card', 'present');
+    await ann.close();
+    await site.agree();
+    await site.stop();
+    if (site.engine === undefined) overwrite(0, old, old.toUpperCase());
+    else {
+      await sql(site.engine, 'update oxbow.commit set entry = regexp_replace(entry, $1, $2)', [`"${old}`, `#${old}`]);
+      const file = site.path(`${space}.backup`);
+      const damaged = { code: 2, out: expect.stringContaining(`damaged: ${space}\n`) as string };
+      expect(await site.oxbow('backup', '--to', file, '--engine', site.engine)).toMatchObject(damaged);
+      const copy = ['--engine', site.engine, '--engine-schema', `copy_${repeats}`];
+      expect(await site.oxbow('restore', '--from', file, ...copy)).toMatchObject(damaged);
+      expect(await site.must('space', 'export', space, ...copy)).toContain('present');
+    }
+    await site.resume();
+    onTestFinished(() => site.stop());
+
+    const bob = await site.device('bob');
+    expect(await titlesIn(bob, space)).toEqual(['present']);
+    await put(bob, space, 'more');
+    await expectReported('commit-damaged', 'spaces_with_damaged_commits', space);
+    expect(site.nodes.logs.join()).not.toContain('internal-error');
+    expect(await backUp('mended')).toMatchObject({ code: 0, out: expect.stringMatching(/^Whole/u) as string });
+  }, 240_000);
+
   if (site.way.database !== undefined) {
+    it('a space whose ledger cannot be decoded is refused, and the node goes on', async () => {
+      const rows = await scene();
+      const change = (line: string) =>
+        sql(site.engine ?? '', `update oxbow.commit set line = ${line} where space = any($1)`, [rows.spaces]);
+      await change("'x' || line");
+      await site.resume();
+      try {
+        await expectRefused(rows);
+      } finally {
+        await change('substr(line, 2)');
+      }
+      await rows.expectAllRows();
+    }, 240_000);
+
     it('spaces with a row that SQL has made unreadable are refused until it is mended, and the others are served', async () => {
       const rows = await scene();
       const change = (value: string) =>
@@ -69,10 +128,16 @@ export function damage(site: Site): void {
       await site.resume();
       try {
         await expectRefused(rows);
+        await expectReported('space-damaged', 'spaces_damaged', 'vault/');
+        expect(site.nodes.logs.join()).not.toMatch(/"row\\+"|precious/u);
+        const damaged = { code: 2, out: expect.stringMatching(/^Damaged[^]*^damaged: vault\/0/mu) as string };
+        expect(await backUp('night')).toMatchObject(damaged);
+        expect(await site.oxbow('backup', 'verify', site.path(`${site.own('night')}.backup`))).toMatchObject(damaged);
       } finally {
         await change('substr(value, 2)');
       }
       await rows.expectAllRows();
+      await expect.poll(() => metric('spaces_damaged'), PATIENT).toBe(0);
     }, 240_000);
     return;
   }
@@ -125,6 +190,9 @@ export function damage(site: Site): void {
     rows.spoil(0);
     await expectRefused(rows);
     expect(site.nodes.logs[0]).toContain('store-damaged');
+    await expectReported('space-damaged', 'spaces_damaged', 'vault/');
+    expect(await backUp('night')).toMatchObject({ code: 1, out: expect.stringContaining('store-damaged') as string });
+    await put(await site.device('cem'), rows.spared, 'after the backup');
     expect(setAside(0)).toEqual([]);
 
     await repair(rows);

@@ -16,7 +16,7 @@ test('if a client stops reading a backup, the server closes the snapshot', async
     close: () => (isClosed = true),
   };
   const server = createServer();
-  const answered = new Promise<void>((done, failed) => {
+  const answered = new Promise((done, failed) => {
     server.on('request', (_request, response) => {
       answerBackup(response, endless, { takenAt: '2026-01-02T03:04:05.006Z' }, 50).then(done, failed);
     });

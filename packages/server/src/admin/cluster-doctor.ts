@@ -18,6 +18,8 @@ import { isOnDatabase, type ServerStatus } from '../cluster/status/database-stat
 import { clockUnbound } from '../engine/embedded/system/cluster-time.js';
 import type { EngineCheckup } from '../engine/prepared-engine.js';
 import type { NodeCopies } from '../files/copies/removal.js';
+import type { NodeDamage } from '../group/parts/damage-list.js';
+import { diagnoseDamage } from './damage-doctor.js';
 import { diagnoseDatabase } from './database-doctor.js';
 import { diagnoseFiles } from './files-doctor.js';
 import type { Finding } from './finding.js';
@@ -32,6 +34,7 @@ export interface Checkup extends EngineCheckup {
   readonly spaceFullest?: number | undefined;
   /** Undefined: the server keeps no copies of files. */
   readonly files?: readonly NodeCopies[] | undefined;
+  readonly damage?: readonly NodeDamage[] | undefined;
 }
 
 /**
@@ -56,6 +59,7 @@ const LOOP_LAG_MS = paxosLimits.leaseMs;
 export function diagnose(status: ServerStatus, checkup: Checkup): readonly Finding[] {
   return [
     ...(isOnDatabase(status) ? diagnoseDatabase(status, checkup.database) : groupsOf(status)),
+    ...diagnoseDamage(checkup.damage ?? [], isOnDatabase(status)),
     ...versionsOf(status),
     ...appVersionsOf(status),
     ...setBackOf(checkup),

@@ -9,7 +9,7 @@ const nodeOf = (name: string, more: Partial<DatabaseNode> = {}): DatabaseNode =>
   peerAddress: `${name}:1`, clientUrl: `ws://${name}/sync`, roundTripMs: 1, problem: undefined, ...more,
 });
 const SETTINGS = {
-  standbyNames: '*', synchronousCommit: 'on', hasFsync: true, connections: 9, connectionsMax: 100, clockAheadMs: 0,
+  standbyNames: '*', synchronousCommit: 'on', hasFsync: true, hasChecksums: true, connections: 9, connectionsMax: 100, clockAheadMs: 0,
 };
 
 interface Changes {
@@ -42,6 +42,7 @@ test.each<[string, Changes, string[]]>([
   ['shares differ by the remainder', { b: { partitions: 511 } }, []],
   ['shares differ by more', { b: { partitions: 510 } }, ['warning shares-uneven']],
   ['partitions are free', { b: { partitions: 0 }, status: { partitions: { count: 1024, unowned: 512 } } }, ['warning partitions-unowned']],
+  ['the database has no checksums', { settings: { hasChecksums: false } }, ['warning database-checksums-off']],
   ['there is one node', { status: { nodes: [nodeOf('a')] } }, ['warning no-tolerance']],
   ['a running node has no link', { b: { isUp: false } }, ['error node-unreachable']],
   ['a link is relayed', { b: { via: 'c' } }, ['warning link-broken']],

@@ -164,10 +164,15 @@ function failoverOf({ database }: DatabaseStatus, settings: Settings): Finding[]
   return [warning('database-not-synchronous', message)];
 }
 
-function settingsOf({ hasFsync, connections, connectionsMax, clockAheadMs }: Settings): Finding[] {
+function settingsOf(settings: Settings): Finding[] {
+  const { hasFsync, hasChecksums, connections, connectionsMax, clockAheadMs } = settings;
   const findings: Finding[] = [];
   if (!hasFsync) {
     findings.push(warning('database-fsync-off', 'The database runs with `fsync = off`, so a power failure can destroy its data. Switch it on.'));
+  }
+  if (!hasChecksums) {
+    findings.push(warning('database-checksums-off', 'The database runs with `data_checksums = off`, so a damaged disk can change rows ' +
+      'without anybody noticing. Stop it, and run `pg_checksums --enable`.'));
   }
   if (connections >= connectionsMax * CONNECTIONS_SHARE) {
     const message = `${connections} of the database's ${connectionsMax} connections are in use. Raise \`max_connections\`, or use a pooler.`;

@@ -20,7 +20,7 @@ import {
 } from '../store/records/state-chunks.js';
 import { isSpaceKey } from '../store/records/store-keys.js';
 import { ByteReader, GZIP_OPTIONS } from './byte-reader.js';
-import { FileRows, type BackedUpFile } from './file-rows.js';
+import { BackupContents, type BackedUpFile } from './backup-contents.js';
 
 /** What the first line of the file says about how the backup was made. */
 export interface BackupTaking {
@@ -52,6 +52,8 @@ export interface BackupReport extends BackupHead {
   readonly digest: string;
   /** The files that the server had. The backup has their rows, and not their bytes. */
   readonly files: readonly BackedUpFile[];
+  /** The spaces with records that cannot be decoded. They were damaged before the backup. */
+  readonly damaged: readonly string[];
 }
 
 export interface SavedBackup {
@@ -193,7 +195,7 @@ export class BackupReader {
   /** The size of the file. Undefined: it is a stream. */
   readonly fileBytes: number | undefined;
   readonly #input: Input;
-  readonly #files = new FileRows();
+  readonly #contents = new BackupContents();
   #records = 0;
   #spaces = 0;
   #bytes = 0;
@@ -246,7 +248,7 @@ export class BackupReader {
         this.#records += records.length;
         this.#spaces += records.filter(({ key }) => isSpaceKey(key)).length;
         this.#bytes += size;
-        this.#files.take(records);
+        this.#contents.take(records);
         yield { bytes, records };
       }
       this.#digest = hash.digest('hex');
@@ -274,7 +276,7 @@ export class BackupReader {
   report(): BackupReport {
     return {
       ...this.head, records: this.#records, spaces: this.#spaces, bytes: this.#bytes,
-      digest: this.#digest, files: this.#files.files,
+      digest: this.#digest, files: this.#contents.files, damaged: [...this.#contents.damaged],
     };
   }
 

@@ -51,7 +51,7 @@ const PIPE = '-';
 const BACKUP_STEPS = { waiting: 'Taking the snapshot', writing: 'Writing', reading: 'Checking' };
 const RESTORE_STEPS = { waiting: 'Restoring' };
 
-/** The exit code for a backup that was made, but may lack the last commits. */
+/** The exit code for a backup that was made, but may lack the last commits or has damage. */
 const EXIT_CAREFUL = 2;
 
 export function backupCommand(): Command {
@@ -97,8 +97,9 @@ function restore(flags: RestoreFlags): Promise<void> {
     if (isWanted && to === undefined) {
       throw new OxbowError('config-invalid', 'Cannot restore files: give --data, --engine, or --files-store with an S3 store.');
     }
-    const { files } =
-      await (flags.filesOnly === true ? checked(flags.from) : restoreState(flags));
+    const report = await (flags.filesOnly === true ? checked(flags.from) : restoreState(flags));
+    warnOfDamage(report);
+    const { files } = report;
     const isS3 = store instanceof S3Store;
     if (to !== undefined && (isWanted || (isS3 && files.length > 0))) {
       say(await restoreFiles(files, folder, to));
@@ -141,6 +142,7 @@ async function verify(file: string, folder: string | undefined): Promise<void> {
   const report = await checked(file);
   const { files } = report;
   say(sentence(report));
+  warnOfDamage(report);
   if (folder !== undefined) say(await verifyFiles(files, openFolder(folder, { isMade: false })));
   else if (files.length > 0) complain(`Its ${files.length} files were not checked. Give --files for that.`);
 }
@@ -230,6 +232,7 @@ function tell({ path, report }: SavedBackup): BackupReport {
   if (path === PIPE) complain(sentence(report));
   else say(`${sentence(report)}\n${path}`);
   if (report.caution !== undefined) process.exitCode = EXIT_CAREFUL;
+  warnOfDamage(report);
   return report;
 }
 
@@ -308,10 +311,20 @@ async function exportFrom(
 }
 
 function sentence(report: BackupReport): string {
-  const { slot, takenAt, atUs, records, spaces, bytes, digest, caution } = report;
+  const { slot, takenAt, atUs, records, spaces, bytes, digest, caution, damaged } = report;
+  const verdict = damaged.length > 0 ? 'Damaged' : caution === undefined ? 'Whole' : 'Perhaps not complete';
   const moment = atUs === undefined ? '' : ` as of ${momentText(atUs)}`;
-  return `${caution === undefined ? 'Whole' : 'Perhaps not complete'}${moment}: slot ${slot}, taken ${takenAt}, ${spaces} spaces, ${records} records, ` +
+  return `${verdict}${moment}: slot ${slot}, taken ${takenAt}, ${spaces} spaces, ${records} records, ` +
     `${bytes} bytes, SHA-256 ${digest}${caution === undefined ? '' : `\nCAREFUL: ${caution}`}`;
+}
+
+/** The backup is still worth keeping, because it has all other spaces. */
+function warnOfDamage({ damaged }: BackupReport): void {
+  if (damaged.length === 0) return;
+  process.exitCode = EXIT_CAREFUL;
+  for (const space of damaged) complain(`damaged: ${space}`);
+  complain('CAREFUL: these spaces have rows or commits that cannot be decoded. The other spaces are whole. ' +
+    'Keep your older backups, and see docs/postgres.md, "Damaged data".');
 }
 
 function invalid(what: string): OxbowError {

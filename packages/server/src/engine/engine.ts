@@ -4,6 +4,7 @@
  * of these and serves the clients (host/node.ts). It knows nothing of Paxos, files or LMDB.
  */
 import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import type { Damage } from '../group/parts/damage-list.js';
 import type { WholeSnapshot } from '../backup/cluster-data.js';
 import type { PastWanted } from '../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../backup/space-figures.js';
@@ -111,6 +112,8 @@ export interface EngineHost {
   cut(node: string): void;
   /** Undefined: the node has no copies of files. Ask only after `start`. */
   replicator?(): ReplicatorEvents | undefined;
+  /** The engine has found damage in its data, and goes on. */
+  damaged?(damage: Damage): void;
   /** Only the first call counts. */
   failed(error: OxbowError): void;
 }

@@ -61,6 +61,7 @@ export type DatabaseCheckup = { readonly error: string } | {
   readonly standbyNames: string;
   readonly synchronousCommit: string;
   readonly hasFsync: boolean;
+  readonly hasChecksums: boolean;
   readonly connections: number;
   readonly connectionsMax: number;
   /** How far its clock is certainly ahead of the node's. Negative: it is behind. */

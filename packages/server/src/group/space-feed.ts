@@ -19,6 +19,7 @@ import type { Author } from '../space/author.js';
 import { ANY_USER } from '../space/erasure.js';
 import type { StateSnapshot } from '../space/given-snapshot.js';
 import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/private-details.js';
+import { ifReadable } from '../space/stored-commits.js';
 import { withoutWorkIds } from '../space/work-ids.js';
 import type { AwaitedSpaces } from './awaited-spaces.js';
 import type { GroupContext } from './parts/config.js';
@@ -234,7 +235,12 @@ export class SpaceFeed implements Holder {
     if (this.#client.isInDoubt()) return NONE;
     if (this.#isBaseOwed && csn < this.#actor.chosenCsn) return 'trimmed';
     const entries = this.#actor.entriesAfter(csn, maxEntries);
-    return entries === 'trimmed' ? entries : entries.map((entry) => this.#told(entry));
+    if (entries === 'trimmed') return entries;
+    const unreadable = entries.findLast(hasUnreadableRows);
+    if (unreadable === undefined) return entries.map((entry) => this.#told(entry));
+    // The client gets all rows instead.
+    this.#group.spaces.commitUnreadable(this.#actor, unreadable.csn);
+    return 'trimmed';
   }
 
   /** A certified client must get the same commit that the server signs, or more. */
@@ -344,6 +350,10 @@ export class SpaceFeed implements Holder {
     this.#group.step(this.#actor);
   }
 }
+
+/** The rows of a large stored commit are decoded only when they are first read. */
+const hasUnreadableRows = (entry: CommitEntry): boolean =>
+  ifReadable(() => entry.effects) === undefined;
 
 /** Returns the ids of all tabs of a replica's browser profile. */
 function seatsOf(replica: ReplicaId): ReplicaId[] {

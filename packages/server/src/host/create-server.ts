@@ -40,6 +40,7 @@ import { PreparedPostgres } from '../engine/postgres/operating/open.js';
 import { resolveEngine } from '../engine/postgres/operating/options.js';
 import type { EngineContext, PreparedEngine } from '../engine/prepared-engine.js';
 import type { NodeCopies } from '../files/copies/removal.js';
+import type { NodeDamage } from '../group/parts/damage-list.js';
 import { openPort, urlOf, type ClientRoutes } from './client-port.js';
 import { FileAdmin } from './file-admin.js';
 import { EMPTY_GAUGES } from './group-host.js';
@@ -216,6 +217,7 @@ export class NodeServer implements OxbowServer {
       figures: () => ({
         ...this.#prepared?.figures(), node: this.#gauges(), appVersion: options.app.version,
         files: this.#node?.files?.replicator?.status(), kept: this.#node?.keep?.figures,
+        damage: this.#node?.damage,
       }),
     });
     this.#metrics = {
@@ -549,6 +551,8 @@ export class NodeServer implements OxbowServer {
       ...await this.#prepared?.checkup(),
       files: replicator && await new Promise<readonly NodeCopies[]>((done) =>
         replicator.statusOfAll(done)),
+      damage: await new Promise<readonly NodeDamage[]>((done) =>
+        this.#presentNode.damageOfAll(done)),
       certificateEndsAtMs: this.#prepared?.links?.certificateEndsAtMs,
       spaceFullest: this.#gauges().spaceFullest,
     };
@@ -574,7 +578,8 @@ export class NodeServer implements OxbowServer {
     const whole = await this.#engine.backup(this.#figures(), past);
     if (whole.kind === 'refused') return whole.why;
     const { snapshot, caution } = whole;
-    await answerBackup(response, snapshot, { takenAt, caution, atUs: past?.atUs });
+    const error = await answerBackup(response, snapshot, { takenAt, caution, atUs: past?.atUs });
+    if (error !== undefined) this.#logger.log('error', 'backup-failed', { code: error.code, error });
     return undefined;
   }
 

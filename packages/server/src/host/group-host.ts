@@ -409,6 +409,7 @@ export class GroupHost {
     return {
       ...this.#sockets.outputs,
       loadSpace: (space, bytesMax) => this.#loadSpace(space, bytesMax),
+      dropCommits: (space, kept) => this.#parts.store.dropCommits?.(space, kept),
       loadUnsettled: (leadership) => this.#loadUnsettled(leadership),
       readPast: (tag, ask) => this.#readPast(tag, ask),
       readHeads: (ask, done) => this.readNames({ ...ask, wantsHeads: true }, (found) =>

@@ -19,6 +19,7 @@ import {
 } from '../engine/engine.js';
 import type { Tickets } from '../files/tickets.js';
 import { NodeBudgets } from '../group/parts/budgets.js';
+import type { Damage, NodeDamage } from '../group/parts/damage-list.js';
 import { importSteps, type ImportAnswer, type ImportOrder } from '../group/tasks/import-task.js';
 import type { Brought } from '../group/kept-updates.js';
 import {
@@ -99,6 +100,7 @@ export class Node<E extends ServingEngine = Engine> {
     this.#tickets = ticketsOf(parts.app, parts.files);
     this.engine = openEngine({
       failed,
+      damaged: (damage) => void this.budgets.damage.add(damage, parts.clock.now()),
       replicator: () => this.files?.replicator,
       serve: (group) => this.#serve(group),
       left: (group) => void this.#hosts.delete(group),
@@ -167,6 +169,19 @@ export class Node<E extends ServingEngine = Engine> {
       (answered) => done(nodes && asked.filter((_, at) => answered[at] !== true)));
   }
 
+  get damage(): readonly Damage[] {
+    return this.budgets.damage.at(this.#parts.clock.now());
+  }
+
+  /** Asks all nodes what damage they have found. Those that do not answer have empty lists. */
+  damageOfAll(done: (nodes: readonly NodeDamage[]) => void): void {
+    allDone<string, NodeDamage>(
+      [...new Set([this.#parts.name, ...this.engine.nodes ?? []])],
+      (node, next) =>
+        this.#questions.ask(node, { what: 'damage' }, (found = []) => next({ node, found })),
+      done);
+  }
+
   /** What this node does with each kind of question (question-kinds.ts). */
   #handlers(hostOf: HostOf): Handlers {
     const reauthorize = (user: string, done: (answer: []) => void): void => allDone(
@@ -189,6 +204,7 @@ export class Node<E extends ServingEngine = Engine> {
         host.request<Brought>(
           ({ kept }, answer) => kept.begin(order, answer), (brought) => done({ brought }));
       },
+      'damage': (_, done) => done(this.damage),
       'reauthorize': ({ user }, done) => reauthorize(user, done),
       'reauthorize-all': (_, done) => reauthorize(EVERYBODY, done),
     };

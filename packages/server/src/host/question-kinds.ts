@@ -8,6 +8,7 @@ import { IMPORT_MS, patienceFor } from '../group/tasks/file-tasks.js';
 import type { HeadsAsk, HeadsFound } from '../group/reads/head-changes.js';
 import type { ImportAnswer, ImportOrder } from '../group/tasks/import-task.js';
 import { BRING_MS } from '../group/kept-updates.js';
+import type { Damage } from '../group/parts/damage-list.js';
 import { REWIND_MS, type RewindAnswer, type RewindOrder } from '../group/tasks/rewind-task.js';
 import type { KeepAnswer, KeepOrder } from '../keep/surroundings.js';
 import type { FileAnswer, FileOrder } from '../space/file-orders.js';
@@ -35,6 +36,8 @@ type SpacesOfGroups = readonly (readonly [group: number, spaces: readonly SpaceI
 export type NamesOfGroups = readonly NamesFound[];
 
 export const SEARCH_MS = 4_000;
+/** `doctor` must answer while other nodes do not. */
+const DAMAGE_MS = 1_000;
 const SWEEP_MS = 300_000;
 const KEEP_MS = { put: SEARCH_MS, find: SEARCH_MS, bring: BRING_MS + 2_000, sweep: 6 * BRING_MS };
 /** A connection may have to end one renewal before it begins the next. */
@@ -51,6 +54,7 @@ export const QUESTION_KINDS = {
   'import': kind<ToLeader<ImportOrder>, ImportAnswer>(IMPORT_MS, 'imported'),
   'rewind': kind<ToLeader<RewindOrder>, RewindAnswer>(REWIND_MS, 'rewound'),
   'keep': kind<{ order: KeepOrder }, KeepAnswer>(({ order }) => KEEP_MS[order.kind], 'kept'),
+  'damage': kind<object, readonly Damage[]>(DAMAGE_MS),
   'reauthorize': kind<{ user: string }, readonly []>(REAUTHORIZE_MS),
   'reauthorize-all': kind<object, readonly []>(REAUTHORIZE_MS),
 };

@@ -32,6 +32,11 @@ export class RecentLog {
    * The number of the first commit that is kept. If none is kept, the number of the next commit.
    */
   #first: number;
+  /**
+   * The commits up to this one came from the store. They have their text already, and decoding it
+   * again could fail.
+   */
+  readonly #storedCsn: number;
 
   /**
    * `stored` are the commits up to the number `csn`, without gaps. They are turned into text only
@@ -42,6 +47,7 @@ export class RecentLog {
     bounds: RecentLogBounds, stored: readonly CommitEntry[], csn: number, storedChars = 0,
   ) {
     this.#bounds = bounds;
+    this.#storedCsn = csn;
     this.#entries = stored.slice(-bounds.keptEntriesMax);
     const each = Math.ceil(storedChars / Math.max(1, stored.length));
     this.#chars = new Array<number>(this.#entries.length).fill(each);
@@ -102,7 +108,7 @@ export class RecentLog {
 
   #cool(at: number): void {
     const kept = this.#entries[at];
-    if (kept !== undefined && typeof kept !== 'string') this.#entries[at] = encodeEntry(kept);
+    if (typeof kept === 'object' && kept.csn > this.#storedCsn) this.#entries[at] = encodeEntry(kept);
   }
 
   get #count(): number {

@@ -30,6 +30,8 @@ export interface StoredSpace {
   readonly entries: readonly CommitEntry[];
   /** The total length of `entries` as text. */
   readonly entriesChars?: number;
+  /** Set if the commit before `entries` is stored, but cannot be decoded. */
+  readonly unreadableCsn?: number;
 }
 
 export interface StorePlace {
@@ -165,6 +167,11 @@ export interface GroupStore {
     space: SpaceId, done: (stored: StoredSpace | undefined, error?: Error) => void,
     bytesMax?: number,
   ): void;
+  /**
+   * Deletes all but this many of the newest commits of a space, because an older one cannot be
+   * decoded. A store with checksums finds such damage itself, and does not have this method.
+   */
+  dropCommits?(space: SpaceId, kept: number): void;
   /**
    * Reads the transactions of all spaces that are not settled (transactions/unsettled.ts). Usually
    * there are none. The result includes all earlier calls of `apply`. Errors: `store-damaged`.

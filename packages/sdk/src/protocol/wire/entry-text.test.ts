@@ -200,6 +200,19 @@ describe('a stored commit', () => {
     }), { numRuns: runs(500) });
   });
 
+  it.each([['small', 'x'], ['large', long]])('is written in the present format if it is %s and was stored in an older one', (_size, text) => {
+    const present = encodeEntry({ ...entry, effects: [{ table: 't', key: 'k', row: { text } }] });
+    const older = present.replace(/,"madeAt":\d+/u, '');
+    expect(older).not.toBe(present);
+    expect(encodeEntry(storedEntry(older))).toBe(present);
+  });
+
+  it('names a mistake in its text without quoting its rows', () => {
+    const text = encodeEntry({ ...entry, effects: [{ table: 't', key: 'k', row: { text: 'secret' } }] });
+    expect(() => storedEntry(text.replace('"secret', '#secret'))).toThrow(expect.toSatisfy(
+      (error: Error) => /not valid JSON/u.test(error.message) && !`${error.message} ${String(error.cause)}`.includes('secret')));
+  });
+
   it('has its rows decoded only when they are read', () => {
     const text = encodeEntry({ ...entry, effects: [{ table: 't', key: 'k', row: { long } }] });
     const stored = storedEntry(text.replace('"table":"t"', '"table":1'));

@@ -121,11 +121,13 @@ export function parsed<T>(
     return read(JSON.parse(string));
   } catch (error) {
     if (!(error instanceof BadField) && !(error instanceof SyntaxError)) throw error;
+    // The message of a `SyntaxError` quotes the text, and users' data must stay out of logs.
+    const cause = error instanceof BadField ? error : undefined;
     throw new OxbowError(
       'bad-message',
-      `Cannot read ${what}: ${error.message}. ` +
-        'The other side is broken, or speaks another protocol.',
-      { cause: error },
+      `Cannot read ${what}: ${cause?.message ?? 'it is not valid JSON'}. ` +
+        'It is damaged, or the other side speaks another protocol.',
+      { cause },
     );
   }
 }

@@ -2,6 +2,7 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { OxbowError } from '@oxbow/sdk/protocol';
+import { ERROR_TRAILER } from '../../admin/backup-http.js';
 import { adminToken, type ProofFlags } from './admin-token.js';
 import { isAnswer, type Answer } from './answer.js';
 import { nodeUrl } from './node-url.js';
@@ -45,14 +46,21 @@ export async function readNode(
   flags: NodeFlags, question: Question,
 ): Promise<AsyncIterable<Uint8Array>> {
   const { status, url, body } = await reach(flags, question);
-  if (isOk(status)) return body;
+  if (isOk(status)) return untilError(body, url);
   throw refusalOf(await jsonIn(body), url);
+}
+
+/** A node that fails in the middle of its answer tells why in a trailer. */
+async function* untilError(body: http.IncomingMessage, url: string): AsyncGenerator<Uint8Array> {
+  yield* body;
+  const error = body.trailers[ERROR_TRAILER];
+  if (error !== undefined) throw refusalOf(JSON.parse(decodeURIComponent(error)), url);
 }
 
 interface NodeAnswer {
   readonly status: number;
   readonly url: string;
-  readonly body: AsyncIterable<Uint8Array>;
+  readonly body: http.IncomingMessage;
 }
 
 const isOk = (status: number): boolean => status >= 200 && status < 300;
@@ -75,7 +83,7 @@ async function jsonIn(body: AsyncIterable<Uint8Array>): Promise<unknown> {
 function reach(flags: NodeFlags, question: Question): Promise<NodeAnswer> {
   const { path, method = 'GET', waitMs } = question;
   const url = `${nodeUrl(flags.url).replace(/\/(sync\/?)?$/, '')}${path}`;
-  const headers = { authorization: `Bearer ${adminToken(flags)}` };
+  const headers = { authorization: `Bearer ${adminToken(flags)}`, te: 'trailers' };
   const signal = waitMs === Infinity ? undefined : AbortSignal.timeout(waitMs ?? ANSWER_MS);
   const { request } = url.startsWith('https:') ? https : http;
   return new Promise((resolve, reject) => {

@@ -11,7 +11,7 @@ import {
   called, copyFiles, deleteFolders, forAllFiles, readFile, sourceOf,
   type FilesCopied, type PieceSource,
 } from '../../backup/file-copying.js';
-import type { BackedUpFile } from '../../backup/file-rows.js';
+import type { BackedUpFile } from '../../backup/backup-contents.js';
 import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';
 import { folderKey, type ChunkStore } from '../../files/chunk-store.js';
 import { complain } from '../program/terminal.js';

@@ -69,6 +69,22 @@ describe('the router of a node', () => {
     expect(ann.closedWith).toBeUndefined();
   });
 
+  it('keeps looking for the leader of an idle client, and tells the client if there is none', () => {
+    const router = new TestRouter();
+    const ann = router.client('r1').open('a/1').open('b/1');
+    router.pass(2 * nodeLimits.tickMs);
+    const former = router.loseLeader(1);
+    router.pass(2 * nodeLimits.tickMs);
+    // Nobody tells the router of this leader, and the client sends nothing that would wake it.
+    router.servers.set(1, former.restarted());
+    router.pass(1_000);
+    expect(ann.all('fail')).toMatchObject([{ code: 'not-leader', space: 'a/1', retryMs: 0 }]);
+
+    router.loseLeader(2);
+    router.pass(3_000);
+    expect(ann.all('fail').slice(1)).toMatchObject([{ space: 'b/1', retryMs: nodeLimits.noLeaderRetryMs }]);
+  });
+
   it('sends old and new clients away while its node is cut off', () => {
     const router = new TestRouter();
     const ann = router.client('r1').open('a/1');

@@ -6,6 +6,7 @@ import { whyStuck, type PartitionsStatus } from '../../cluster/status/partitions
 import type { CopiesStatus } from '../../files/copies/message.js';
 import type { KeptFigures } from '../../keep/surroundings.js';
 import type { GroupGauges } from '../../group/machine.js';
+import type { Damage } from '../../group/parts/damage-list.js';
 import type { DiskUse } from './disk-use.js';
 
 export interface Gauges extends GroupGauges {
@@ -67,6 +68,7 @@ export interface Figures extends EngineFigures {
   readonly appVersion?: number | undefined;
   readonly files?: CopiesStatus | undefined;
   readonly kept?: KeptFigures | undefined;
+  readonly damage?: readonly Damage[] | undefined;
 }
 
 export type EngineName = 'embedded' | 'postgres';
@@ -101,6 +103,8 @@ const SECONDS = [
 const LONGER_SECONDS = [...SECONDS.filter((seconds) => seconds >= 0.0005), 10];
 const ENTRIES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024];
 const seconds = (ms: number | undefined): number => (ms ?? NaN) / 1_000;
+const damaged = (kind: Damage['kind']) => ({ damage = [] }: Figures): number =>
+  damage.filter((found) => found.kind === kind).length;
 
 const SERVER = {
   ready: gauge('1 while /readyz answers 200', ({ node }) => node.ready),
@@ -167,6 +171,10 @@ const SPACES = {
   spaces_bytes_max: gauge('Limit of that memory', ({ node }) => node.spacesBytesMax),
   space_fullest_ratio: gauge(
     'How full the fullest open space is. At 1 it takes no more updates', ({ node }) => node.spaceFullest),
+  spaces_damaged: gauge(
+    'Spaces that this node cannot read because of damage, as found in the last day', damaged('space')),
+  spaces_with_damaged_commits: gauge(
+    'Spaces in which this node has found a damaged commit in the last day. No row is lost', damaged('commit')),
   spaces_loaded_total: counter('Spaces that were loaded into memory'),
   spaces_dropped_total: counter('Spaces that were dropped from memory'),
 };

@@ -275,13 +275,21 @@ export class EmbeddedEngine implements Engine {
    * Call this when a store cannot read a part of its file. If other nodes have the same data, this
    * node fails, so that it is filled again. Otherwise it goes on with the spaces that are whole.
    */
-  damaged(error: OxbowError, folder: StateFolder): void {
-    this.#parts.logger.log('error', 'state-damaged', { code: error.code, error });
+  damaged(error: OxbowError, folder: StateFolder, space?: SpaceId): void {
+    this.#parts.logger.log('error', 'state-damaged', { code: error.code, space, error });
+    this.#host.damaged?.({ kind: 'space', space });
     if (this.system.others.intact === 0) return;
     if (folder === 'state') return this.system.group.fail(error);
     this.#hasCopies(false, (hasCopies) => {
       if (hasCopies) this.#fail(error, folder);
     });
+  }
+
+  /** Call this when a store has saved a space by deleting old commits that were damaged. */
+  commitsDropped(space: SpaceId): void {
+    const message = 'Old commits of this space were damaged, and are deleted. No row is lost. Check the disk.';
+    this.#parts.logger.log('error', 'state-damaged', { code: 'commit-damaged', space, message });
+    this.#host.damaged?.({ kind: 'commit', space });
   }
 
   /** Call this when a state of a partition was deleted, or a part of one. */

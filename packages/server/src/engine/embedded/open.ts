@@ -3,7 +3,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureSubfolder, renameOver } from '@oxbow/sdk/disk';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../../clients/limits.js';
 import { nodeChannels, oldChannels } from '../../cluster/node-links.js';
 import { splitAddress } from '../../cluster/node-list.js';
@@ -156,19 +156,20 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
     const kept = {
       monotonicMs, keptEntriesMax, keptCharsMax, historyMs,
       observeApply: (durationMs: number) => metrics?.record('store_apply_seconds', durationMs / 1_000),
+      onCommitsDropped: (space: SpaceId) => engine.commitsDropped(space),
       onNoThread: (error: unknown) => logger.log('warn', 'state-thread-missing', { error }),
     };
     const state = new StateFile({
       ...kept, kind: 'state', path: join(data, 'state'), isTimed: door !== undefined,
       sharesLog: isPartitioned,
-      onDamaged: (error) => engine.damaged(error, 'state'),
+      onDamaged: (error, space) => engine.damaged(error, 'state', space),
     });
     files.push(state);
     const store = state.store(SYSTEM_GROUP);
     const openPartitions = (log: LogShare): PartitionParts => {
       const states = new StateFile({
         ...kept, kind: 'partitions', path: partitionsIn(data),
-        onDamaged: (error) => engine.damaged(error, 'partitions'),
+        onDamaged: (error, space) => engine.damaged(error, 'partitions', space),
         abandoned: () => engine.abandoned(),
       });
       files.push(states);

@@ -1,10 +1,12 @@
 /** Turns commits into the records of one statement, and reads a ledger from such records. */
 import {
-  appliedEntry, decodeEntry, invariant, type AppliedEntry, type LedgerLine, type SpaceId,
+  appliedEntry, invariant, OxbowError, storedEntry,
+  type AppliedEntry, type CommitEntry, type LedgerLine, type SpaceId,
 } from '@oxbow/sdk/protocol';
 import { ANY_USER, erasureEntry, type Erasure } from '../../space/erasure.js';
 import { LIFTER } from '../../space/lift.js';
 import type { SpaceEntries } from '../../space/state-store.js';
+import { ifReadable } from '../../space/stored-commits.js';
 import type { Batch, CommitRecord, FormerRecord, RowRecord } from './database.js';
 
 export const EMPTY_BATCH: Batch = { commits: [], rows: [], former: [] };
@@ -41,6 +43,7 @@ const recordOf = (
 /** The kept commits of a space, and the last line of the ledger for each replica. */
 export interface SpaceLog {
   readonly commits: readonly Omit<CommitRecord, 'space'>[];
+  /** Decoded when it is read, which fails if a line is damaged. */
   readonly ledger: readonly LedgerLine[];
 }
 
@@ -49,11 +52,28 @@ export function spaceLogOf(
   commits: SpaceLog['commits'], trimmed: readonly Pick<CommitRecord, 'replica' | 'line'>[],
 ): SpaceLog {
   const lines = new Map([...trimmed, ...commits].map(({ replica, line }) => [replica, line]));
-  return { commits, ledger: [...lines.values()].map(readLine) };
+  return { commits, get ledger() { return [...lines.values()].map(readLine); } };
 }
 
-// reason: only nodes write these lines.
-const readLine = (line: string): LedgerLine => JSON.parse(line) as LedgerLine;
+/** Errors: `store-damaged`. */
+function readLine(text: string): LedgerLine {
+  // reason: only nodes write these lines.
+  const line = ifReadable(() => JSON.parse(text) as LedgerLine);
+  if (line !== undefined) return line;
+  throw new OxbowError('store-damaged', 'A line of the ledger cannot be decoded. Restore a backup.');
+}
+
+/**
+ * What the newest commit says about its space. If its text is damaged, the columns beside it stand
+ * in, so that the space can still be listed, backed up and deleted.
+ */
+export function headOf(
+  { csn, timestampUs, entry }: Pick<CommitRecord, 'csn' | 'timestampUs' | 'entry'>,
+): Pick<CommitEntry, 'csn' | 'at' | 'lamport'> {
+  const { at = Math.floor(timestampUs / 1_000), lamport = 0 } =
+    ifReadable(() => storedEntry(entry)) ?? {};
+  return { csn, at, lamport };
+}
 
 /** Nothing is written for a space without commits. */
 export function erasureBatch(
@@ -63,7 +83,7 @@ export function erasureBatch(
   const last = commits.at(-1);
   if (last === undefined) return EMPTY_BATCH;
   const own = ledger.find(({ replica }) => replica === LIFTER);
-  const entry = erasureEntry(erasure, decodeEntry(last.entry), own);
+  const entry = erasureEntry(erasure, headOf(last), own);
   const deleted = what === 'space' ? { csn: entry.csn, at: entry.at } : undefined;
   const commit = recordOf(space, appliedEntry(entry), timestampUs);
   return { ...EMPTY_BATCH, commits: [commit], erasure: { space, what, deleted } };

@@ -6,11 +6,12 @@
  * But the node may have lost the space, or the database its last commits, without the node knowing.
  * So each read ends with a batch, which succeeds only if neither has happened.
  */
-import { decodeRows, storedEntry, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeRows, type SpaceId } from '@oxbow/sdk/protocol';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries, type StoredSpace,
   type StorePlace, type NamesAsk, type NamesFound,
 } from '../../space/state-store.js';
+import { StoredCommits } from '../../space/stored-commits.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import { spaceLogOf, type SpaceLog } from './batch.js';
@@ -24,7 +25,7 @@ export interface DatabaseStoreParts {
   readonly database: Database;
   readonly calls: Calls;
   readonly time: DatabaseTime;
-  readonly tidying: Pick<Tidying, 'loaded' | 'hasDeletedRows'>;
+  readonly tidying: Pick<Tidying, 'loaded' | 'shorten' | 'hasDeletedRows'>;
   readonly history: string;
   readonly historyMs: number;
   /** See `Batches`. */
@@ -92,6 +93,10 @@ export class DatabaseStore implements GroupStore {
     calls.persist<SpaceLog['commits']>((done) => database.loadCommits(space, done), (commits) =>
       calls.persist<Parameters<typeof spaceLogOf>[1]>(
         (done) => database.loadLedger(space, done), (lines) => then(spaceLogOf(commits, lines))));
+  }
+
+  dropCommits(space: SpaceId, kept: number): void {
+    this.#parts.tidying.shorten(space, kept);
   }
 
   readPast(
@@ -192,13 +197,14 @@ function rowsOf(page: RowPage): Rows {
 function decoded(
   space: SpaceId, { commits, ledger }: SpaceLog,
 ): Pick<StoredSpace, 'head' | 'ledger' | 'entries'> & { readonly entriesChars: number } {
-  const entries = commits.map(({ entry }) => storedEntry(entry));
-  const [first, last] = [entries[0], entries.at(-1)];
-  if (first === undefined || last?.csn !== first.csn + entries.length - 1) {
+  const reading = new StoredCommits();
+  for (const { csn, entry } of commits) reading.add(csn, entry);
+  const stored = reading.finish();
+  const [first, last] = [commits[0], stored.entries.at(-1)];
+  if (first === undefined || last?.csn !== first.csn + commits.length - 1) {
     throw new Error(`Commits of '${space}' are missing in the database. Restore a backup.`);
   }
   // The ledger has the last Lamport counter of each replica, which is also its highest.
   const lamport = ledger.reduce((most, line) => Math.max(most, line.lamport ?? 0), last.lamport);
-  const entriesChars = commits.reduce((sum, { entry }) => sum + entry.length, 0);
-  return { head: { csn: last.csn, at: last.at, lamport }, ledger, entries, entriesChars };
+  return { ...stored, head: { csn: last.csn, at: last.at, lamport }, ledger };
 }

@@ -28,7 +28,8 @@ const SWEPT_AT_ONCE = 100;
 export class Tidying {
   readonly #parts: TidyingParts;
   readonly #counted = new Map<SpaceId, Kept>();
-  readonly #toTrim = new Set<SpaceId>();
+  /** With how much each space is to keep. */
+  readonly #toTrim = new Map<SpaceId, Kept>();
   readonly #toSweep = new Set<SpaceId>();
   #isTrimming = false;
 
@@ -64,6 +65,12 @@ export class Tidying {
     this.#maybeTrim();
   }
 
+  /** Keeps only this many commits of the space, once. */
+  shorten(space: SpaceId, entries: number): void {
+    this.#toTrim.set(space, { ...this.#parts.kept, entries });
+    this.#maybeTrim();
+  }
+
   hasDeletedRows(space: SpaceId): void {
     if (this.#toSweep.size < COUNTED_MAX) this.#toSweep.add(space);
   }
@@ -76,13 +83,14 @@ export class Tidying {
     const chars = (before?.chars ?? 0) + moreChars;
     this.#counted.set(space, { entries, chars });
     const isOver = entries > kept.entries * SLACK || chars > kept.chars * SLACK;
-    if (isOver && entries > 1) this.#toTrim.add(space);
+    if (isOver && entries > 1 && !this.#toTrim.has(space)) this.#toTrim.set(space, kept);
   }
 
   #maybeTrim(): void {
-    const { database, calls, kept } = this.#parts;
-    const [space] = this.#toTrim;
-    if (space === undefined || this.#isTrimming) return;
+    const { database, calls } = this.#parts;
+    const [next] = this.#toTrim;
+    if (next === undefined || this.#isTrimming) return;
+    const [space, kept] = next;
     this.#isTrimming = true;
     this.#toTrim.delete(space);
     this.#counted.delete(space);

@@ -5,6 +5,7 @@
 import { presenceLimits } from '@oxbow/sdk/protocol';
 import type { NodeLimits } from '../../clients/limits.js';
 import { UserQuotas } from '../../clients/user-quotas.js';
+import { DamageList } from './damage-list.js';
 import { FailureLog } from './failure-log.js';
 import { PresenceRoom } from './presence-room.js';
 import { UserTime } from './user-time.js';
@@ -27,6 +28,7 @@ export class NodeBudgets {
   readonly quotas: UserQuotas;
   readonly time = new UserTime();
   readonly failures = new FailureLog();
+  readonly damage = new DamageList();
   /** The length of the updates that clients have sent and that wait to be executed. */
   waitingChars = 0;
   /** The length of the commits that are executed and not chosen yet. */

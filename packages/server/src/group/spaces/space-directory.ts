@@ -94,6 +94,8 @@ const SMALL_PART = 1 / 256;
  * rows were converted to a new version of the app.
  */
 const MEASURED_SLACK = 1.1;
+/** A space that fails to load with one of these errors may well be whole. */
+const NO_DAMAGE: ReadonlySet<string> = new Set(['store-closed', 'store-busy']);
 const WARNED_MAX = 1_000;
 /** If a space takes more than this part of its allowed memory, the server logs a warning. */
 export const FILLING = 0.8;
@@ -321,8 +323,19 @@ export class SpaceDirectory {
     // While the space was read, its file may have been replaced or closed. Then the error means
     // nothing, and the space is read again.
     if (held.isOutdated || held.guests.size === 0) return this.#loadAgain(space, held.guests);
-    this.#node.outputs.log('error', 'space-unreadable', { space, reason: error.message });
+    const { outputs, budgets, turn } = this.#node;
+    outputs.log('error', 'space-unreadable', { space, reason: error.message });
+    if (!NO_DAMAGE.has(error.code)) budgets.damage.add({ kind: 'space', space }, turn.now);
     this.#refuse(space, 'space-unreadable', `The server cannot read '${space}' now. Its log says why.`);
+  }
+
+  /** Call this when a stored commit of an open space cannot be decoded. */
+  commitUnreadable({ space, chosenCsn }: SpaceActor, csn: number): void {
+    const { outputs, budgets, turn } = this.#node;
+    if (budgets.damage.add({ kind: 'commit', space }, turn.now)) {
+      outputs.log('error', 'commit-unreadable', { space, csn });
+    }
+    if (csn < chosenCsn) outputs.dropCommits?.(space, chosenCsn - csn);
   }
 
   #refuse(space: SpaceId, code: string, message: string, isPassing = true): void {
@@ -341,7 +354,10 @@ export class SpaceDirectory {
 
   #hydrated(space: SpaceId, stored: StoredSpace | undefined): SpaceActor | undefined {
     try {
-      return new SpaceActor(space, this.#configOf(space), stored);
+      const actor = new SpaceActor(space, this.#configOf(space), stored);
+      this.#node.budgets.damage.wasRead(space);
+      if (stored?.unreadableCsn !== undefined) this.commitUnreadable(actor, stored.unreadableCsn);
+      return actor;
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
       if (error.code === 'app-older') this.#refuse(space, error.code, error.message);

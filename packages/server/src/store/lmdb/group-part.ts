@@ -51,6 +51,15 @@ const prefixOf = (store: number): Buffer => {
   return prefix;
 };
 
+/** Splits a key of the file. `store` is undefined if the record is about the whole file. */
+export function keyInPart(
+  key: Buffer, hasPrefixes: boolean,
+): { readonly store: number | undefined; readonly key: Buffer } {
+  if (!hasPrefixes) return { store: NO_PREFIX, key };
+  if (key[0] !== KIND.store || key.length < PREFIX_BYTES) return { store: undefined, key };
+  return { store: key.readUInt32BE(1), key: key.subarray(PREFIX_BYTES) };
+}
+
 export const PARTITIONS_LAYOUT: FileLayout = {
   key: LAYOUT_KEY,
   mustBeKnown: (value) => {
@@ -63,9 +72,7 @@ export const PARTITIONS_LAYOUT: FileLayout = {
   },
   firstRecords: () => [[LAYOUT_KEY, sealBytes(LAYOUT_KEY, LAYOUT)]],
   check: (records) => {
-    for (const { key, value } of records) {
-      mustBeSound(key[0] === KIND.store ? key.subarray(PREFIX_BYTES) : key, value);
-    }
+    for (const { key, value } of records) mustBeSound(keyInPart(key, true).key, value);
   },
 };
 

@@ -83,6 +83,7 @@ interface StartCheck {
   readonly foreseen: (at: StorePlace) => void;
   /** Stops the check. */
   readonly signal: AbortSignal;
+  readonly check: RecordCheck;
 }
 
 /**
@@ -90,7 +91,7 @@ interface StartCheck {
  * `store-older`, `store-damaged`, `data-unavailable`, the signal's reason.
  */
 export async function prepareFile(
-  path: string, layout: FileLayout, { checkBytesMax, foreseen, signal }: StartCheck,
+  path: string, layout: FileLayout, { checkBytesMax, foreseen, signal, check }: StartCheck,
 ): Promise<void> {
   try {
     ensureSubfolder(path);
@@ -100,7 +101,7 @@ export async function prepareFile(
       const isLarge = file !== undefined && file.bytes > checkBytesMax;
       if (file !== undefined && !(isLarge && endedCleanly(path))) {
         if (isLarge && layout === STATE_LAYOUT) foreseen(await readPlace(file));
-        await checkFile(file, layout, signal);
+        await checkFile(file, { ...layout, check }, signal);
       }
     } finally {
       file?.close();
@@ -350,12 +351,25 @@ export async function storeError(path: string, error: unknown): Promise<OxbowErr
   const isExplained = cause instanceof OxbowError || isDamage(cause) || isDiskFull(cause);
   if (isExplained) return openError(path, cause);
   const why = cause instanceof Error ? cause.message : String(cause);
+  // If a disk fills up in the middle of a write, LMDB reports an input/output error.
+  const fullness = whyFull(path);
+  if (fullness !== undefined) return dataError(path, fullness);
   return new OxbowError(
     'store-failed',
     `Cannot write the state store '${path}': ${why}. Everything that was acknowledged is safe in the log: ` +
-      'repair the disk and start again.',
+      'check that the disk works and has room, and start again.',
     { cause },
   );
+}
+
+/** Tries to write a small file. Undefined: that worked, or failed for another reason. */
+function whyFull(path: string): unknown {
+  try {
+    mustHaveRoom(path);
+    return undefined;
+  } catch (error) {
+    return isDiskFull(error) ? error : undefined;
+  }
 }
 
 const DAMAGE = /MDB_(CORRUPTED|PAGE_NOTFOUND|PANIC|INVALID|VERSION_MISMATCH|BAD_TXN|PROBLEM)/;

@@ -140,22 +140,22 @@ describe.each(KINDS)('the file %j', (kind) => {
     expect(crashes).toBeGreaterThan(0);
   }, 120_000);
 
-  test('the background check finds new damage before anything reads it', async () => {
+  test('the background check finds new damage before anything reads it, names the space, and lets the others go on', async () => {
     const path = edited('scrub', 3);
     fs.cpSync(sound, path, { recursive: true, force: true });
     const error = new Promise<OxbowError>((found) => {
       const store = openStore(kind, {
         path, applyDelayMs: 1, scrubEveryMs: 20,
         onDamaged: (why) => {
-          store.apply(61, [], (refused) => {
-            expect(refused).toMatchObject({ code: 'store-damaged' });
+          store.apply(61, [{ space: space('other'), entries: [entry(1)] }], (refused) => {
+            expect(refused).toBeUndefined();
             store.close(() => found(why));
           });
         },
       });
       store.opened(() => rotLeaf(join(path, 'data.mdb')));
     });
-    expect((await error).code).toBe('store-damaged');
+    expect(await error).toMatchObject({ code: 'store-damaged', message: expect.stringMatching(/'space-\d+'/u) as string });
     expect(await describeStore(kind, path, 0)).toBe('code store-damaged');
   });
 });

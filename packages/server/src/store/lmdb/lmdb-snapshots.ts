@@ -41,14 +41,12 @@ export interface Snapshot {
 
 export class Snapshots {
   readonly #path: string;
-  readonly #check: RecordCheck;
   readonly #pins = new Set<() => void>();
   /** How many pins each transaction has. Pins share one if nothing was written between them. */
   readonly #readers = new Map<Pin['transaction'], number>();
 
-  constructor(path: string, check: RecordCheck) {
+  constructor(path: string) {
     this.#path = path;
-    this.#check = check;
   }
 
   /** Errors: `store-busy`. */
@@ -98,10 +96,10 @@ export class Snapshots {
   }
 
   /** Reads the whole file slowly, to find damage before LMDB meets it. Errors: `store-damaged`. */
-  async check(database: Database): Promise<void> {
+  async check(database: Database, check: RecordCheck): Promise<void> {
     const { file, release } = this.open(database);
     try {
-      await file.check(Pace.calm(SCRUB_REST_MS), this.#check);
+      await file.check(Pace.calm(SCRUB_REST_MS), check);
     } finally {
       release();
     }

@@ -16,12 +16,14 @@ import {
 } from '../../space/state-store.js';
 import type { Gap } from '../../time/lone-time.js';
 import type { TransactionWord } from '../../transactions/log-words.js';
+import { dropDamagedCommits } from '../records/damaged-commits.js';
 import { FormerRows } from '../records/former-rows.js';
 import { inSlices, Pace } from '../records/pace.js';
 import { readNames } from '../records/space-names.js';
 import { readPast } from '../records/past-rows.js';
 import { SlotMarks } from '../records/slot-marks.js';
 import { RecordExport } from '../records/state-chunks.js';
+import { isOfSpace } from '../records/store-keys.js';
 import { loadSpace } from '../records/store-load.js';
 import { damaged, type RecordView } from '../records/store-records.js';
 import { mustBelong, mustBeNewer, storeClosed } from '../records/store-refusals.js';
@@ -38,6 +40,7 @@ import {
   emptyStateRecords, metaRecord, nameHash, storeError, type Database, type KeyedRecord,
 } from './lmdb-environment.js';
 import type { LmdbImport } from './lmdb-import.js';
+import type { Suspect } from './lmdb-repair.js';
 import type { Snapshot, Snapshots } from './lmdb-snapshots.js';
 
 export interface StoreOptions {
@@ -54,10 +57,15 @@ export interface StoreOptions {
   /** See `FormerRowsOptions.isTimed`. Partitions always are. Default: false. */
   readonly isTimed?: boolean;
   /**
-   * Called when damage is found in an open file. If the scrub has found it, every later call fails
-   * with this error. If it was found while a space was read, other spaces may still be readable.
+   * Called when damage is found in an open file. If `space` is given, other spaces may still be
+   * readable. If the scrub has found damage outside of spaces, every later call fails.
    */
-  readonly onDamaged?: (error: OxbowError) => void;
+  readonly onDamaged?: (error: OxbowError, space?: SpaceId) => void;
+  /**
+   * Called when a space was saved by deleting old commits that were damaged. Without this function
+   * the file is not repaired, and the space counts as damaged.
+   */
+  readonly onCommitsDropped?: (space: SpaceId) => void;
 }
 
 /** What a store needs of its file. */
@@ -79,6 +87,9 @@ export interface FileOfStore {
   errorOf(task: () => unknown): Promise<OxbowError | undefined>;
   /** An error of this task becomes the failure of the file, and so of all its groups. */
   failOnError(task: () => unknown): Promise<void>;
+  inTurn<T>(task: () => Promise<T> | T): Promise<T>;
+  /** Call this with a record that does not match its checksum. It is dropped, or reported. */
+  examine(suspect: Suspect): Promise<void>;
   nextStore(): number;
   /** Deletes the records of this store number, little by little. */
   sweep(store: number): void;
@@ -197,9 +208,10 @@ export class LmdbStore implements StateStore {
   ): void {
     const inTurn = (): void => this.#queue(() => {
       if (this.#error !== undefined) return done(undefined, this.#error);
-      this.#load(space, bytesMax).then(done, (error: unknown) => {
+      this.#load(space, bytesMax).then(done, async (error: unknown) => {
         if (error instanceof SpaceTooLarge || isHarmless(error)) return done(undefined, error);
-        done(undefined, this.#report(damaged(`space '${space}' cannot be read`, error)));
+        if (await this.#dropDamagedCommits(space)) return inTurn();
+        done(undefined, this.#report(damaged(`space '${space}' cannot be read`, error), space));
       });
     });
     if (!this.#isOnDisk(space)) return inTurn();
@@ -207,6 +219,24 @@ export class LmdbStore implements StateStore {
     // only a failure between two transactions counts.
     this.#load(space, bytesMax).then(done, (error: unknown) =>
       (error instanceof SpaceTooLarge ? done(undefined, error) : inTurn()));
+  }
+
+  /** Returns true if commits were dropped. If that fails, the error of the load is reported. */
+  #dropDamagedCommits(space: SpaceId): Promise<boolean> | false {
+    const file = this.#file;
+    const { onCommitsDropped } = file.options;
+    if (onCommitsDropped === undefined) return false;
+    return file.inTurn(async () => {
+      const writes: KeyedRecord[] = [];
+      const error = await file.errorOf(async () => {
+        const { part } = this.#mustBeOpen();
+        const put = (...record: KeyedRecord): void => void writes.push(record);
+        if (dropDamagedCommits(part.viewOf(), space, put)) await file.write(part.keyed(writes));
+      });
+      if (error !== undefined || writes.length === 0) return false;
+      onCommitsDropped(space);
+      return true;
+    });
   }
 
   /** True if the space can be read at once. A task forces a transaction, and waits for its sync. */
@@ -398,6 +428,9 @@ export class LmdbStore implements StateStore {
     return new RecordExport(head, {
       brisk: part.recordsIn(file, () => Pace.brisk()),
       calm: part.recordsIn(file, () => Pace.calm()),
+      onUnsound: async (key) => {
+        if (isOfSpace(key)) await this.#file.examine({ store: part.store, key: Buffer.from(key) });
+      },
     }, release, withPast);
   }
 
@@ -499,9 +532,9 @@ export class LmdbStore implements StateStore {
     if (this.#sizes.size > SIZES_MAX && oldest !== undefined) this.#sizes.delete(oldest);
   }
 
-  #report(error: OxbowError): OxbowError {
+  #report(error: OxbowError, space?: SpaceId): OxbowError {
     const isNews = error.code === 'store-damaged' && this.#error === undefined;
-    if (isNews) this.#file.options.onDamaged?.(error);
+    if (isNews) this.#file.options.onDamaged?.(error, space);
     return error;
   }
 

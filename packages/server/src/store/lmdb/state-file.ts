@@ -10,12 +10,14 @@
  */
 import { statSync } from 'node:fs';
 import { join, resolve as absolute } from 'node:path';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { nodeLimits } from '../../clients/limits.js';
 import type { ImportHead, StateExport } from '../../snapshots/state-transfer.js';
 import type { StorePlace } from '../../space/state-store.js';
 import { Pace } from '../records/pace.js';
 import { digestOf } from '../records/state-chunks.js';
+import { isEntryKey, isOfSpace } from '../records/store-keys.js';
+import { damaged } from '../records/store-records.js';
 import { givenUp, storeClosed } from '../records/store-refusals.js';
 import type { GroupWritten } from './commit-transaction.js';
 import {
@@ -26,6 +28,7 @@ import {
   STATE_LAYOUT, storeError, writeRecords, type Database, type FileLayout, type KeyedRecord,
 } from './lmdb-environment.js';
 import { LmdbImport, newFileIn, type ImportTarget } from './lmdb-import.js';
+import { collectingCheck, planRepair, type Suspect } from './lmdb-repair.js';
 import { LmdbRewrite } from './lmdb-rewrite.js';
 import { Snapshots } from './lmdb-snapshots.js';
 import { LmdbStore, type FileOfStore, type StoreOptions } from './lmdb-store.js';
@@ -96,6 +99,7 @@ export class StateFile implements FileOfStore {
   #isBusy = true;
   #isClosed = false;
   #timer: NodeJS.Timeout | undefined;
+  /** Undefined while a scrub runs. */
   #scrubTimer: NodeJS.Timeout | undefined;
   /** What is being written to replace the file. There is one folder for that. */
   #incoming: LmdbRewrite | LmdbImport | undefined;
@@ -114,7 +118,7 @@ export class StateFile implements FileOfStore {
     this.#absolutePath = absolute(options.path);
     this.hasPrefixes = options.kind === 'partitions';
     this.#layout = this.hasPrefixes ? PARTITIONS_LAYOUT : STATE_LAYOUT;
-    this.snapshots = new Snapshots(options.path, this.#layout.check);
+    this.snapshots = new Snapshots(options.path);
     this.wasWhole = endedCleanly(options.path);
     this.foreseen = new Promise((foreseen) => void this.#open(foreseen));
     this.#scrubLater(FIRST_SCRUB_MS);
@@ -284,6 +288,12 @@ export class StateFile implements FileOfStore {
     if (failed !== undefined) throw failed;
   }
 
+  async examine(suspect: Suspect): Promise<void> {
+    await this.#judge([suspect]);
+    // Where one record is damaged, there may be more.
+    this.#scrubNow();
+  }
+
   wake(isUrgent: boolean): void {
     if (this.#isBusy) return;
     if (!isUrgent) {
@@ -302,8 +312,14 @@ export class StateFile implements FileOfStore {
     await this.failOnError(async () => {
       const { path, checkBytesMax = CHECK_BYTES_MAX } = this.options;
       const { signal } = this.#opening;
-      await prepareFile(path, this.#layout, { checkBytesMax, foreseen, signal });
+      const suspects: Suspect[] = [];
+      const isTolerated = (key: Buffer): boolean =>
+        this.options.onCommitsDropped !== undefined && isOfSpace(key) && isEntryKey(key);
+      const check = collectingCheck(this.hasPrefixes, isTolerated, suspects);
+      await prepareFile(path, this.#layout, { checkBytesMax, foreseen, signal, check });
       await this.#attach();
+      const [lost] = await this.#repair(suspects);
+      if (lost !== undefined) throw unreadable(lost);
       if (!this.hasPrefixes) return;
       const used = new Set(groupsIn(this.database).values());
       const stores = storesIn(this.database);
@@ -427,6 +443,7 @@ export class StateFile implements FileOfStore {
       const error = failure ?? await this.errorOf(() => this.#finishRewrite(rewrite));
       await this.errorOf(() => rewrite.giveUp());
       if (this.#incoming === rewrite) this.#incoming = undefined;
+      if (error?.code === 'store-damaged') this.#scrubNow();
       done(error);
     }));
   }
@@ -439,21 +456,61 @@ export class StateFile implements FileOfStore {
     await this.changeFile();
   }
 
+  #scrubNow(): void {
+    if (this.#scrubTimer !== undefined) this.#scrubLater(0);
+  }
+
   #scrubLater(delayMaxMs = Infinity): void {
     if (this.#isClosed) return;
     const delayMs = Math.min(this.options.scrubEveryMs ?? SCRUB_EVERY_MS, delayMaxMs);
     const begin = (): void => void this.#scrub().then(() => this.#scrubLater());
-    this.#scrubTimer = setTimeout(() => void this.inTurn(begin), delayMs).unref();
+    clearTimeout(this.#scrubTimer);
+    this.#scrubTimer = setTimeout(() => {
+      this.#scrubTimer = undefined;
+      void this.inTurn(begin);
+    }, delayMs).unref();
   }
 
   async #scrub(): Promise<void> {
     const database = this.#database;
     if (database === undefined || this.#failure !== undefined) return;
-    const error = await this.errorOf(() => this.snapshots.check(database));
+    const suspects: Suspect[] = [];
+    const check = collectingCheck(this.hasPrefixes, isOfSpace, suspects);
+    const error = await this.errorOf(() => this.snapshots.check(database, check));
     // Damage does not matter if the file has been replaced meanwhile.
-    if (error?.code !== 'store-damaged' || this.#database !== database) return;
+    if (this.#database !== database) return;
+    if (error?.code === 'store-damaged') this.#giveUp(error);
+    else if (suspects.length > 0) await this.#judge(suspects);
+  }
+
+  /** Saves the spaces that can be saved, and reports the others. */
+  #judge(suspects: readonly Suspect[]): Promise<void> {
+    return this.inTurn(async () => {
+      if (this.#database === undefined || this.#failure !== undefined) return;
+      const error = await this.errorOf(async () => {
+        for (const space of await this.#repair(suspects)) {
+          this.options.onDamaged?.(unreadable(space), space);
+        }
+      });
+      if (error !== undefined) this.#giveUp(error);
+    });
+  }
+
+  /** Call this between two transactions. Returns the spaces that stay damaged. */
+  async #repair(suspects: readonly Suspect[]): Promise<readonly SpaceId[]> {
+    const { writes, saved, lost } = await planRepair(this.database, suspects);
+    const { onCommitsDropped } = this.options;
+    if (onCommitsDropped === undefined) return [...saved, ...lost];
+    if (writes.length > 0) await this.write(writes);
+    for (const space of saved) onCommitsDropped(space);
+    return lost;
+  }
+
+  #giveUp(error: OxbowError): void {
     this.#failure ??= error;
-    this.options.onDamaged?.(error);
+    if (error.code === 'store-damaged') this.options.onDamaged?.(error);
     this.wake(true);
   }
 }
+
+const unreadable = (space: SpaceId): OxbowError => damaged(`space '${space}' cannot be read`);

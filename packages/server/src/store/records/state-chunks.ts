@@ -96,30 +96,31 @@ export function badSnapshot(what: string, cause?: unknown): OxbowError {
   return new OxbowError('bad-snapshot', `Cannot import the state: ${what}. Fetch it again.`, { cause });
 }
 
+interface ExportSources {
+  /** Reads fast, for the chunks. */
+  readonly brisk: RecordSource;
+  /** Reads slowly, for the digest, because nobody waits for it. */
+  readonly calm: RecordSource;
+  /** Called with the key of a damaged record, before the read of its chunk fails. */
+  readonly onUnsound?: (key: Buffer) => Promise<void>;
+}
+
 /**
  * A snapshot of the state that is read in chunks. `release` ends the snapshot, so that the store
  * can use its pages again.
  */
 export class RecordExport implements StateExport {
   readonly head: StateHead;
-  readonly #source: RecordSource;
-  readonly #calmSource: RecordSource;
+  readonly #sources: ExportSources;
   readonly #release: () => void;
   readonly #withPast: boolean;
   #isClosed = false;
 
-  /**
-   * `brisk` reads fast, for the chunks. `calm` reads slowly, for the digest, because nobody waits
-   * for it. `withPast`: see `StateStore.exportState`.
-   */
-  constructor(
-    head: StateHead, sources: { readonly brisk: RecordSource; readonly calm: RecordSource },
-    release: () => void, withPast = false,
-  ) {
+  /** `withPast`: see `StateStore.exportState`. */
+  constructor(head: StateHead, sources: ExportSources, release: () => void, withPast = false) {
     this.#withPast = withPast;
     this.head = head;
-    this.#source = sources.brisk;
-    this.#calmSource = sources.calm;
+    this.#sources = sources;
     this.#release = release;
   }
 
@@ -131,11 +132,11 @@ export class RecordExport implements StateExport {
   }
 
   digest(done: (hex: string | undefined, error?: Error) => void): void {
-    answerWith(done, digestOf(this.#calmSource, undefined, this.#withPast));
+    answerWith(done, digestOf(this.#sources.calm, undefined, this.#withPast));
   }
 
   sharedDigest(done: (hex: string | undefined, error?: Error) => void): void {
-    answerWith(done, digestOf(this.#calmSource, sharedOf, false));
+    answerWith(done, digestOf(this.#sources.calm, sharedOf, false));
   }
 
   close(): void {
@@ -148,9 +149,13 @@ export class RecordExport implements StateExport {
     const taken: TravellingRecord[] = [];
     let bytes = 0;
     const after = cursor === undefined ? undefined : Buffer.from(cursor);
-    for await (const records of this.#source(after)) {
+    for await (const records of this.#sources.brisk(after)) {
       for (const record of records) {
-        if (!mustTravelSound(record, this.#withPast)) continue;
+        if (!isSound(record.key, record.value)) {
+          await this.#sources.onUnsound?.(record.key);
+          throw unsound(record.key);
+        }
+        if (!isTravelling(record.key, this.#withPast)) continue;
         const size = LENGTHS_BYTES + record.key.length + record.value.length;
         // Take at least one record, because an empty chunk would not move the cursor.
         if (taken.length > 0 && bytes + size > bytesMax) {
@@ -200,9 +205,13 @@ export class StreamedState implements StateExport {
 
 /** Errors: `store-damaged`. */
 function mustTravelSound({ key, value }: TravellingRecord, withPast: boolean): boolean {
-  if (!isSound(key, value)) throw damaged('a record does not match its checksum');
+  if (!isSound(key, value)) throw unsound(key);
   return isTravelling(key, withPast);
 }
+
+const unsound = (key: Buffer): OxbowError => damaged(isEntryKey(key)
+  ? 'a commit does not match its checksum. A running server drops it if it is an old one, so first try again'
+  : 'a record does not match its checksum');
 
 function answerWith<T>(
   done: (value: T | undefined, error?: Error) => void, value: Promise<T>,

@@ -74,6 +74,9 @@ export const isOfKind = (key: Buffer, kind: SpaceRecordKind): boolean => key[0] 
 export const isEntryKey = (key: Buffer): boolean => key[0] === KIND.entry;
 export const isLedgerKey = (key: Buffer): boolean => key[0] === KIND.ledger;
 export const isRowKey = (key: Buffer): boolean => key[0] === KIND.row;
+/** True for a row, a commit or a line of the ledger. */
+export const isOfSpace = (key: Buffer): boolean =>
+  key.length > PREFIX_BYTES && (isRowKey(key) || isEntryKey(key) || isLedgerKey(key));
 /** The number of the space to which a row, a commit or a line of the ledger belongs. */
 export const spaceNumberOf = (key: Buffer): number => key.readUInt32BE(1);
 export const isSpaceKey = (key: Buffer): boolean => key[0] === KIND.space;

@@ -6,13 +6,11 @@
  * Besides the rows, a space has a ledger. It says for each replica which of its updates was
  * executed last.
  */
-import {
-  decodeRows, storedEntry,
-  type CommitEntry, type LedgerLine, type SpaceId,
-} from '@oxbow/sdk/protocol';
+import { decodeRows, type LedgerLine, type SpaceId } from '@oxbow/sdk/protocol';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import { SpaceTooLarge, type StoredSpace } from '../../space/state-store.js';
-import { spaceKey, spanOf, tableOf } from './store-keys.js';
+import { StoredCommits } from '../../space/stored-commits.js';
+import { csnOf, spaceKey, spanOf, tableOf } from './store-keys.js';
 import {
   damaged, openRecord, readSpaceRecord, sealOf, type RecordView, type SpaceRecord,
 } from './store-records.js';
@@ -35,17 +33,14 @@ export function* loadSpace(
   const record = readSpaceRecord(key, value);
   if (record.isMoved === true) return undefined;
   const reading = new Reading(view, record);
-  const { csn, at, first, deleted } = record;
+  const { csn, at, deleted } = record;
   const { rows, bytes } = yield* reading.rows(bytesMax);
   if (bytes > bytesMax) throw new SpaceTooLarge(space, bytes);
   const ledger = reading.ledger();
   reading.mustBeWhole();
-  const entries = yield* reading.entries();
-  if (entries[0]?.csn !== first || entries.length !== csn - first + 1) {
-    throw damaged('entries of the kept log are missing');
-  }
+  const commits = yield* reading.commits();
   const head = { csn, at, lamport: highestCounter(record, ledger) };
-  return { head, deleted, rows, ledger, entries, entriesChars: record.chars };
+  return { head, deleted, rows, ledger, ...commits.finish() };
 }
 
 /**
@@ -109,17 +104,22 @@ class Reading {
     throw damaged('records of the space are missing');
   }
 
-  *entries(): Generator<undefined, readonly CommitEntry[]> {
-    const entries: CommitEntry[] = [];
-    let chars = 0;
+  *commits(): Generator<undefined, StoredCommits> {
+    const commits = new StoredCommits();
+    const missing = (): Error => damaged('entries of the kept log are missing');
+    let [next, chars] = [this.#record.first, 0];
     for (const { key, value } of this.#range('entry')) {
-      entries.push(storedEntry(openRecord(key, value)));
+      const text = openRecord(key, value);
+      if (csnOf(key) !== next) throw missing();
+      commits.add(next, text);
+      next += 1;
       chars += value.length;
       if (chars < SLICE_CHARS) continue;
       chars = 0;
       yield;
     }
-    return entries;
+    if (next !== this.#record.csn + 1) throw missing();
+    return commits;
   }
 
   #counted(key: Buffer, value: string): string {

@@ -80,10 +80,13 @@ export function sealBytes(key: Uint8Array, text: string): Buffer {
 
 /** Checks a record and returns its text. Errors: `store-damaged`. */
 export function openRecord(key: Uint8Array, value: string): string {
-  const text = value.slice(SEAL_CHARS);
-  if (crc32(text, crc32(key)) !== sealOf(value)) throw damaged('a record does not match its checksum');
-  return text;
+  if (!matches(key, value)) throw damaged('a record does not match its checksum');
+  return value.slice(SEAL_CHARS);
 }
+
+/** Like `isSound`, for a record that was read as text. */
+export const matches = (key: Uint8Array, value: string): boolean =>
+  crc32(value.slice(SEAL_CHARS), crc32(key)) === sealOf(value);
 
 /** The text of a record that was checked before. */
 export const textOf = (value: Buffer): string => value.toString('utf8', SEAL_CHARS);

@@ -16,8 +16,8 @@ import {
   entryKey, ledgerKey, metaKey, OF_SPACE, rowKey, spaceKey, spanOf, tableOf, type KeySpan,
 } from './store-keys.js';
 import {
-  damaged, openRecord, readSpaceRecord, sealBytes, sealOf, sealOfBytes, type PutRecord,
-  type RecordView, type SpaceRecord,
+  damaged, matches, openRecord, readSpaceRecord, sealBytes, SEAL_CHARS, sealOf, sealOfBytes,
+  type PutRecord, type RecordView, type SpaceRecord,
 } from './store-records.js';
 import { writeUnsettled } from './unsettled-records.js';
 
@@ -268,11 +268,14 @@ class SpaceWrite {
     { entries, head }: SpaceChanges, { keptEntriesMax, keptCharsMax }: RecentBounds,
   ): { first: number; chars: number } {
     const firstNew = entries[0]?.csn ?? head.csn;
-    let chars = entries.reduce((sum, { text }) => sum + text.length, this.#before?.chars ?? 0);
+    const newChars = entries.reduce((sum, { text }) => sum + text.length, 0);
+    let chars = newChars + (this.#before?.chars ?? 0);
     let first = this.#before?.first ?? firstNew;
     const isTooMuch = (): boolean => head.csn - first + 1 > keptEntriesMax || chars > keptCharsMax;
     while (first < head.csn && isTooMuch()) {
-      chars -= first < firstNew ? this.#forget(first) : entries[first - firstNew]?.text.length ?? 0;
+      const length = first < firstNew
+        ? this.#forget(first) : entries[first - firstNew]?.text.length ?? 0;
+      chars = length === undefined ? newChars + this.#storedCharsAfter(first) : chars - length;
       first += 1;
     }
     for (const { csn, text } of entries) {
@@ -283,11 +286,21 @@ class SpaceWrite {
     return { first, chars };
   }
 
-  #forget(csn: number): number {
+  /** Deletes a commit, and returns its length. Undefined: it was damaged, so that is not known. */
+  #forget(csn: number): number | undefined {
     const key = entryKey(this.#number, csn);
     const value = this.#former.value(key);
     if (value === undefined) throw damaged('an entry of the kept log is missing');
     this.#put(key, null);
-    return openRecord(key, value).length;
+    return matches(key, value) ? value.length - SEAL_CHARS : undefined;
+  }
+
+  #storedCharsAfter(csn: number): number {
+    const { end } = spanOf('entry', this.#number);
+    let chars = 0;
+    for (const { value } of this.#former.range({ start: entryKey(this.#number, csn + 1), end })) {
+      chars += value.length - SEAL_CHARS;
+    }
+    return chars;
   }
 }

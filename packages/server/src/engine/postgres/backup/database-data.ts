@@ -2,13 +2,14 @@
  * What operators read from the database: backups, the list of spaces, and single
  * spaces. Each request has a snapshot of its own, and needs no owner of a space.
  */
-import { decodeEntry, invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { mergeRecords, type Merged } from '../../../backup/merged-state.js';
 import { pastWanted, type PastWanted } from '../../../backup/past-state.js';
 import {
   rowLinesIn, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
 } from '../../../backup/space-figures.js';
 import { LIFTER } from '../../../space/lift.js';
+import { headOf } from '../batch.js';
 import type { DatabaseUrl } from '../sql/url.js';
 import { DatabaseRecords } from './database-records.js';
 import { Snapshot } from './snapshot.js';
@@ -104,8 +105,8 @@ export class DatabaseData {
 async function figuresIn(snapshot: Snapshot, only: SpaceId | null): Promise<readonly Figures[]> {
   const s = snapshot.schema;
   const all: Figures[] = [];
-  const pages = snapshot.pages<Omit<Figures, 'changedAt' | 'commits'> & { last: string }>(`
-    select space, rows, bytes, "keptBytes", (
+  const pages = snapshot.pages<Omit<Figures, 'changedAt'> & { us: number; last: string }>(`
+    select space, rows, bytes, "keptBytes", commits, us, (
       select count(*) from (
         select replica from ${s}.commit c where c.space = s.space
         union select replica from ${s}.ledger l where l.space = s.space
@@ -116,15 +117,16 @@ async function figuresIn(snapshot: Snapshot, only: SpaceId | null): Promise<read
       select count(*) as rows, coalesce(sum(octet_length(value)), 0) as bytes
       from ${s}.row r where r.space = s.space and ${OF_APP}
     ) as present, lateral (
-      select count(*) as "keptCommits", sum(octet_length(entry)) as "keptBytes"
+      select count(*) as "keptCommits", sum(octet_length(entry)) as "keptBytes",
+        max(csn) as commits, max(us) as us
       from ${s}.commit c where c.space = s.space
     ) as kept
     where ($1::text is null or space = $1) and (deleted is null or rows > 0) and "keptCommits" > 0
     order by space`, [only, LIFTER], 'last');
   for await (const page of pages) {
-    for (const { last, ...figures } of page) {
-      const { csn, at } = decodeEntry(last);
-      all.push({ ...figures, changedAt: new Date(at).toISOString(), commits: csn });
+    for (const { last, us, commits, ...figures } of page) {
+      const { at } = headOf({ csn: commits, timestampUs: us, entry: last });
+      all.push({ ...figures, changedAt: new Date(at).toISOString(), commits });
     }
   }
   return all;

@@ -3,7 +3,7 @@
  * The spaces are numbered in the order of their names. So each table has its rows in the order of
  * the records' keys already, and its primary key delivers them without sorting.
  */
-import { decodeEntry, invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import type { PastWanted } from '../../../backup/past-state.js';
 import type { RecordPages, StateRecords } from '../../../backup/state-records.js';
 import type { Deletion } from '../../../space/erasure.js';
@@ -14,6 +14,7 @@ import {
   entryKey, formerKey, ledgerKey, pastStartKey, spaceKey, storedRowKey, type SpaceRecordKind,
 } from '../../../store/records/store-keys.js';
 import { sealBytes, type SpaceRecord } from '../../../store/records/store-records.js';
+import { headOf } from '../batch.js';
 import type { Snapshot } from './snapshot.js';
 
 /** `$1` is the only space that is wanted, or null. */
@@ -80,16 +81,18 @@ export class DatabaseRecords implements StateRecords {
   #spaces(): RecordPages {
     const s = this.#snapshot.schema;
     return this.#select<OfSpace & {
-      deleted: string | null; first: number; kept: number; chars: number; last: string | null;
+      deleted: string | null; first: number; csn: number; us: number; kept: number; chars: number;
+      last: string | null;
     }>(`
-      select space, deleted, first, kept, chars,
+      select space, deleted, first, csn, us, kept, chars,
         (select entry from ${s}.commit c where c.space = s.space order by csn desc limit 1) as last
       from ${s}.space s, lateral (
-        select min(csn) as first, count(*) as kept, sum(${ENTRY_CHARS}) as chars
+        select min(csn) as first, max(csn) as csn, max(us) as us, count(*) as kept,
+          sum(${ENTRY_CHARS}) as chars
         from ${s}.commit c where c.space = s.space
       ) as commits where ${WANTED} order by space`,
-    'last', ({ space, deleted, first, kept, chars, last }, number) => {
-      const head = last === null ? undefined : decodeEntry(last);
+    'last', ({ space, deleted, first, csn, us, kept, chars, last }, number) => {
+      const head = last === null ? undefined : headOf({ csn, timestampUs: us, entry: last });
       if (head?.csn !== first + kept - 1) throw incomplete(`commits of '${space}' are`);
       const record: SpaceRecord = {
         csn: head.csn, at: head.at, lamport: head.lamport, number, first, chars, count: 0, sum: 0,

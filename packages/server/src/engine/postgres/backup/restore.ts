@@ -5,14 +5,15 @@
  *
  * The schema gets a new history, for the reason that backup/backup-data.ts gives.
  */
-import { decodeEntry, ledgerLineOf, OxbowError } from '@oxbow/sdk/protocol';
+import { ledgerLineOf, OxbowError, storedEntry } from '@oxbow/sdk/protocol';
 import {
   BackupReader, type BackupInput, type BackupReport, type Progress,
 } from '../../../backup/backup-file.js';
+import { ifReadable } from '../../../space/stored-commits.js';
 import type { TravellingRecord } from '../../../store/records/state-chunks.js';
 import {
-  isEntryKey, isLedgerKey, isRowKey, isSpaceKey, replicaOf, rowBytesOf, spaceNumberOf, spaceOf,
-  tableOf,
+  csnOf, isEntryKey, isLedgerKey, isRowKey, isSpaceKey, replicaOf, rowBytesOf, spaceNumberOf,
+  spaceOf, tableOf,
 } from '../../../store/records/store-keys.js';
 import { readSpaceRecord, sealOfBytes, textOf } from '../../../store/records/store-records.js';
 import { Connection } from '../sql/connection.js';
@@ -28,6 +29,8 @@ export interface DatabaseRestore extends BackupReport {
 }
 
 const LOCK_NOT_AVAILABLE = '55P03';
+/** Stands in for the ledger line of a commit that cannot be decoded. */
+const NO_LINE = { replica: 'unreadable', seq: 1, user: null };
 const TABLES = ['space', 'commit', 'row', 'ledger', 'former', 'fence', 'partition'];
 
 /** Errors: `data-not-empty`, `data-in-use`, `bad-snapshot`, `backup-failed`, `database-…`. */
@@ -71,6 +74,7 @@ function fill(connection: Connection, backup: BackupReader): Promise<DatabaseRes
     const filling = new Filling(connection);
     for await (const { records } of backup.chunks()) await filling.add(records);
     filling.mustBeWhole();
+    await filling.dropUnreadable();
     const { highestUs } = filling;
     // Without statistics, the first statements of the nodes would scan whole tables.
     await connection.query(`analyze ${tables}`);
@@ -97,6 +101,8 @@ class Filling {
   highestUs = 0;
   readonly #connection: Connection;
   readonly #spaces = new Map<number, Awaited>();
+  /** The last commit of each space that cannot be decoded. */
+  readonly #unreadable = new Map<string, number>();
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -109,6 +115,19 @@ class Filling {
     await this.#addLines(ofKind(isLedgerKey));
     await this.#addCommits(ofKind(isEntryKey));
     await this.#addRows(ofKind(isRowKey));
+  }
+
+  /**
+   * Deletes the commits up to the last one that cannot be decoded. Otherwise an earlier commit of
+   * its author would count as the last one. If it is the newest commit of its space, it stays, and
+   * keeps the space from being opened.
+   */
+  async dropUnreadable(): Promise<void> {
+    const table = `${quoted(this.#connection.url.schema)}.commit`;
+    for (const [space, csn] of this.#unreadable) {
+      await this.#connection.query(`delete from ${table} where space = $1 and csn <= $2
+        and csn < (select max(csn) from ${table} where space = $1)`, [space, csn]);
+    }
   }
 
   /** A state store checks this whenever it loads a space. The database cannot. */
@@ -145,12 +164,14 @@ class Filling {
     const commits = records.map(({ key, value }) => {
       const awaited = this.#awaited(key);
       const text = textOf(value);
-      const entry = decodeEntry(text);
+      const entry = ifReadable(() => storedEntry(text));
       // Erasures and the commits of older servers have no timestamps.
-      const us = entry.timestampUs ?? entry.at * 1_000;
+      const us = entry?.timestampUs ?? (entry?.at ?? 0) * 1_000;
       awaited.commits -= 1;
       this.highestUs = Math.max(this.highestUs, us);
-      return { space: awaited.space, csn: entry.csn, us, line: ledgerLineOf(entry), text };
+      const line = entry === undefined ? NO_LINE : ledgerLineOf(entry);
+      if (entry === undefined) this.#unreadable.set(awaited.space, csnOf(key));
+      return { space: awaited.space, csn: csnOf(key), us, line, text };
     });
     return this.#insert('commit', commits.length, {
       'space::text': textArray(commits.map(({ space }) => space)),

@@ -14,6 +14,7 @@ const SETTINGS = `select
   coalesce(current_setting('synchronous_standby_names', true), '') as "standbyNames",
   current_setting('synchronous_commit') as "synchronousCommit",
   current_setting('fsync', true) is distinct from 'off' as "hasFsync",
+  current_setting('data_checksums', true) is distinct from 'off' as "hasChecksums",
   (select count(*) from pg_catalog.pg_stat_activity where datname is not null) as connections,
   current_setting('max_connections')::int as "connectionsMax",
   (extract(epoch from clock_timestamp()) * 1000)::bigint as "clockMs"`;

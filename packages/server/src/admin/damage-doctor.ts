@@ -1,0 +1,38 @@
+/** What `oxbow cluster doctor` says about damaged data. */
+import type { Damage, NodeDamage } from '../group/parts/damage-list.js';
+import type { Finding } from './finding.js';
+
+const NAMED_MAX = 5;
+
+const CURE_ON_DISK = 'Backups of the running node fail, and it will refuse its next start. ' +
+  'See docs/cluster.md, "A damaged state without other nodes".';
+const CURE_IN_DATABASE = 'Mend the rows, or restore a backup. See docs/postgres.md, "Damaged data".';
+
+export function diagnoseDamage(
+  nodes: readonly NodeDamage[], isOnDatabase: boolean,
+): readonly Finding[] {
+  return nodes.flatMap(({ node, found }) => {
+    const [spaces, commits] = [namesOf(found, 'space'), namesOf(found, 'commit')];
+    const findings: Finding[] = [];
+    if (spaces !== undefined) {
+      const message = `'${node}' has found damaged data in ${spaces}, which clients cannot open. ` +
+        (isOnDatabase ? CURE_IN_DATABASE : CURE_ON_DISK);
+      findings.push({ level: 'error', code: 'space-damaged', message });
+    }
+    if (commits !== undefined) {
+      const message = `'${node}' has found damaged commits in ${commits}. No row is lost, and clients get all rows instead. ` +
+        `Check the disk and the memory of ${isOnDatabase ? 'the database' : 'this machine'}, and make a backup.`;
+      findings.push({ level: 'error', code: 'commit-damaged', message });
+    }
+    return findings;
+  });
+}
+
+/** Undefined: there is no damage of this kind. */
+function namesOf(found: readonly Damage[], kind: Damage['kind']): string | undefined {
+  const names = found.filter((damage) => damage.kind === kind)
+    .map(({ space }) => (space === undefined ? 'spaces whose names are not known' : `'${space}'`));
+  if (names.length === 0) return undefined;
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '';
+  return names.slice(0, NAMED_MAX).join(', ') + more;
+}
