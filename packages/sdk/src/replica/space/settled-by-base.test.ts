@@ -67,3 +67,14 @@ test('the outcome of another update with the same number is not taken for that o
   const pages = [{ table: '.outcome', hash: 'x', rows: [[key, row]] as const }];
   expect(settled({ outcomesSince: 0, pages }).outcomes[1]).toEqual({ kind: 'unknown' });
 });
+
+test('if peers have brought an update of a copy, ours does not count as applied, and one that was skipped for it waits again', () => {
+  // reason: the id that this replica has in tests.
+  const id = { replica: 'me' as ReplicaId, seq: 2 };
+  const { key, row } = outcomeEffect(id, { csn: 7, outcome: { kind: 'rejected', code: 'replica-cloned' } });
+  const pages = [{ table: '.outcome', hash: 'x', rows: [[key, row]] as const }];
+  const { one, outcomes } = settled({ outcomesSince: 0, pages });
+  expect([outcomes[0], outcomes[2]]).toEqual([{ kind: 'unknown' }, { kind: 'applied' }]);
+  expect(one.space.conflicts()).toMatchObject([{ args: { id: '1' }, outcome: { kind: 'unknown' } }]);
+  expect([one.space.tentative.map(({ args }) => args), one.losses]).toMatchObject([[{ id: '2' }], ['cloned']]);
+});

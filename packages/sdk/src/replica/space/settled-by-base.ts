@@ -5,7 +5,10 @@
  * (model/rows/outcome-row.ts). An update without such a row was applied.
  *
  * That only holds if we have made all updates under our replica id. If a copy of this replica has
- * made some, the server may have told the copy an outcome, and then the row is gone.
+ * made some, the server may have told the copy an outcome, and then the row is gone. Peers
+ * can also bring updates of both copies, so that the last one is ours and an earlier one is not.
+ * The server then rejects the first update that follows one of the other copy with
+ * `replica-cloned`, and the rows tell nothing about our updates before that number.
  */
 import { outcomeIn } from '../../model/index.js';
 import type { SettledOutcome, Tables } from '../../model/index.js';
@@ -39,21 +42,32 @@ const APPLIED: SettledOutcome = { csn: 0, outcome: { kind: 'applied' } };
 
 export class SettledByBase {
   readonly #facts: BaseFacts;
-  /** Our replica ids of which we know every outcome now. Each tab has its own id. */
-  readonly #known = new Set<ReplicaId>();
+  /**
+   * For our replica ids whose last committed update is ours: the number after which we know every
+   * outcome now. Each tab has its own id.
+   */
+  readonly #knownAfter = new Map<ReplicaId, number>();
 
   constructor(facts: BaseFacts) {
     this.#facts = facts;
     for (const { replica, seq, lamport, madeAt } of facts.ledger) {
       const newest = facts.log.get({ replica, seq });
       if (newest?.own !== true || lamport === undefined || madeAt === undefined) continue;
-      if (!isRival(newest.update, { seq, lamport, madeAt })) this.#known.add(replica);
+      if (isRival(newest.update, { seq, lamport, madeAt })) continue;
+      const fork = facts.log.of(replica).findLast(({ update }) => this.isSkipped(update.id));
+      this.#knownAfter.set(replica, fork?.update.id.seq ?? 0);
     }
+  }
+
+  /** True if the server has used up this number without running any update. */
+  isSkipped(id: UpdateId): boolean {
+    const { outcome } = outcomeIn(this.#facts.tables, id) ?? {};
+    return outcome?.kind === 'rejected' && outcome.code === 'replica-cloned';
   }
 
   /** Undefined if the outcome cannot be told from the new rows. */
   outcomeOf(id: UpdateId): SettledOutcome | undefined {
-    if (!this.#known.has(id.replica)) return undefined;
+    if (id.seq <= (this.#knownAfter.get(id.replica) ?? Infinity)) return undefined;
     const settled = outcomeIn(this.#facts.tables, id);
     const held = this.#facts.log.get(id);
     // The row may tell the outcome of another update with the same number, because a replica may
@@ -71,7 +85,9 @@ export class SettledByBase {
     if (!isComplete) return ledger;
     return ledger.map((line) => {
       const { replica, user } = line;
-      return this.#known.has(replica) ? { replica, user, seq: before.seqOf(replica) } : line;
+      const fork = this.#knownAfter.get(replica);
+      if (fork === undefined) return line;
+      return { replica, user, seq: Math.max(fork, before.seqOf(replica)) };
     });
   }
 

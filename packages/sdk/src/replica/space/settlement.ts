@@ -568,7 +568,7 @@ export class Settler<A extends AppDefinition> {
     if (isForked || hasSeenForked) forked.add(id.replica);
     const isVoid = (isNewHistory && !isSettled)
       || (entry.own && entry.user !== null && ledger.isAnothers(id.replica, entry.user))
-      || forked.has(id.replica);
+      || forked.has(id.replica) || (isSettled && told.isSkipped(id));
     if (isVoid && entry.own) return false;
     if (isVoid || isSettled) {
       const byLeaderTab = this.#state.toldOf?.(entry);
