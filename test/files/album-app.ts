@@ -19,6 +19,12 @@ export const album = defineApp({
       check: (tx, { id }) => !tx.page.has(id) || reject('taken'),
       apply: (tx, page) => tx.page.put(page),
     }),
+    /** Puts the page into another space. */
+    send: mutation({
+      args: unchecked<{ to: string; page: Page }>(),
+      spaces: ({ to }) => [to],
+      apply: (tx, { to, page }) => tx.in(to).page.put(page),
+    }),
     remove: mutation({ args: unchecked<string>(), apply: (tx, id) => void tx.page.delete(id) }),
   },
   access: {

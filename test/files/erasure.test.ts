@@ -27,6 +27,27 @@ test('a device that never had a deleted space sends only the files of updates th
   expect(ann.photos.state(before.photo).server).toBe('missing');
 });
 
+test.for(['kept', 'dismissed at once'])('a file stays away from a deleted space if its update was made in another one, and the conflict is %s', async (how, { onTestFinished }) => {
+  const world = await deviceWorld({ onTestFinished });
+  await world.filled(1);
+  const ann = await world.device({ offline: true });
+  const home = await ann.replica.open('home');
+  if (how !== 'kept') home.subscribe(() => home.conflicts.forEach((conflict) => conflict.dismiss()));
+  const send = async (id: string) => {
+    const photo = await ann.photos.add(content(7));
+    return { photo, receipt: home.mutate.send({ to: name, page: { id, photo } }) };
+  };
+  const before = await send('before');
+  await until(() => expect(Date.now()).toBeGreaterThan(before.receipt.at));
+  await new Promise((done) => world.node.order({ kind: 'delete-space', name }, done));
+  const after = await send('after');
+  ann.replica.goOnline();
+  expect(await before.receipt.until('committed')).toMatchObject({ code: 'space-deleted' });
+  await ann.photos.stored(after.photo);
+  await until(() => expect(ann.replica.health.files?.unsynced).toBe(0));
+  expect(ann.photos.state(before.photo).server).toBe('missing');
+});
+
 test('a deleted space that the app does not open again loses its rows and files, in an app without access', async ({ onTestFinished }) => {
   const world = await deviceWorld({ onTestFinished });
   const { ids: [photo = ''] } = await world.filled(150);

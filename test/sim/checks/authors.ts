@@ -32,7 +32,6 @@ interface Made {
 interface Placed {
   readonly made: Made;
   readonly entry: CommitEntry;
-  readonly isReissued: boolean;
 }
 
 /** The server gives these rejections without running the update. */
@@ -126,7 +125,7 @@ function placeIn(space: string, truth: Truth, made: Made, whole: CommitEntry | u
   if (whole === undefined || UNRUN.has(codeOf(whole) ?? '')) return undefined;
   const parts: Readonly<Record<string, number>> = whole.parts ?? {};
   const entry = made.home === space ? whole : truth.entries[(parts[space] ?? 0) - 1];
-  return entry && { made, entry, isReissued: whole.body?.formerly !== undefined };
+  return entry && { made, entry };
 }
 
 /** `placed`: the updates of one author in one space, in the order in which they were made. */
@@ -141,11 +140,10 @@ function mustKeepOrder(placed: readonly Placed[], where: string): void {
 }
 
 function mustNotOutliveDeletion(
-  { made, entry, isReissued }: Placed, space: string, { deletions }: Truth, areClocksRight: boolean,
+  { made, entry }: Placed, space: string, { deletions }: Truth, areClocksRight: boolean,
 ): void {
   if (entry.effects.length === 0) return;
-  // An update under a new id has a new context, so only its time tells its age.
-  const isKnown = made.known.includes(space) && !isReissued;
+  const isKnown = made.known.includes(space);
   const deletion = deletions.find(({ csn, at, chosenMs }) =>
     csn < entry.csn && (isKnown ? made.madeMs < chosenMs : areClocksRight && made.receipt.at < at));
   if (deletion === undefined) return;

@@ -64,6 +64,16 @@ describe.each([
     expect(give({ context: { csn: 2, vector: {} }, at: before, formerly })).toEqual(DELETED);
   });
 
+  it('is judged under a new id by the commit that its author had at first, even if its clock is ahead', () => {
+    const { give, before, after } = afterDeletion();
+    const again = (seq: number, csn: number, date: number) => give({
+      context: { ...having(csn), dates: { [spaceOf('home/bob')]: date } },
+      at: after + HOUR_MS, formerly: { replica: replicaOf('r0'), seq },
+    });
+    // The second author had more commits than the restored server.
+    expect([again(1, 1, after), again(2, 50, before), again(3, 3, after)]).toEqual([DELETED, DELETED, APPLIED]);
+  });
+
   it('is rejected if it undoes an update from before the deletion, but not one from after it', () => {
     const { give, send, ann } = afterDeletion();
     const undo = (seq: number) => send('setMoney', { 'home/bob': 10 }, {
@@ -99,6 +109,27 @@ it('updates of a device that never had their deleted home are judged by their ti
   expect(stored?.entries.filter(({ user }) => user === 'ann').map(({ outcome }) => outcome))
     .toEqual([{ kind: 'rejected', code: 'space-deleted' }, APPLIED]);
   expect(JSON.stringify(stored)).not.toContain('private');
+});
+
+it('a reissued update of a deleted home is judged by the commit that its author had at first', () => {
+  const groups = new TestGroups([['home/bob']]);
+  const [server, home] = [groups.of('home/bob'), spaceOf('home/bob')];
+  const bob = server.client('r2', 'bob').open(home);
+  bob.bring(home, bob.update('add', { id: 'c', by: 1 }));
+  groups.settle(500);
+  const before = server.now - 1;
+  server.machine.erase(home, 'space', 1, server.now);
+  groups.settle(500);
+  const ann = server.client('r1', 'ann').open(home);
+  const known = [[1, server.now], [50, before], [3, server.now]] as const;
+  known.forEach(([csn, date], i) => ann.bring(home, ann.update('add', { id: 'c', by: 1 }, {
+    context: { csn: 3, vector: {}, spaces: { [home]: csn }, dates: { [home]: date } },
+    at: server.now + HOUR_MS, formerly: { replica: replicaOf('r0'), seq: i + 1 },
+  })));
+  groups.settle(500);
+  const commits = server.store.stored(home)?.entries.filter(({ user }) => user === 'ann');
+  expect(commits?.map(({ outcome: { kind }, body }) => [kind, body?.context]))
+    .toEqual(['rejected', 'rejected', 'applied'].map((kind) => [kind, { csn: 3, vector: {} }]));
 });
 
 it('an update is rejected if a space of another group is deleted after the mutation has read it', () => {

@@ -399,10 +399,12 @@ export class SpaceActor {
     const { undoes } = needs ?? {};
     // An undo brings back rows from before the update that it undoes, so it is as old as that one.
     if (undoes !== undefined) return { at: this.#commitOf(undoes)?.at ?? 0 };
-    // An update that is sent again under a new id has a new context, and the time of the first.
-    if (formerly !== undefined) return { at };
+    const [csn, knownAt] = [context.spaces?.[space], context.dates?.[space]];
+    // A reissued update follows newer commits of its home than its author had. Older clients do not
+    // tell the date, so the author's clock counts, too.
+    if (formerly !== undefined) return { csn, at, knownAt: Math.min(knownAt ?? at, at) };
     const seen = this.#recent.after(context.csn - 1, 1);
-    return { csn: context.spaces?.[space], at, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
+    return { csn, at, knownAt, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
   }
 
   #commitOf(id: UpdateId): CommitEntry | undefined {

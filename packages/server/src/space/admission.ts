@@ -143,12 +143,14 @@ export class Admission {
    *
    * If the author has never received a commit, the update may have been made before or after the
    * deletion. It counts as made before, if its replica wrote to the space then and has not since,
-   * or if the author's clock says so. An update that is sent again under a new id still has the
-   * time of its first attempt, which decides.
+   * or if the author's clock says so. An update that is sent again under a new id says which commit
+   * its author had at first. Older clients do not say that, so its time counts, too.
    */
   #isForDeleted({ id, context, formerly, at }: Update, now: number): boolean {
-    const deleted = this.#parts.deleted;
+    const { deleted, space } = this.#parts;
     if (deleted === undefined) return false;
+    const first = { csn: context.spaces?.[space] ?? Infinity, at, knownAt: context.dates?.[space] };
+    if (isMadeBefore(deleted, first, now)) return true;
     if (context.csn >= deleted.csn) return formerly !== undefined && at < deleted.at;
     return context.csn > 0 || this.#ledger.isFromBeforeDeletion(id.replica)
       || isMadeBefore(deleted, { at }, now);

@@ -50,10 +50,11 @@ const SKEW_MS = 60_000;
  * wrong date, and proves nothing.
  */
 export function isMadeBefore(
-  deleted: Deletion, { csn, at, afterAt = 0 }: Made, now: number,
+  deleted: Deletion, { csn, at, knownAt = Infinity, afterAt = 0 }: Made, now: number,
 ): boolean {
   const isPast = (time: number): boolean => time <= now + SKEW_MS;
   if (afterAt > deleted.at && isPast(afterAt)) return false;
+  if (knownAt < deleted.at && isPast(deleted.at)) return true;
   return csn === undefined ? at < deleted.at && isPast(deleted.at) : csn < deleted.csn;
 }
 

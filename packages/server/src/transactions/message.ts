@@ -41,6 +41,11 @@ export interface Made {
   readonly csn?: number | undefined;
   /** When the update was made, in milliseconds since 1970. Usually the author's clock says so. */
   readonly at: number;
+  /**
+   * If this date is before the deletion, the author did not know of it, whatever `csn` says. After
+   * a restore, the author's commits may have higher numbers than the deletion.
+   */
+  readonly knownAt?: number | undefined;
   /** The update was made after this time, as a server's clock has measured it. Default: 0. */
   readonly afterAt?: number | undefined;
 }

@@ -10,6 +10,7 @@ import {
   decodeUpdate, OxbowError, profileOf, realHistory,
   type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '../../protocol/index.js';
+import { dated } from '../../replica/identity/reissue.js';
 import { isSameWish } from '../../replica/log/log.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { bringShown, holderOf, unsettledUpdates } from '../../replica/space/unsynced.js';
@@ -21,7 +22,7 @@ import type { UnsyncedSpace } from './unsynced-file.js';
 export function unsyncedIn<A extends AppDefinition>(
   space: SpaceId, replica: SpaceReplica<A>, signed?: SignedPart,
 ): UnsyncedSpace | undefined {
-  const updates = unsettledUpdates(replica);
+  const updates = unsettledUpdates(replica).map((update) => dated(update, replica.insides.state));
   if (updates.length === 0 && signed === undefined) return undefined;
   const history = realHistory(replica.summary().history);
   const bundle = writeBundle(space, holderOf(updates));

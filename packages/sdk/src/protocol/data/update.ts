@@ -26,9 +26,16 @@ export interface Context {
   readonly vector: VersionVector;
   /**
    * For the other spaces that the update names: the last commit that the author had of each, if
-   * any. It shows whether the author knew that such a space was deleted. Commits leave it out.
+   * any. It shows whether the author knew that such a space was deleted. A reissued update keeps
+   * these numbers, and adds the first `csn` of its own space. Commits leave it out.
    */
   readonly spaces?: Readonly<Record<SpaceId, number>> | undefined;
+  /**
+   * The dates of those commits. A restored server uses the same numbers again, so only the date
+   * shows whether a commit of the former history is older than a deletion. The date for the
+   * update's own space is added when the history may change. Commits leave it out.
+   */
+  readonly dates?: Readonly<Record<SpaceId, number>> | undefined;
 }
 
 /**

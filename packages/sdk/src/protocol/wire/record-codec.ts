@@ -337,6 +337,7 @@ function readContext(value: unknown): Context {
     csn: integer(fields.csn, 'context.csn'), vector: vector(fields.vector, 'context.vector'),
   };
   if (fields.spaces !== undefined) context.spaces = vector(fields.spaces, 'spaces', spaceId);
+  if (fields.dates !== undefined) context.dates = vector(fields.dates, 'dates', spaceId);
   return context;
 }
 

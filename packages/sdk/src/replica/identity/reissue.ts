@@ -6,7 +6,7 @@
 import { neededBy } from '../../model/index.js';
 import { byReplica, highest, isSeatOf, updateKey } from '../../protocol/index.js';
 import type {
-  Context, Needs, ReplicaId, Update, UpdateId, VersionVector,
+  Context, Needs, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
 } from '../../protocol/index.js';
 import type { ReplicaChanges, SpaceHead } from '../disk/changes.js';
 import type { ChangeLog, Ground } from '../log/ground.js';
@@ -17,6 +17,7 @@ import type { OwnIds } from './own-ids.js';
 
 /** The part of `SpaceState` from which an update gets its id. */
 interface Issuer {
+  readonly space: SpaceId;
   readonly ids: OwnIds;
   readonly ground: Ground;
   readonly kept: RecentLog;
@@ -120,7 +121,8 @@ export function reissued(
     const { name, version, args, at, needs, app, order } = old.update;
     const update: Update = {
       id: { replica: state.ids.replica, seq: state.nextSeq }, lamport: state.nextLamport,
-      context: state.context, name, version, args, at, app, ...(formerly && { formerly }),
+      context: contextAfter(old.update.context, state), name, version, args, at, app,
+      ...(formerly && { formerly }),
       ...(needs && { needs: needsAfter(needs, newIds) }), ...(order && { order }),
     };
     state.lamport = update.lamport;
@@ -133,6 +135,25 @@ export function reissued(
     newIds.set(updateKey(old.update.id), update.id);
     return entry;
   });
+}
+
+/**
+ * The context of a reissued update. It also says what the author knew when the update was made, so
+ * that the update cannot write to a space that was deleted since.
+ */
+function contextAfter({ csn, spaces, dates }: Context, { context, space }: Issuer): Context {
+  const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
+  return { ...context, ...(known && { spaces: known }), ...(dates && { dates }) };
+}
+
+/**
+ * The update with the date of the last commit that this replica has. Call it before the update
+ * meets another history, in which the number of that commit means nothing.
+ */
+export function dated(update: Update, { space, at }: { space: SpaceId; at: number }): Update {
+  const { context } = update;
+  if (at === 0) return update;
+  return { ...update, context: { ...context, dates: { [space]: at, ...context.dates } } };
 }
 
 /** The same dependencies, after some of the updates got new ids. */

@@ -214,3 +214,43 @@ test('an update is not rolled back if the other side of a split has committed it
   // Here a copy of the replica has used the first id for another update.
   expect(lost(ledgerOf(id, formerly), ledgerOf(formerly))).toBe(1);
 });
+
+test('a waiting update keeps the number and date of the commit that its author had, over restores and restarts', () => {
+  const world = new Restored();
+  const { one, primary } = world;
+  for (const id of '123') world.put(id);
+  world.sync();
+  const { csn, at } = one.space.head;
+  world.put('4');
+  one.write();
+  primary.rollBack(2, 'restored');
+  one.space.receiveBase({ ...primary.base(), at: at + 1_000 });
+  one.write();
+  one.restart(replicaId('again'));
+  one.write();
+  world.restore(1);
+  expect(one.space.tentative.map(({ context }) => context))
+    .toEqual([{ csn: 1, vector: {}, spaces: { shelves: csn }, dates: { shelves: at } }]);
+});
+
+test('the repetition of a lost commit is as old as that commit', () => {
+  const world = new Restored();
+  const { one } = world;
+  world.put('1');
+  const id = world.put('2');
+  world.sync();
+  const { at } = one.space.head;
+  world.restore(1);
+  one.space.retry(id, undefined, at + 1_000);
+  expect(one.space.tentative[0]?.context.dates).toEqual({ shelves: at });
+});
+
+test('an update from before a restore cannot be undone after its space was deleted', () => {
+  const one = new OneSpace(shelfApp);
+  const { id } = one.mutate('put', item('1', 'a'));
+  one.space.insides.state.undos.put({ id, csn: 1, name: 'put', version: 1, args: item('1', 'private') });
+  one.commit(...one.space.tentative.map((update) => committed(1, update)));
+  const ledger = one.space.ledger();
+  one.space.receiveBase({ history: 'restored', csn: 3, deletedCsn: 3, at: 99, lamport: 9, ledger, pages: [] });
+  expect(() => one.space.undo(id, 0)).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
+});

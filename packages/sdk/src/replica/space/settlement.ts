@@ -16,7 +16,7 @@ import type {
 import { snapshotOf, tablesOf } from './base-snapshot.js';
 import type { ReplicaChanges } from '../disk/changes.js';
 import { PartedReceipts } from '../identity/parted-receipts.js';
-import { reissued, voidWithout } from '../identity/reissue.js';
+import { dated, reissued, voidWithout } from '../identity/reissue.js';
 import { Causes } from '../outcomes/causes.js';
 import { conflictRecord } from '../outcomes/conflict.js';
 import type { ConflictRecord, Settlement } from '../outcomes/conflict.js';
@@ -194,9 +194,15 @@ export class Settler<A extends AppDefinition> {
       tables, ledger, before, log: ground.log, appliedAfter: appliedAfter(state),
       isComplete: outcomesSince <= state.csn,
     });
+    for (const entry of isNewHistory ? ground.log.entries : []) {
+      if (!entry.isAwaited) continue;
+      entry.update = dated(entry.update, state);
+      this.#owner.changes.updateAdded({ update: entry.update });
+    }
     state.history = base.history;
     state.csn = base.csn;
     state.at = base.at;
+    state.deletedCsn = base.deletedCsn ?? 0;
     state.committedLamport = base.lamport;
     state.lamport = Math.max(state.lamport, base.lamport);
     // The server lists only replicas that wrote lately. So keep what we know about our former
@@ -498,13 +504,14 @@ export class Settler<A extends AppDefinition> {
    * conflicts, so that the user can repeat them.
    */
   #rollBack({ records, forgotten }: RolledBack): void {
-    const { ledger, undos, isLeaderTab, csn } = this.#state;
+    const { ledger, undos, isLeaderTab, csn, deletedCsn } = this.#state;
     const isGone = (id: UpdateId): boolean => id.seq > ledger.seqOf(id.replica);
     undos.rollBack(isGone);
     for (const record of records) {
       this.#putConflict(record);
       const { undoes: id, name, version, args } = record;
-      if (id !== undefined) this.#putUndo({ id, csn, name, version, args });
+      // The arguments of an undo may contain rows that were deleted since.
+      if (id !== undefined && deletedCsn === 0) this.#putUndo({ id, csn, name, version, args });
     }
     for (const { id } of undos.list) {
       if (!isGone(id)) continue;

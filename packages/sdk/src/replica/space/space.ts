@@ -39,7 +39,7 @@ import type { SpaceInsides } from './space-insides.js';
 import { checkedEntry, noteNeeds, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
-interface Again extends Pick<Call, 'formerly'> {
+interface Again extends Pick<Call, 'formerly' | 'lostAt'> {
   readonly undoes?: Undone | undefined;
 }
 
@@ -134,13 +134,13 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * `args-too-large`, `too-many-pending`, `too-many-needed`, `mutate-in-query`.
    */
   mutate(name: string, args: Value, now: number, again: Again = {}): Receipt {
-    const { undoes, formerly } = again;
+    const { undoes, formerly, lostAt } = again;
     const state = this.#state;
     const { ground } = state;
 
     // Check the call, run it on top of everything known, and add the update to the log. An error
     // leaves everything as it was.
-    const entry = checkedEntry(state, { name, args, now, formerly });
+    const entry = checkedEntry(state, { name, args, now, formerly, lostAt });
     runOnTop(ground, entry, { ready: noteNeeds(ground, entry, undoes), onWrite: this.#onWrite });
     state.nextSeq += 1;
     state.lamport = entry.update.lamport;
@@ -273,7 +273,9 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const { name, undoes, askedAt } = record;
     const formerly = args === undefined ? record.firstId : undefined;
     const at = formerly === undefined ? now : askedAt;
-    const receipt = this.mutate(name, again, at, { formerly, undoes: undoes && { id: undoes } });
+    const receipt = this.mutate(name, again, at, {
+      formerly, lostAt: record.at, undoes: undoes && { id: undoes },
+    });
     this.accept(id);
     return receipt;
   }
@@ -588,20 +590,15 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
       return { kind: 'refused', code: 'bad-transfer', message: error.message };
     }
     this.#promised.forget();
-    this.#state.deletedCsn = base.deletedCsn ?? 0;
-    if (isSameHistory && 0 < csn && csn < this.#state.deletedCsn) this.#forgetDeleted();
+    const { deletedCsn } = this.#state;
+    // Undo records contain deleted rows. The server rejects unsent updates.
+    this.#settler.forgetUndos(deletedCsn);
+    if (isSameHistory && 0 < csn && csn < deletedCsn && this.isLeaderTab) {
+      this.#report(spaceDeletedError());
+    }
     const isNewHistory = history !== '' && !isSameHistory;
     this.#received(true, isNewHistory ? 'history-changed' : isCloned ? 'cloned' : undefined);
     return OK;
-  }
-
-  /**
-   * The space was deleted on the server. Forgets how to undo earlier updates, because that contains
-   * deleted rows. The server rejects unsent updates.
-   */
-  #forgetDeleted(): void {
-    this.#settler.forgetUndos();
-    if (this.isLeaderTab) this.#report(spaceDeletedError());
   }
 
   learned(told: Told): void {

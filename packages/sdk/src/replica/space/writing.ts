@@ -9,6 +9,7 @@ import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
 import type { Update, UpdateId, Value } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { builtOn, needsOf, type Undone } from './built-on.js';
+import { dated } from '../identity/reissue.js';
 import { LogEntry } from '../log/log.js';
 import type { Ground } from '../log/ground.js';
 import type { Runner } from '../log/runner.js';
@@ -25,11 +26,13 @@ export interface Call {
    * of that update.
    */
   readonly formerly?: UpdateId | undefined;
+  /** The date of the commit that the server has lost. The call is as old as that commit. */
+  readonly lostAt?: number | undefined;
 }
 
 /** Creates the next update. Errors: those of `SpaceReplica.mutate`. */
 export function checkedEntry<A extends AppDefinition>(
-  state: SpaceState<A>, { name, args, now, formerly }: Call,
+  state: SpaceState<A>, { name, args, now, formerly, lostAt = 0 }: Call,
 ): LogEntry {
   const { runner } = state;
   runner.mustBeIdle('mutate');
@@ -41,7 +44,9 @@ export function checkedEntry<A extends AppDefinition>(
     id: { replica: state.ids.replica, seq: state.nextSeq }, lamport: state.nextLamport,
     context: state.context, name, version, args: copy, at: wholeMs(now),
   };
-  if (formerly !== undefined) update = { ...update, formerly };
+  if (formerly !== undefined) {
+    update = dated({ ...update, formerly }, { space: state.space, at: lostAt });
+  }
   if (runner.app.version > 1) update = { ...update, app: runner.app.version };
   if (copiedUnits() > SURELY_FITS) mustFit(update);
   const entry = new LogEntry(update, true, state.user);

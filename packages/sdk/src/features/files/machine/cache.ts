@@ -22,12 +22,14 @@ import type { OpenSpace } from '../../../replica/space/open-space.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
 import { isWhole, type Copies, type NamedCopy } from './copies.js';
 import { isCurrent, rowOnServer, stateOnServer } from './file-server.js';
-import { isInErasedUpdate, NamedFiles } from './named-files.js';
+import { NamedFiles } from './named-files.js';
 import type { Copy, FileOutputs } from './outputs.js';
 import { attempt, call, type Task } from './task.js';
 
 export const DAY_MS = 86_400_000;
 const UNNAMED_MS = 7 * DAY_MS;
+/** A deletion leaves out one number, so its commit is never the first. */
+const BEFORE_ANY_DELETION = 1;
 
 export interface CacheParts {
   readonly machine: ReplicaMachine;
@@ -92,6 +94,12 @@ export class Cache {
         copies.change(copy.place, { isFresh: false, isUnnamed: false });
       }
     }
+    for (const [deleted, id] of this.#named.takeErased(replica)) {
+      for (const copy of [...copies.all.values()]) {
+        if (copy.space !== deleted || copy.id !== id) continue;
+        copies.change(copy.place, { csn: BEFORE_ANY_DELETION, isUnsent: false, isFresh: false });
+      }
+    }
   }
 
   /** Returns false, and changes nothing, if a row of the tentative view names the file. */
@@ -120,7 +128,7 @@ export class Cache {
       const send = (): void => copies.change(
         place, { isUnsent: true, isFresh: false, isUnnamed: false, usedAt: now, csn: replica.csn });
       if (kept !== undefined && kept.has(id) !== isKept) copies.change(place, { isKept: !isKept });
-      if (isUnsent && (this.#hasArrived(open, copy) || isErased(replica, copy))) {
+      if (isUnsent && (this.#hasArrived(open, copy) || this.#isErased(replica, copy))) {
         copies.change(place, { isUnsent: false });
         continue;
       }
@@ -138,7 +146,7 @@ export class Cache {
       const isDue = isCancelled || (isUnsent ? isOld : replica.isLoaded || hasEnded);
       const isInRows = isDue ? this.#named.inRows(replica, viewOf(copy))?.has(id) : undefined;
       if (isInRows === undefined) continue;
-      const isAwaitingName = copy.isFresh === true && !isOld && !isErased(replica, copy);
+      const isAwaitingName = copy.isFresh === true && !isOld && !this.#isErased(replica, copy);
       const isHeld = isInRows || isAwaitingName || kept?.has(id) === true
         || this.#named.isAwaited(replica, id);
       if (!isHeld) copies.remove(place);
@@ -152,12 +160,21 @@ export class Cache {
     }
   }
 
-  /** True while waiting updates may yet show that a file is older than its space's deletion. */
-  awaitsVerdict(space: SpaceId, addedAtCsn: number): boolean {
-    const replica = this.#parts.machine.space(space);
-    const deletedCsn = replica?.insides.state.deletedCsn ?? 0;
-    return addedAtCsn < deletedCsn && replica?.tentative.some((update) =>
-      replica.isToBring(update) && update.context.csn < deletedCsn) === true;
+  /**
+   * Leaves out the files that a waiting update may yet show to be older than their space's
+   * deletion. The commit at which a file was added does not tell that if there was none, or if the
+   * server was restored since. The update may wait in any space.
+   */
+  withoutUndecided(unsent: readonly NamedCopy[]): NamedCopy[] {
+    if (unsent.length === 0) return [];
+    const { machine } = this.#parts;
+    const undecided = this.#named.inUndecidedUpdates();
+    // Spaces with waiting updates are still being opened.
+    const isHeld = machine.joint?.order.isHeld === true;
+    return unsent.filter(({ space, id, csn }) => {
+      const isInDoubt = csn === 0 || (machine.space(space)?.insides.state.deletedCsn ?? 0) > 0;
+      return !isInDoubt || !(isHeld || undecided.has(id));
+    });
   }
 
   /** The app has forgotten the space, or the user's right to it has ended. */
@@ -216,8 +233,16 @@ export class Cache {
 
   /** True if a pending update is a reason to send the file. */
   #isAnnounced(replica: SpaceReplica, copy: NamedCopy): boolean {
-    return copy.isCancelled !== true && !isErased(replica, copy)
+    return copy.isCancelled !== true && !this.#isErased(replica, copy)
       && this.#named.inUpdates(replica).has(copy.id);
+  }
+
+  /**
+   * Like an update, a file from before the deletion of its space must not come back. If the device
+   * had no commit when it added the file, the verdict on the file's update decides.
+   */
+  #isErased(replica: SpaceReplica, { csn, id }: NamedCopy): boolean {
+    return csn < replica.insides.state.deletedCsn && (csn > 0 || this.#named.isInErasedUpdate(id));
   }
 
   #isStored(replica: SpaceReplica, id: FileId): boolean {
@@ -231,12 +256,5 @@ export class Cache {
     return isStored;
   }
 }
-
-/**
- * Like an update, a file from before the deletion of its space must not come back. If the device
- * had no commit when it added the file, the verdict on the file's update decides.
- */
-const isErased = (replica: SpaceReplica, { csn, id }: NamedCopy): boolean =>
-  csn < replica.insides.state.deletedCsn && (csn > 0 || isInErasedUpdate(replica, id));
 
 const viewOf = ({ isCancelled }: Copy): View => (isCancelled === true ? 'tentative' : 'committed');

@@ -400,8 +400,8 @@ export class FileMachine implements Extension {
     this.#noteUnsent(new Set(unsent.map(({ space }) => space)));
     // Rows that have not arrived yet may say that a file is stored, or that its space was deleted.
     const current = [...this.#unsentIn].filter((space) => isCurrent(this.#machine, space));
-    this.#uploads.plan(unsent.filter(({ space, csn }) =>
-      current.includes(space) && !this.#cache.awaitsVerdict(space, csn)));
+    this.#uploads.plan(this.#cache.withoutUndecided(unsent)
+      .filter(({ space }) => current.includes(space)));
     this.#downloads.plan([...this.#keeps.keys()].flatMap((space) => [...this.#kept(space) ?? []]
       .filter((id) => sizeOfFile(id) > (copies.of(space, id)?.bytes ?? 0))
       .map((id) => [space, id] as const)));

@@ -6,6 +6,7 @@ import { fileIdsIn } from '../../../protocol/files/file-id.js';
 import type { FileId } from '../../../protocol/index.js';
 import { FILE_TABLE } from '../../../model/rows/file-row.js';
 import type { LogEntry } from '../../../replica/log/log.js';
+import type { FinalOutcome } from '../../../replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { View } from '../../../replica/space/live.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
@@ -36,6 +37,9 @@ export class NamedFiles {
   readonly #idsIn = new WeakMap<object, ReadonlySet<FileId>>();
   readonly #inLog = new WeakMap<SpaceReplica, Omit<Search, 'atMs'> & { pending: object }>();
   readonly #seen = new WeakSet<LogEntry>();
+  /** Own updates that name files and have no verdict yet, for the space in which they were made. */
+  readonly #undecided = new WeakMap<SpaceReplica, Map<LogEntry, ReadonlySet<FileId>>>();
+  readonly #followed = new WeakSet<LogEntry>();
 
   constructor(parts: NamedFilesParts) {
     this.#parts = parts;
@@ -93,6 +97,53 @@ export class NamedFiles {
     return idsOf(entries);
   }
 
+  /**
+   * The files that updates of this device name while they wait in any space. From now on,
+   * `takeErased` follows these updates.
+   */
+  inUndecidedUpdates(): ReadonlySet<FileId> {
+    const all = new Set<FileId>();
+    for (const { replica } of this.#parts.machine.spaces.values()) {
+      const undecided = this.#undecided.get(replica) ?? new Map<LogEntry, ReadonlySet<FileId>>();
+      this.#undecided.set(replica, undecided);
+      for (const entry of replica.insides.state.ground.log.entries) {
+        if (!entry.isAwaited || this.#followed.has(entry)) continue;
+        this.#followed.add(entry);
+        const { update: { args }, execution: { effects, parts } } = entry;
+        const elsewhere = [...parts?.values() ?? []].map((part) => part.effects);
+        const ids = collect([args, effects, elsewhere], new Set());
+        if (ids.size > 0) undecided.set(entry, ids);
+      }
+      for (const ids of undecided.values()) for (const id of ids) all.add(id);
+    }
+    return all;
+  }
+
+  /**
+   * The files of the updates that were rejected since the last call because a space was deleted,
+   * each with the name of that space. The conflicts would tell the same, but the app may dismiss
+   * them at once.
+   */
+  takeErased(replica: SpaceReplica): readonly (readonly [space: unknown, id: FileId])[] {
+    const undecided = this.#undecided.get(replica);
+    const erased: (readonly [unknown, FileId])[] = [];
+    for (const [entry, ids] of undecided ?? []) {
+      if (!entry.removed) continue;
+      undecided?.delete(entry);
+      const space = deletedSpaceOf(entry.final, replica);
+      if (space !== undefined) for (const id of ids) erased.push([space, id]);
+    }
+    return erased;
+  }
+
+  /** True if a conflict of any space names the file, and has the code `space-deleted`. */
+  isInErasedUpdate(id: FileId): boolean {
+    return [...this.#parts.machine.spaces.values()].some(({ replica }) =>
+      replica.conflicts().some(({ outcome, args, attempt: rows }) =>
+        deletedSpaceOf(outcome, replica) !== undefined
+        && collect([args, rows], new Set()).has(id)));
+  }
+
   /** An update that writes to several spaces waits only in the one in which it was made. */
   isAwaited(replica: SpaceReplica, id: FileId): boolean {
     const { joint, spaces } = this.#parts.machine;
@@ -118,11 +169,11 @@ export class NamedFiles {
   }
 }
 
-/** True if the server has rejected an update with this file as older than the space's deletion. */
-export const isInErasedUpdate = (replica: SpaceReplica, id: FileId): boolean =>
-  replica.conflicts().some(({ outcome, args, attempt: rows }) =>
-    outcome.kind === 'rejected' && outcome.code === 'space-deleted'
-    && collect([args, rows], new Set()).has(id));
+/** The name of the space whose deletion has led to this outcome of an update of `home`, if any. */
+function deletedSpaceOf(outcome: FinalOutcome | undefined, home: SpaceReplica): unknown {
+  if (outcome?.kind !== 'rejected' || outcome.code !== 'space-deleted') return undefined;
+  return Object(outcome.detail).space ?? home.insides.state.space;
+}
 
 const logOf = (replica: SpaceReplica): readonly LogEntry[] => replica.insides.state.ground.log.all;
 

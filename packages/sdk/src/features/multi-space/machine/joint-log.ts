@@ -30,6 +30,8 @@ export interface Neighbour {
   readonly joint: Joint;
   readonly ground: Ground;
   readonly csn: number;
+  /** The date of that commit. */
+  readonly at: number;
   /** Empty until a server has sent anything. */
   readonly history: string;
   /** The highest Lamport counter that was ever seen in that space. */

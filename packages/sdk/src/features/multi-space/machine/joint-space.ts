@@ -50,10 +50,14 @@ export class JointSpace implements Neighbours, Joint {
   run(ground: Ground, entry: LogEntry): Execution {
     const run = ground.runner.run(entry, ground.overlay.top, this.onTop(ground));
     let { lamport, context } = entry.update;
+    // Only an update that repeats a lost commit has a date already. It is as old as that commit.
+    const lostAt = context.dates?.[this.space] ?? Infinity;
     for (const space of run.parts?.keys() ?? []) {
-      const { lamport: highest = 0, csn = 0 } = this.find(space) ?? {};
+      const { lamport: highest = 0, csn = 0, at = 0 } = this.find(space) ?? {};
       lamport = Math.max(lamport, highest + 1);
       if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
+      const date = Math.min(at, lostAt);
+      if (csn > 0 && date > 0) context = { ...context, dates: { ...context.dates, [space]: date } };
     }
     if (run.parts !== undefined) entry.update = { ...entry.update, lamport, context };
     const made = { home: this.space, entry };

@@ -78,9 +78,9 @@ function jointOf({ insides: { state } }: SpaceReplica): JointSpace | undefined {
 
 function neighbour(joint: JointSpace, { insides, isLoaded }: SpaceReplica): Neighbour {
   const { state, settler } = insides;
-  const { ground, csn, history, lamport, kept } = state;
+  const { ground, csn, at, history, lamport, kept } = state;
   return {
-    joint, ground, csn, history, lamport, isLoaded, isForbidden: joint.isForbidden,
+    joint, ground, csn, at, history, lamport, isLoaded, isForbidden: joint.isForbidden,
     committed: (of) => kept.since(of - 1).find(({ entry }) => entry.csn === of),
     rowsAt: (of) => rowsBefore(ground.runner.app, kept.writtenAfter(of), ground.base),
     saw: (seen) => { state.lamport = Math.max(state.lamport, seen); },
