@@ -61,6 +61,41 @@ it('skips a step that the server has rejected, and one that the app has undone i
   expect([calls, history.undo()?.receipts.map(({ args }) => args), ann.names(), history.canUndo]).toEqual([1, ['a'], 'c', false]);
 });
 
+it('undoes the updates of a group from the last to the first', async () => {
+  const { space, add, remove, names } = await device();
+  const history = undoStack(space);
+  add('a');
+  history.group('replace', () => [remove('a'), add('a')]);
+  const undos = history.undo()?.receipts.map(({ name, outcome }) => `${name} ${outcome.kind}`);
+  expect([undos, names()]).toEqual([['remove applied', 'add applied'], 'a']);
+});
+
+it('keeps the step of another space if the app undoes an update that has the same id', async () => {
+  const { replica, add, names } = await device();
+  const history = undoStack(replica);
+  const other = await replica.open('b');
+  const [there, here] = [other.mutate.add('x'), add('y')];
+  expect(there.id).toEqual(here.id);
+  here.undo();
+  expect([history.undo()?.receipts.map(({ args }) => args), names(other)]).toEqual([['x'], '']);
+});
+
+it('skips a step that a restored server has lost, even after its conflict was dismissed', async () => {
+  const server = new TestServer(app);
+  const { replica, space, add, names } = await device(server);
+  const history = undoStack(space);
+  replica.goOnline();
+  await add('a').until('committed');
+  await add('b').until('committed');
+  replica.goOffline();
+  server.space('a').primary.rollBack(1, 'restored');
+  replica.goOnline();
+  await expect.poll(() => space.conflicts).toMatchObject([{ outcome: { kind: 'rolled-back' } }]);
+  space.conflicts[0]?.dismiss();
+  expect(history.undo()).toMatchObject({ receipts: [{ args: 'a' }], left: [] });
+  expect([names(), history.canUndo]).toEqual(['', false]);
+});
+
 it('says which updates of a step stay, and takes another way to undo them', async () => {
   const { space, add, remove, names } = await device();
   const history = undoStack<typeof app, number>(space, { record: 'groups' });

@@ -61,15 +61,20 @@ export function undoStack<A extends AppDefinition, L = string>(
     throw new OxbowError('bad-argument', 'Write: undoStack(spaceOrReplica, { limit: 100 }).');
   }
   const { app, writeListeners, report } = 'mutate' in of ? of[INSIDES].parts : of[INSIDES];
-  /** The functions that end the wait for the closing of each space. */
+  /** For each space with recorded updates, the function that stops listening to it. */
   const spaces = new Map<Space<A>, () => void>();
   const listener: WriteListener<A> = (space, receipt, undoes) => {
     if ('mutate' in of && space.id !== of.id) return;
     if (!spaces.has(space)) {
-      spaces.set(space, space[INSIDES].untilClosed(() => {
+      const stopFollowing = onRolledBack(space, (ids) => stack.forget(space.id, ids));
+      const stopWaiting = space[INSIDES].untilClosed(() => {
         spaces.delete(space);
         stack.closed(space.id);
-      }));
+      });
+      spaces.set(space, () => {
+        stopFollowing();
+        stopWaiting();
+      });
     }
     const hasInverse = app.definitions.get(receipt.name)?.inverse !== undefined;
     stack.wrote(space.id, receipt, undoes, hasInverse);
@@ -80,6 +85,23 @@ export function undoStack<A extends AppDefinition, L = string>(
   });
   writeListeners.add(listener);
   return stack;
+}
+
+/**
+ * Calls `fn` with the updates that a restored server has lost. Only the conflicts tell that,
+ * because the receipts of these updates go on saying that they were applied.
+ */
+function onRolledBack<A extends AppDefinition>(
+  space: Space<A>, fn: (ids: readonly UpdateId[]) => void,
+): () => void {
+  const { replica } = space[INSIDES].parts;
+  let known = replica.conflicts();
+  return space.subscribe(() => {
+    if (replica.conflicts() === known) return;
+    known = replica.conflicts();
+    const lost = known.filter(({ outcome }) => outcome.kind === 'rolled-back');
+    if (lost.length > 0) fn(lost.map(({ id }) => id));
+  });
 }
 
 /** What `undoStack` returns. */
@@ -180,7 +202,7 @@ export class UndoStack<L = string> {
     }
     if (undoes !== undefined) {
       // The app has called `receipt.undo()` itself, as for the button of a toast.
-      return this.#drop(({ id }, its) => its === space && updateKey(id) === updateKey(undoes));
+      return this.forget(space, [undoes]);
     }
     if (!hasInverse || (this.#open === undefined && this.#options.record === 'groups')) return;
     const step = this.#open ?? { label: undefined, updates: new Map<Receipt, string>() };
@@ -189,6 +211,12 @@ export class UndoStack<L = string> {
     this.#undone.length = 0;
     this.#add(step, receipt, space);
     this.#changed();
+  }
+
+  /** @internal */
+  forget(space: string, ids: readonly UpdateId[]): void {
+    const keys = new Set(ids.map(updateKey));
+    this.#drop(({ id }, its) => its === space && keys.has(updateKey(id)));
   }
 
   /** @internal */
@@ -249,8 +277,7 @@ export class UndoStack<L = string> {
   }
 }
 
-const isRejected = ({ outcome: { kind } }: Receipt): boolean =>
-  kind === 'rejected' || kind === 'rolled-back';
+const isRejected = ({ outcome }: Receipt): boolean => outcome.kind === 'rejected';
 
 function stands<L>({ updates }: Step<L>): boolean {
   for (const receipt of updates.keys()) if (!isRejected(receipt)) return true;
