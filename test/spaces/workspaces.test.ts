@@ -4,12 +4,23 @@ import {
   acceptInvitation, createInvitation, defineWorkspaces, foundWorkspace, homeSpace, workspaceRights, workspaceSpace,
 } from '@oxbow/sdk/workspaces';
 import { testServer } from '@oxbow/server/testing';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 
 const roles = { viewer: 'r', admin: 'manage', member: 'rw' } as const;
 const FORBIDDEN = { kind: 'rejected', code: 'forbidden' };
 const APPLIED = { kind: 'applied' };
 const outcomeOf = (receipt: Receipt) => receipt.until('committed');
+const DAY_MS = 86_400_000;
+
+/** A mutation reads the clock when it is called, so only the device sees the wrong time. */
+function withClockOff<R>(offMs: number, call: () => R): R {
+  const wrong = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + offMs);
+  try {
+    return call();
+  } finally {
+    wrong.mockRestore();
+  }
+}
 
 /** Ann has founded a workspace and written a note, both offline. */
 async function founded(invitationDays = 7) {
@@ -131,6 +142,30 @@ test('a link that is revoked or has expired lets nobody join', async () => {
   const expired = await brief.ann.invite('member');
   await new Promise((resolve) => setTimeout(resolve, 20));
   expect(await (await brief.opened('bob')).accept(expired)).toMatchObject(FORBIDDEN);
+});
+
+test('the links of a manager who is demoted let nobody join, and those of other managers stay', async () => {
+  const { ann, opened } = await founded();
+  const bob = await opened('bob');
+  await bob.accept(await ann.invite('admin'));
+  const [ofBob, ofAnn] = [await bob.invite('admin'), await ann.invite('viewer')];
+  expect(await outcomeOf(ann.members.mutate.setRole({ user: 'bob', role: 'member' }))).toEqual(APPLIED);
+  const cid = await opened('cid');
+  expect(await cid.accept(ofBob)).toMatchObject(FORBIDDEN);
+  expect(await cid.accept(ofAnn)).toEqual(APPLIED);
+});
+
+test("the server's clock decides when a link expires, not that of the manager or the guest", async () => {
+  const { ann, opened } = await founded();
+  const bob = await opened('bob');
+  const code = await withClockOff(-30 * DAY_MS, () => ann.invite('member'));
+  expect(await withClockOff(30 * DAY_MS, () => bob.accept(code))).toEqual(APPLIED);
+
+  const brief = await founded(1 / DAY_MS);
+  const expired = await withClockOff(DAY_MS, () => brief.ann.invite('member'));
+  const cid = await brief.opened('cid');
+  await new Promise((resolve) => setTimeout(resolve, 20));
+  expect(await withClockOff(-DAY_MS, () => cid.accept(expired))).toMatchObject(FORBIDDEN);
 });
 
 test('bad input is refused, and open invitations are limited', async () => {
