@@ -1164,13 +1164,10 @@ export const remembersReissues = (swarm: Swarm): boolean => {
 
 /**
  * True if a bundle may show updates that are lost. A replica has written them into the bundle, and
- * then the replica or a restored server has lost them. Or they were committed under new ids because
- * their replica was copied, and the reader has got all rows instead of those commits.
+ * then the replica or a restored server has lost them.
  */
-export function showsGone(swarm: Swarm): boolean {
-  const { restore, keptEntries, programs: { files, isCopied } } = swarm;
-  return !programsKeepAll(swarm) || (files.bundles > 0 && (restore !== undefined || (isCopied && keptEntries < 1_000)));
-}
+export const showsGone = (swarm: Swarm): boolean =>
+  !programsKeepAll(swarm) || (swarm.restore !== undefined && swarm.programs.files.bundles > 0);
 
 /**
  * The largest size of an entry in the server's log, in bytes. It is small, so that the few updates

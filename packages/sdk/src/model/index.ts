@@ -40,7 +40,9 @@ export type { Each, Words } from './define/list-parts.js';
 export { mutation, unchecked } from './define/mutation.js';
 export { neededBy, Refusals, refusalByNeeds, refusalByPredecessors } from './run/needs.js';
 export type { Standing } from './run/needs.js';
-export { OUTCOME_TABLE, outcomeEffect, outcomeIn } from './rows/outcome-row.js';
+export {
+  OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey, reissuedSeqIn,
+} from './rows/outcome-row.js';
 export type { SettledOutcome } from './rows/outcome-row.js';
 export { liftArgs, parseArgs, TRANSACT } from './run/parse-args.js';
 export type { ParsedArgs } from './run/parse-args.js';

@@ -182,6 +182,7 @@ export class SpaceActor {
     this.#isBehind = this.#head.csn > 0 && !this.#isImporting && isBehind(config.app, this.#tables);
     this.#outcomes = new Outcomes({
       tables: this.#tables, bounds: config.limits, entries, csn: this.#head.csn,
+      isAnothers: (replica, user) => this.#ledger.isAnothers(replica, user),
     });
     const [ledger, chosenCsn] = [this.#ledger, (): number => this.#chosenCsn];
     this.admission = new Admission({

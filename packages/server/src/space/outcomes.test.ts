@@ -4,7 +4,7 @@
  * them.
  */
 import { expect, test } from 'vitest';
-import { OUTCOME_TABLE, outcomeIn, Tables } from '@oxbow/sdk/model';
+import { OUTCOME_TABLE, outcomeIn, reissuedSeqIn, Tables } from '@oxbow/sdk/model';
 import type { CommitEntry, Page, Row, Transfer, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { testApp } from '../group/testing/test-app.js';
 import { replicaOf, spaceOf, TestServer, type TestClient } from '../group/testing/test-server.js';
@@ -42,6 +42,7 @@ function work(server: TestServer, count: number): void {
 interface Given {
   readonly head: Transfer;
   readonly outcomeOf: (id: UpdateId) => ReturnType<typeof outcomeIn>;
+  readonly reissuedSeq: (replica: string) => number;
 }
 
 /**
@@ -60,7 +61,7 @@ function given(server: TestServer): Given {
       .filter((page) => page.table === table).flatMap((page) => page.rows ?? [])
       .find(([of]) => of === key)?.[1],
   };
-  return { head, outcomeOf: (id) => outcomeIn(rows, id) };
+  return { head, outcomeOf: (id) => outcomeIn(rows, id), reissuedSeq: (replica) => reissuedSeqIn(rows, replicaOf(replica)) };
 }
 
 test('a client learns that its update was rejected even if the server has deleted the commit, also after a restart', () => {
@@ -103,6 +104,22 @@ test('a stored result is deleted when a later update shows that its author has s
   dan.bring('team', ...Array.from({ length: 10 }, () => add(dan)));
   server.settle();
   expect(keys()).toEqual(['coverage']);
+});
+
+test("all rows say for good up to which number a user's own replica was committed under new ids", () => {
+  const { server } = refused();
+  const again = server.client('ann2', 'ann').open('team');
+  const formerIds = [['ann', 5], ['ann', 4], ['bob', 9]] as const;
+  again.bring('team', ...formerIds.map(([replica, seq]) => add(again, { formerly: { replica: replicaOf(replica), seq } })));
+  work(server, 30);
+  // The other copy goes on under the old id, and has seen these commits.
+  const restarted = server.restarted();
+  const ann = restarted.client('ann').open('team');
+  ann.bring('team', { ...add(ann), id: { replica: ann.replica, seq: 4 }, lamport: 50, context: { csn: 20, vector: {} } });
+  const dan = restarted.client('dan', 'dan').open('team');
+  dan.bring('team', ...Array.from({ length: 10 }, () => add(dan)));
+  restarted.settle();
+  expect(['ann', 'bob'].map(given(restarted).reissuedSeq)).toEqual([5, 0]);
 });
 
 test('if an update depends on others whose commits are deleted, their stored results decide', () => {
@@ -158,6 +175,6 @@ test('results are stored before one large commit can push older commits out of m
   tables.apply([{ table: OUTCOME_TABLE, key: 'coverage', row: { since: 0, through: 20 } }]);
   const small = Array.from({ length: 20 }, (_, i) => commit(i + 1, 1));
   const isDue = (chars: number): boolean =>
-    new Outcomes({ tables, bounds, entries: [...small, commit(21, chars)], csn: 21 }).isDue;
+    new Outcomes({ tables, bounds, entries: [...small, commit(21, chars)], csn: 21, isAnothers: () => false }).isDue;
   expect([isDue(1), isDue(11_000)]).toEqual([false, true]);
 });

@@ -10,11 +10,16 @@
  * result of such an update also gets a row under its first id, which nobody deletes while that id
  * is not used. reissued.ts recognizes the update only as long as its commit is in memory.
  *
+ * A bundle can show an update under its first id at any later time. So each replica whose updates
+ * were committed under new ids has one row for good, with the highest of their first numbers.
+ *
  * Older versions of the server do not write such rows. So one more row in the table, the coverage,
  * says for which commits the results are complete. If there is a gap after these commits when a
  * space is opened, the coverage starts anew.
  */
-import { OUTCOME_TABLE, outcomeEffect, outcomeIn } from '@oxbow/sdk/model';
+import {
+  OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey, reissuedSeqIn,
+} from '@oxbow/sdk/model';
 import type { Standing, Tables } from '@oxbow/sdk/model';
 import { checksum, encodeEntry, encodeRow, isOfKey } from '@oxbow/sdk/protocol';
 import type {
@@ -28,7 +33,7 @@ import { LIFTER } from './lift.js';
  * can have this name.
  */
 export const OUTCOMES = '.outcomes';
-/** The keys of all other rows in the table contain a slash, so none of them equals this key. */
+/** The keys of all other rows in the table contain a slash or a space, unlike this one. */
 export const COVERAGE_KEY: KeyText = 'coverage';
 /**
  * If the row for a rejected update would be longer than this, only the error code is stored,
@@ -65,11 +70,14 @@ export interface OutcomesConfig {
   /** The newest commits of the space, as read from disk. The last one has the number `csn`. */
   readonly entries: readonly CommitEntry[];
   readonly csn: number;
+  /** True if the replica belongs to another user. */
+  readonly isAnothers: (replica: ReplicaId, user: string | null) => boolean;
 }
 
 export class Outcomes {
   readonly #tables: Tables;
   readonly #bounds: OutcomesBounds;
+  readonly #isAnothers: OutcomesConfig['isAnothers'];
   #coverage: Coverage;
   /**
    * The results that their authors may not have seen yet, for each author in the order of the
@@ -78,13 +86,16 @@ export class Outcomes {
   readonly #unseen = new Map<ReplicaId, Unseen[]>();
   /** Results that are not in the table yet, in the order of the commits. */
   readonly #unwritten = new Set<Unseen>();
+  /** Those of them that say how far a replica's updates were reissued, by their keys. */
+  readonly #unwrittenReissues = new Map<KeyText, Unseen>();
   /** The keys of rows that can be deleted, because the authors have seen these results. */
   readonly #seen = new Set<KeyText>();
   /** The number and size of the commits since the last one that wrote results. */
   #entries = 0;
   #chars = 0;
 
-  constructor({ tables, bounds, entries, csn }: OutcomesConfig) {
+  constructor({ tables, bounds, entries, csn, isAnothers }: OutcomesConfig) {
+    this.#isAnothers = isAnothers;
     this.#tables = tables;
     this.#bounds = bounds;
     const before = csn - entries.length;
@@ -92,7 +103,7 @@ export class Outcomes {
     this.#coverage = stored !== undefined && stored.through >= before
       ? stored : { since: before, through: before };
     const rows = [...tables.rows(OUTCOME_TABLE)].filter(([key]) => key !== COVERAGE_KEY)
-      // reason: all other rows of this table are made by `outcomeEffect`, with these fields.
+      // reason: all other rows of this table have these fields.
       .map(([key, row]) => ({ key, ...row as { csn: number; replica: ReplicaId } }));
     for (const { replica, csn: at, key } of rows.sort((a, b) => a.csn - b.csn)) {
       this.#add(replica, { csn: at, key, effect: undefined });
@@ -151,6 +162,9 @@ export class Outcomes {
     this.#entries += 1;
     this.#chars += chars;
     if (body !== undefined) this.#see(id.replica, body.context.csn);
+    if (body?.formerly !== undefined && !this.#isAnothers(body.formerly.replica, user)) {
+      this.#noteReissued(body.formerly, csn);
+    }
     if (body?.formerly !== undefined && isOfKey(body.formerly.replica)) {
       const { formerly, at } = body;
       this.#keep(formerly.replica, firstIdKey(formerly, at, user), { csn, outcome });
@@ -160,6 +174,16 @@ export class Outcomes {
     const madeAt = body?.rescued === true ? body.at : undefined;
     if (outcome.kind === 'applied' && madeAt === undefined) return;
     this.#keep(id.replica, id, { csn, outcome, madeAt });
+  }
+
+  #noteReissued({ replica, seq }: UpdateId, csn: number): void {
+    const key = reissuedKey(replica);
+    const planned = this.#unwrittenReissues.get(key) ?? { csn, key, effect: undefined };
+    if (seq <= Number(planned.effect?.row['seq'] ?? reissuedSeqIn(this.#tables, replica))) return;
+    // A row is deleted when its `replica` has seen it. No replica has this key as its id.
+    planned.effect = { table: OUTCOME_TABLE, key, row: { csn, replica: key, seq } };
+    this.#unwrittenReissues.set(key, planned);
+    this.#unwritten.add(planned);
   }
 
   /** Plans a row under the key `id`. It stays until `replica` shows that it has seen the commit. */
@@ -193,6 +217,7 @@ export class Outcomes {
       }
       unseen.effect = undefined;
       this.#unwritten.delete(unseen);
+      this.#unwrittenReissues.delete(unseen.key);
     }
     for (const key of this.#seen) {
       if (effects.length === ROWS_MAX || room <= 0) break;

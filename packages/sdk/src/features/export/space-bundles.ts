@@ -59,7 +59,14 @@ export function importBundle<A extends AppDefinition>(
   if (space !== id) {
     throw new OxbowError('bundle-other-space', `The bundle is of space '${space}', this is '${id}'. Open that one.`);
   }
-  return readBundle(text, replica);
+  try {
+    return readBundle(text, replica);
+  } finally {
+    // The bundle may be older than the commits that this replica has.
+    const { state, settler, changed } = replica.insides;
+    settler.dropOutdated(state.kept.entries());
+    changed();
+  }
 }
 
 function textOf(bytes: Uint8Array): string {

@@ -6,7 +6,7 @@
  * If an update is settled and has no such row, it was applied.
  */
 import { updateKey } from '../../protocol/index.js';
-import type { Effect, KeyText, Outcome, Row, UpdateId } from '../../protocol/index.js';
+import type { Effect, KeyText, Outcome, ReplicaId, Row, UpdateId } from '../../protocol/index.js';
 import { keyText } from '../values/key.js';
 
 /**
@@ -47,6 +47,21 @@ export function outcomeIn(
   const outcome = outcomeOf(said);
   if (typeof csn !== 'number' || outcome === undefined) return undefined;
   return { csn, outcome, madeAt: typeof at === 'number' ? at : undefined };
+}
+
+/**
+ * The key of the row that says up to which number the updates of a replica were committed under
+ * new ids. A replica that has them under their first ids, from a bundle, would otherwise learn that
+ * only from the commits. No id of an update contains a space, so no outcome has this key.
+ */
+export const reissuedKey = (replica: ReplicaId): KeyText => keyText(`${replica} reissued`);
+
+/** The number in that row. 0 if there is none. */
+export function reissuedSeqIn(
+  rows: { row(table: string, key: KeyText): Row | undefined }, replica: ReplicaId,
+): number {
+  const { seq } = rows.row(OUTCOME_TABLE, reissuedKey(replica)) ?? {};
+  return typeof seq === 'number' ? seq : 0;
 }
 
 function outcomeOf({ kind, index, code, detail }: Row): Outcome | undefined {

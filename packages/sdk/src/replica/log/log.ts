@@ -298,6 +298,19 @@ export class TentativeLog {
     return this.#held.get(replica)?.entries.filter((entry) => entry !== undefined) ?? [];
   }
 
+  /**
+   * For each replica, the first of its updates that only its author can bring to the server. Such
+   * updates have come in a bundle.
+   */
+  firstsOnlyShown(): LogEntry[] {
+    return [...this.#held.values()].flatMap((held) => {
+      let seq = Math.max(held.first, held.signed + 1);
+      while (seq < held.last && held.get(seq) === undefined) seq += 1;
+      const first = held.get(seq);
+      return first === undefined || first.isAwaited ? [] : first;
+    });
+  }
+
   /** That update and the later ones of its replica, in sequence. */
   from({ replica, seq }: UpdateId): LogEntry[] {
     return this.of(replica).filter(({ update: { id } }) => id.seq >= seq);

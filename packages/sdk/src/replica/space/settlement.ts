@@ -4,7 +4,7 @@
  * save.
  */
 import type { AppDefinition } from '../../model/index.js';
-import { NO_READS, rowsBefore, TRANSACT } from '../../model/index.js';
+import { NO_READS, reissuedSeqIn, rowsBefore, TRANSACT } from '../../model/index.js';
 import {
   byReplica, isDroppedHistory, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, realHistory,
 } from '../../protocol/index.js';
@@ -82,11 +82,26 @@ export class Settler<A extends AppDefinition> {
     if (trimmed !== undefined) changes.entriesTrimmed(trimmed);
     changes.headChanged(state.head);
     this.#finish(batch);
+    this.dropOutdated(entries);
     for (const entry of entries) {
-      if (entry.body?.formerly !== undefined) this.#dropFormer(entry.body.formerly);
       if (isErasure(entry)) this.#forgetHistory(entry.csn);
     }
     return isTakenOver;
+  }
+
+  /**
+   * Removes updates of others that will not be committed under the ids that they have here, so that
+   * nothing else would ever remove them. Either they were committed under new ids, as one of the
+   * `commits` or the committed rows say, or they are older than the deletion of the space.
+   */
+  dropOutdated(commits: readonly CommitEntry[]): void {
+    const { ground: { log, base }, deletedCsn, foreignCount } = this.#state;
+    if (foreignCount === 0) return;
+    for (const { body } of commits) if (body?.formerly) this.#dropFormer(body.formerly);
+    for (const { firstId, update: { id, context } } of log.firstsOnlyShown()) {
+      const isReissued = firstId.seq <= reissuedSeqIn(base, firstId.replica);
+      if (isReissued || context.csn < deletedCsn) this.#dropFormer(id);
+    }
   }
 
   /** Deletes all that has rows from before this commit: commits, undo records and stored pages. */
@@ -238,6 +253,7 @@ export class Settler<A extends AppDefinition> {
     for (const entry of replayAll(ground)) this.#owner.changed(entry);
     this.#owner.replaced();
     rerunOthers?.(this.change);
+    this.dropOutdated([]);
     // The server may have commits under sequence numbers that we would use next: a peer brought it
     // updates that our store has lost.
     if (state.isLeaderTab && state.nextSeq <= state.ledger.seqOf(state.ids.replica)) return true;

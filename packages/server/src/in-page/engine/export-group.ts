@@ -9,6 +9,7 @@ import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { nodeLimits } from '../../clients/limits.js';
 import { canonical, EXPORT_FORMAT, GROUP_EXPORT } from '../../space/import/export-lines.js';
 import { rowLine } from '../../space/import/row-line.js';
+import { Ledger } from '../../space/ledger.js';
 import { COVERAGE_KEY, Outcomes } from '../../space/outcomes.js';
 import type { StoredSpace } from '../../space/state-store.js';
 import type { Done, PageStore } from './page-store.js';
@@ -52,7 +53,11 @@ function* linesOf(space: SpaceId, stored: StoredSpace, app: AppDefinition): Gene
   // The commits stay behind. So the outcomes that their authors may not know become rows.
   const tables = new Tables(app);
   tables.apply(rows.filter(({ table }) => table === OUTCOME_TABLE));
-  const outcomes = new Outcomes({ tables, entries, csn, bounds: nodeLimits });
+  const owners = new Ledger(ledger);
+  const outcomes = new Outcomes({
+    tables, entries, csn, bounds: nodeLimits,
+    isAnothers: (replica, user) => owners.isAnothers(replica, user),
+  });
   while (!outcomes.isWritten) tables.apply(outcomes.take(csn));
 
   yield JSON.stringify({ space, outcomesSince: outcomes.since });
