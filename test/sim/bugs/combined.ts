@@ -22,6 +22,16 @@ const bugs: readonly CombinedBug[] = [
     put: '',
   },
   {
+    name: 'reissued-forgets-what-it-knew',
+    what: 'an update that gets a new id counts as newer than a deletion if the clock of its device is ahead',
+    breaks: 'a deleted space gets no rows from older updates',
+    features: ['erasure', 'several spaces', 'restore'],
+    faults: { programs: { skewMs: 60_000, offlineEveryMs: 1_000 } },
+    file: `${sdk}/replica/identity/reissue.ts`,
+    find: 'contextAfter(old.update.context, state)',
+    put: 'state.context',
+  },
+  {
     name: 'feed-skips-new-table',
     what: 'a feed trusts its cursors when its app has got another table',
     breaks: 'backends work once the faults are over',

@@ -365,6 +365,21 @@ const bugs: readonly ListedBug[] = [
     find: 'if (done !== undefined) return done;',
     put: 'if (done !== undefined && log.get(id) === undefined) return done;',
   },
+  {
+    name: 'reissued-stays-in-bundle-reader',
+    what: 'a replica that gets all rows goes on showing an update from a bundle that was committed under a new id',
+    breaks: 'everything settles once the faults are over',
+    faults: {
+      restore: undefined, app: {}, keptEntries: 4,
+      programs: {
+        isCopied: true, powerLoss: 0, files: { everyMs: 200, bundles: 1, people: 3 },
+        store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 0, evicted: 0 },
+      },
+    },
+    file: `${sdk}/replica/space/settlement.ts`,
+    find: 'if (isReissued || context.csn < deletedCsn)',
+    put: 'if (context.csn < deletedCsn)',
+  },
 ];
 
 export const ONE_SERVER_BUGS: readonly PlantedBug[] =
