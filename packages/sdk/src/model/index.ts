@@ -26,9 +26,8 @@ export type {
 } from './define/inference.js';
 export type { AcrossTx, KeyOf, PresenceIn, PresenceOf, TableName } from './define/inference.js';
 export type { ReportOf } from './define/inference.js';
-export { inverseOf } from './run/inverse.js';
-export type { Done, DoneThere } from './run/inverse.js';
-export { rowsBefore, type Written } from './run/rows-at.js';
+export { inverseOf, undone } from './run/inverse.js';
+export type { Done, DoneThere, Written } from './run/inverse.js';
 export { isApp, mustBeApp } from './define/is-app.js';
 export { compareTexts, fieldText, keyText, keyValue, prefixText } from './values/key.js';
 export type { Key } from './values/key.js';

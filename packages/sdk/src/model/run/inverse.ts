@@ -3,21 +3,28 @@
  * after it.
  */
 import { OxbowError } from '../../protocol/index.js';
-import type { Effect, Outcome, Value } from '../../protocol/index.js';
+import type { Effect, Outcome, Row, Value } from '../../protocol/index.js';
 import { copyValue } from '../values/copy.js';
 import type { AppDefinition, Inverse } from '../define/definition.js';
 import type { ParsedArgs } from './parse-args.js';
 import { mustBeDone } from '../values/synchronous.js';
-import type { Reader } from '../rows/reader.js';
+import { PRIMARY, type Reader } from '../rows/reader.js';
 import { Tables } from '../rows/tables.js';
 import { Transaction, type Others } from '../rows/transaction.js';
 import type { TxCore } from '../rows/tx.js';
-import { ListingLaidRows, undone, type Written } from './rows-at.js';
 
-/** What an update did in one space. */
+/** What an update wrote in one space. `before[i]` is the row that `effects[i]` replaced. */
+export interface Written {
+  readonly effects: readonly Effect[];
+  readonly before: readonly (Row | undefined)[] | undefined;
+}
+
 export interface DoneThere extends Written {
-  /** The rows of the space just before or just after the update. Default: no other rows. */
-  readonly rows?: Reader | undefined;
+  /**
+   * Gives all rows of the space at the time of the update, with these effects applied to them.
+   * Default: the space has no other rows than the written ones.
+   */
+  readonly rowsWith?: ((effects: readonly Effect[]) => Reader) | undefined;
 }
 
 export interface Done extends DoneThere {
@@ -49,12 +56,16 @@ export function inverseOf(
   const { args: asked, definition: { inverse, alternatives } } = parsed;
   if (inverse === undefined) return undefined;
 
-  const call = (shown: (rows: ListingLaidRows) => Reader): Inverse | undefined => {
+  const call = (hasAllRows: boolean): Inverse | undefined => {
     const args = outcome.kind === 'alternative'
       ? alternatives?.(asked, { space })[outcome.index] : asked;
     const view = (effectsOf: (there: Written) => readonly Effect[]): TxCore => {
-      const readerOf = (there: DoneThere): Reader =>
-        shown(new ListingLaidRows(app, effectsOf(there), there.rows ?? new Tables(app)));
+      const readerOf = (there: DoneThere): Reader => {
+        const effects = effectsOf(there);
+        const written = new Tables(app);
+        written.apply(effects);
+        return hasAllRows && there.rowsWith ? listing(written, there.rowsWith(effects)) : written;
+      };
       const transaction = new Transaction(readerOf(done), undefined, dev);
       transaction.others = others?.(transaction, args, readerOf);
       return new app.Tx(transaction);
@@ -67,12 +78,12 @@ export function inverseOf(
   // An `inverse` may ask for a row only to see whether the update wrote it, and give up if it did
   // not. With all rows it would take somebody else's row for the work of this update.
   try {
-    if (call(({ laid }) => laid) === undefined) return undefined;
+    if (call(false) === undefined) return undefined;
   } catch {
     // It needs more than the written rows. If it has a fault, the next call throws again.
   }
   try {
-    return call((rows) => rows);
+    return call(true);
   } catch (cause) {
     if (cause instanceof OxbowError && cause.code === 'undo-unknown') return undefined;
     throw new OxbowError(
@@ -80,3 +91,16 @@ export function inverseOf(
     );
   }
 }
+
+/** The effects that bring back the rows which an update has replaced. */
+export const undone = ({ effects, before }: Written): readonly Effect[] =>
+  effects.map(({ table, key }, i) => ({ table, key, row: before?.[i] ?? null }));
+
+/** Reads from `all`, except that a scan of a whole table lists the written rows. */
+const listing = (written: Reader, all: Reader): Reader => ({
+  row: (table, key) => all.row(table, key),
+  scan(table, index, range, reverse) {
+    const isWhole = index === PRIMARY && range.from === '' && range.to === undefined;
+    return (isWhole ? written : all).scan(table, index, range, reverse);
+  },
+});

@@ -7,8 +7,8 @@
  * are removed. (Multi-version storage as in Spanner §4, with positions in the log instead of
  * timestamps.)
  */
-import type { IndexHit, IndexShape, Reader, Shapes } from '../../model/index.js';
-import { Hits, PRIMARY } from '../../model/index.js';
+import type { IndexHit, IndexShape, Reader, Shapes, Written } from '../../model/index.js';
+import { Hits, PRIMARY, undone } from '../../model/index.js';
 import type { Effect, KeyText, Row } from '../../protocol/index.js';
 import type { LogEntry } from './log.js';
 import { PlaceOrder } from './place-order.js';
@@ -163,6 +163,18 @@ export class Overlay {
     return overlay;
   }
 }
+
+/**
+ * For an `inverse`: the rows at the time of the update in `entry`, with any effects applied to
+ * them. `later` is what has been written to `rows` since, in order. Nothing is copied.
+ */
+export const rowsAt = (
+  shapes: Shapes, entry: LogEntry, rows: Reader, later: readonly Written[] = [],
+) => (effects: readonly Effect[]): Reader => {
+  const overlay = new Overlay(shapes, () => rows);
+  for (const effect of [...later.flatMap(undone).reverse(), ...effects]) overlay.put(effect, entry);
+  return overlay.top;
+};
 
 interface Seen {
   readonly rows: RowTable;

@@ -4,7 +4,7 @@
  * save.
  */
 import type { AppDefinition } from '../../model/index.js';
-import { NO_READS, reissuedSeqIn, rowsBefore, TRANSACT } from '../../model/index.js';
+import { NO_READS, reissuedSeqIn, TRANSACT } from '../../model/index.js';
 import {
   byReplica, isDroppedHistory, isRival, isSeatOf, ledgerLineOf, OxbowError, profileOf, realHistory,
 } from '../../protocol/index.js';
@@ -23,6 +23,7 @@ import type { ConflictRecord, Settlement } from '../outcomes/conflict.js';
 import { isEntryOf, isErasure, type RecentEntry } from '../log/recent-log.js';
 import { Ledger } from '../log/ledger.js';
 import { isSameWish, LogEntry } from '../log/log.js';
+import { rowsAt } from '../log/overlay.js';
 import { begin, replayAll } from '../log/rebase.js';
 import type { Batch, ChangeLog, Rebased } from '../log/ground.js';
 import { takenOver } from './reception.js';
@@ -420,8 +421,8 @@ export class Settler<A extends AppDefinition> {
     try {
       const { effects, parts = {} } = entry;
       const others = ground.neighbours?.done(ground, held, parts);
-      const rows = rowsBefore(runner.app, kept.writtenAfter(entry.csn), ground.base);
-      const inverse = runner.inverse(held, { outcome, effects, before, rows, others });
+      const rowsWith = rowsAt(runner.app, held, ground.base, kept.writtenAfter(entry.csn));
+      const inverse = runner.inverse(held, { outcome, effects, before, rowsWith, others });
       if (inverse === undefined) return;
       const { name, args } = inverse;
       const version = runner.app.definitions.get(name)?.version ?? 1;

@@ -8,6 +8,7 @@ import { OxbowError } from '../../protocol/index.js';
 import type { UpdateId, Value } from '../../protocol/index.js';
 import type { Undone } from './built-on.js';
 import type { LogEntry } from '../log/log.js';
+import { rowsAt } from '../log/overlay.js';
 import type { FinalOutcome, Receipt } from '../log/receipt.js';
 import type { SpaceState } from './state.js';
 
@@ -46,8 +47,8 @@ function pending<A extends AppDefinition>(space: TakingBack<A>, entry: LogEntry)
   if (outcome.kind === 'rejected' || lifting.isBehind) throw impossible(space, outcome);
   const before = effects.map(({ table, key }) => ground.overlay.rowBelow(table, key, rank));
   const others = ground.neighbours?.done(ground, entry);
-  const rows = ground.overlay.readerAt(rank);
-  const inverse = runner.inverse(entry, { outcome, effects, before, rows, others });
+  const rowsWith = rowsAt(runner.app, entry, ground.overlay.readerAt(rank));
+  const inverse = runner.inverse(entry, { outcome, effects, before, rowsWith, others });
   if (inverse === undefined) throw impossible(space, outcome);
   return space.write(inverse.name, inverse.args, { id, entry });
 }

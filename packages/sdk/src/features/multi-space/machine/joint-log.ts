@@ -9,7 +9,7 @@
  * replica that made it.
  */
 import { Tables } from '../../../model/index.js';
-import type { AppDefinition, Reader } from '../../../model/index.js';
+import type { AppDefinition, Written } from '../../../model/index.js';
 import { invariant } from '../../../protocol/index.js';
 import type { SpaceId } from '../../../protocol/index.js';
 import type { Ground, Rebased } from '../../../replica/log/ground.js';
@@ -42,8 +42,8 @@ export interface Neighbour {
   readonly isForbidden: boolean;
   /** The commit with this number, if it is still kept. */
   committed(csn: number): RecentEntry | undefined;
-  /** The committed rows as they were after that commit, which must still be kept. */
-  rowsAt(csn: number): Reader;
+  /** What the kept commits after this one have written. */
+  writtenAfter(csn: number): readonly Written[];
   /**
    * Must be called when an update with this Lamport counter was put into the log of that space. New
    * updates there get higher ones.

@@ -4,7 +4,7 @@
  * the other spaces have a *part* of it (joint-log.ts).
  */
 import { refusalByPredecessors } from '../../../model/index.js';
-import type { Done, DoneThere, Execution, Reader } from '../../../model/index.js';
+import type { AppDefinition, Done, DoneThere, Execution, Reader } from '../../../model/index.js';
 import { OtherSpaces } from '../../../model/run/other-spaces.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type {
@@ -17,6 +17,7 @@ import type { Batch, ChangeLog, Ground, Neighbours } from '../../../replica/log/
 import { JointLog, noRows, PartEntry, type Joint } from './joint-log.js';
 import { JointRebase } from './joint-rebase.js';
 import type { LogEntry } from '../../../replica/log/log.js';
+import { rowsAt } from '../../../replica/log/overlay.js';
 
 /** Keeps the updates of this device in their order across spaces. All spaces share it. */
 export interface AuthorOrder {
@@ -85,13 +86,13 @@ export class JointSpace implements Neighbours, Joint {
     this.#order.predecessors.add({ home: this.space, entry: whole });
   }
 
-  done(_ground: Ground, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
+  done({ runner: { app } }: Ground, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
     const { parsed } = whole;
     const spaces = parsed?.kind === 'ready' ? parsed.definition.spaces : undefined;
     if (spaces === undefined) return undefined;
     return (home, args, readerOf) => {
       const rowsOf = (space: SpaceId): Reader => {
-        const done = this.#doneIn(space, whole, parts);
+        const done = this.#doneIn(app, space, whole, parts);
         return done === undefined ? UNKNOWN_ROWS : readerOf(done);
       };
       const others = new OtherSpaces({ home: this.space, rowsOf });
@@ -105,26 +106,31 @@ export class JointSpace implements Neighbours, Joint {
    * the update is committed, the numbers of its commits in the other spaces. A space whose commit
    * has not arrived yet still has the part in its log.
    */
-  #doneIn(space: SpaceId, whole: LogEntry, parts: CommitEntry['parts']): DoneThere | undefined {
+  #doneIn(
+    app: AppDefinition, space: SpaceId, whole: LogEntry, parts: CommitEntry['parts'],
+  ): DoneThere | undefined {
     const csn = parts?.[space];
     const neighbour = this.find(space);
     // A device that has never met a server has no other rows than its own, in any space.
     const isGuess = neighbour === undefined || neighbour.isForbidden
       || (!neighbour.isLoaded && this.find(this.space)?.isLoaded === true);
     if (parts !== undefined && csn === undefined) {
-      return { effects: [], before: [], rows: isGuess ? UNKNOWN_ROWS : neighbour.ground.base };
+      const rows = isGuess ? UNKNOWN_ROWS : neighbour.ground.base;
+      return { effects: [], before: [], rowsWith: () => rows };
     }
     if (neighbour === undefined) return undefined;
     const { entry, before } = neighbour.committed(csn ?? 0) ?? {};
     if (entry !== undefined && before !== undefined) {
-      return { effects: entry.effects, before, rows: neighbour.rowsAt(entry.csn) };
+      const rowsWith = rowsAt(app, whole, neighbour.ground.base, neighbour.writtenAfter(entry.csn));
+      return { effects: entry.effects, before, rowsWith };
     }
     const { joint: { log }, ground: { overlay } } = neighbour;
     const part = log.partOf(whole);
     if (part === undefined || isGuess) return undefined;
     const { rank, execution: { effects } } = part;
     const below = overlay.readerAt(rank);
-    return { effects, before: effects.map(({ table, key }) => below.row(table, key)), rows: below };
+    const replaced = effects.map(({ table, key }) => below.row(table, key));
+    return { effects, before: replaced, rowsWith: rowsAt(app, whole, below) };
   }
 
   replaced(csn: number, isNewHistory: boolean): (change: ChangeLog) => void {

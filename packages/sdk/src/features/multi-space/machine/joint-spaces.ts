@@ -2,7 +2,6 @@
  * Connects the open spaces of a replica, so that an update can write to several of them
  * (joint-space.ts). Only pages with an app that has such updates load this file and its imports.
  */
-import { rowsBefore } from '../../../model/index.js';
 import type { SpaceId } from '../../../protocol/index.js';
 import { CommitsTogether } from './commits-together.js';
 import type { Neighbour } from './joint-log.js';
@@ -82,7 +81,7 @@ function neighbour(joint: JointSpace, { insides, isLoaded }: SpaceReplica): Neig
   return {
     joint, ground, csn, at, history, lamport, isLoaded, isForbidden: joint.isForbidden,
     committed: (of) => kept.since(of - 1).find(({ entry }) => entry.csn === of),
-    rowsAt: (of) => rowsBefore(ground.runner.app, kept.writtenAfter(of), ground.base),
+    writtenAfter: (of) => kept.writtenAfter(of),
     saw: (seen) => { state.lamport = Math.max(state.lamport, seen); },
     wrote: (changes) => {
       for (const change of changes) insides.onWrite(change);
